@@ -10,6 +10,7 @@ slurm=$(tools/slurm/one-machine.sh)
 trap 'kill $slurm 2>/dev/null || true' EXIT
 cargo test --profile dist --workspace --all-features -- --include-ignored
 
-tools/validation/install.sh redis-server nginx-light
+tools/validation/install.sh redis-server nginx-light postgresql
 python3 -m unittest discover -v -s tools/validation/tests -t tools/validation
 tools/validation/validate.py --short
+tools/validation/as_user.py redis-replica postgres nginx-ttl

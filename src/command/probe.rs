@@ -23,6 +23,8 @@ use edgelag_report::with_unit;
 pub(crate) use store_command::StoreCommand;
 
 const HEADER: &str = "client,op,key,value,start_ns,end_ns,ok,version\n";
+/// The greatest number of simultaneous reads at a location.
+const READERS: u32 = 8;
 /// How soon the probe notices a signal.
 const SIGNAL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -109,7 +111,9 @@ impl Probe<'_> {
     /// All reads and writes, in the format of `edgelag export history`.
     fn operations(&self) -> String {
         let mut operations = thread::scope(|scope| {
-            let readers: Vec<_> = self.args.get.iter().map(|get| scope.spawn(|| self.read(get))).collect();
+            let readers = self.args.get.iter().flat_map(|get| (0..READERS).map(move |reader| (get, reader)));
+            let readers: Vec<_> =
+                readers.map(|(get, reader)| scope.spawn(move || self.read(get, reader))).collect();
             let writes = self.write();
             readers
                 .into_iter()
@@ -128,11 +132,13 @@ impl Probe<'_> {
         writes.map(|(version, _)| self.measure(&self.args.put, Some(version))).collect()
     }
 
-    fn read(&self, get: &StoreCommand) -> Vec<(u128, String)> {
-        let (mut at, mut reads) = (Duration::ZERO, Vec::new());
+    /// Reads in turn with the other readers of a location. One reader alone would skip reads while the store is slow, as in
+    /// a miss of a cache, when answers are fresh (coordinated omission).
+    fn read(&self, get: &StoreCommand, reader: u32) -> Vec<(u128, String)> {
+        let (mut at, mut reads) = (self.args.read_every * reader, Vec::new());
         while self.wait_until(at) {
             reads.push(self.measure(get, None));
-            at = (at + self.args.read_every).max(self.begin.elapsed());
+            at = (at + self.args.read_every * READERS).max(self.begin.elapsed());
         }
         reads
     }

@@ -99,6 +99,16 @@ fn a_known_lag_is_measured() {
     );
 }
 
+/// Each read takes 0.3 s or more, and one is due every 0.05 s. So the second begins before the first has ended.
+#[test]
+fn slow_reads_do_not_delay_the_next_ones() {
+    let folder = lagging_store().file("slow", "sleep 0.3; sh get $1");
+    let probe = folder.edgelag("probe --writes 2 --write-every 500ms --put").arg("sh put {key} {value}");
+    probe.arg("--get").arg("sh slow {key}").run().exits(0);
+    let reads = folder.text("probe.csv").matches(",read,").count();
+    assert!(reads > 4, "one read after another gives at most 4, not {reads}");
+}
+
 #[test]
 fn an_existing_file_is_kept_and_missing_writes_are_reported() {
     let folder = lagging_store().file("slow", "sh put $1 $2; sleep 0.3").file("a.toml", "precious");
@@ -121,7 +131,6 @@ fn an_interrupted_measurement_is_kept() {
 
 #[test]
 fn commands_that_cannot_work_are_reported() {
-    let folder = lagging_store();
     let cases = [
         ("sh put {key}", "sh get {key}", "its arguments must contain {value}"),
         ("sh put {key} {value}", "sh get key", "its arguments must contain {key}"),
@@ -138,11 +147,13 @@ fn commands_that_cannot_work_are_reported() {
         ("true {key} {value}", "sleep 1000 {key}", "the first value is not visible at reader after 1s"),
     ];
     let started = cases.map(|(put, get, message)| {
-        let probe = folder.edgelag("probe --limit 1s --put").arg(put).arg("--get").arg(get);
-        (probe.start(), message)
+        // A folder for each, because they run at the same time.
+        let folder = lagging_store();
+        let probe = folder.edgelag("probe --limit 1s --put").arg(put).arg("--get").arg(get).start();
+        (folder, probe, message)
     });
-    for (probe, message) in started {
+    for (folder, probe, message) in started {
         Ran::of(probe).exits(2).says(message).prints_nothing();
+        assert!(!folder.at("probe.csv").exists());
     }
-    assert!(!folder.at("probe.csv").exists());
 }
