@@ -5,12 +5,16 @@ import dataclasses
 import json
 import os
 import platform
+import shutil
+import subprocess
 import time
 
 from . import charts, curves, metrics
 from .comparison import compare
 from .estimates import GROUPS, STUDENT, batches
 from .units import seconds
+
+PACKAGES = "redis-server postgresql-[0-9][0-9] mariadb-server etcd-server nats-server memcached nginx varnish".split()
 
 COLUMNS = ["metric", "unit", "predicted", "±", "measured", "±", "difference", "allowed", "verdict"]
 
@@ -95,6 +99,14 @@ def draw(predicted, measured, duration):
     return drawn
 
 
+def packages():
+    """The installed Debian packages of stores and caches, with their versions."""
+    if not shutil.which("dpkg-query"):
+        return "unknown"
+    found = subprocess.run(["dpkg-query", "-W", "-f", "${Package} ${Version}\n", *PACKAGES], capture_output=True, text=True)
+    return ", ".join(line for line in found.stdout.splitlines() if len(line.split()) == 2)
+
+
 def facts(measurement, duration, priority):
     def microseconds(lateness):
         return ", ".join(f"{name} {value * 1e6:.0f} µs" for name, value in zip(("median", "p99", "max"), lateness))
@@ -103,6 +115,7 @@ def facts(measurement, duration, priority):
     return {
         "date": time.strftime("%Y-%m-%d"),
         "machine": f"{os.cpu_count()} cores, {platform.system()} {platform.release()}",
+        "packages": packages(),
         "duration": f"{duration:g} s",
         "priority": priority,
         "scheduling error of clients": microseconds(measurement.client_lateness),
