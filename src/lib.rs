@@ -44,5 +44,6 @@
 
 #[doc(inline)]
 pub use edgelag_api::{
-    CostPart, Error, Estimate, Gate, Metric, Op, Options, Query, Results, Stat, Verdict, run,
+    CostPart, Error, Estimate, Gate, Metric, Op, Operation, Options, Query, ReplicationPolicy, Results, Stat,
+    Verdict, run,
 };

@@ -18,6 +18,7 @@ pub use document::results_schema;
 #[doc(hidden)]
 pub use document::{RESULTS_SCHEMA, ResultsDocument};
 pub use edgelag_core::model::price::CostItem as CostPart;
+pub use edgelag_core::model::replication::{Operation, ReplicationPolicy};
 pub use edgelag_core::model::workload::OpKind as Op;
 pub use edgelag_experiment::GateVerdict as Verdict;
 pub use error::Error;
@@ -54,8 +55,9 @@ pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
         opened.borrow_mut().insert(name.to_owned(), file.clone());
         Ok(file)
     };
-    let name = options.scenario_name();
-    let loaded = scenario::load(&format!("{name}.toml"), text.as_bytes(), &options.settings(), &files);
+    let name = format!("{}.toml", options.scenario_name());
+    let loaded =
+        scenario::load_with_policies(&name, text.as_bytes(), &options.settings(), &files, &options.policies);
     let scenario = loaded.map_err(|failure| Error::Scenario(failure.to_string()))?;
     let inputs = inputs(opened.into_inner()).map_err(Error::Scenario)?;
     let is_compared = !scenario.variants.is_empty();

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::{fmt, io};
 
 use edgelag_core::base::SourceFile;
+use edgelag_core::model::replication::{CustomPolicies, ReplicationPolicy};
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
 
@@ -29,6 +30,7 @@ pub struct Options<'a> {
     read: Option<Arc<ReadFile<'a>>>,
     progress: Option<Arc<OnProgress<'a>>>,
     png: bool,
+    pub(super) policies: CustomPolicies,
 }
 
 impl<'a> Options<'a> {
@@ -84,6 +86,13 @@ impl<'a> Options<'a> {
     #[must_use]
     pub fn read_files(self, read: impl Fn(&str) -> io::Result<Vec<u8>> + Send + Sync + 'a) -> Self {
         Options { read: Some(Arc::new(read)), ..self }
+    }
+
+    /// Adds a replication policy of your own. A namespace uses it with `replication.custom = "NAME"`.
+    #[must_use]
+    pub fn policy(mut self, name: impl Into<String>, policy: impl ReplicationPolicy + 'static) -> Self {
+        self.policies.insert(name.into(), Arc::new(policy));
+        self
     }
 
     /// Calls a function with the finished share of the run, 0 to 1, from several threads. The run stops when the

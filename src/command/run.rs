@@ -14,7 +14,7 @@ use super::signals::Signals;
 use super::source::{self, Loaded};
 use super::until;
 use super::writer::{ResultsWriter, exit_code_of_gates};
-use edgelag_experiment::{self as experiment, CaseTrials, Order, Plan, Results, is_precise};
+use edgelag_experiment::{self as experiment, CaseTrials, FailureMetrics, Order, Plan, Results, is_precise};
 use edgelag_scenario::Workloads;
 
 pub(super) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
@@ -109,7 +109,11 @@ fn run_and_write(
         print_message("interrupted before the first trial finished; no results written");
     } else {
         let exit_code = execution::on_threads(threads, || {
-            let results = Results::of(&outcomes);
+            let mut results = Results::of(&outcomes);
+            if args.each_trial {
+                let failure_metrics = FailureMetrics::of(&outcomes);
+                outcomes.iter().for_each(|outcome| results.summary.add_trials(outcome, &failure_metrics));
+            }
             let comparison =
                 (task == Task::Compare).then(|| experiment::compare(&outcomes, &results.summary));
             let writer = ResultsWriter {

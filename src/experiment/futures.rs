@@ -18,16 +18,9 @@ pub struct InFutures {
     pub inputs: Vec<(String, f64)>,
 }
 
-/// The trials one by one, each with the case of its future; none without uncertain inputs.
+/// The trials one by one; none without uncertain inputs.
 pub(super) fn each_future<'a>(outcome: &CaseTrials<'a>) -> impl Iterator<Item = CaseTrials<'a>> {
-    let is_uncertain = !outcome.case.futures.inputs.is_empty();
-    let trials = outcome.numbers.iter().zip(outcome.by_trial()).filter(move |_| is_uncertain);
-    trials.map(|(&number, (case, trial))| CaseTrials {
-        case,
-        trials: vec![trial.clone()],
-        numbers: vec![number],
-        ..*outcome
-    })
+    outcome.one_by_one().take(if outcome.case.futures.inputs.is_empty() { 0 } else { usize::MAX })
 }
 
 /// The estimates of a case. With uncertain inputs, each is the mean of its values in the futures, so a future with more

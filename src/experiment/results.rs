@@ -58,7 +58,15 @@ impl Summary {
     fn of_case(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Summary {
         let rows = summarise_case(outcome, failure_metrics);
         let (sites, beyond_limits) = (timelines(outcome), beyond_limits(outcome.case));
-        Summary { futures: in_futures(outcome, &rows), rows, sites, beyond_limits }
+        Summary { futures: in_futures(outcome, &rows), rows, sites, beyond_limits, trials: Vec::new() }
+    }
+
+    /// Adds the values of each trial alone, with the same `failure_metrics` as the estimates.
+    pub fn add_trials(&mut self, outcome: &CaseTrials, failure_metrics: &FailureMetrics) {
+        for trial in outcome.one_by_one() {
+            let rows = summarise_case(&trial, failure_metrics);
+            self.trials.extend(rows.into_iter().map(|row| (trial.numbers[0], row)));
+        }
     }
 
     fn append(&mut self, more: Summary) {

@@ -192,6 +192,16 @@ impl<'a> CaseTrials<'a> {
         self.numbers.iter().map(|&number| self.case.in_trial(number)).zip(&self.trials)
     }
 
+    /// Each trial alone, with the case that it simulated.
+    pub(super) fn one_by_one(&self) -> impl Iterator<Item = CaseTrials<'a>> {
+        self.numbers.iter().zip(self.by_trial()).map(|(&number, (case, trial))| CaseTrials {
+            case,
+            trials: vec![trial.clone()],
+            numbers: vec![number],
+            ..*self
+        })
+    }
+
     /// Inserts a trial in order of its number.
     fn add(&mut self, number: u32, trial: Observations) {
         let at = self.numbers.partition_point(|&other| other < number);

@@ -39,6 +39,8 @@ pub struct Summary {
     pub beyond_limits: Vec<BeyondLimits>,
     /// How the estimates over all locations depend on uncertain inputs.
     pub futures: Vec<InFutures>,
+    /// On request, the values of single trials, each with the number of its trial.
+    pub trials: Vec<(u32, Row)>,
 }
 
 /// One estimate.

@@ -38,6 +38,8 @@ const OP: Column =
 const METRIC: Column = column("metric", "Metric, see [Metrics](metrics.md)");
 const STAT: Column = column("stat", "Statistic: `rate`, `mean`, `p50`, `p99`, `max`, …");
 const VALUE: Column = column("value", "Estimate over all trials");
+const TRIAL: Column = column("trial", "Trial, counted from 0");
+const OF_TRIAL: Column = column("value", "Value in this trial");
 const UNIT: Column = column("unit", "Unit of the value: `1`, `s`, `1/s`, `B`, `B/s` or `USD`");
 const CI_LO: Column = column("ci_lo", "Lower end of the 95 % confidence interval; empty if there is none");
 const CI_HI: Column = column("ci_hi", "Upper end of the 95 % confidence interval; empty if there is none");
@@ -55,6 +57,11 @@ pub static TABLES: &[TableFile] = &[
         columns: &[
             SCENARIO, CASE, NAMESPACE, LOCATION, OP, METRIC, STAT, VALUE, UNIT, CI_LO, CI_HI, TRIALS, N,
         ],
+    },
+    TableFile {
+        name: "trials.csv",
+        about: "One row per metric and trial, as measured: without a control variate. Only with `--each-trial`.",
+        columns: &[SCENARIO, CASE, NAMESPACE, LOCATION, OP, METRIC, STAT, TRIAL, OF_TRIAL, UNIT, N],
     },
     TableFile {
         name: "latency_cdf.csv",
@@ -172,7 +179,7 @@ pub static TABLES: &[TableFile] = &[
             CASE,
             NAMESPACE,
             column("pick", "`typical` or `slowest`"),
-            column("trial", "Trial, counted from 0"),
+            TRIAL,
             column("key", "Name of the key in its trace, or its number, counted from 0"),
             column("version", "Number of the version"),
             column("from", "Location of the write"),

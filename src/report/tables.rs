@@ -32,6 +32,7 @@ pub(super) fn tables(report: &Report) -> Vec<ResultFile> {
         .chain(sweep)
         .chain(run_tables)
         .chain(theory)
+        .chain((!report.summary.trials.is_empty()).then(|| ("trials.csv".to_owned(), trials(report))))
         .chain(map::tables(report))
         .collect()
 }
@@ -59,6 +60,17 @@ fn summary(report: &Report) -> Vec<u8> {
         line(report, (&row.case, &row.namespace), key, &row.estimate, Some(row.unit), csv_number)
     });
     csv("summary.csv", rows)
+}
+
+fn trials(report: &Report) -> Vec<u8> {
+    let rows = report.summary.trials.iter().map(|(trial, row)| {
+        let mut line = [report.scenario, &row.case, &row.namespace, &row.location].map(csv_text).to_vec();
+        line.extend([row.op, row.metric, row.stat].map(str::to_owned));
+        line.extend([trial.to_string(), csv_number(row.estimate.value), row.unit.to_owned()]);
+        line.push(row.estimate.n.to_string());
+        line
+    });
+    csv("trials.csv", rows)
 }
 
 fn latency_cdf(report: &Report) -> Vec<u8> {

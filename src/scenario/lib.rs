@@ -20,7 +20,7 @@ pub use load::content::ContentHash;
 pub use load::play::PlaySetting;
 pub use load::provenance::resolved_with_sources;
 pub use load::single_case::SingleCase;
-pub use load::{Scenario, SourceText, Variant, Workloads, load, side_by_side};
+pub use load::{Scenario, SourceText, Variant, Workloads, load, load_with_policies, side_by_side};
 pub use presets::{Preset, compositions, preset_named, presets, suggest_preset};
 pub use resolve::gates::precision;
 #[cfg(feature = "schema")]

@@ -44,7 +44,6 @@ mod coverage;
 mod diagnostics;
 /// Links and pages of the documentation.
 mod docs;
-/// Predicted numbers of events.
 /// Equality of results between executions.
 mod executions;
 /// Values that expire.
@@ -79,6 +78,8 @@ mod merging;
 mod metrics;
 /// Outages of replicas.
 mod outages;
+/// Policies that a program defines.
+mod own_policy;
 /// Content and security of `report.html`.
 mod page;
 /// The published fits of the PBS paper.
@@ -138,6 +139,8 @@ mod theory;
 mod tidy;
 /// TTLs of two cache tiers.
 mod tier_ttls;
+/// The values of single trials.
+mod trials;
 /// Trials that run too long.
 mod unending;
 /// Metrics in the terms of users, counted again from the history of a trial.

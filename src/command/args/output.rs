@@ -20,6 +20,9 @@ pub struct OutputArgs {
     /// Also write the charts as PNG
     #[arg(long)]
     pub(crate) png: bool,
+    /// Also write trials.csv: the value of each metric in each trial
+    #[arg(long)]
+    pub(crate) each_trial: bool,
     /// Output format
     #[arg(long, value_enum, default_value_t = ResultFormat::Human)]
     pub(crate) format: ResultFormat,

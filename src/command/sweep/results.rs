@@ -95,7 +95,11 @@ impl CompleteSweep<'_> {
         }
         let mut results = Results::default();
         for jobs in self.jobs.chunk_by(|a, b| a.case == b.case) {
-            results.append(Results::of_case(&self.saved.case_trials(self.plan, jobs)?, &failure_metrics));
+            let outcome = self.saved.case_trials(self.plan, jobs)?;
+            results.append(Results::of_case(&outcome, &failure_metrics));
+            if args.each_trial {
+                results.summary.add_trials(&outcome, &failure_metrics);
+            }
         }
         if let Some(solved) = self.solved {
             // These verdicts account for the interim analyses.

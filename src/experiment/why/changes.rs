@@ -341,7 +341,7 @@ fn replication_changes(
                 current,
             }));
         }
-        ReplicationSpec::Single(_) => {}
+        ReplicationSpec::Single(_) | ReplicationSpec::Custom(_) => {}
     }
     all
 }

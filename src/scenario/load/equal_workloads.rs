@@ -94,7 +94,7 @@ fn resolved(
 fn case(document: &Document, files: &Files) -> Option<Case> {
     check_counts(document).ok()?;
     let file: ScenarioFile = document.deserialize(None).ok()?;
-    resolve(&file, document, "", &mut Common::new(files)).ok()
+    resolve(&file, document, "", &mut Common::new(files, &Default::default())).ok()
 }
 
 /// The value with its lists of locations in alphabetical order: their order has no meaning.

@@ -27,6 +27,7 @@ use crate::spec::file::{LimitsSpec, ScenarioFile};
 use crate::text::{Diagnostic, Diagnostics, Document, Failure, Files, split_assignment};
 use edgelag_core::base::Bytes;
 use edgelag_core::case::{Axis, Case};
+use edgelag_core::model::replication::CustomPolicies;
 
 pub(crate) use base::{CHOICES, keys_not_merged, layer_over, layered, read_base};
 
@@ -111,17 +112,31 @@ pub fn load(
     settings: &[(String, String)],
     files: &Files,
 ) -> Result<Scenario, Failure> {
+    load_with_policies(name, bytes, settings, files, &CustomPolicies::new())
+}
+
+/// As [`load`], for a scenario that may name custom policies.
+///
+/// # Errors
+/// As for [`load`].
+pub fn load_with_policies(
+    name: &str,
+    bytes: &[u8],
+    settings: &[(String, String)],
+    files: &Files,
+    policies: &CustomPolicies,
+) -> Result<Scenario, Failure> {
     let (mut document, to_all) = merged(name, bytes, settings, files)?;
     let play = take_settings(&mut document)?;
     let scenario = if document.get(systems::COMPARE).is_some() {
-        systems::load_on_systems(&document, &to_all, files)
+        systems::load_on_systems(&document, &to_all, files, policies)
     } else if document.get(variants::VARIANTS).is_some() {
-        variants::load_variants(&document, &to_all, files)
+        variants::load_variants(&document, &to_all, files, policies)
     } else {
         apply(&mut document, to_all.clone())?;
         let ignored = sweep::ignored_settings(&document, &to_all);
         let resolved = document.to_toml();
-        scenario(&mut document, resolved, files)
+        scenario(&mut document, resolved, files, policies)
             .map(|scenario| Scenario { setting_warnings: ignored, ..scenario })
             .map_err(|diagnostics| failure(&document, diagnostics))
     };
@@ -178,7 +193,7 @@ pub fn side_by_side(
     if allowed == Workloads::Equal {
         equal_workloads::check_equal(&drafts)?;
     }
-    variants::side_by_side(drafts)
+    variants::side_by_side(drafts, &CustomPolicies::new())
 }
 
 /// Applies assignments of the command line.
@@ -202,7 +217,12 @@ pub(crate) fn failure(document: &Document, diagnostics: impl Into<Diagnostics>) 
     Failure { sources: document.sources().clone(), diagnostics: diagnostics.into() }
 }
 
-fn scenario(document: &mut Document, resolved: String, files: &Files) -> Result<Scenario, Diagnostics> {
+fn scenario(
+    document: &mut Document,
+    resolved: String,
+    files: &Files,
+    policies: &CustomPolicies,
+) -> Result<Scenario, Diagnostics> {
     let sweep = document.take("sweep");
     check_counts(document)?;
     let limits = limits(document)?;
@@ -220,7 +240,7 @@ fn scenario(document: &mut Document, resolved: String, files: &Files) -> Result<
     let mut title = String::new();
     let mut final_limits = limits;
     let open = |name: &str| file_hashes.open(name);
-    let (mut cases, mut common) = (Vec::new(), Common::new(&open));
+    let (mut cases, mut common) = (Vec::new(), Common::new(&open, policies));
     let table_names = TableNames::of(document);
     let case_count = (points.len(), max_cases);
     for point in points {

@@ -10,6 +10,7 @@ use crate::load::{Scenario, apply, failure, keys_not_merged, read_base, with_hel
 use crate::text::{
     Diagnostic, Diagnostics, Document, Entry, Failure, Files, Node, SourceRange, Table, Value, check_name,
 };
+use edgelag_core::model::replication::CustomPolicies;
 
 /// The table that lists the systems.
 pub(crate) const COMPARE: &str = "compare";
@@ -35,10 +36,11 @@ pub(crate) fn load_on_systems(
     document: &Document,
     settings: &[&(String, String)],
     files: &Files,
+    policies: &CustomPolicies,
 ) -> Result<Scenario, Failure> {
     let title = document.get("title").and_then(Node::as_str).unwrap_or_default().to_owned();
     let mut notes = Vec::new();
-    let scenario = side_by_side(drafts(document, settings, files, &mut notes)?)?;
+    let scenario = side_by_side(drafts(document, settings, files, &mut notes)?, policies)?;
     notes.extend(scenario.notes);
     Ok(Scenario { title, question: document.question(), notes, ..scenario })
 }

@@ -20,6 +20,7 @@ use crate::text::{
 };
 use edgelag_core::base::Time;
 use edgelag_core::case::Case;
+use edgelag_core::model::replication::CustomPolicies;
 
 /// The table of variants in a scenario.
 pub(crate) const VARIANTS: &str = "variant";
@@ -45,12 +46,13 @@ pub(crate) fn load_variants(
     document: &Document,
     settings: &[&(String, String)],
     files: &Files,
+    policies: &CustomPolicies,
 ) -> Result<Scenario, Failure> {
     let mut warnings = Vec::new();
     let drafts = drafts(document, settings, files, &mut warnings)?;
     warnings.extend(equal_variants(&drafts));
     let title = document.get("title").and_then(|title| title.as_str()).unwrap_or_default().to_owned();
-    let scenario = side_by_side(drafts)?;
+    let scenario = side_by_side(drafts, policies)?;
     let (question, resolved) = (document.question(), document.to_toml());
     Ok(Scenario { title, question, resolved, setting_warnings: warnings, ..scenario })
 }
@@ -200,7 +202,7 @@ fn in_variant(errors: Diagnostics, name: &str) -> Diagnostics {
 }
 
 /// Resolves all drafts with the seed and the number of trials of the first one.
-pub(crate) fn side_by_side(mut drafts: Vec<Draft>) -> Result<Scenario, Failure> {
+pub(crate) fn side_by_side(mut drafts: Vec<Draft>, policies: &CustomPolicies) -> Result<Scenario, Failure> {
     let mut files: Vec<ScenarioFile> = Vec::new();
     for Draft { name, document, .. } in &mut drafts {
         check_single_case(document, name).map_err(|error| failure(document, error))?;
@@ -220,7 +222,7 @@ pub(crate) fn side_by_side(mut drafts: Vec<Draft>) -> Result<Scenario, Failure> 
     ];
     let (seed, trials) = (files[0].seed, *files[0].trials.get_ref());
     let mut cases: Vec<Case> = Vec::new();
-    let mut common = Common::new(drafts[0].files);
+    let mut common = Common::new(drafts[0].files, policies);
     let case_count = (drafts.len(), files[0].limits.cases);
     for (Draft { name, document, files: draft_files }, file) in drafts.iter_mut().zip(&mut files) {
         if (file.seed, *file.trials.get_ref()) != (seed, trials) {
@@ -232,7 +234,7 @@ pub(crate) fn side_by_side(mut drafts: Vec<Draft>) -> Result<Scenario, Failure> 
             apply(document, common_settings.iter().collect())?;
         }
         if !std::ptr::addr_eq(common.files, *draft_files) {
-            common = Common::new(*draft_files);
+            common = Common::new(*draft_files, policies);
         }
         let mut middle = document.clone();
         let case = uncertain::take(&mut middle).and_then(|uncertain| {

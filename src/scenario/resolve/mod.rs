@@ -49,18 +49,20 @@ use crate::text::{Diagnostic, Diagnostics, Document, Files, nearest, quoted};
 use edgelag_core::base::limits::TRIALS;
 use edgelag_core::base::{NamespaceIx, Time};
 use edgelag_core::case::{Case, Futures, Namespace, Population};
+use edgelag_core::model::replication::CustomPolicies;
 use edgelag_core::model::workload::{Keys, TraceKeys};
 
 /// Files and parts that several cases of a scenario need. They are read and built once.
 pub(crate) struct Common<'a> {
     pub(crate) files: &'a Files<'a>,
+    policies: &'a CustomPolicies,
     networks: Networks,
     traces: KnownTraces,
 }
 
 impl<'a> Common<'a> {
-    pub(crate) fn new(files: &'a Files<'a>) -> Common<'a> {
-        Common { files, networks: Networks::default(), traces: KnownTraces::default() }
+    pub(crate) fn new(files: &'a Files<'a>, policies: &'a CustomPolicies) -> Common<'a> {
+        Common { files, policies, networks: Networks::default(), traces: KnownTraces::default() }
     }
 }
 
@@ -117,6 +119,7 @@ pub(crate) fn resolve(
             times,
             network: &network,
             sites: &sites,
+            policies: common.policies,
             place_of: &place_of,
             faults: &faults,
         };

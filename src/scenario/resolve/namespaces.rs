@@ -19,7 +19,7 @@ use edgelag_core::case::{Namespace, Population, UpperTier};
 use edgelag_core::model::cache::{LocalSpec, PurgeBy, TierSpec};
 use edgelag_core::model::conflicts::UpdatesSpec;
 use edgelag_core::model::network::Network;
-use edgelag_core::model::replication::{ConfigError, Placement, Policy};
+use edgelag_core::model::replication::{ConfigError, CustomPolicies, Names, Placement, Policy};
 use edgelag_core::model::topology::{Location, locations_named};
 
 /// Default timeout of requests to replicas that may not answer. The defaults of etcd and many other clients are between
@@ -180,6 +180,7 @@ pub(crate) struct NamespaceContext<'a> {
     pub(crate) network: &'a Network,
     pub(crate) faults: &'a Drafts,
     pub(crate) sites: &'a [Option<Site>],
+    pub(crate) policies: &'a CustomPolicies,
     /// Finds the place of a parameter of the replication policy, for errors.
     pub(crate) place_of: &'a dyn Fn(&str) -> Option<Range<usize>>,
 }
@@ -204,7 +205,11 @@ impl<'a> NamespaceContext<'a> {
             let in_city = || locations_named(name).iter().find_map(|city| by_code(city.name));
             by_code(name).or_else(in_city).map(LocationIx::from_position)
         };
-        match spec.replication.get_ref().resolve(placement, &by_name) {
+        match spec
+            .replication
+            .get_ref()
+            .resolve(placement, &Names { location: &by_name, policies: self.policies })
+        {
             Ok(policy) => Some(policy),
             Err(ConfigError { field, problem }) => {
                 let place = (self.place_of)(field).unwrap_or_else(|| spec.replication.span());

@@ -11,6 +11,7 @@ use super::effect::{Message, Node, Timer};
 use super::epidemic;
 use super::exchange::{Exchange, ExchangeKind};
 use super::homes::Homes;
+use super::names::Names;
 use super::replicas::{ConfigError, Placement};
 use crate::base::LocationIx;
 
@@ -30,11 +31,7 @@ impl GossipSpec {
 pub struct Gossip(ContactsSpec);
 
 impl Gossip {
-    pub(super) fn new(
-        spec: &GossipSpec,
-        placement: &Placement,
-        _: &dyn Fn(&str) -> Option<LocationIx>,
-    ) -> Result<Gossip, ConfigError> {
+    pub(super) fn new(spec: &GossipSpec, placement: &Placement, _: &Names) -> Result<Gossip, ConfigError> {
         let GossipSpec(contacts) = spec;
         match contacts.problem(placement.count()) {
             Some(error) => Err(error),

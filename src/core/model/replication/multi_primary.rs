@@ -9,6 +9,7 @@ use super::context::PolicyContext;
 use super::effect::{Message, Node};
 use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::FanOut;
+use super::names::Names;
 use super::replicas::{ConfigError, Placement};
 use crate::base::{LocationIx, Span};
 use crate::dist::Dist;
@@ -41,7 +42,7 @@ impl MultiPrimary {
     pub(super) fn new(
         spec: &MultiPrimarySpec,
         _: &Placement,
-        _: &dyn Fn(&str) -> Option<LocationIx>,
+        _: &Names,
     ) -> Result<MultiPrimary, ConfigError> {
         match spec.fan_out {
             FanOut::Tree(_) => {

@@ -11,6 +11,7 @@ use super::effect::{Effect, Message, Node, Timer};
 use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::FanOut;
 use super::isolated::{IsolatedWrite, RoundTrip};
+use super::names::Names;
 use super::replicas::{ConfigError, Placement};
 use crate::base::{LocationIx, Span, Time};
 use crate::dist::Dist;
@@ -104,9 +105,9 @@ impl PrimaryBackup {
     pub(super) fn new(
         spec: &PrimaryBackupSpec,
         placement: &Placement,
-        find: &dyn Fn(&str) -> Option<LocationIx>,
+        names: &Names,
     ) -> Result<PrimaryBackup, ConfigError> {
-        let at = find(&spec.primary);
+        let at = (names.location)(&spec.primary);
         let primary = placement.at.iter().position(|&replica| Some(replica) == at).ok_or_else(|| {
             let problem = format!("primary `{}` is not one of the namespace's replicas", spec.primary);
             ConfigError::new("primary", problem)

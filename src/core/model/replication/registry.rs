@@ -9,6 +9,7 @@ use super::effect::{Message, Node};
 use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::FanOut;
 use super::isolated::{IsolatedWrite, RoundTrip};
+use super::names::Names;
 use super::replicas::{ConfigError, Placement};
 use crate::base::math::log2;
 use crate::base::{KeyId, LocationIx, Span};
@@ -48,10 +49,10 @@ macro_rules! registry {
             pub fn resolve(
                 &self,
                 placement: &Placement,
-                find: &dyn Fn(&str) -> Option<LocationIx>,
+                names: &Names,
             ) -> Result<Policy, ConfigError> {
                 Ok(match self {
-                    $(ReplicationSpec::$policy(spec) => Policy::$policy($policy::new(spec, placement, find)?),)*
+                    $(ReplicationSpec::$policy(spec) => Policy::$policy($policy::new(spec, placement, names)?),)*
                 })
             }
         }
@@ -141,7 +142,7 @@ impl Policy {
 
     /// Whether the coordinator's own replica reads and stores locally, without a message.
     pub fn coordinator_stores(&self) -> bool {
-        !matches!(self, Policy::Quorum(_) | Policy::Stores(_))
+        !matches!(self, Policy::Quorum(_) | Policy::Stores(_) | Policy::Custom(_))
     }
 
     /// The replicas that a leader asks to confirm its leadership; none without a leader.
@@ -167,7 +168,7 @@ impl Policy {
     /// Whether a write is resent until a replica that had no room for it has stored it. Followers always catch up this
     /// way. Quorum coordinators and central stores rely on repair instead.
     pub fn resends_writes(&self) -> bool {
-        !matches!(self, Policy::Quorum(_) | Policy::Stores(_))
+        !matches!(self, Policy::Quorum(_) | Policy::Stores(_) | Policy::Custom(_))
     }
 
     /// Whether replicas never receive writes that they miss in a fault, so that reads stay stale after it.
@@ -185,7 +186,7 @@ impl Policy {
             Policy::Quorum(quorum) => quorum.w,
             Policy::Stores(stores) => stores.awaited(),
             Policy::PrimaryBackup(policy) => policy.awaited(replicas),
-            Policy::Consensus(_) => replicas / 2 + 1,
+            Policy::Consensus(_) | Policy::Custom(_) => replicas / 2 + 1,
             Policy::MultiPrimary(_) | Policy::Gossip(_) | Policy::Single(_) => 1,
         }
     }
@@ -252,4 +253,6 @@ registry! {
     single::Single(SingleSpec),
     /// Central stores: a few stores are written in parallel; a write waits for the first, for k or for all of them.
     stores::Stores(StoresSpec),
+    /// The name of a policy of your own, written in Rust. Only for programs that use edgelag as a library.
+    custom::Custom(CustomSpec),
 }

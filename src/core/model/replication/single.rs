@@ -8,6 +8,7 @@ use super::capabilities::{Capabilities, ReadPath};
 use super::context::PolicyContext;
 use super::effect::{Message, Node};
 use super::exchange::{Exchange, ExchangeKind};
+use super::names::Names;
 use super::replicas::{ConfigError, Placement};
 use crate::base::LocationIx;
 
@@ -27,11 +28,7 @@ impl SingleSpec {
 pub struct Single;
 
 impl Single {
-    pub(super) fn new(
-        _: &SingleSpec,
-        placement: &Placement,
-        _: &dyn Fn(&str) -> Option<LocationIx>,
-    ) -> Result<Single, ConfigError> {
+    pub(super) fn new(_: &SingleSpec, placement: &Placement, _: &Names) -> Result<Single, ConfigError> {
         match placement.count() {
             1 => Ok(Single),
             count => {

@@ -11,6 +11,7 @@ use super::context::{PolicyContext, acknowledge, answer};
 use super::effect::{Delivery, Effect, Message, Node};
 use super::exchange::{Exchange, ExchangeKind, bit};
 use super::isolated::{IsolatedWrite, RoundTrip};
+use super::names::Names;
 use super::replicas::{ConfigError, Placement};
 use crate::base::{LocationIx, Probability, RngStream, Span, Time};
 use crate::dist::Dist;
@@ -92,11 +93,7 @@ pub struct Stores {
 }
 
 impl Stores {
-    pub(super) fn new(
-        spec: &StoresSpec,
-        placement: &Placement,
-        _: &dyn Fn(&str) -> Option<LocationIx>,
-    ) -> Result<Stores, ConfigError> {
+    pub(super) fn new(spec: &StoresSpec, placement: &Placement, _: &Names) -> Result<Stores, ConfigError> {
         let n = placement.count();
         let needed = match spec.ack {
             Ack::First => 1,

@@ -15,6 +15,7 @@ use super::capabilities::{Capabilities, Coupling, Election, ReadPath};
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Node, Timer};
 use super::exchange::{Exchange, ExchangeKind, bit};
+use super::names::Names;
 use super::replicas::{ConfigError, Placement};
 use crate::base::{LocationIx, Span};
 
@@ -37,7 +38,7 @@ impl Consensus {
     pub(super) fn new(
         spec: &ConsensusSpec,
         placement: &Placement,
-        find: &dyn Fn(&str) -> Option<LocationIx>,
+        names: &Names,
     ) -> Result<Consensus, ConfigError> {
         let count = placement.count();
         if count > 64 {
@@ -45,7 +46,7 @@ impl Consensus {
             return Err(ConfigError::new("leader", problem));
         }
         let replica_at = |field, name: &String| {
-            let at = find(name);
+            let at = (names.location)(name);
             let replica = placement.at.iter().position(|&replica| Some(replica) == at);
             replica.map(|replica| replica as u16).ok_or_else(|| {
                 ConfigError::new(field, format!("`{name}` is not one of the namespace's replicas"))

@@ -20,6 +20,7 @@ use super::effect::{Effect, Message, Node, Timer};
 use super::epidemic;
 use super::exchange::{Exchange, ExchangeKind, bit};
 use super::isolated::{IsolatedWrite, RoundTrip};
+use super::names::Names;
 use super::replicas::{ConfigError, Placement};
 use crate::base::LocationIx;
 use crate::stats::HedgeAfter;
@@ -60,12 +61,12 @@ impl Quorum {
     pub(super) fn new(
         spec: &QuorumSpec,
         placement: &Placement,
-        find: &dyn Fn(&str) -> Option<LocationIx>,
+        names: &Names,
     ) -> Result<Quorum, ConfigError> {
         let n = copies(spec, placement)?;
         let regions = match spec.scope {
             Scope::All => None,
-            Scope::Local | Scope::Each => Some(Regions::new(spec, placement, find)?),
+            Scope::Local | Scope::Each => Some(Regions::new(spec, placement, names)?),
         };
         for (name, value) in [("r", spec.r), ("w", spec.w)] {
             if value == 0 || value > n {
@@ -80,7 +81,7 @@ impl Quorum {
             Coordinator::Local => CoordinatorPlace::Local,
             Coordinator::At(name) => {
                 let unknown = || ConfigError::new("coordinator", format!("unknown location `{name}`"));
-                CoordinatorPlace::At(find(name).ok_or_else(unknown)?)
+                CoordinatorPlace::At((names.location)(name).ok_or_else(unknown)?)
             }
         };
         Ok(Quorum {

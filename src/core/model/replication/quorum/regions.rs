@@ -7,6 +7,7 @@ use crate::base::LocationIx;
 use crate::model::replication::context::PolicyContext;
 use crate::model::replication::effect::{Effect, Message, Node};
 use crate::model::replication::exchange::{Exchange, bit};
+use crate::model::replication::names::Names;
 use crate::model::replication::replicas::{ConfigError, Placement};
 
 /// The replicas of each region as a bit set.
@@ -18,7 +19,7 @@ impl Regions {
     pub(super) fn new(
         spec: &QuorumSpec,
         placement: &Placement,
-        find: &dyn Fn(&str) -> Option<LocationIx>,
+        known: &Names,
     ) -> Result<Regions, ConfigError> {
         let replicas_at = |at: LocationIx| {
             let replicas = (0..).zip(&placement.at).filter(|&(_, &replica)| replica == at);
@@ -37,7 +38,7 @@ impl Regions {
                 for names in named {
                     let mut region = 0;
                     for name in names {
-                        let bits = find(name).map_or(0, replicas_at);
+                        let bits = (known.location)(name).map_or(0, replicas_at);
                         let problem = match bits {
                             0 => format!(
                                 "`{name}` is listed in `regions`, but the namespace has no replica there"

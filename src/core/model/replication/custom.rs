@@ -1,0 +1,125 @@
+//! A policy that a program defines with the library. The location of the client coordinates. A write commits when the
+//! policy accepts the acknowledgements that have arrived there.
+
+use std::sync::Arc;
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::capabilities::Capabilities;
+use super::context::{PolicyContext, answer, commit_if};
+use super::custom_trait::{Operation, ReplicationPolicy};
+use super::effect::{Delivery, Effect, Message, Node};
+use super::exchange::{Exchange, ExchangeKind, bit};
+use super::names::Names;
+use super::replicas::{ConfigError, Placement};
+use crate::base::{LocationIx, Span};
+
+/// The name under which a program has given its policy to the library.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+pub struct CustomSpec(pub String);
+
+impl CustomSpec {
+    pub(super) fn named_location(&self) -> Option<&str> {
+        None
+    }
+}
+
+/// A policy that a program defines.
+#[derive(Clone, Debug)]
+pub struct Custom(Arc<dyn ReplicationPolicy>);
+
+impl Custom {
+    pub(super) fn new(
+        spec: &CustomSpec,
+        placement: &Placement,
+        names: &Names,
+    ) -> Result<Custom, ConfigError> {
+        let CustomSpec(name) = spec;
+        let problem = match names.policies.get(name) {
+            Some(policy) if placement.count() <= 64 => return Ok(Custom(Arc::clone(policy))),
+            Some(_) => "a custom policy can have at most 64 replicas".to_owned(),
+            None => format!("there is no policy {name:?}; a program adds its own with `Options::policy`"),
+        };
+        Err(ConfigError::new("", problem))
+    }
+
+    pub(super) fn coordinator(&self, _: ExchangeKind, location: LocationIx, _: &Placement) -> LocationIx {
+        location
+    }
+
+    pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        if exchange.kind == ExchangeKind::Write {
+            return self.send(None, exchange, context);
+        }
+        self.asked(exchange, context.placement, |replica| {
+            context.effects.push(Effect::send(Node::Coordinator, Node::Replica(replica), Message::Read));
+        });
+    }
+
+    pub(super) fn receive(
+        &self,
+        at: Node,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        match (at, message) {
+            (Node::Replica(replica), _) => {
+                answer(replica, message, exchange, context);
+                if message == Message::Store {
+                    self.send(Some(replica), exchange, context);
+                }
+            }
+            _ if exchange.has_enough => {}
+            (_, Message::ReadReply { by, version, read_at }) => {
+                exchange.add_response(by, version, read_at, &mut context.replicas);
+                exchange.has_enough = exchange.responses >= self.asked(exchange, context.placement, |_| {});
+                let Exchange { version, read_at, has_enough, .. } = *exchange;
+                context.effects.extend(has_enough.then_some(Effect::Reply { version, read_at }));
+            }
+            (_, Message::Stored { by }) => {
+                exchange.responded |= bit(by);
+                let replicas = 0..context.placement.count();
+                let acknowledged: Vec<u16> =
+                    replicas.filter(|&it| exchange.responded & bit(it) != 0).collect();
+                let commits = self.0.commits(&Operation::of(exchange, context.placement), &acknowledged);
+                commit_if(commits, exchange, context);
+            }
+            _ => {}
+        }
+    }
+
+    /// Sends a write to the replicas that get it from `sender`. Each has one sender, so no write travels in a circle.
+    fn send(&self, sender: Option<u16>, exchange: &Exchange, context: &mut PolicyContext) {
+        let (write, replicas) = (Operation::of(exchange, context.placement), context.placement.count());
+        for to in 0..replicas {
+            let from = self.0.sender(&write, to);
+            assert!(from.is_none_or(|from| from < replicas), "{:?}: sender {from:?} does not exist", self.0);
+            if from == sender {
+                context.effects.push(Effect::Send {
+                    from: sender.map_or(Node::Coordinator, Node::Replica),
+                    to: Node::Replica(to),
+                    message: Message::Store,
+                    extra_delay: Span::from_nanos_f64(self.0.lag(&write, to).as_nanos() as f64),
+                    delivery: Delivery::Independent,
+                });
+            }
+        }
+    }
+
+    pub(super) fn capabilities(&self) -> Capabilities {
+        Capabilities { resends_missed: true, ..Capabilities::DEFAULT }
+    }
+
+    pub(super) fn asked(&self, exchange: &Exchange, placement: &Placement, ask: impl FnMut(u16)) -> u16 {
+        let (mut replicas, needed) = self.0.read(&Operation::of(exchange, placement));
+        replicas.sort_unstable();
+        replicas.dedup();
+        let exist = replicas.last().is_some_and(|&last| last < placement.count());
+        let is_valid = exist && (1..=replicas.len()).contains(&usize::from(needed));
+        assert!(is_valid, "{:?}: a read cannot wait for {needed} of the replicas {replicas:?}", self.0);
+        replicas.into_iter().for_each(ask);
+        needed
+    }
+}
