@@ -63,7 +63,7 @@ pub use markdown::markdown;
 pub use overview::overview;
 pub use page::{
     COMMON_SCRIPTS, GLOBE_SCRIPT, PAGE, PageContent, PageError, THEME, WORLD_STYLE, csp_hash, embedded, head,
-    page_style_source, world_script,
+    page_sources, world_script,
 };
 pub use parts::{Part, details, formulas, reasons, sentences};
 pub use scenario_input::{InputContent, ScenarioInput};

@@ -115,6 +115,39 @@ fn the_page_fits_all_screens() {
     page.assert_silent();
 }
 
+/// A click on the name of the second system fades the blue lines of the first, not the orange ones. The pointer shows the text
+/// that the SVG has for a point. Each step of the zoom doubles the width.
+#[test]
+fn charts_have_pointer_selection_and_zoom() {
+    let variants = "[variant.short]\n[variant.long]\nnamespace.kv.cache.edge.ttl = '20s'\n";
+    let Some(page) = Opened::new(&format!("{WORLD}{variants}"), "compare") else { return };
+    let chart = "[data-file='staleness_cdf.svg']";
+    let first = |selector: &str| format!("document.querySelector(\"{chart} {selector}\")");
+    page.browser.eval(&format!("{}.closest('details').open = true", first("svg")));
+    let faded = || {
+        let count = |colour| page.texts(&format!("{chart} polyline.faded[stroke='{colour}']")).len();
+        ["#0072B2", "#D55E00"].map(|colour| count(colour) > 0)
+    };
+    for expected in [[true, false], [false, false]] {
+        page.browser.click(&format!("{chart} polyline[stroke='#D55E00'] + text"));
+        assert_eq!(faded(), expected);
+    }
+    page.browser.eval(&format!(
+        "const {{ x, y }} = {}.getBoundingClientRect();
+         {}.dispatchEvent(new MouseEvent('mousemove', {{ clientX: x + 7, clientY: y + 7 }}))",
+        first(".hint:last-child"),
+        first("svg")
+    ));
+    assert_eq!(page.texts("#pointed:not([hidden])"), page.texts(&format!("{chart} .pointed title")));
+    assert_eq!(page.texts(".pointed").len(), 1);
+    let width = || page.browser.eval(&format!("return {}.clientWidth", first("svg"))).as_u64().unwrap();
+    let before = width();
+    page.browser.click(&format!("{chart} + .tools button:enabled"));
+    assert_eq!(width(), 2 * before);
+    page.assert_fits();
+    page.assert_silent();
+}
+
 /// Malicious names and right-to-left names.
 const HOSTILE: [&str; 5] = [
     "<script>alert(1)</script>",
@@ -141,7 +174,7 @@ fn hostile_names_do_no_harm() {
     let scenario = format!("# Question: is {} harmless?\n{scenario}", HOSTILE[0]);
     let Some(page) = Opened::new(&scenario, "compare") else { return };
     let scripts = page.browser.eval("return document.querySelectorAll('script:not([data-file])').length");
-    assert_eq!(scripts.as_u64(), Some(0));
+    assert_eq!(scripts.as_u64(), Some(1), "the page's own");
     assert_eq!(page.text("document.querySelector('h1').textContent"), HOSTILE[0]);
     let headings = page.texts("#answer thead th");
     assert!([HOSTILE[2], HOSTILE[4]].iter().all(|name| headings.iter().any(|it| it == name)), "{headings:?}");

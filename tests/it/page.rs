@@ -1,5 +1,5 @@
-//! The report page: generated from `run.json` and the charts, with the answer of the terminal, and without scripts and
-//! external resources.
+//! The report page: generated from `run.json` and the charts, with the answer of the terminal, and without external
+//! resources.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use sha2::{Digest, Sha256};
@@ -120,16 +120,18 @@ fn a_system_has_one_colour_and_shows_values_at_the_pointer() {
     assert!(folder.text("both/report.html").contains("<title>small: "));
 }
 
-/// The content security policy allows only the page's own style, no script and no requests.
+/// The content security policy allows only the page's own style and script, and no requests.
 #[test]
 fn the_page_allows_no_external_content() {
     let page = small().text("out/report.html");
     let hash = |text: &str| format!("'sha256-{}'", BASE64_STANDARD.encode(Sha256::digest(text.as_bytes())));
-    assert!(!page.contains("<script"));
+    let [script] = between(&page, "<script>", "</script>")[..] else { panic!("there is one script") };
+    assert!(!script.contains("createElement") && !script.contains("innerHTML"), "it draws nothing");
     let [style] = between(&page, "<style>", "</style>")[..] else { panic!("there is one style") };
     let policy = format!(
-        "default-src 'none'; style-src {}; img-src data:; base-uri 'none'; form-action 'none'",
-        hash(style)
+        "default-src 'none'; style-src {}; script-src {}; img-src data:; base-uri 'none'; form-action 'none'",
+        hash(style),
+        hash(script)
     );
     let [written] = between(&page, "Content-Security-Policy\" content=\"", "\"")[..] else {
         panic!("there is one policy")

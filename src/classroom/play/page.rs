@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use edgelag_playground::library;
 use edgelag_report::{
-    COMMON_SCRIPTS, THEME, WORLD_STYLE, csp_hash, embedded, head, page_style_source, world_script,
+    COMMON_SCRIPTS, THEME, WORLD_STYLE, csp_hash, embedded, head, page_sources, world_script,
 };
 use edgelag_scenario::SCHEMA;
 
@@ -38,16 +38,17 @@ pub(super) fn page(start: &Value, engine: Option<&[u8]>) -> String {
     let script = format!("\"use strict\";\n(() => {{\n{scripts}}})();\n");
     let style = [THEME, STYLE, WORLD_STYLE].concat();
     // The report is shown in a frame, which inherits this policy.
+    let [report_style, report_script] = page_sources();
     let (compiled, sources) = match engine {
         Some(_) => ("'wasm-unsafe-eval'", "worker-src blob:"),
         None => ("", "connect-src 'self'"),
     };
     let policy = format!(
-        "default-src 'none'; script-src {} {compiled}; style-src {} {}; img-src data: blob:; {sources}; \
+        "default-src 'none'; script-src {} {report_script} {compiled}; style-src {} {report_style}; \
+         img-src data: blob:; {sources}; \
          frame-src blob:; base-uri 'none'; form-action 'none'",
         csp_hash(&script),
         csp_hash(&style),
-        page_style_source(),
     );
     let document = html! {
         (DOCTYPE)

@@ -5,7 +5,7 @@ mod embedded;
 mod head;
 mod world;
 
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Deserialize;
 use thiserror::Error;
 
@@ -22,11 +22,12 @@ pub use world::{WORLD_STYLE, world_script};
 pub const PAGE: &str = "report.html";
 
 const STYLE: &str = concat!(include_str!("theme.css"), include_str!("style.css"));
+const SCRIPT: &str = include_str!("charts.js");
 
-/// The source expression that the Content Security Policy of the page permits for its style. A page that shows it in a frame
-/// must permit it, too.
-pub fn page_style_source() -> String {
-    csp_hash(STYLE)
+/// The source expressions that the Content Security Policy of the page permits for its style and its script. A page that shows
+/// it in a frame must permit them, too.
+pub fn page_sources() -> [String; 2] {
+    [STYLE, SCRIPT].map(csp_hash)
 }
 
 /// An error in `run.json` that prevents the page from being generated.
@@ -81,9 +82,9 @@ impl PageContent {
     /// The page. `files` contain the pictures.
     pub fn to_html(&self, files: &[ResultFile]) -> Vec<u8> {
         let heading = if self.title.is_empty() { &self.scenario } else { &self.title };
+        let [style, script] = page_sources();
         let policy = format!(
-            "default-src 'none'; style-src {}; img-src data:; base-uri 'none'; form-action 'none'",
-            page_style_source()
+            "default-src 'none'; style-src {style}; script-src {script}; img-src data:; base-uri 'none'; form-action 'none'"
         );
         let (answer, others) = self.parts.split_first().map_or((None, &[][..]), |(a, b)| (Some(a), b));
         let document = html! {
@@ -115,6 +116,11 @@ impl PageContent {
                         }
                         (self.run())
                     }
+                    template { p .tools {
+                        button disabled { "Zoom out" } button { "Zoom in" } "Point for values. Click a colour to select it."
+                    } }
+                    div #pointed hidden dir="auto" {}
+                    script { (PreEscaped(SCRIPT)) }
                 }
             }
         };
