@@ -15,6 +15,8 @@ use crate::lab::load_with;
 use crate::scenario_text::{ScenarioText, scenario};
 
 const SEEDS: u32 = 400;
+/// With these, 93 % and 97 % are 2.9 standard errors from 95 %.
+const MANY_SEEDS: u32 = 1000;
 
 /// The number of seeds whose interval contains each true value.
 fn held<const N: usize>(text: &str, of: impl Fn(&Summary) -> [Estimate; N], truth: [f64; N]) -> [u32; N] {
@@ -214,7 +216,7 @@ fn intervals_of_percentiles_hold_over_many_networks() {
         .readers("SYD GRU LHR", "50/s");
     for text in [quickstart, quorum.text()] {
         let (mut found, mut plain) = (Vec::new(), Vec::new());
-        for seed in 1..=SEEDS {
+        for seed in 1..=MANY_SEEDS {
             let settings = [format!("seed={seed}"), "trials=5".to_owned(), "horizon=60s".to_owned()];
             let scenario = load_with(&text, &settings);
             let outcomes =
@@ -229,17 +231,17 @@ fn intervals_of_percentiles_hold_over_many_networks() {
             plain.push(quantiles(&latencies.iter().collect::<Vec<_>>(), &[0.99])[0]);
         }
         let mean =
-            |estimates: &[Estimate]| estimates.iter().map(|it| it.value).sum::<f64>() / f64::from(SEEDS);
+            |estimates: &[Estimate]| estimates.iter().map(|it| it.value).sum::<f64>() / f64::from(MANY_SEEDS);
         let (truth, of_trials) = (mean(&found), mean(&plain) / 1e9);
         let width = |estimate: &Estimate| estimate.interval.map_or(f64::NAN, |(lo, hi)| hi - lo);
         let squares = |estimates: &[Estimate]| estimates.iter().map(|it| width(it).powi(2)).sum::<f64>();
         let ratio = squares(&plain) / 1e18 / squares(&found);
         let deviation = |it: &Estimate| (it.value / 1e9 - of_trials).powi(2);
-        let error = (plain.iter().map(deviation).sum::<f64>()).sqrt() / f64::from(SEEDS);
+        let error = (plain.iter().map(deviation).sum::<f64>()).sqrt() / f64::from(MANY_SEEDS);
         let held = found.iter().filter(|it| it.interval.is_some_and(|(lo, hi)| lo <= truth && truth <= hi));
         let held = held.count() as u32;
         println!("{truth} s, trials {of_trials} ± {error} s, {held} held, squared widths 1:{ratio:.0}");
-        promised("99th percentile", held);
+        assert!((0.93..=0.97).contains(&(f64::from(held) / f64::from(MANY_SEEDS))), "{held}");
         assert!((truth - of_trials).abs() < 4.0 * error, "{truth} for {of_trials} ± {error}");
         assert!(ratio > 100.0, "{ratio}");
     }
@@ -252,7 +254,7 @@ fn intervals_of_percentiles_hold_over_many_networks() {
 #[ignore = "release: 20 s"]
 fn intervals_contain_the_true_value_if_their_width_ends_the_run() {
     let (mut held, mut trials) = (0, 0);
-    for seed in 1..=SEEDS {
+    for seed in 1..=MANY_SEEDS {
         let text = behind_a_ttl("3600s", "0.05/s").trials(4).text();
         let scenario = load_with(&text, &[format!("seed={seed}")]);
         let until = edgelag_scenario::precision("stale_rate{op=\"read\"} ± 2%", &scenario.cases[0]).unwrap();
@@ -266,5 +268,5 @@ fn intervals_contain_the_true_value_if_their_width_ends_the_run() {
         trials += stale.trials;
     }
     println!("{held} held, {trials} trials");
-    assert!(f64::from(held) >= 0.93 * f64::from(SEEDS), "{held}");
+    assert!(f64::from(held) >= 0.93 * f64::from(MANY_SEEDS), "{held}");
 }
