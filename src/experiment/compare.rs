@@ -66,20 +66,8 @@ impl DifferenceVerdict {
             (Some((lo, hi)), _) if lo <= 0.0 && hi >= 0.0 => DifferenceVerdict::NotSignificant,
             (None, _) => DifferenceVerdict::NotSignificant,
             (Some(_), Better::Neither) => DifferenceVerdict::Differ,
-            (Some((lo, _)), Better::Lower) => {
-                if lo > 0.0 {
-                    DifferenceVerdict::A
-                } else {
-                    DifferenceVerdict::B
-                }
-            }
-            (Some((lo, _)), Better::Higher) => {
-                if lo > 0.0 {
-                    DifferenceVerdict::B
-                } else {
-                    DifferenceVerdict::A
-                }
-            }
+            (Some((lo, _)), better) if (lo > 0.0) == (better == Better::Lower) => DifferenceVerdict::A,
+            (Some(_), _) => DifferenceVerdict::B,
         }
     }
 }
@@ -126,6 +114,12 @@ pub fn compare(outcomes: &[CaseTrials], summary: &Summary) -> Comparison {
             rows.push(Compared { a: a.clone(), b: b.clone(), difference, verdict, unanswered: None });
         }
         unanswered::mark(&mut rows[first_row..]);
+        // A closed loop asks less during a fault, so fewer of its operations fail or wait.
+        let is_closed = |outcome: &CaseTrials| outcome.case.closed_loop_clients().next().is_some();
+        let can_fail = rows[first_row..].iter().any(|row| row.unanswered.is_some());
+        for row in rows[first_row..].iter_mut().filter(|_| can_fail && is_closed(first) != is_closed(other)) {
+            row.withdraw_verdict();
+        }
     }
     Comparison { rows }
 }

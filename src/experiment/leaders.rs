@@ -1,7 +1,7 @@
 //! The best of several cases in one metric, and the cases without a significant difference from it.
 
 use super::solve::over_first;
-use super::{EVERYWHERE, Row, Summary, better};
+use super::{ENOUGH_ANSWERED, EVERYWHERE, Row, Summary, better};
 use edgelag_core::case::Better;
 use edgelag_core::stats::{InterimAnalyses, interim_difference};
 
@@ -41,14 +41,11 @@ pub fn leaders<'r>(rows: &[&'r Row]) -> Option<Leaders<'r>> {
     Some(Leaders { best, equal, worse })
 }
 
-/// A case that answers a smaller share of its operations cannot be the best in metrics that ignore these failures.
-const MIN_AVAILABILITY: f64 = 0.99;
-
 /// The availabilities that are too low for a comparison with other cases, the lowest first.
 pub fn low_availabilities(summary: &Summary) -> Vec<&Row> {
     let is_too_low = |row: &&Row| {
         (row.metric, row.location.as_str()) == ("availability", EVERYWHERE)
-            && row.estimate.value < MIN_AVAILABILITY
+            && row.estimate.value < ENOUGH_ANSWERED
     };
     let mut rows: Vec<&Row> = summary.rows.iter().filter(is_too_low).collect();
     rows.sort_by(|a, b| a.estimate.value.total_cmp(&b.estimate.value));

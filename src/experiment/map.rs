@@ -36,6 +36,8 @@ pub struct Map {
     pub recoveries: Vec<Recovery>,
     /// The operations before, during and after the faults; empty without faults.
     pub phases: Vec<FaultPhase>,
+    /// Whether clients of the case wait for an answer before their next operation.
+    pub has_closed_loop: bool,
 }
 
 /// A location and its role in a namespace.
@@ -107,6 +109,7 @@ pub fn maps(outcome: &CaseTrials) -> Vec<Map> {
             measured_from: case.warmup.since(Time::ZERO).as_secs_f64(),
             trials: outcome.trials.len() as u32,
             phases: fault_phases(outcome, at, &faults),
+            has_closed_loop: case.closed_loop_clients().next().is_some(),
             faults,
             recoveries: recoveries(outcome, at),
         }

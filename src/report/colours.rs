@@ -2,6 +2,7 @@
 
 use super::Report;
 use super::chart::Tint;
+use super::overview::distinct;
 use super::tradeoff::{reads, unbeaten};
 use super::verdict::winners;
 use edgelag_experiment::{EVERYWHERE, PointStatus};
@@ -23,12 +24,8 @@ impl<'r> Colours<'r> {
             named.extend(winners(report));
             named.extend(unbeaten(&reads(report)).map(|case| case.system));
         }
-        let mut chosen: Vec<(&str, &str)> = Vec::new();
-        for system in named.into_iter().chain(all()) {
-            if chosen.len() < Tint::SYSTEMS && !chosen.contains(&system) {
-                chosen.push(system);
-            }
-        }
+        let mut chosen = distinct(named.into_iter().chain(all().take(Tint::SYSTEMS)));
+        chosen.truncate(Tint::SYSTEMS);
         Colours(all().filter(|system| chosen.contains(system)).collect())
     }
 

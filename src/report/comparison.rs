@@ -4,8 +4,8 @@ use std::fmt::Write;
 
 use super::Report;
 use super::cost::namespace_label;
-use super::format::{dollars, format_estimate, percent, percentage_points, seconds, short};
-use super::key_metrics::{KEY_METRICS, KeyMetric, Quantity};
+use super::format::{format_estimate, percent, percentage_points};
+use super::key_metrics::{KEY_METRICS, KeyMetric, Quantity, format_quantity};
 use edgelag_core::stats::{Difference, Estimate};
 use edgelag_experiment::{
     Compared, DifferenceVerdict, ENOUGH_ANSWERED, EVERYWHERE, FailingVariant, Unanswered,
@@ -145,9 +145,7 @@ pub(super) fn format_difference(difference: &Difference, quantity: Quantity) -> 
     let interval = if value < 0.0 { interval.map(|(lo, hi)| (-hi, -lo)) } else { interval };
     let format_value = match quantity {
         Quantity::Share => percentage_points,
-        Quantity::Seconds => seconds,
-        Quantity::Count => short,
-        Quantity::Dollars => dollars,
+        other => format_quantity(other),
     };
     format_estimate(&Estimate { value: value.abs(), interval, trials: 0, n: 0 }, format_value)
 }

@@ -6,6 +6,7 @@ use super::colours::Colours;
 use super::comparison_heat;
 use super::cost::namespace_label;
 use super::key_metrics::{KEY_METRICS, KeyMetric, Quantity, capitalised};
+use super::overview::distinct;
 use edgelag_core::case::Better;
 use edgelag_experiment::{Compared, DifferenceVerdict, EVERYWHERE, better};
 
@@ -16,12 +17,7 @@ const MAX_DOTS: usize = 4;
 pub(super) fn content(report: &Report, colours: &Colours) -> (&'static str, String, Vec<Panel>) {
     let rows = report.comparison.map_or(&[][..], |comparison| &comparison.rows);
     let overall_rows: Vec<&Compared> = rows.iter().filter(|row| row.a.location == EVERYWHERE).collect();
-    let mut variants: Vec<&str> = Vec::new();
-    for row in &overall_rows {
-        if !variants.contains(&row.b.case.as_str()) {
-            variants.push(&row.b.case);
-        }
-    }
+    let variants = distinct(overall_rows.iter().map(|row| &row.b.case));
     match overall_rows.first() {
         Some(first) if variants.len() > MAX_DOTS => (
             "Key figures of all variants",
@@ -44,12 +40,7 @@ pub(super) fn content(report: &Report, colours: &Colours) -> (&'static str, Stri
 /// One panel for each key metric in which variants differ, with a row for each variant and a colour for each
 /// namespace.
 fn panels(overall_rows: &[&Compared], colours: &Colours) -> Vec<Panel> {
-    let mut namespaces: Vec<&str> = Vec::new();
-    for row in overall_rows {
-        if !namespaces.contains(&row.a.namespace.as_str()) {
-            namespaces.push(&row.a.namespace);
-        }
-    }
+    let namespaces = distinct(overall_rows.iter().map(|row| row.a.namespace.as_str()));
     let panel = |key_metric: &KeyMetric| {
         let metric_rows =
             overall_rows.iter().filter(|row| [row.a.op, row.a.metric, row.a.stat] == key_metric.key);

@@ -1,7 +1,8 @@
 //! The monthly cost and its breakdown.
 
 use super::Report;
-use super::format::{dollars, format_estimate, percent};
+use super::format::{dollars, format_estimate, join_names, percent};
+use edgelag_core::model::price::CostItem;
 use edgelag_experiment::{EVERYWHERE, Row};
 
 /// The metric of cost rows.
@@ -10,8 +11,8 @@ pub(super) const COST: &str = "cost";
 /// Smaller shares of a bill are printed as "below 0.1 %".
 const SMALLEST_SHARE: f64 = 0.001;
 
-/// One line for each case and namespace with prices, the largest part first; `None` without prices.
-pub(super) fn costs(report: &Report) -> Option<String> {
+/// One line for each case and namespace with prices, the largest part first.
+pub(super) fn costs(report: &Report) -> Vec<String> {
     let mut lines = Vec::new();
     for total in totals(report) {
         let mut parts: Vec<&Row> = parts(report, total).filter(|row| row.estimate.value > 0.0).collect();
@@ -30,7 +31,7 @@ pub(super) fn costs(report: &Report) -> Option<String> {
         let separator = if breakdown.is_empty() { "" } else { "; " };
         lines.push(format!("monthly cost of {}: {amount}{separator}{breakdown}", row_label(total)));
     }
-    (!lines.is_empty()).then(|| lines.join("\n"))
+    lines
 }
 
 /// The rows with the total of each bill.
@@ -46,6 +47,12 @@ pub(super) fn parts<'r>(report: &'r Report, total: &'r Row) -> impl Iterator<Ite
     report.summary.rows.iter().filter(is_part_of_bill)
 }
 
+/// Whether a bill has a price for the bytes that are read. Without one, it can be many times too low.
+pub(super) fn has_traffic(report: &Report, total: &Row) -> bool {
+    parts(report, total)
+        .any(|part| [CostItem::Egress, CostItem::OriginBytes].map(CostItem::name).contains(&part.op))
+}
+
 /// The display name of a part of a bill.
 pub(super) fn part_label(part: &str) -> String {
     part.replace("origin_", "origin ")
@@ -58,6 +65,5 @@ pub(super) fn namespace_label(name: &str) -> &str {
 
 /// The display name of a row: its case, if any, and its namespace.
 pub(super) fn row_label(row: &Row) -> String {
-    let parts = [row.case.as_str(), namespace_label(&row.namespace)];
-    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" · ")
+    join_names(&row.case, namespace_label(&row.namespace))
 }

@@ -1,14 +1,33 @@
 //! Operations before, during and after faults as a table.
 
 use super::Report;
+use super::figures::city;
 use super::format::{percent, seconds, short};
 use super::grid::{Cell, Grid};
-use super::overview::short_label;
+use super::overview::{by_location, short_label};
+use super::tradeoff::ANSWERED;
+use super::verdict::list;
 use edgelag_core::stats::Estimate;
-use edgelag_experiment::{Curves, FaultPhase, Map};
+use edgelag_experiment::{Curves, FaultPhase, Map, Row};
 
 /// With more cases and namespaces than this, there is no table.
 const MAX_GROUPS: usize = 4;
+
+/// The locations at which reads fail, the worst first; one line for each case and namespace. Locations have no figures
+/// by time, so the shares cover the whole run.
+pub(super) fn failing_locations(report: &Report) -> Vec<String> {
+    let line = |curves: &Curves| {
+        let mut rows = by_location(report, curves, ANSWERED)?;
+        rows.retain(|row| row.estimate.value < 1.0);
+        rows.sort_by(|a, b| a.estimate.value.total_cmp(&b.estimate.value));
+        let describe =
+            |row: &&Row| format!("{} ({})", city(&row.location), percent(1.0 - row.estimate.value));
+        let locations = list(&rows.iter().map(describe).collect::<Vec<_>>());
+        let label = short_label(report, curves);
+        (!rows.is_empty()).then(|| format!("{label}: over the whole run, reads fail in {locations}"))
+    };
+    report.curves.iter().filter_map(line).collect()
+}
 
 /// The table; `None` without faults, and with many cases.
 pub(super) fn fault_phases_table(report: &Report) -> Option<Grid> {

@@ -10,12 +10,15 @@ mod sweep;
 mod timeline;
 mod tradeoff;
 
+pub(crate) use map::city;
+
 use super::Report;
 use super::chart::{
     Axis, Dot, DotGroup, Dots, Figure, Lines, Order, Panel, Scale, Series, Shape, Tint, Unit,
 };
 use super::colours::Colours;
 use super::comparison_chart;
+use super::format::join_names;
 use super::overview::{curve_name, namespaces};
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment::{CurvePoint, Curves, EVERYWHERE, Row};
@@ -90,14 +93,6 @@ pub(super) fn lines(x: Axis, y: Axis, mut series: Vec<Series>) -> Option<Lines> 
 
 pub(super) fn axis(label: &str, scale: Scale, unit: Unit) -> Axis {
     Axis { label: label.to_owned(), scale, unit, range: None }
-}
-
-fn join_names(name: &str, detail: &str) -> String {
-    match (name, detail) {
-        ("", detail) => detail.to_owned(),
-        (name, "") => name.to_owned(),
-        (name, detail) => format!("{name} · {detail}"),
-    }
 }
 
 fn curve(name: String, tint: Tint, points: &[CurvePoint], shape: Shape) -> Series {

@@ -13,6 +13,11 @@ pub(super) fn csv_number_short(value: f64) -> String {
     rounded(value, 6)
 }
 
+/// For CSV: the ends of an interval; empty cells without one.
+pub(super) fn csv_interval(interval: Option<(f64, f64)>, format_value: fn(f64) -> String) -> [String; 2] {
+    interval.map_or_else(Default::default, |(lo, hi)| [lo, hi].map(format_value))
+}
+
 /// Seconds with nanosecond precision, for exact bounds of cumulative counts.
 pub(super) fn instant(value: f64) -> String {
     ((value * 1e9).round() / 1e9).to_string()
@@ -190,6 +195,12 @@ pub(super) fn csv_text(name: &str) -> String {
         true => format!("'{name}"),
         false => name.to_owned(),
     }
+}
+
+/// Two names as one; either may be empty.
+pub(super) fn join_names(name: &str, detail: &str) -> String {
+    let separator = if name.is_empty() || detail.is_empty() { "" } else { " · " };
+    format!("{name}{separator}{detail}")
 }
 
 #[cfg(test)]

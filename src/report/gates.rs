@@ -74,8 +74,8 @@ const MAX_OF_GATE: usize = 3;
 /// Of more cases with the same verdict than this, only the count is listed.
 const MAX_NAMES: usize = 6;
 
-/// The verdicts, one line for each estimate; if there are many, one line for each gate. `None` without gates.
-pub(super) fn gates(report: &Report) -> Option<String> {
+/// The verdicts, one line for each estimate; if there are many, one line for each gate.
+pub(super) fn gates(report: &Report) -> Vec<String> {
     let line = |results: &[GateResult]| {
         let worst = results.iter().max_by(|a, b| by_badness(a, b));
         let worst = worst.expect("a part of a list is not empty");
@@ -92,12 +92,11 @@ pub(super) fn gates(report: &Report) -> Option<String> {
     let groups: Vec<&[GateResult]> = of_gate
         .flat_map(|results| results.chunks(if results.len() > MAX_OF_GATE { results.len() } else { 1 }))
         .collect();
-    let lines: Vec<String> = match groups.len() {
-        0 => return None,
-        1..=MAX_LINES => groups.into_iter().map(line).collect(),
-        _ => verdicts_by_gate(report.gates),
-    };
-    Some(lines.join("\n"))
+    if groups.len() > MAX_LINES {
+        verdicts_by_gate(report.gates)
+    } else {
+        groups.into_iter().map(line).collect()
+    }
 }
 
 /// The measured value, and the reason if the verdict is inconclusive.

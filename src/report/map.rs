@@ -1,7 +1,7 @@
 //! The tables of locations, links, faults and recoveries.
 
 use super::csv_table::csv;
-use super::format::{csv_number, csv_text};
+use super::format::{csv_interval, csv_number, csv_text};
 use super::{Report, ResultFile};
 use edgelag_core::base::geography::Coordinates;
 use edgelag_core::stats::Estimate;
@@ -67,8 +67,7 @@ fn recoveries(report: &Report) -> Vec<u8> {
     table(report, "recovery.csv", |map| {
         let rows = map.recoveries.iter().map(|recovery| {
             let Estimate { value, interval, trials, n } = recovery.estimate;
-            let (lo, hi) =
-                interval.map_or_else(Default::default, |(lo, hi)| (csv_number(lo), csv_number(hi)));
+            let [lo, hi] = csv_interval(interval, csv_number);
             vec![
                 csv_text(&recovery.fault),
                 recovery.kind.to_owned(),

@@ -24,8 +24,9 @@ pub fn markdown(report: &Report) -> String {
     if let Some(table) = answer.table {
         let _ = writeln!(text, "\n{}", table.to_markdown());
     }
-    if let Some(gates) = gates(report) {
-        let verdicts = gates.lines().map(|verdict| format!("\n- {}", escape_markdown(verdict)));
+    let gates = gates(report);
+    if !gates.is_empty() {
+        let verdicts = gates.iter().map(|verdict| format!("\n- {}", escape_markdown(verdict)));
         text += &verdicts.chain(["\n".to_owned()]).collect::<String>();
     }
     text

@@ -3,7 +3,7 @@
 use super::Report;
 use super::beyond_limits::is_beyond;
 use super::comparison::short_verdict;
-use super::format::{format_estimate, percent};
+use super::format::{format_estimate, join_names, percent};
 use super::grid::{Cell, Grid};
 use super::key_metrics::{KEY_METRICS, KeyMetric, Quantity, format_metric};
 use super::server_load::saturated;
@@ -109,8 +109,20 @@ fn find_row<'r>(report: &'r Report, curves: &Curves, key_metric: &KeyMetric) -> 
     })
 }
 
+/// The estimates of each location; `None` unless there are several.
+pub(super) fn by_location<'r>(report: &'r Report, curves: &Curves, key: [&str; 3]) -> Option<Vec<&'r Row>> {
+    let own = report
+        .summary
+        .rows
+        .iter()
+        .filter(|row| (&row.case, &row.namespace) == (&curves.case, &curves.namespace));
+    let rows: Vec<&Row> =
+        own.filter(|row| row.location != EVERYWHERE && [row.op, row.metric, row.stat] == key).collect();
+    (rows.len() > 1).then_some(rows)
+}
+
 /// Whether a row has the operation, metric and statistic `key`, over all locations.
-fn is_of(row: &Row, key: [&str; 3]) -> bool {
+pub(super) fn is_of(row: &Row, key: [&str; 3]) -> bool {
     [row.op, row.metric, row.stat] == key && row.location == EVERYWHERE
 }
 
@@ -125,17 +137,22 @@ fn best_rows<'r>(report: &'r Report, key_metric: &KeyMetric) -> Vec<&'r Row> {
 
 /// The names of all namespaces, in the order of the cases.
 pub(super) fn namespaces<'r>(report: &Report<'r>) -> Vec<&'r str> {
-    let mut names: Vec<&str> = Vec::new();
-    for curves in report.curves {
-        if !names.contains(&curves.namespace.as_str()) {
-            names.push(&curves.namespace);
+    distinct(report.curves.iter().map(|curves| curves.namespace.as_str()))
+}
+
+/// Each item once, in the order of its first occurrence.
+pub(super) fn distinct<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
+    let mut seen = Vec::new();
+    for item in items {
+        if !seen.contains(&item) {
+            seen.push(item);
         }
     }
-    names
+    seen
 }
 
 /// Ranks the cases by a metric (operation, name and statistic). Leaves out cases with many failures that the metric
-/// ignores, systems beyond their published limits, those whose servers cannot keep up, and those that fail a gate, unless
+/// ignores, systems beyond their published limits, closed loops among open ones, those whose servers cannot keep up, and those that fail a gate, unless
 /// all do.
 pub(super) fn ranking<'r>(report: &'r Report, namespace: &str, key: [&str; 3]) -> Option<Leaders<'r>> {
     let (unavailable, saturated) = (low_availabilities(report.summary), saturated(report));
@@ -150,11 +167,18 @@ pub(super) fn ranking<'r>(report: &'r Report, namespace: &str, key: [&str; 3]) -
         let is_own = |low: &&&Row| (&low.case, &low.namespace) == (&row.case, &row.namespace);
         !unavailable.iter().filter(is_own).any(|low| is_distorted(low))
             && !is_beyond(report, &row.case, &row.namespace)
+            && !is_closed_among_open(report, &row.case)
             && !saturated.iter().any(|full| full.case == row.case)
             && (!any_passes || !fails_a_gate(report, &row.case))
     };
     let rows = report.summary.rows.iter().filter(|row| is_of(row, key) && row.namespace == namespace);
     leaders(&rows.filter(is_available).collect::<Vec<_>>())
+}
+
+/// Whether the case is a closed loop with faults, and others are open. It asks less during a fault, so its shares look better.
+pub(super) fn is_closed_among_open(report: &Report, case: &str) -> bool {
+    report.maps.iter().any(|map| map.has_closed_loop && !map.faults.is_empty() && map.case == case)
+        && report.maps.iter().any(|map| !map.has_closed_loop)
 }
 
 /// Whether a gate of the case fails.
@@ -174,18 +198,12 @@ pub(super) fn short_label(report: &Report, curves: &Curves) -> String {
 pub(super) fn curve_name(report: &Report, curves: &Curves) -> String {
     let differs =
         |field: fn(&Curves) -> &str| report.curves.iter().any(|other| field(other) != field(curves));
-    let parts: Vec<&str> = [
-        differs(|c| &c.case).then_some(curves.case.as_str()),
-        differs(|c| &c.namespace).then_some(curves.namespace.as_str()),
-    ]
-    .into_iter()
-    .flatten()
-    .collect();
-    parts.join(" · ")
+    let case = if differs(|c| &c.case) { &*curves.case } else { "" };
+    join_names(case, if differs(|c| &c.namespace) { &curves.namespace } else { "" })
 }
 
-/// The causes of stale reads, one line for each case and namespace; `None` without stale reads.
-pub(super) fn causes(report: &Report) -> Option<String> {
+/// The causes of stale reads, one line for each case and namespace with any.
+pub(super) fn causes(report: &Report) -> Vec<String> {
     let lines = report.curves.iter().filter_map(|curves| {
         let mut observed: Vec<_> = curves.causes.iter().filter(|point| point.count > 0).collect();
         observed.sort_by_key(|point| std::cmp::Reverse(point.count));
@@ -198,15 +216,9 @@ pub(super) fn causes(report: &Report) -> Option<String> {
         (!shares.is_empty())
             .then(|| format!("causes of stale reads in {}: {}", group_label(curves), shares.join(", ")))
     });
-    join_lines(lines)
+    lines.collect()
 }
 
 fn group_label(curves: &Curves) -> String {
-    let parts = [curves.case.as_str(), curves.namespace.as_str()];
-    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" · ")
-}
-
-fn join_lines(lines: impl Iterator<Item = String>) -> Option<String> {
-    let lines: Vec<String> = lines.collect();
-    (!lines.is_empty()).then(|| lines.join("\n"))
+    join_names(&curves.case, &curves.namespace)
 }

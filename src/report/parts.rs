@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::cost::costs;
 use super::details::{sessions, write_visibility};
-use super::fault_phases::fault_phases_table;
+use super::fault_phases::{failing_locations, fault_phases_table};
 use super::futures::{futures_table, regret_table};
 use super::grid::{Grid, escape_markdown};
 use super::overview::{MAX_ROWS, causes, key_metrics_table};
@@ -38,9 +38,11 @@ pub struct Part {
 }
 
 impl Part {
-    fn text(title: &str, text: Option<String>) -> Option<Part> {
-        let lines = text?.lines().map(str::to_owned).collect();
-        Some(Part { title: title.to_owned(), lines, ..Part::default() })
+    /// `None` without any text.
+    fn text(title: &str, texts: impl IntoIterator<Item = String>) -> Option<Part> {
+        let mut lines = Vec::new();
+        texts.into_iter().for_each(|text| lines.extend(text.lines().map(str::to_owned)));
+        (!lines.is_empty()).then(|| Part { title: title.to_owned(), lines, ..Part::default() })
     }
 
     fn table(title: &str, table: Option<Grid>) -> Option<Part> {
@@ -104,7 +106,8 @@ pub fn reasons(report: &Report) -> Vec<Part> {
         unless_solved(Part::text("Saturated servers", server_load(report, SATURATED))),
         // The table of `solve` has the verdicts.
         unless_solved(Part::text("Gates", gates::gates(report))),
-        Part::table("Before, during and after faults", fault_phases_table(report)),
+        Part::table("Before, during and after faults", fault_phases_table(report))
+            .map(|part| Part { lines: failing_locations(report), ..part }),
         unless_solved(Part::table("Uncertain inputs", futures_table(report))),
         Part::table("If the forecast is wrong", report.solved.and_then(regret_table)),
     ];
@@ -113,7 +116,7 @@ pub fn reasons(report: &Report) -> Vec<Part> {
 
 /// Everything else that was measured.
 pub fn details(report: &Report) -> Vec<Part> {
-    let is_busy = report.solved.is_none() && server_load(report, SATURATED).is_some();
+    let is_busy = report.solved.is_none() && !server_load(report, SATURATED).is_empty();
     let parts = [
         Part::text("Confidence", report.solved.map(confidence_note)),
         report.solved.and_then(|_| Part::text("Gates", gates::gates(report))),

@@ -5,14 +5,12 @@ use super::cost::row_label;
 use super::format::{format_estimate, percent, seconds};
 use edgelag_experiment::{EVERYWHERE, Row};
 
-/// One line for each case and namespace in which read-backs returned old values; `None` without any.
-pub(super) fn read_backs(report: &Report) -> Option<String> {
+/// One line for each case and namespace in which read-backs returned old values.
+pub(super) fn read_backs(report: &Report) -> Vec<String> {
     let is_stale = |row: &&Row| {
         row.metric == "stale_read_backs" && row.location == EVERYWHERE && row.estimate.value > 0.0
     };
-    let lines: Vec<String> =
-        report.summary.rows.iter().filter(is_stale).map(|row| line(report, row)).collect();
-    (!lines.is_empty()).then(|| lines.join("\n"))
+    report.summary.rows.iter().filter(is_stale).map(|row| line(report, row)).collect()
 }
 
 fn line(report: &Report, stale: &Row) -> String {

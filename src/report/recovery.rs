@@ -5,11 +5,10 @@ use super::cost::row_label;
 use super::format::{format_estimate, percent, seconds, short};
 use edgelag_experiment::Row;
 
-/// The recovery time and the surge of requests to the origin; `None` without faults.
-pub(super) fn recovery_lines(report: &Report) -> Option<String> {
+/// The recovery time and the surge of requests to the origin.
+pub(super) fn recovery_lines(report: &Report) -> Vec<String> {
     let recoveries = report.summary.rows.iter().filter(|row| (row.metric, row.stat) == ("recovery", "p50"));
-    let lines: Vec<String> = recoveries.map(|row| line(report, row)).collect();
-    (!lines.is_empty()).then(|| lines.join("\n"))
+    recoveries.map(|row| line(report, row)).collect()
 }
 
 fn line(report: &Report, recovery: &Row) -> String {

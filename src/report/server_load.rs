@@ -18,8 +18,8 @@ pub(super) fn saturated<'r>(report: &'r Report) -> Vec<&'r Row> {
     full
 }
 
-/// The location with the highest utilisation in each case, if it is at least `from`; `None` if there is none.
-pub(super) fn server_load(report: &Report, from: f64) -> Option<String> {
+/// The location with the highest utilisation in each case, if it is at least `from`.
+pub(super) fn server_load(report: &Report, from: f64) -> Vec<String> {
     let server_rows = || report.summary.rows.iter().filter(|row| row.namespace == EVERY_NAMESPACE);
     let mut cases: Vec<&str> = server_rows().map(|row| &*row.case).collect();
     cases.dedup();
@@ -42,11 +42,10 @@ pub(super) fn server_load(report: &Report, from: f64) -> Option<String> {
         ))
     });
     let mut lines: Vec<String> = lines.collect();
-    let is_full = |row: &Row| row.metric == "utilisation" && row.estimate.value >= FULL;
-    if server_rows().any(is_full) {
+    if !saturated(report).is_empty() {
         let warning =
             "Some servers are always busy. If nothing limits their queues, latencies grow with the horizon.";
         lines.push(warning.to_owned());
     }
-    (!lines.is_empty()).then(|| lines.join("\n"))
+    lines
 }

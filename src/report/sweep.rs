@@ -2,7 +2,7 @@
 
 use super::Report;
 use super::csv_table::csv_by_axes;
-use super::format::{csv_number, csv_text};
+use super::format::{csv_interval, csv_number, csv_text};
 use super::key_metrics::KEY_METRICS;
 use edgelag_core::case::Axis;
 use edgelag_experiment::{EVERYWHERE, Row, is_selected};
@@ -18,8 +18,7 @@ pub(super) fn table(report: &Report) -> Vec<u8> {
         }));
         line.extend([csv_text(&row.namespace), csv_text(&row.location)]);
         line.extend([row.op, row.metric, row.stat].map(str::to_owned));
-        let (lo, hi) =
-            row.estimate.interval.map_or_else(Default::default, |(lo, hi)| (csv_number(lo), csv_number(hi)));
+        let [lo, hi] = csv_interval(row.estimate.interval, csv_number);
         line.extend([csv_number(row.estimate.value), row.unit.to_owned(), lo, hi]);
         line.extend([row.estimate.trials.to_string(), row.estimate.n.to_string()]);
         line

@@ -2,7 +2,7 @@
 
 use super::comparison::verdict_cell;
 use super::csv_table::csv;
-use super::format::{csv_number, csv_number_short, csv_text, instant};
+use super::format::{csv_interval, csv_number, csv_number_short, csv_text, instant};
 use super::gates::table as gates;
 use super::{Report, ResultFile, map, solve, sweep, theory};
 use edgelag_core::stats::Estimate;
@@ -11,29 +11,23 @@ use edgelag_experiment::{Comparison, Curves, EVERY_NAMESPACE, EVERYWHERE};
 /// All tables.
 pub(super) fn tables(report: &Report) -> Vec<ResultFile> {
     let comparison = report.comparison.map(|rows| ("comparison.csv".to_owned(), comparison(rows)));
+    let named = |name: &str, table: fn(&Report) -> Vec<u8>| (name.to_owned(), table(report));
     let run_tables = [
-        ("summary.csv".to_owned(), summary(report)),
-        ("latency_cdf.csv".to_owned(), latency_cdf(report)),
-        ("staleness_cdf.csv".to_owned(), staleness_cdf(report)),
-        ("visibility.csv".to_owned(), visibility(report)),
-        ("propagation.csv".to_owned(), propagation(report)),
-        ("causes.csv".to_owned(), causes(report)),
-        ("timeline.csv".to_owned(), timeline(report)),
-        ("spread.csv".to_owned(), spread(report)),
+        named("summary.csv", summary),
+        named("latency_cdf.csv", latency_cdf),
+        named("staleness_cdf.csv", staleness_cdf),
+        named("visibility.csv", visibility),
+        named("propagation.csv", propagation),
+        named("causes.csv", causes),
+        named("timeline.csv", timeline),
+        named("spread.csv", spread),
     ];
-    let gates = (!report.gates.is_empty()).then(|| ("gates.csv".to_owned(), gates(report)));
-    let theory = (!report.theory.is_empty()).then(|| (theory::THEORY.to_owned(), theory::table(report)));
-    let sweep = (!report.axes.is_empty()).then(|| ("sweep.csv".to_owned(), sweep::table(report)));
+    let gates = (!report.gates.is_empty()).then(|| named("gates.csv", gates));
+    let theory = (!report.theory.is_empty()).then(|| named(theory::THEORY, theory::table));
+    let sweep = (!report.axes.is_empty()).then(|| named("sweep.csv", sweep::table));
     let solved = report.solved.map(|solved| solve::table(report, solved));
-    comparison
-        .into_iter()
-        .chain(solved)
-        .chain(gates)
-        .chain(sweep)
-        .chain(run_tables)
-        .chain(theory)
-        .chain(map::tables(report))
-        .collect()
+    let first = [comparison, solved, gates, sweep].into_iter().flatten();
+    first.chain(run_tables).chain(theory).chain(map::tables(report)).collect()
 }
 
 fn comparison(Comparison { rows }: &Comparison) -> Vec<u8> {
@@ -43,8 +37,7 @@ fn comparison(Comparison { rows }: &Comparison) -> Vec<u8> {
         line.extend([a.op, a.metric, a.stat, a.unit].map(str::to_owned));
         line.extend([csv_text(&a.case), csv_text(&b.case)]);
         line.extend([a.estimate.value, b.estimate.value, difference.value].map(csv_number));
-        let (lo, hi) =
-            difference.interval.map_or_else(Default::default, |(lo, hi)| (csv_number(lo), csv_number(hi)));
+        let [lo, hi] = csv_interval(difference.interval, csv_number);
         let needed = difference.additional_trials.map_or_else(String::new, |more| more.to_string());
         line.extend([lo, hi, verdict_cell(row), needed]);
         line
@@ -194,8 +187,7 @@ fn line(
     line.extend(key);
     line.push(format_value(estimate.value));
     line.extend(unit.map(str::to_owned));
-    let (lo, hi) =
-        estimate.interval.map_or_else(Default::default, |(lo, hi)| (format_value(lo), format_value(hi)));
+    let [lo, hi] = csv_interval(estimate.interval, format_value);
     line.extend([lo, hi, estimate.trials.to_string(), estimate.n.to_string()]);
     line
 }

@@ -7,11 +7,7 @@ use super::overview::curve_name;
 use super::verdict::READ_LATENCY;
 use edgelag_core::base::math::hypot;
 use edgelag_core::stats::Estimate;
-use edgelag_experiment::{EVERYWHERE, Row};
-
-/// With a lower share of answered reads, latency and staleness are not comparable: a store that fails answers only the
-/// easy reads.
-const MIN_ANSWERED: f64 = 0.99;
+use edgelag_experiment::{ENOUGH_ANSWERED, EVERYWHERE, Row};
 
 /// The reads of one system.
 #[derive(Clone, Debug)]
@@ -28,7 +24,7 @@ pub(super) struct CaseReads<'r> {
 }
 
 pub(super) const STALE: [&str; 3] = ["read", "stale_rate", "rate"];
-const ANSWERED: [&str; 3] = ["read", "availability", "rate"];
+pub(super) const ANSWERED: [&str; 3] = ["read", "availability", "rate"];
 
 /// The reads of all systems that have any.
 pub(super) fn reads<'r>(report: &'r Report) -> Vec<CaseReads<'r>> {
@@ -97,7 +93,7 @@ fn point(case: &CaseReads, cases: &[CaseReads], tint: Tint) -> ScatterPoint {
 }
 
 fn is_comparable(case: &CaseReads) -> bool {
-    case.answered >= MIN_ANSWERED
+    case.answered >= ENOUGH_ANSWERED
 }
 
 /// Whether `one` is at least as fast and as fresh as `other`, and significantly better in one of them. Cases that answer

@@ -1,13 +1,14 @@
 //! The answer in a few sentences: how stale reads are, how long they take, and why; of several cases, the best ones.
 
+use super::cost::has_traffic;
 use super::format::{dollars, format_estimate, formatter, percent, seconds};
 use super::key_metrics::latency;
-use super::overview::{fails_a_gate, namespaces, ranking};
+use super::overview::{fails_a_gate, is_closed_among_open, is_of, namespaces, ranking};
 use super::server_load::saturated;
 use super::split_median::split_median;
 use super::{Report, beyond_limits};
 use edgelag_core::truth::Cause;
-use edgelag_experiment::{Curves, EVERYWHERE, Leaders, Row, low_availabilities};
+use edgelag_experiment::{Curves, Leaders, Row, low_availabilities};
 
 /// Namespaces with a verdict of their own; the table has all.
 const MAX_NAMESPACES: usize = 3;
@@ -20,26 +21,20 @@ pub(super) fn verdict(report: &Report) -> Vec<String> {
         1 => String::new(),
         _ => format!("{namespace}: "),
     };
-    match has_cases {
-        false => {
-            let described = report.curves.iter().take(MAX_NAMESPACES);
-            let lines = described.flat_map(|curves| {
-                let sentences = describe(report, curves).into_iter();
-                sentences
-                    .map(|sentence| format!("{}{sentence}", prefix(&curves.namespace)))
-                    .collect::<Vec<_>>()
-            });
-            lines.collect()
-        }
+    let statements: Vec<(&str, Vec<String>)> = match has_cases {
+        false => report
+            .curves
+            .iter()
+            .take(MAX_NAMESPACES)
+            .map(|curves| (&*curves.namespace, describe(report, curves)))
+            .collect(),
         true => {
-            let ranked = namespaces.iter().take(MAX_NAMESPACES);
-            let lines = ranked.flat_map(|namespace| {
-                let lines = compare_cases(report, namespace).into_iter();
-                lines.map(|line| format!("{}{line}", prefix(namespace))).collect::<Vec<_>>()
-            });
-            lines.chain(few_trials(report, &namespaces)).collect()
+            namespaces.iter().take(MAX_NAMESPACES).map(|name| (*name, compare_cases(report, name))).collect()
         }
-    }
+    };
+    let lines =
+        statements.iter().flat_map(|(namespace, lines)| lines.iter().map(|line| prefix(namespace) + line));
+    lines.chain(few_trials(report, &namespaces).filter(|_| has_cases)).collect()
 }
 
 /// How stale and how slow the reads of a namespace are, one sentence each.
@@ -209,13 +204,21 @@ fn compare_cases(report: &Report, namespace: &str) -> Vec<String> {
     let ranked = CRITERIA.iter().filter_map(|criterion| {
         let leaders = ranking(report, namespace, criterion.key)?;
         let is_redundant = criterion.key == READ_LATENCY[1] && !leaders.worse.iter().any(is_worse);
-        let scope = || scope(report, namespace, criterion, &leaders);
-        (!is_redundant)
-            .then(|| format!("{}{}: {}", criterion.winner, scope(), describe_leaders(&leaders, criterion)))
+        let (scope, best) =
+            (scope(report, namespace, criterion, &leaders), describe_leaders(&leaders, criterion));
+        let is_partial = criterion.key == MONTHLY_COST && !has_traffic(report, leaders.best);
+        let omitted = if is_partial { "; traffic to users has no price and is not included" } else { "" };
+        (!is_redundant).then(|| format!("{}{scope}: {best}{omitted}", criterion.winner))
     });
     let mut lines: Vec<String> = gated(report, namespace).into_iter().chain(ranked).collect();
     let unavailable = unavailable(report, namespace);
-    if !unavailable.is_empty() {
+    let cases =
+        report.curves.iter().filter(|curves| curves.namespace == namespace).map(|curves| &curves.case);
+    let closed: Vec<String> = cases.filter(|case| is_closed_among_open(report, case)).cloned().collect();
+    if !closed.is_empty() {
+        lines
+            .insert(0, format!("Not ranked, because closed loops ask less during faults: {}", list(&closed)));
+    } else if !unavailable.is_empty() {
         lines.insert(0, available(report, namespace));
     }
     lines.extend(unavailable);
@@ -241,11 +244,8 @@ fn gated(report: &Report, namespace: &str) -> Option<String> {
 
 /// The cases that answer practically all operations, with the price that they pay for it. Comes first where others fail.
 fn available(report: &Report, namespace: &str) -> String {
-    let low = low_availabilities(report.summary);
-    let answers = |curves: &&Curves| {
-        let is_own = |row: &&Row| (&row.case, &row.namespace) == (&curves.case, &curves.namespace);
-        curves.namespace == namespace && !low.iter().any(is_own)
-    };
+    let answers =
+        |curves: &&Curves| curves.namespace == namespace && lowest_availability(report, curves).is_none();
     let describe = |curves: &Curves| {
         let stale = report.summary.find(&curves.case, namespace, "read", "stale_rate", "rate");
         let stale =
@@ -312,10 +312,8 @@ fn few_trials(report: &Report, namespaces: &[&str]) -> Option<String> {
 /// The number of ranked cases, if others are not comparable or have no prices.
 fn scope(report: &Report, namespace: &str, criterion: &Criterion, leaders: &Leaders) -> String {
     let ranked = 1 + leaders.equal.len() + leaders.worse.len();
-    let measured = report.summary.rows.iter().filter(|row| {
-        [row.op, row.metric, row.stat] == criterion.key
-            && (row.location.as_str(), row.namespace.as_str()) == (EVERYWHERE, namespace)
-    });
+    let measured =
+        report.summary.rows.iter().filter(|row| is_of(row, criterion.key) && row.namespace == namespace);
     if measured.count() > ranked {
         return format!(" of {ranked} comparable systems");
     }

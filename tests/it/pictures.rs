@@ -90,6 +90,11 @@ fn defects(svg: &str) -> Vec<String> {
         if name.contains('…') {
             defects.push(format!("{name:?} is cut"));
         }
+        let decimals =
+            name.split('.').skip(1).map(|rest| rest.chars().take_while(char::is_ascii_digit).count());
+        if text.is_centred && decimals.max() > Some(7) {
+            defects.push(format!("{name:?} is not rounded"));
+        }
         let touched = texts[..at].iter().filter(|other| other.touches(text));
         defects.extend(touched.map(|other| format!("{name:?} touches {:?}", other.text)));
         if text.is_panel_title {

@@ -72,7 +72,14 @@ impl Compared {
             if metric.ignored_failures == IgnoredFailures::AnyOperation { everywhere } else { here };
         let relevant = failures.iter().filter(is_relevant);
         self.unanswered = relevant.min_by(|x, y| x.answered.total_cmp(&y.answered)).copied();
-        if self.unanswered.is_some() && matches!(self.verdict, DifferenceVerdict::A | DifferenceVerdict::B) {
+        if self.unanswered.is_some() {
+            self.withdraw_verdict();
+        }
+    }
+
+    /// Calls neither variant better.
+    pub(super) fn withdraw_verdict(&mut self) {
+        if matches!(self.verdict, DifferenceVerdict::A | DifferenceVerdict::B) {
             self.verdict = DifferenceVerdict::Differ;
         }
     }

@@ -105,9 +105,10 @@ impl<'a> DotsLayout<'a> {
 
 /// The entries of a legend for several groups. Their colour is that of their dots, if these have the same.
 pub(super) fn legend(dots: &Dots) -> impl Iterator<Item = Entry> {
-    let groups = dots.groups.iter().enumerate().filter(|_| dots.groups.len() > 1);
+    let groups =
+        dots.groups.iter().enumerate().filter(|(_, group)| dots.groups.len() > 1 && !group.rows.is_empty());
     groups.map(|(index, group)| {
-        let first = group.rows.first().map_or(Tint::Neutral, |dot| dot.tint);
+        let first = group.rows[0].tint;
         let is_common = group.rows.iter().all(|dot| dot.tint == first);
         let swatch = Swatch::Dot { hollow: false, corners: palette::shape(index) };
         let colour = palette::colour(if is_common { first } else { Tint::Neutral });

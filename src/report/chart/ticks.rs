@@ -105,7 +105,7 @@ fn logarithmic(fitted: &FittedAxis, space: &LabelSpace) -> Vec<Tick> {
     }
     if ticks.iter().filter(|tick| !tick.label.is_empty()).count() < 2 {
         let middle = pow(10.0, (low + high) / 2.0);
-        add(&mut ticks, space, fitted.fraction(middle), format::format_value(fitted.unit, middle), true);
+        add(&mut ticks, space, fitted.fraction(middle), format::format_rounded(fitted.unit, middle), true);
     }
     ticks.sort_by(|a, b| a.at.total_cmp(&b.at));
     ticks

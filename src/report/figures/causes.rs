@@ -5,7 +5,7 @@ use crate::Report;
 use crate::chart::{Dot, DotGroup, Figure, Heat, HeatCell, HeatRow, Order, Panel, Scale, Unit};
 use crate::colours::Colours;
 use crate::format::percent;
-use crate::overview::curve_name;
+use crate::overview::{curve_name, distinct};
 use edgelag_core::truth::Cause;
 use edgelag_experiment::Curves;
 
@@ -44,12 +44,7 @@ pub(super) fn causes(report: &Report, colours: &Colours) -> Option<Figure> {
 fn causes_by_case(report: &Report) -> Option<Panel> {
     let all = || report.curves.iter().flat_map(|curves| &curves.causes).filter(|point| point.count > 0);
     let highest = all().map(|point| point.of_reads.value).fold(0.0, f64::max);
-    let mut causes: Vec<Cause> = Vec::new();
-    for point in all() {
-        if !causes.contains(&point.cause) {
-            causes.push(point.cause);
-        }
-    }
+    let causes = distinct(all().map(|point| point.cause));
     let cell = |curves: &Curves, cause: Cause| {
         let point = curves.causes.iter().find(|point| point.cause == cause && point.count > 0);
         HeatCell {

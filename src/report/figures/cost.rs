@@ -5,6 +5,7 @@ use crate::Report;
 use crate::chart::{DotGroup, Figure, Order, Scale, Unit};
 use crate::colours::Colours;
 use crate::cost::{namespace_label, totals};
+use crate::overview::distinct;
 use edgelag_experiment::Row;
 
 /// The total cost of each case. `None` for a single case or without prices.
@@ -14,15 +15,12 @@ pub(super) fn cost(report: &Report, colours: &Colours) -> Option<Figure> {
     if totals.iter().all(|total| total.case == first.case) {
         return None;
     }
-    let mut groups: Vec<DotGroup> = Vec::new();
-    for total in totals {
-        let name = namespace_label(&total.namespace);
-        let dot = dot(colours, &total.case, total);
-        match groups.iter_mut().find(|group| group.name == name) {
-            Some(group) => group.rows.push(dot),
-            None => groups.push(DotGroup { name: name.to_owned(), rows: vec![dot] }),
-        }
-    }
+    let group = |namespace: &String| {
+        let own = totals.iter().filter(|total| total.namespace == *namespace);
+        let rows = own.map(|total| dot(colours, &total.case, total)).collect();
+        DotGroup { name: namespace_label(namespace).to_owned(), rows }
+    };
+    let groups = distinct(totals.iter().map(|total| &total.namespace)).into_iter().map(group).collect();
     let panels = dots(axis("USD per month", Scale::Linear, Unit::Number), Order::AsGiven, groups);
     figure(report, "Monthly cost", "A month has 30 days · line: 95 % interval over trials", panels)
 }

@@ -4,12 +4,12 @@ use super::map::city;
 use crate::Report;
 use crate::format::{percent, seconds};
 use crate::key_metrics::{KEY_METRICS, capitalised, format_metric};
-use crate::overview::{namespaces, ranking};
+use crate::overview::{by_location, is_of, namespaces, ranking};
 use crate::solve::best_point;
 use crate::tradeoff::STALE;
 use crate::verdict::{MONTHLY_COST, READ_LATENCY, headline, list, read_latency, stale_reads};
 use edgelag_core::stats::Estimate;
-use edgelag_experiment::{CausePoint, Curves, EVERYWHERE, Leaders, Row, Solution, leaders};
+use edgelag_experiment::{CausePoint, Curves, Leaders, Row, Solution, VisibilityPoint, leaders};
 
 /// A share of stale reads that many users accept.
 const LOW: f64 = 0.01;
@@ -28,7 +28,7 @@ fn title(sentence: String) -> String {
 }
 
 pub(super) fn stale_places(report: &Report) -> Option<String> {
-    let rows = by_location(report, STALE)?;
+    let rows = by_location(report, single(report)?, STALE)?;
     if rows.iter().all(|row| row.estimate.value == 0.0) {
         return slow_places(report);
     }
@@ -48,20 +48,12 @@ pub(super) fn stale_places(report: &Report) -> Option<String> {
 }
 
 pub(super) fn slow_places(report: &Report) -> Option<String> {
-    let rows = by_location(report, READ_LATENCY[1])?;
+    let rows = by_location(report, single(report)?, READ_LATENCY[1])?;
     if let Some((least, most)) = range(&rows) {
         return Some(format!("1 in 100 reads takes {} to {} everywhere", seconds(least), seconds(most)));
     }
     let most = highest(&rows)?;
     Some(format!("Slowest reads: {}, p99 {}", city(&most.location), seconds(most.estimate.value)))
-}
-
-/// The estimates of all locations, for a single case and namespace.
-fn by_location<'r>(report: &'r Report, key: [&str; 3]) -> Option<Vec<&'r Row>> {
-    single(report)?;
-    let is_of = |row: &&Row| row.location != EVERYWHERE && [row.op, row.metric, row.stat] == key;
-    let rows: Vec<&Row> = report.summary.rows.iter().filter(is_of).collect();
-    (rows.len() > 1).then_some(rows)
 }
 
 /// The row with the highest value, if its interval lies above all others.
@@ -109,7 +101,9 @@ pub(super) fn tradeoff(report: &Report) -> Option<String> {
 }
 
 pub(super) fn latency(report: &Report) -> Option<String> {
-    let Some(curves) = single(report) else { return headline(report, READ_LATENCY[0]) };
+    let Some(curves) = single(report) else {
+        return headline(report, READ_LATENCY[0]).or_else(|| headline(report, READ_LATENCY[1]));
+    };
     read_latency(report, curves).map(title)
 }
 
@@ -121,14 +115,27 @@ pub(super) fn staleness(report: &Report) -> Option<String> {
 }
 
 pub(super) fn visibility(report: &Report) -> Option<String> {
-    let points = &single(report)?.visibility;
-    let probes = points.iter().filter(|point| (point.source, point.from) == ("probe", "elsewhere"));
-    let seen = probes.into_iter().find(|point| point.fresh.value >= NEARLY_ALL && point.at > 0.0)?;
-    Some(format!("{} after a write, {} of reads see it", seconds(seen.at), percent(seen.fresh.value)))
+    let seen = |curves: &Curves| {
+        let is_shown = |point: &&VisibilityPoint| {
+            matches!((point.source, point.from), ("probe", "elsewhere") | ("threshold", _))
+        };
+        let seen = curves
+            .visibility
+            .iter()
+            .filter(is_shown)
+            .find(|point| point.fresh.value >= NEARLY_ALL && point.at > 0.0)?;
+        Some((seen.at, seen.fresh.value))
+    };
+    let all: Vec<(f64, f64)> = report.curves.iter().map(seen).collect::<Option<_>>()?;
+    let (last, share) = all.iter().max_by(|a, b| a.0.total_cmp(&b.0))?;
+    let (share, scope) = if all.len() == 1 { (*share, "") } else { (NEARLY_ALL, " in each case") };
+    Some(format!("{} after a write, {} of reads see it{scope}", seconds(*last), percent(share)))
 }
 
 pub(super) fn propagation(report: &Report) -> Option<String> {
-    let Curves { case, namespace, .. } = single(report)?;
+    let Some(Curves { case, namespace, .. }) = single(report) else {
+        return range_of_cases(report, ["write", "propagation_100", "p99"]);
+    };
     let p99 = report.summary.find(case, namespace, "write", "propagation_100", "p99")?.value;
     (p99 > 0.0 && p99.is_finite())
         .then(|| format!("99 % of writes are visible everywhere after {}", seconds(p99)))
@@ -165,10 +172,7 @@ pub(super) fn sweep(report: &Report) -> Option<String> {
 fn range_of_cases(report: &Report, key: [&str; 3]) -> Option<String> {
     let [namespace] = namespaces(report)[..] else { return None };
     let key_metric = KEY_METRICS.iter().find(|key_metric| key_metric.key == key)?;
-    let is_own = |row: &&Row| {
-        (row.location.as_str(), row.namespace.as_str()) == (EVERYWHERE, namespace)
-            && [row.op, row.metric, row.stat] == key
-    };
+    let is_own = |row: &&Row| is_of(row, key) && row.namespace == namespace;
     let Leaders { best, equal, worse } =
         leaders(&report.summary.rows.iter().filter(is_own).collect::<Vec<_>>())?;
     let worst = worse.last()?;
@@ -208,12 +212,13 @@ pub(super) fn over_time(report: &Report) -> Option<String> {
     let has_faults = report.maps.iter().any(|map| !map.faults.is_empty());
     match single(report) {
         _ if most == 0.0 => Some("No read is stale at any time".to_owned()),
-        None if !has_faults || !is_clear => None,
-        Some(_) if !has_faults => {
+        _ if !has_faults => {
             Some(format!("{} to {} of reads are stale at any time", percent(least), percent(most)))
         }
-        Some(_) => Some(format!("Stale reads peak at {} after {}", percent(most), seconds(at))),
-        None => Some(format!(
+        only if only.is_some() || !is_clear => {
+            Some(format!("Stale reads peak at {} after {}", percent(most), seconds(at)))
+        }
+        _ => Some(format!(
             "Highest peak of stale reads: {}, {} after {}",
             curves.case,
             percent(most),

@@ -9,7 +9,7 @@ use edgelag_core::model::topology::find;
 use edgelag_experiment::Row;
 
 /// The name of a city, or of a location that is none.
-pub(super) fn city(name: &str) -> String {
+pub(crate) fn city(name: &str) -> String {
     find(name).map_or_else(|| name.to_owned(), |location| location.city.to_owned())
 }
 

@@ -1,7 +1,7 @@
 //! The objective against each gated metric, with the Pareto front.
 
-use super::axis;
 use super::sweep::metric_of;
+use super::{axis, figure};
 use crate::Report;
 use crate::chart::{Axis, Figure, Lines, Panel, PointName, ReferenceLine, Scale, Series, Shape, Tint, Unit};
 use crate::colours::Colours;
@@ -34,24 +34,16 @@ pub(super) fn pareto(report: &Report, colours: &Colours) -> Option<Figure> {
         .take(MAX_PANELS)
         .map(|gate_result| panel(solved, gate_result, colours))
         .collect();
-    if panels.is_empty() {
-        return None;
-    }
-    let subtitle = if report.title.is_empty() { report.scenario } else { report.title };
-    Some(Figure {
-        title: "Objective and gated metrics of all points".to_owned(),
-        subtitle: subtitle.to_owned(),
-        note: format!(
-            "Line: Pareto front, no other point is significantly better and in nothing worse · band: 95 % interval{} · dashed: gate \
-             bounds · up to {} independent trials",
-            match solved.analyses.count() {
-                1 => " over trials".to_owned(),
-                count => format!(", adjusted for {count} interim analyses"),
-            },
-            report.trials
-        ),
-        panels,
-    })
+    let adjusted = match solved.analyses.count() {
+        1 => " over trials".to_owned(),
+        count => format!(", adjusted for {count} interim analyses"),
+    };
+    let note = format!(
+        "Line: Pareto front, no other point is significantly better and in nothing worse · band: 95 % interval{adjusted} · dashed: \
+         gate bounds · up to {} independent trials",
+        report.trials
+    );
+    Some(Figure { note, ..figure(report, "Objective and gated metrics of all points", "", panels)? })
 }
 
 /// The objective and the gated metric at a point, where that is worst; `None` if either is infinite (beyond the horizon).

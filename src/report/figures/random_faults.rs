@@ -1,6 +1,7 @@
 //! Random faults, which differ between trials: the share of trials affected at each time.
 
 use crate::format::percent;
+use crate::overview::distinct;
 use edgelag_experiment::FaultInterval;
 
 /// The most faults named in the note.
@@ -28,13 +29,7 @@ pub(super) fn shares(random_faults: &[&FaultInterval], slices: &[(f64, f64)], tr
 
 /// The legend for the shading; `max_share` is the share at the darkest shade.
 pub(super) fn shading_note(random_faults: &[&FaultInterval], max_share: f64) -> String {
-    let mut names: Vec<String> = Vec::new();
-    for fault in random_faults {
-        let name = fault.label();
-        if !names.contains(&name) {
-            names.push(name);
-        }
-    }
+    let mut names = distinct(random_faults.iter().map(|fault| fault.label()));
     let more = names.len().saturating_sub(MAX_NAMED);
     names.truncate(MAX_NAMED);
     let more = if more > 0 { format!(" and {more} more") } else { String::new() };

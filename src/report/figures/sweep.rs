@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use super::{axis, lines};
+use super::{axis, figure, lines};
 use crate::Report;
 use crate::chart::{Figure, Lines, Panel, ReferenceLine, Scale, Series, Shape, Tint, Unit};
 use crate::colours::Colours;
@@ -39,21 +39,9 @@ pub(super) fn sweep(report: &Report, _: &Colours) -> Option<Figure> {
         .max_by_key(|&at| (report.axes[at].numbers.len(), std::cmp::Reverse(at)))?;
     let panels = panel_specs(report).into_iter().filter_map(|spec| panel(report, x_axis, spec));
     let panels: Vec<Panel> = panels.take(MAX_PANELS).collect();
-    if panels.is_empty() {
-        return None;
-    }
-    let subtitle = if report.title.is_empty() { report.scenario } else { report.title };
-    Some(Figure {
-        title: format!("Effect of {}", short_path(&report.axes[x_axis].path)),
-        subtitle: subtitle.to_owned(),
-        note: note(report),
-        panels,
-    })
-}
-
-fn note(report: &Report) -> String {
-    let bounds_note = if report.gates.is_empty() { "" } else { " · dashed: gate bounds" };
-    format!("Band: 95 % interval over trials{bounds_note} · {} independent trials", report.trials)
+    let bounds = if report.gates.is_empty() { "" } else { " · dashed: gate bounds" };
+    let title = format!("Effect of {}", short_path(&report.axes[x_axis].path));
+    figure(report, &title, &format!("Band: 95 % interval over trials{bounds}"), panels)
 }
 
 /// The gated metrics with their bounds, then the default metrics.

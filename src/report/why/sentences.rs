@@ -6,6 +6,7 @@ use super::local::local_entry_sentence;
 use super::read_context::{
     ReadContext, capitalise, format_duration, format_time, format_version_count, join_with_and,
 };
+use crate::overview::distinct;
 use edgelag_core::base::{Failure, LocationIx, Time, Version};
 use edgelag_core::model::replication::Message;
 use edgelag_core::model::workload::OpKind;
@@ -64,13 +65,8 @@ fn write_sentence(context: &ReadContext) -> String {
 
 fn commit_sentence(context: &ReadContext) -> String {
     let MissedWrite { record, coordinator, committed, acknowledged, .. } = &context.facts.missed;
-    let mut locations: Vec<String> = Vec::new();
-    for &(location, _) in acknowledged {
-        let location = context.location_name(location).to_owned();
-        if !locations.contains(&location) {
-            locations.push(location);
-        }
-    }
+    let locations =
+        distinct(acknowledged.iter().map(|&(location, _)| context.location_name(location).to_owned()));
     let coordinator = context.location_name(*coordinator);
     let when = match &locations[..] {
         [] => format!("when the coordinator in {coordinator} applied it"),

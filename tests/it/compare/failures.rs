@@ -57,3 +57,32 @@ fn failed_writes_do_not_excuse_stale_reads() {
     assert_eq!(verdict("write", "availability").as_deref(), Some("a better"));
     assert_eq!(verdict("read", "stale_rate").as_deref(), Some("a better"));
 }
+
+/// By hand: the link is down for a third of the time, and so an open loop loses about as many of its reads. A closed loop
+/// asks only ten times in each time-out, so it loses hardly any, although its users get no answer either.
+#[test]
+fn a_closed_loop_does_not_win_an_outage() {
+    let scenario = "trials = 3\nhorizon = '30s'\nlocations.own = { app = {}, db = {} }\nnetwork.rtt.constant = '1ms'\n\
+        namespace.kv = { keys.count = 10, replicas = ['db'], replication.single = {}, timeout = '2s' }\n\
+        client.app = { at = 'app', namespace = 'kv', arrivals.poisson = '500/s' }\n\
+        fault.f = { what.link-down = { from = 'app', to = 'db' }, at = '10s', for = '10s' }\n[variant.open]\n\
+        [variant.closed]\n'client.app.arrivals' = { closed = { clients = 10, think = '19ms' } }\n";
+    let text = Folder::empty().file("s.toml", scenario).edgelag("compare s.toml -v").run().exits(0).stdout();
+    assert!(text.starts_with("Not ranked, because closed loops ask less during faults: closed\n"), "{text}");
+    assert!(!text.contains("better by") && !text.contains("are answered by"), "{text}");
+}
+
+/// The list for Redis has no price for traffic to users (`edgelag prices show elasticache-redis`).
+#[test]
+fn the_cheapest_system_says_if_its_traffic_has_no_price() {
+    for (egress, is_partial) in [("", true), (", egress.each_gb = 0.09", false)] {
+        let variants = format!(
+            "[variant.a.namespace.kv]\nprice = {{ list = 'elasticache-redis'{egress} }}\n\
+             [variant.b.namespace.kv]\nprice.base_per_month = 9000\n"
+        );
+        let folder = Folder::empty().file("s.toml", with(&variants));
+        let text = folder.edgelag("compare s.toml").run().exits(0).sentences();
+        assert!(text.contains("Cheapest: a, "), "{text}");
+        assert_eq!(text.contains("traffic to users has no price"), is_partial, "{text}");
+    }
+}

@@ -19,6 +19,12 @@ fn figures_during_a_fault_do_not_depend_on_the_horizon() {
         };
         assert!(answered("before") > 99.5 && answered("after") > 99.5, "{text}");
         assert!((answered("during") - 50.0).abs() < 5.0, "{text}");
+        // Singapore is down for 10 s of the time after the warm-up of 2 s; Frankfurt loses no read.
+        let failed =
+            text.split_once("reads fail in Singapore (").and_then(|(_, rest)| rest.split_once(" %)\n"));
+        let failed: f64 = failed.unwrap_or_else(|| panic!("{text}")).0.parse().unwrap();
+        let measured = horizon.trim_end_matches('s').parse::<f64>().unwrap() - 2.0;
+        assert!((failed - 1000.0 / measured).abs() < 5.0, "{text}");
         let page = folder.text("results/s/report.html");
         let row = format!(">during faults</th><td dir=\"auto\">{} %</td>", answered("during"));
         assert!(page.contains(&row));
