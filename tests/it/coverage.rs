@@ -204,7 +204,7 @@ fn percentiles_do_not_depend_on_the_luck_of_a_trials_network() {
 /// mean over all seeds stands for it; it must agree with the mean of the trials' own percentiles. Without the control
 /// variate, the squared width of intervals is at least 100 times as large.
 #[test]
-#[ignore = "release: 60 s"]
+#[ignore = "release: 140 s"]
 fn intervals_of_percentiles_hold_over_many_networks() {
     let quickstart = include_str!("../../scenarios/quickstart.toml").to_owned();
     let quorum = scenario()
@@ -251,7 +251,7 @@ fn intervals_of_percentiles_hold_over_many_networks() {
 /// enough. Whoever looks repeatedly and stops at a narrow interval stops too often at a wrong one, so 95 % intervals would
 /// hold the truth less often.
 #[test]
-#[ignore = "release: 20 s"]
+#[ignore = "release: 60 s"]
 fn intervals_contain_the_true_value_if_their_width_ends_the_run() {
     let (mut held, mut trials) = (0, 0);
     for seed in 1..=MANY_SEEDS {
