@@ -30,9 +30,11 @@ Start with `edgelag new my.toml`, then `edgelag run my.toml`.
 
 Exit codes:
   0    success; all gates pass
-  1    a gate fails; for `solve`: no point meets all gates; for `validate`: the simulation does not fit
+  1    a gate fails; for `solve`: no point meets all gates; for `validate`: the simulation does not fit;
+       for `verify`: a guarantee is violated
   2    an error in the arguments or the scenario
-  3    a gate is inconclusive; more trials or a longer horizon are needed; for `validate`: more samples
+  3    a gate is inconclusive; more trials or a longer horizon are needed; for `validate`: more samples;
+       for `verify`: a guarantee is undecided
   4    an I/O error
   101  a bug in edgelag
   130  interrupted (143: terminated); `run` and `compare` write the finished trials, marked partial;

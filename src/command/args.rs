@@ -8,6 +8,7 @@ mod output;
 mod planning;
 mod probe;
 mod validate;
+mod verify;
 
 use std::path::PathBuf;
 
@@ -16,11 +17,12 @@ use clap::{Args as ClapArgs, Subcommand, ValueEnum, ValueHint};
 
 pub use calibrate::CalibrateArgs;
 use edgelag_world::Execution;
-pub use export::{ExportCommand, HistoryArgs, WriteEndArg};
+pub use export::{ExportCommand, HistoryArgs, HistoryFormat, TrialArgs, WriteEndArg};
 pub use output::{OutputArgs, ResultFormat, UntilArg};
 pub use planning::{MergeArgs, Shard, SolveArgs, SweepArgs};
 pub use probe::ProbeArgs;
 pub use validate::{CardFormat, ValidateArgs};
+pub use verify::{VerifyArgs, VerifyFormat};
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
@@ -65,6 +67,11 @@ pub enum Command {
     /// that each cache and replica held, and whether the read is fresh when one setting is changed. Writes why.csv
     /// and a space-time diagram of each read (why-1.svg, ...) into the results folder.
     Why(WhyArgs),
+    /// Check a trial or a recorded history for linearizability and session guarantees
+    ///
+    /// Prints which guarantees hold, and for each violated one the smallest set of operations that proves it. Most stores
+    /// promise only some guarantees: name them with --require.
+    Verify(VerifyArgs),
     /// Export the operations of one trial for other programs
     Export {
         #[command(subcommand)]

@@ -38,14 +38,17 @@ pub(super) fn measurements(paths: &[&PathBuf]) -> Result<Vec<(String, Measured)>
 }
 
 fn measured(path: &Path, name: &str) -> Result<Measured, CliError> {
+    edgelag_measurements::read(&contents(path)?, name)
+        .map_err(|problem| CliError::user(format!("cannot read {}: {problem}", display_path(path))))
+}
+
+/// [`text`] with the error of a command.
+pub(super) fn contents(path: &Path) -> Result<Vec<u8>, CliError> {
     let action = format!("cannot read {}", display_path(path));
-    let bytes = text(path).map_err(|error| {
-        match input::is_io_failure(&error) && error.kind() != ErrorKind::InvalidData {
-            true => CliError::io(&action, &error),
-            false => CliError::user(format!("{action}: {error}")),
-        }
-    })?;
-    edgelag_measurements::read(&bytes, name).map_err(|problem| CliError::user(format!("{action}: {problem}")))
+    text(path).map_err(|error| match input::is_io_failure(&error) && error.kind() != ErrorKind::InvalidData {
+        true => CliError::io(&action, &error),
+        false => CliError::user(format!("{action}: {error}")),
+    })
 }
 
 /// The content of a file, which may be packed by gzip.

@@ -1,39 +1,39 @@
 //! `edgelag export`.
 
-use std::io::{ErrorKind, Write};
+use std::io::{BufWriter, ErrorKind, Write};
+use std::path::Path;
 
-use super::args::{HistoryArgs, WriteEndArg};
+use super::args::{HistoryArgs, HistoryFormat, TrialArgs, WriteEndArg};
+use super::calibrate::contents;
 use super::failure::CliError;
 use super::folder::write_named;
 use super::output::{display_path, pluralize};
 use super::source::{self, Loaded};
 use edgelag_core::base::format_memory;
 use edgelag_core::case::Case;
-use edgelag_report::{WriteEnd, write_history};
+use edgelag_measurements::History;
+use edgelag_report::{Checker, WriteEnd, write_edn, write_history};
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::nearest;
-use edgelag_world::record_trial;
+use edgelag_world::{History as Trial, record_trial};
 
 /// Runs one trial and writes all its operations.
 pub(super) fn history(args: &HistoryArgs) -> Result<(), CliError> {
     let Loaded { scenario, .. } = source::scenario(&args.scenario)?;
-    let case = select_case(&scenario, args.case.as_deref())?;
-    if args.trial >= case.trials {
-        let count = pluralize(case.trials as usize, "trial");
-        return Err(CliError::user(format!(
-            "trial {} does not exist: the scenario has {count}, numbered from 0",
-            args.trial
-        )));
-    }
-    check_order(case)?;
-    check_size(&scenario, case)?;
-    let (_, history) = record_trial(case, args.trial).map_err(CliError::user)?;
-    source::check_traces(&scenario)?;
+    let (case, trial) = record(&scenario, &args.trial)?;
     let write_end = match args.write_end {
         WriteEndArg::Return => WriteEnd::Return,
         WriteEndArg::Commit => WriteEnd::Commit,
     };
-    let write = |out: &mut dyn Write| write_history(out, case, &history, write_end, args.judged);
+    let events = match args.format {
+        HistoryFormat::Csv => None,
+        HistoryFormat::Porcupine => Some((as_history(case, &trial, write_end)?, Checker::Porcupine)),
+        HistoryFormat::Elle => Some((as_history(case, &trial, write_end)?, Checker::Elle)),
+    };
+    let write = |out: &mut dyn Write| match &events {
+        None => write_history(out, case, &trial, write_end, args.judged),
+        Some((history, checker)) => write_edn(BufWriter::new(out), history, *checker),
+    };
     match &args.out {
         Some(path) => write_named(path, write)
             .map_err(|error| CliError::io(format!("writing {}", display_path(path)), &error)),
@@ -45,6 +45,37 @@ pub(super) fn history(args: &HistoryArgs) -> Result<(), CliError> {
             _ => Ok(()),
         },
     }
+}
+
+/// Runs one trial and records all its operations.
+pub(super) fn record<'a>(scenario: &'a Scenario, args: &TrialArgs) -> Result<(&'a Case, Trial), CliError> {
+    let case = select_case(scenario, args.case.as_deref())?;
+    if args.trial >= case.trials {
+        let count = pluralize(case.trials as usize, "trial");
+        return Err(CliError::user(format!(
+            "trial {} does not exist: the scenario has {count}, numbered from 0",
+            args.trial
+        )));
+    }
+    check_order(case)?;
+    check_size(scenario, case)?;
+    let (_, trial) = record_trial(case, args.trial).map_err(CliError::user)?;
+    source::check_traces(scenario)?;
+    Ok((case, trial))
+}
+
+/// The operations of a trial as they are read from its export, so that the same rules judge trials and files.
+pub(super) fn as_history(case: &Case, trial: &Trial, write_end: WriteEnd) -> Result<History, CliError> {
+    let mut text = Vec::new();
+    write_history(&mut text, case, trial, write_end, false).map_err(CliError::user)?;
+    History::read(&String::from_utf8_lossy(&text)).map_err(CliError::user)
+}
+
+/// Reads a file with a history.
+pub(super) fn read_history(path: &Path) -> Result<History, CliError> {
+    let text = String::from_utf8(contents(path)?).map_err(|_| "it is not text in UTF-8".to_owned());
+    let history = text.and_then(|text| History::read(&text));
+    history.map_err(|problem| CliError::user(format!("cannot read {}: {problem}", display_path(path))))
 }
 
 pub(super) fn select_case<'a>(scenario: &'a Scenario, label: Option<&str>) -> Result<&'a Case, CliError> {

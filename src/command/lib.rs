@@ -33,6 +33,7 @@ pub mod terminal;
 mod tests;
 mod until;
 mod validate;
+mod verify;
 pub mod why;
 mod writer;
 
@@ -63,6 +64,7 @@ impl Command {
             Command::Why(args) => return why::why(args),
             Command::Probe(args) => return probe::probe(args),
             Command::Validate(args) => return validate::validate(args),
+            Command::Verify(args) => return verify::verify(args),
             Command::Check(check) => check::check(check)?,
             Command::Report(args) => report::report(args)?,
             Command::Export { command: ExportCommand::History(args) } => export::history(args)?,

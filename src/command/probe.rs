@@ -17,7 +17,7 @@ use super::new::create;
 use super::output::{display_path, print, print_message};
 use super::signals::Signals;
 use edgelag_core::stats::Estimate;
-use edgelag_measurements::{Visibility, visibility};
+use edgelag_measurements::{History, Visibility, visibility};
 use edgelag_report::with_unit;
 
 pub(crate) use store_command::StoreCommand;
@@ -64,7 +64,7 @@ pub(super) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
         let writes = args.writes;
         print_message(&format!("{sent} of {writes} writes sent: --put takes too long for --write-every"));
     }
-    let judged = visibility(&operations).map_err(CliError::user)?;
+    let judged = History::read(&operations).and_then(|it| visibility(&it)).map_err(CliError::user)?;
     print(
         &judged.iter().map(summary).chain(["Intervals: 95 % confidence\n".to_owned()]).collect::<String>(),
     )?;

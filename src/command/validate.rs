@@ -6,10 +6,10 @@ use std::process::ExitCode;
 
 use serde_json::json;
 
-use super::args::{CardFormat, OverrideArgs, ValidateArgs};
+use super::args::{CardFormat, OverrideArgs, TrialArgs, ValidateArgs};
 use super::calibrate::{measurements, text};
 use super::execution;
-use super::export::{check_order, check_size};
+use super::export::{as_history, read_history, record};
 use super::failure::CliError;
 use super::folder::write_named;
 use super::output::{display_path, print_document, print_json, print_message, print_results};
@@ -23,8 +23,7 @@ use edgelag_core::case::Case;
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Order, Validated, overall_validation, predict, run_plan};
 use edgelag_measurements::{Observation, Places, judged, location, observations};
-use edgelag_report::{WriteEnd, measured_name, validation, validation_chart, validation_json, write_history};
-use edgelag_world::record_trial;
+use edgelag_report::{WriteEnd, measured_name, validation, validation_chart, validation_json};
 
 /// Compares the results of a scenario with measurements.
 pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
@@ -120,8 +119,8 @@ fn history(
 ) -> Result<Vec<(Option<Estimate>, Observation)>, CliError> {
     let name = display_path(path);
     let error = |problem: &dyn Display| CliError::user(format!("{name}: {problem}"));
-    let text = String::from_utf8_lossy(&text(path).map_err(|problem| error(&problem))?).into_owned();
-    let mut measured = judged(&text).map_err(|problem| error(&problem))?;
+    let history = read_history(path)?;
+    let mut measured = judged(&history).map_err(|problem| error(&problem))?;
     if measured.is_empty() {
         return Err(error(&"it has no successful reads"));
     }
@@ -131,16 +130,10 @@ fn history(
     let mut trace = "location,operation,key,time\n".to_owned();
     // Not earlier than that of the scenario, which may have faults until then.
     let mut end = case.horizon.as_nanos();
-    for line in text.lines().skip(1) {
-        // A key can contain commas.
-        let [client, operation, key @ .., _, start, _, _, _] = &line.split(',').collect::<Vec<_>>()[..]
-        else {
-            continue;
-        };
-        // Simulated clients are named population/location/user.
-        let place = locate(client.split('/').nth(1).unwrap_or(client))?;
-        trace += &format!("{place},{operation},{},{start}\n", key.join(","));
-        end = end.max(start.parse().unwrap_or(0));
+    for record in &history.operations {
+        let (place, key) = (locate(history.location(record))?, history.name(record.key).replace('"', "\"\""));
+        trace += &format!("{place},{},\"{key}\",{}\n", record.kind.name(), record.start);
+        end = end.max(record.start.try_into().unwrap_or(0));
     }
     source.add_file(name.clone(), trace);
     let at: Vec<&str> = case.locations.iter().map(|location| &location.name[..]).collect();
@@ -152,13 +145,8 @@ fn history(
     // With a single trial, uncertain numbers have their middle values.
     edits.trials = Some(1);
     let repeated = source.load_changed(&edits)?;
-    check_order(&repeated.cases[0])?;
-    check_size(&repeated, &repeated.cases[0])?;
-    let (_, history) = record_trial(&repeated.cases[0], 0).map_err(CliError::user)?;
-    let mut text = Vec::new();
-    write_history(&mut text, &repeated.cases[0], &history, WriteEnd::Commit, false)
-        .map_err(CliError::user)?;
-    let simulated = judged(&String::from_utf8_lossy(&text)).map_err(CliError::user)?;
+    let (case, trial) = record(&repeated, &TrialArgs { case: None, trial: 0 })?;
+    let simulated = judged(&as_history(case, &trial, WriteEnd::Commit)?).map_err(CliError::user)?;
     let predict = |measured: Observation| {
         let is_same = |other: &&Observation| other.is_alike(&measured) && other.stat == measured.stat;
         // The operations are the same, so their variation counts once.

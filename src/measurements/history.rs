@@ -1,135 +1,140 @@
-//! Judges a history of operations, as `edgelag export history` and `edgelag probe` write it: which reads were stale, and
-//! how long each write stayed invisible.
+//! Reads a history of operations, as `edgelag export history` and `edgelag probe` write it.
 
-use std::collections::BTreeMap;
-
-use edgelag_core::stats::{CensoredDuration, Estimate, sampled_censored, sampled_share};
+use csv::StringRecord;
+use edgelag_core::model::workload::OpKind;
+use indexmap::IndexSet;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::text::table;
 
-/// What the reads at one location saw of the writes.
-#[derive(Clone, PartialEq, Debug, Default)]
-pub struct Visibility {
-    /// Time of each read in seconds.
-    latencies: Vec<f64>,
-    /// Stale reads and all reads, for each version that they returned. One late update causes all stale reads of a version,
-    /// so only versions are independent.
-    seen: Vec<(u64, u64)>,
-    /// How many seconds a write was certainly invisible, and after how many it was certainly visible, or infinity. Writes
-    /// that became visible by the same read are together, as they depend on each other.
-    delays: Vec<Vec<[f64; 2]>>,
+/// Limits the memory that a file can claim, to about 5 GB.
+const MAX_OPERATIONS: usize = 10_000_000;
+
+/// A client, a key or a value; [`History::name`] has its text.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
+pub struct Name(pub(crate) u32);
+
+impl Name {
+    /// The value of a key before its first write and after a delete.
+    pub const EMPTY: Name = Name(0);
 }
 
-/// A successful operation, with times in seconds.
-#[derive(Clone, Copy, Debug)]
-struct Operation {
-    start: f64,
-    end: f64,
-    version: u64,
+/// A row of a history.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Record {
+    /// Its line in the file, from 1.
+    pub line: u64,
+    /// The client.
+    pub client: Name,
+    /// A read, a write or a delete.
+    pub kind: OpKind,
+    /// The key.
+    pub key: Name,
+    /// The value that it wrote or returned. A read of an expired version has the value of that version: an expiry is no write.
+    pub value: Name,
+    /// Position of the value in the key's order of writes, if known; 0 is the initial value.
+    pub version: Option<u64>,
+    /// Start in nanoseconds.
+    pub start: i64,
+    /// End in nanoseconds; [`Record::NEVER`] without an answer.
+    pub end: i64,
+    /// Whether it is a read with an answer, or a write that has not certainly failed.
+    pub has_effect: bool,
 }
 
-/// The operations on one key: writes, and reads by location.
-type Key = (Vec<Operation>, BTreeMap<String, Vec<Operation>>);
+impl Record {
+    /// The end of an operation without an answer. Such a write can take effect at any time after its start, or never.
+    pub const NEVER: i64 = i64::MAX;
 
-/// Judges the reads of each location. Writes commit at their `end_ns`. Operations without an answer are left out.
-///
-/// # Errors
-/// A column is missing, or a row is invalid.
-pub fn visibility(text: &str) -> Result<BTreeMap<String, Visibility>, String> {
-    let mut locations: BTreeMap<String, Visibility> = BTreeMap::new();
-    for (mut writes, reads) in keys(text)?.into_values() {
-        writes.sort_by(|a, b| a.end.total_cmp(&b.end));
-        for (location, mut reads) in reads {
-            reads.sort_by(|a, b| a.start.total_cmp(&b.start));
-            let visibility = locations.entry(location).or_default();
-            visibility.add_reads(&writes, &reads);
-            visibility.add_writes(&writes, &reads);
+    /// Whether it is a write or a delete.
+    pub fn writes(&self) -> bool {
+        self.kind != OpKind::Read
+    }
+}
+
+/// Operations of clients on keys.
+#[derive(Clone, Debug)]
+pub struct History {
+    /// All operations in order of their start.
+    pub operations: Vec<Record>,
+    names: IndexSet<String, FxBuildHasher>,
+}
+
+impl History {
+    /// Reads a table with the columns `client,op,key,value,start_ns,end_ns,ok` and optionally `version`, in any order.
+    ///
+    /// # Errors
+    /// A column is missing, a row is invalid, or there are more than ten million rows.
+    pub fn read(text: &str) -> Result<History, String> {
+        // With these line ends, the reader counts lines wrongly.
+        let text = text.replace("\r\n", "\n");
+        let (columns, rows) = table(&text).ok_or("it has no columns")?;
+        let mut positions = [columns.find("version").unwrap_or(usize::MAX); 8];
+        for (at, name) in
+            positions.iter_mut().zip(["client", "op", "key", "value", "start_ns", "end_ns", "ok"])
+        {
+            *at = columns.find(name).ok_or_else(|| format!("the column `{name}` is missing"))?;
         }
-    }
-    Ok(locations)
-}
-
-fn keys(text: &str) -> Result<BTreeMap<String, Key>, String> {
-    let (columns, rows) = table(text).ok_or("it has no columns")?;
-    let column = |name: &str| columns.find(name).ok_or_else(|| format!("the column `{name}` is missing"));
-    let [client, op, key, ok] = [column("client")?, column("op")?, column("key")?, column("ok")?];
-    let [start, end, version] = [column("start_ns")?, column("end_ns")?, column("version")?];
-    let mut keys: BTreeMap<String, Key> = BTreeMap::new();
-    for row in rows.filter(|row| row.get(ok) == Some("ok")) {
-        let cell = |column: usize| row.get(column).unwrap_or_default();
-        let seconds = |column: usize| cell(column).parse::<i64>().map(|nanos| nanos as f64 / 1e9);
-        let (Ok(start), Ok(end), Ok(version)) = (seconds(start), seconds(end), cell(version).parse()) else {
-            return Err(format!("line {} is invalid", row.position().map_or(0, csv::Position::line)));
-        };
-        let (writes, reads) = keys.entry(cell(key).to_owned()).or_default();
-        // A simulated client is named population/location/user.
-        let location = cell(client).split('/').nth(1).unwrap_or(cell(client));
-        let operations = match cell(op) {
-            "read" => reads.entry(location.to_owned()).or_default(),
-            _ => writes,
-        };
-        operations.push(Operation { start, end, version });
-    }
-    Ok(keys)
-}
-
-impl Visibility {
-    /// The share of stale reads: a newer version had committed before they began.
-    pub fn stale(&self) -> Option<Estimate> {
-        sampled_share(&self.seen, self.seen.len() as u64).map(|share| share.estimate)
-    }
-
-    /// The time in seconds in which a share of the reads ends.
-    pub fn latency(&self, share: f64) -> f64 {
-        let latencies: Vec<_> = self.latencies.iter().map(|time| CensoredDuration::Complete(*time)).collect();
-        sampled_censored(&[latencies], &[share]).first().map_or(f64::NAN, |quantile| quantile.estimate.value)
-    }
-
-    /// The time in seconds after which a share of the writes is visible, counted from the commit: a 95 % interval, which
-    /// includes the time between two reads. Its end is infinite if too few writes became visible.
-    pub fn delay(&self, share: f64) -> (f64, f64) {
-        let interval = |end: usize| {
-            let duration = |delay: &[f64; 2]| match delay[1].is_finite() {
-                true => CensoredDuration::Complete(delay[end]),
-                false => CensoredDuration::Censored(delay[0]),
-            };
-            let durations: Vec<Vec<_>> =
-                self.delays.iter().map(|all| all.iter().map(duration).collect()).collect();
-            sampled_censored(&durations, &[share]).first().and_then(|quantile| quantile.estimate.interval)
-        };
-        (interval(0).map_or(0.0, |it| it.0), interval(1).map_or(f64::INFINITY, |it| it.1))
-    }
-
-    /// `writes` are in the order of their commits, `reads` in that of their starts.
-    fn add_reads(&mut self, writes: &[Operation], reads: &[Operation]) {
-        let (mut newest, mut committed) = (0, writes.iter().peekable());
-        let mut seen: BTreeMap<u64, (u64, u64)> = BTreeMap::new();
-        for read in reads {
-            while let Some(write) = committed.next_if(|write| write.end <= read.start) {
-                newest = newest.max(write.version);
+        let mut history = History { operations: Vec::new(), names: IndexSet::from_iter([String::new()]) };
+        for row in rows {
+            let line = row.position().map_or(0, csv::Position::line);
+            history.add(line, &row, &positions).map_err(|problem| format!("line {line}: {problem}"))?;
+        }
+        history.operations.sort_by_key(|operation| operation.start);
+        let writes = history.effective().filter(|operation| operation.writes());
+        let values: FxHashMap<_, _> =
+            writes.filter_map(|it| Some(((it.key, it.version?), it.value))).collect();
+        for read in history.operations.iter_mut().filter(|operation| !operation.writes()) {
+            match read.version.map(|version| (version, values.get(&(read.key, version)))) {
+                // A probe begins with a value.
+                Some((0, None)) => read.value = Name::EMPTY,
+                Some((1.., Some(&expired))) if read.value == Name::EMPTY => read.value = expired,
+                _ => {}
             }
-            let (stale, all) = seen.entry(read.version).or_default();
-            *stale += u64::from(read.version < newest);
-            *all += 1;
         }
-        self.seen.extend(seen.into_values());
-        self.latencies.extend(reads.iter().map(|read| read.end - read.start));
+        Ok(history)
     }
 
-    fn add_writes(&mut self, writes: &[Operation], reads: &[Operation]) {
-        // The oldest version that a read or a later one returns.
-        let mut oldest: Vec<u64> = reads.iter().map(|read| read.version).collect();
-        for at in (1..oldest.len()).rev() {
-            oldest[at - 1] = oldest[at - 1].min(oldest[at]);
+    fn add(&mut self, line: u64, row: &StringRecord, positions: &[usize; 8]) -> Result<(), String> {
+        if self.operations.len() == MAX_OPERATIONS {
+            return Err("more than ten million operations; a part of them is enough".to_owned());
         }
-        let mut by_read: BTreeMap<usize, Vec<[f64; 2]>> = BTreeMap::new();
-        for write in writes {
-            let first = oldest.partition_point(|version| *version < write.version);
-            let since = |time: f64| (time - write.end).max(0.0);
-            let invisible = first.checked_sub(1).map_or(0.0, |last| since(reads[last].start));
-            let visible = reads.get(first).map_or(f64::INFINITY, |read| since(read.end));
-            by_read.entry(first).or_default().push([invisible, visible]);
-        }
-        self.delays.extend(by_read.into_values());
+        let [client, op, key, value, start, end, ok, version] = positions.map(|at| row.get(at).unwrap_or(""));
+        let kind = [OpKind::Read, OpKind::Write, OpKind::Delete].into_iter().find(|kind| kind.name() == op);
+        let kind = kind.ok_or("`op` must be read, write or delete")?;
+        let time = |text: &str| text.parse().ok().filter(|&time| i64::MIN < time && time < Record::NEVER);
+        let start = time(start).ok_or("`start_ns` must be a whole number")?;
+        let (end, has_effect) = match ok {
+            "ok" => (time(end).filter(|&end| end >= start), true),
+            "info" => (Some(Record::NEVER), kind != OpKind::Read),
+            "fail" => (Some(Record::NEVER), false),
+            _ => return Err("`ok` must be ok, fail or info".to_owned()),
+        };
+        let end = end.ok_or("`end_ns` must be a whole number, at least `start_ns`")?;
+        let version = (!version.is_empty()).then(|| version.parse()).transpose();
+        let version = version.map_err(|_| "`version` must be a whole number from 0, or empty")?;
+        let [client, key, value] =
+            [client, key, if kind == OpKind::Delete { "" } else { value }].map(|text| {
+                let known = self.names.get_index_of(text);
+                Name(known.unwrap_or_else(|| self.names.insert_full(text.to_owned()).0) as u32)
+            });
+        self.operations.push(Record { line, client, kind, key, value, version, start, end, has_effect });
+        Ok(())
+    }
+
+    /// The operations with [`Record::has_effect`], in order of their start.
+    pub fn effective(&self) -> impl Iterator<Item = &Record> {
+        self.operations.iter().filter(|operation| operation.has_effect)
+    }
+
+    /// The text of a client, key or value of this history.
+    pub fn name(&self, name: Name) -> &str {
+        &self.names[name.0 as usize]
+    }
+
+    /// The location of an operation. A simulated client is named population/location/user, that of a probe by its location.
+    pub fn location(&self, operation: &Record) -> &str {
+        let client = self.name(operation.client);
+        client.split('/').nth(1).unwrap_or(client)
     }
 }

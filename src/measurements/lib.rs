@@ -1,5 +1,5 @@
 //! Reads what users have measured: dashboards, histograms, traces, logs, and the output of load generators and network
-//! tools. Writes it as a part of a scenario.
+//! tools. Writes it as a part of a scenario. Judges histories of operations.
 
 mod distribution;
 mod formats;
@@ -10,6 +10,8 @@ mod observations;
 mod popularity;
 mod requests;
 mod text;
+mod verify;
+mod visibility;
 
 use distribution::Distribution;
 use edgelag_core::base::measured_nanos as nanos;
@@ -20,8 +22,10 @@ use serde_json::Value;
 use text::{Input, table};
 
 pub use fragment::{Places, fragment, location};
-pub use history::{Visibility, visibility};
+pub use history::{History, Name, Record};
 pub use observations::{Observation, judged, observations};
+pub use verify::{Finding, verify};
+pub use visibility::{Visibility, visibility};
 
 /// What a file says about a system.
 #[derive(Clone, Debug, Default)]

@@ -6,7 +6,7 @@ use edgelag_core::stats::{Estimate, SampledEstimate};
 
 use crate::fragment::Places;
 use crate::text::Input;
-use crate::{Kind, Measured, Operation, Times, visibility};
+use crate::{History, Kind, Measured, Operation, Times, visibility};
 
 /// A measured value of a metric.
 #[derive(Clone, PartialEq, Debug, Serialize)]
@@ -62,7 +62,7 @@ pub fn observations(files: &[(String, Measured)], places: &Places) -> (Vec<Obser
 }
 
 /// What the reads at each location of a history saw of its writes. Errors are those of [`visibility`].
-pub fn judged(history: &str) -> Result<Vec<Observation>, String> {
+pub fn judged(history: &History) -> Result<Vec<Observation>, String> {
     let mut found = Vec::new();
     for (location, reads) in visibility(history)? {
         let mut add = |metric, stat: &str, estimate| {

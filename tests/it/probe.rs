@@ -1,6 +1,6 @@
 //! Judged histories of operations, and `edgelag probe`, which measures them at a store.
 
-use edgelag_measurements::visibility;
+use edgelag_measurements::{History, visibility};
 use edgelag_report::{WriteEnd, write_history};
 use edgelag_world::record_trial;
 
@@ -26,7 +26,7 @@ fn a_write_becomes_visible_between_two_reads() {
         }
         csv += &format!("SIN,read,{key},,9000000000,,info,\n");
     }
-    let sin = &visibility(&csv).unwrap()["SIN"];
+    let sin = &visibility(&History::read(&csv).unwrap()).unwrap()["SIN"];
     let stale = sin.stale().unwrap();
     assert_eq!((stale.value, stale.n, sin.latency(0.99)), (3.0 / 8.0, 160, 0.125));
     assert_eq!(sin.delay(0.5), (1.5, 2.625));
@@ -40,7 +40,7 @@ fn stale_reads_of_an_exported_history_are_those_that_a_direct_comparison_finds()
     let mut csv = Vec::new();
     write_history(&mut csv, &case, &history, WriteEnd::Commit, true).expect("memory can be written");
     let operations = parse(&csv);
-    let judged = visibility(std::str::from_utf8(&csv).unwrap()).unwrap();
+    let judged = visibility(&History::read(std::str::from_utf8(&csv).unwrap()).unwrap()).unwrap();
     assert_eq!(judged.len(), 2);
     for (location, judged) in judged {
         let at = format!("users/{location}/");
@@ -90,7 +90,7 @@ fn a_known_lag_is_measured() {
         assert!((least..=most).contains(&version), "{version} is not in {least}..={most}:\n{csv}");
     }
     let slowest = operations("write").map(|[start, end, _]| end - start).max().unwrap();
-    let (low, high) = visibility(&csv).unwrap()["SIN"].delay(0.5);
+    let (low, high) = visibility(&History::read(&csv).unwrap()).unwrap()["SIN"].delay(0.5);
     assert!(low <= LAG as f64 / 1e9 && high >= (LAG - slowest) as f64 / 1e9, "{low} to {high}");
     assert!(
         csv.contains("\nFRA,write,") && ran.stdout().starts_with("SIN\n  stale reads"),

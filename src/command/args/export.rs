@@ -8,9 +8,9 @@ use super::ScenarioArgs;
 
 #[derive(Debug, Subcommand)]
 pub enum ExportCommand {
-    /// Write every operation of one trial as CSV, for a consistency checker
+    /// Write every operation of one trial, for a consistency checker
     ///
-    /// Columns: client; op (read, write, delete; an update appears as a read and a write of the same client); key;
+    /// Columns of CSV: client; op (read, write, delete; an update appears as a read and a write of the same client); key;
     /// value (empty for "not found" and for the initial value); start_ns; end_ns; ok (ok, fail, info); version
     /// (position in the key's write order). A client is population/location/user. Without sessions, each operation is
     /// a client of its own. Includes the operations of the warm-up, but no probes.
@@ -21,12 +21,11 @@ pub enum ExportCommand {
 pub struct HistoryArgs {
     #[command(flatten)]
     pub(crate) scenario: ScenarioArgs,
-    /// Case of a sweep or variant of a comparison, as listed by `edgelag check`
-    #[arg(long, value_name = "LABEL")]
-    pub(crate) case: Option<String>,
-    /// Number of the trial; the first one is 0
-    #[arg(long, value_name = "N", default_value_t = 0)]
-    pub(crate) trial: u32,
+    #[command(flatten)]
+    pub(crate) trial: TrialArgs,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = HistoryFormat::Csv, conflicts_with = "judged")]
+    pub(crate) format: HistoryFormat,
     /// File to write [default: standard output]
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) out: Option<PathBuf>,
@@ -36,6 +35,28 @@ pub struct HistoryArgs {
     /// Add the columns behind, overdue_ns and broken (violated session guarantees), as computed by edgelag
     #[arg(long)]
     pub(crate) judged: bool,
+}
+
+/// Selects one trial of a scenario.
+#[derive(Debug, ClapArgs)]
+pub struct TrialArgs {
+    /// Case of a sweep or variant of a comparison, as listed by `edgelag check`
+    #[arg(long, value_name = "LABEL")]
+    pub(crate) case: Option<String>,
+    /// Number of the trial; the first one is 0
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    pub(crate) trial: u32,
+}
+
+/// Formats of a history.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub enum HistoryFormat {
+    /// A row for each operation
+    Csv,
+    /// Events for the key-value model of Porcupine
+    Porcupine,
+    /// Events for the model rw-register of Elle
+    Elle,
 }
 
 /// Meaning of the end of a write.

@@ -49,13 +49,19 @@ pub struct SessionOp {
 
 /// The guarantees that each step of a history violated, in the order of the history.
 pub fn find_violations(steps: &[SessionOp]) -> Vec<ViolatedGuarantees> {
+    find_violations_within(steps, usize::MAX).0
+}
+
+/// Like [`find_violations`], but stops comparing reads with the steps of other clients after about `limit` comparisons,
+/// whose number can be quadratic. Also returns whether the result is complete.
+pub fn find_violations_within(steps: &[SessionOp], mut limit: usize) -> (Vec<ViolatedGuarantees>, bool) {
     let mut violations = vec![ViolatedGuarantees::default(); steps.len()];
     // Only a step behind others can violate a guarantee.
     let newest = newest_so_far(steps);
     let behind = steps.iter().zip(&newest).filter(|(step, newest)| step.rank < **newest);
     let keys: FxHashSet<KeyId> = behind.map(|(step, _)| step.key).collect();
     if keys.is_empty() {
-        return violations;
+        return (violations, true);
     }
     let sessions = sessions(steps);
     let mut accesses = Accesses::default();
@@ -85,11 +91,13 @@ pub fn find_violations(steps: &[SessionOp]) -> Vec<ViolatedGuarantees> {
             in_progress.push(Reverse((read.ended, index)));
             if read.rank < newest[index] && !seen.sessions.is_empty() {
                 let accesses = accesses.get(&read.key).map_or(&[][..], Vec::as_slice);
-                check_seen_writes(read, accesses, &seen, &mut violations[index]);
+                let compared = check_seen_writes(read, accesses, &seen, &mut violations[index]);
+                let Some(rest) = limit.checked_sub(compared) else { return (violations, false) };
+                limit = rest;
             }
         }
     }
-    violations
+    (violations, true)
 }
 
 /// The indices of each client's steps in order. Omits clients with a single step: they cannot violate a guarantee or
@@ -229,17 +237,20 @@ impl SeenWrites {
 }
 
 /// Finds violations by a read with regard to earlier steps of the clients whose writes the reader has seen. Such steps
-/// had completed when the read began.
+/// had completed when the read began. Returns the number of comparisons.
 fn check_seen_writes(
     read: SessionOp,
     accesses: &[Access],
     seen: &SeenWrites,
     violations: &mut ViolatedGuarantees,
-) {
+) -> usize {
     let first = accesses.partition_point(|access| access.newest <= read.rank);
     let newer = accesses[first..].iter().take_while(|access| access.ended <= read.begun);
-    for access in newer.filter(|access| access.rank > read.rank) {
-        if seen.last_seen(access.session).is_some_and(|last_seen| last_seen >= access.before) {
+    let mut compared = 0;
+    for access in newer {
+        compared += 1;
+        if access.rank > read.rank && seen.last_seen(access.session).is_some_and(|last| last >= access.before)
+        {
             violations.add(access.guarantee);
             if violations.contains(Guarantee::MonotonicWrites)
                 && violations.contains(Guarantee::WritesFollowReads)
@@ -248,6 +259,7 @@ fn check_seen_writes(
             }
         }
     }
+    compared
 }
 
 fn newest_so_far(steps: &[SessionOp]) -> Vec<u32> {

@@ -263,6 +263,10 @@ fn draw_legend(scene: &mut Scene, diagram: &SpaceTime, y: f64) -> f64 {
         scene.text(point(x, y), Anchor::Start, SMALL, INK, &text);
         x += SMALL.width(&text) + 22.0;
     }
+    // A diagram of a history has only bars and dots.
+    if diagram.events.iter().all(|event| event.shape == EventShape::Dot) {
+        return y;
+    }
     for (shape, text) in [(EventShape::Diamond, "commit"), (EventShape::Ring(Freshness::Old), "read")] {
         draw_mark(scene, point(x + 6.0, y - 4.0), shape);
         scene.text(point(x + 18.0, y), Anchor::Start, SMALL, INK, text);

@@ -1,0 +1,114 @@
+//! The command `edgelag verify`, and the formats of other checkers. Expected texts are written by hand.
+
+use serde_json::{Value, json};
+
+use super::csv;
+use crate::edgelag::Folder;
+
+const STALE: &str = "A w x a 0 1000000; A w x b 2000000 3000000; B r x a 4000000 5000000";
+
+fn with_history(history: &str) -> Folder {
+    Folder::empty().file("h.csv", csv(history))
+}
+
+#[test]
+fn the_answer_comes_first_and_the_witness_is_drawn() {
+    let folder = with_history(STALE);
+    let text = folder.edgelag("verify --history h.csv --chart w.svg").run().exits(1).says_nothing().stdout();
+    assert!(text.starts_with("The history violates: linearizability.\n"), "{text}");
+    assert!(text.ends_with("  3. 0.004000 s to 0.005000 s: B reads \"a\" (key x, line 4)\n"), "{text}");
+    assert!(folder.text("w.svg").contains("(key x, line 4)"));
+    let json = folder.edgelag("verify --history h.csv --format json").run().exits(1).stdout();
+    let json: Value = serde_json::from_str(&json).unwrap();
+    assert_eq!((&json["verdict"], &json["guarantees"][1]["verdict"]), (&json!("fail"), &json!("pass")));
+    assert_eq!(json["guarantees"][0]["witness"][2]["start_ns"], 4_000_000);
+}
+
+#[test]
+fn only_required_guarantees_decide_the_exit_code() {
+    let folder = with_history(STALE);
+    folder
+        .edgelag("verify --history h.csv --require sessions --chart w.svg")
+        .run()
+        .exits(0)
+        .says("no witness");
+    folder.edgelag("verify --history h.csv --require monotonic_reads,linearizability").run().exits(1);
+    // The writes overlap, so only versions would show whether C went back.
+    let open = with_history("A w x a 0 3; B w x b 1 3; C r x b 4 5; C r x a 6 7");
+    open.edgelag("verify --history h.csv --require monotonic_reads").run().exits(3);
+}
+
+#[test]
+fn a_trial_and_its_export_have_the_same_result() {
+    let folder = Folder::with_small();
+    folder.edgelag("export history small.toml --trial 2 --out h.csv").run().exits(0);
+    let of_trial =
+        folder.edgelag("verify small.toml --trial 2").run().exits(1).says("no `sessions`").stdout();
+    assert_eq!(folder.edgelag("verify --history h.csv").run().exits(1).stdout(), of_trial);
+    assert_ne!(folder.edgelag("verify small.toml").run().exits(1).stdout(), of_trial);
+}
+
+/// Forty values, each written twice at the same time; the last read is impossible, which only all orders would show.
+#[test]
+fn a_search_ends_at_its_limit() {
+    let writes = (0..80).map(|at| format!("A w x {} 0 10;", at / 2)).collect::<String>();
+    let folder = with_history(&format!("{writes} B r x 0 11 12; B r x 1 13 14"));
+    let ran = folder.edgelag("verify --history h.csv --require linearizability").run().exits(3);
+    assert!(ran.stdout().contains("undecided: values repeat"));
+}
+
+#[test]
+fn invalid_input_is_refused() {
+    let head = "client,op,key,value,start_ns,end_ns,ok\r\nA,write,x,1,0,1,fail\r\n";
+    for (row, words) in [
+        ("", "the history has no successful operation"),
+        ("A,cas,x,1,0,1,ok", "h.csv: line 3: `op` must be read, write or delete"),
+        ("A,read,x,1,0.5,1,ok", "line 3: `start_ns` must be a whole number"),
+        ("A,read,x,1,9223372036854775807,,info", "line 3: `start_ns` must be a whole number"),
+        ("A,read,x,1,2,1,ok", "line 3: `end_ns` must be a whole number, at least `start_ns`"),
+        ("A,read,x,1,0", "line 3: `ok` must be ok, fail or info"),
+    ] {
+        let folder = Folder::empty().file("h.csv", format!("{head}{row}"));
+        folder.edgelag("verify --history h.csv").run().exits(2).prints_nothing().says(words);
+    }
+    let folder = Folder::with_small().file("h.csv", "client,op\n");
+    folder.edgelag("verify --history h.csv").run().exits(2).says("the column `key` is missing");
+    for args in ["", "small.toml --history h.csv", "--history h.csv --trial 1", "--history h.csv --seed 1"] {
+        folder.edgelag(format!("verify {args}").trim()).run().exits(2).says("Usage");
+    }
+    let extreme = "A w x \u{1b}[2J -9223372036854775807 0; B r x - 9223372036854775806 9223372036854775806";
+    let ran = with_history(extreme).edgelag("verify --history h.csv --chart w.svg").run().exits(1);
+    assert!(!ran.stdout().contains('\u{1b}'));
+}
+
+/// B's reads overlap, so B needs a second process.
+#[test]
+fn events_for_other_checkers_are_in_order_of_time() {
+    use edgelag_report::{Checker, write_edn};
+    let csv = csv("A d x - 10 ? 1; B r x - 11 13 0; B r x - 12 14 1");
+    let written = |checker| {
+        let mut text = Vec::new();
+        write_edn(&mut text, &edgelag_measurements::History::read(&csv).unwrap(), checker).unwrap();
+        String::from_utf8(text).unwrap()
+    };
+    let porcupine = r#"{:process 0, :type :invoke, :f :put, :key "x", :value ""}
+{:process 1, :type :invoke, :f :get, :key "x", :value nil}
+{:process 2, :type :invoke, :f :get, :key "x", :value nil}
+{:process 1, :type :ok, :f :get, :key "x", :value ""}
+{:process 2, :type :ok, :f :get, :key "x", :value ""}
+"#;
+    assert_eq!(written(Checker::Porcupine), porcupine);
+    let elle = r#"{:process 0, :type :invoke, :f :txn, :value [[:w "x" 1]], :time 0, :index 0}
+{:process 1, :type :invoke, :f :txn, :value [[:r "x" nil]], :time 1, :index 1}
+{:process 2, :type :invoke, :f :txn, :value [[:r "x" nil]], :time 2, :index 2}
+{:process 1, :type :ok, :f :txn, :value [[:r "x" nil]], :time 3, :index 3}
+{:process 2, :type :ok, :f :txn, :value [[:r "x" 1]], :time 4, :index 4}
+{:process 0, :type :info, :f :txn, :value [[:w "x" 1]], :time 4, :index 5}
+"#;
+    assert_eq!(written(Checker::Elle), elle);
+    let folder = Folder::with_small();
+    for (format, f) in [("porcupine", ":f :get"), ("elle", ":f :txn")] {
+        let ran = folder.edgelag(&format!("export history small.toml --format {format}")).run().exits(0);
+        assert!(ran.stdout().contains(f));
+    }
+}
