@@ -34,6 +34,7 @@ Exit codes:
   2    an error in the arguments or the scenario
   3    a gate is inconclusive; more trials or a longer horizon are needed; for `validate`: more samples
   4    an I/O error
+  5    `merge`: trials are missing, so the results are partial
   101  a bug in edgelag
   130  interrupted (143: terminated); `run` and `compare` write the finished trials, marked partial;
        `sweep` and `solve` keep them: rerun the command to resume";
@@ -135,7 +136,7 @@ fn manual() -> Result<Vec<u8>, CliError> {
     command.build();
     let write = |command: clap::Command, pages: &mut Vec<u8>| clap_mangen::Man::new(command).render(pages);
     write(command.clone(), &mut pages).map_err(|e| CliError::io("writing the manual pages", &e))?;
-    for subcommand in command.get_subcommands().filter(|c| c.get_name() != "help") {
+    for subcommand in command.get_subcommands().filter(|c| c.get_name() != "help" && !c.is_hide_set()) {
         let name = format!("edgelag-{}", subcommand.get_name());
         let page = subcommand.clone().name(name);
         write(page, &mut pages).map_err(|e| CliError::io("writing the manual pages", &e))?;

@@ -51,6 +51,9 @@ pub enum Command {
     /// files of `run`, solve.csv and pareto.svg. Finished trials are saved; rerun the command to resume.
     #[command(after_long_help = planning::SOLVE_EXAMPLES)]
     Solve(SolveArgs),
+    /// Run trials for `--executor`
+    #[command(hide = true)]
+    Worker(ExecutionArgs),
     /// Validate a scenario and show what it would run
     Check(CheckArgs),
     /// Recreate report.html from run.json and the charts in a results folder

@@ -60,6 +60,7 @@ impl Command {
             Command::Sweep(args) => return sweep::sweep(args),
             Command::Solve(args) => return sweep::solve(args),
             Command::Merge(args) => return sweep::merge(args),
+            Command::Worker(args) => return sweep::worker(args),
             Command::Why(args) => return why::why(args),
             Command::Probe(args) => return probe::probe(args),
             Command::Validate(args) => return validate::validate(args),

@@ -28,7 +28,8 @@ pub struct Progress {
 struct State {
     finished: f64,
     last_message: Instant,
-    logs: bool,
+    /// The time between lines; `None` without lines.
+    log_interval: Option<Duration>,
 }
 
 /// Steps of the bar.
@@ -55,7 +56,11 @@ impl Progress {
             });
         bar.set_style(style);
         bar.set_message(format!("{trials} trials"));
-        let state = State { finished: 0.0, last_message: Instant::now(), logs: !quiet && !with_bar };
+        // The Python module draws its own bar from frequent lines.
+        let milliseconds = std::env::var("EDGELAG_PROGRESS_MS").ok().and_then(|text| text.parse().ok());
+        let log_interval =
+            (!quiet && !with_bar).then(|| milliseconds.map_or(LOG_INTERVAL, Duration::from_millis));
+        let state = State { finished: 0.0, last_message: Instant::now(), log_interval };
         Progress {
             bar,
             trials: trials as f64,
@@ -70,7 +75,7 @@ impl Progress {
         state.finished += fraction;
         let share = (state.finished / self.trials).min(1.0);
         self.bar.set_position((share * STEPS) as u64);
-        if state.logs && state.last_message.elapsed() >= LOG_INTERVAL {
+        if state.log_interval.is_some_and(|interval| state.last_message.elapsed() >= interval) {
             state.last_message = Instant::now();
             print_message(&format!("progress: {:.0} % of {} trials", share * 100.0, self.trials));
         }

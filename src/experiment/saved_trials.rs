@@ -65,11 +65,15 @@ impl JournalHeader {
         (1..=count).contains(&number) && count <= MAX_SHARDS
     }
 
-    /// Whether a trial belongs to this shard. Trials are distributed round-robin over all cases.
+    /// Whether a trial belongs to this shard.
     pub fn has(&self, job: TrialId) -> bool {
+        self.shard_of(job) == self.shard.0
+    }
+
+    /// The number of a trial's shard, from 1. Trials are distributed round-robin over all cases.
+    pub fn shard_of(&self, job: TrialId) -> u32 {
         let earlier_trials: u64 = self.cases[..job.case].iter().map(|&(_, trials)| u64::from(trials)).sum();
-        let (number, count) = self.shard;
-        (earlier_trials + u64::from(job.trial)) % u64::from(count) == u64::from(number - 1)
+        ((earlier_trials + u64::from(job.trial)) % u64::from(self.shard.1)) as u32 + 1
     }
 }
 

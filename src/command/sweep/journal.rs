@@ -2,8 +2,7 @@
 //! running. Each entry has a marker, its length and a checksum; damaged entries are skipped.
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::{BufReader, Error, Read, Result, Seek, SeekFrom, Write};
+use std::io::{BufReader, Cursor, Error, Read, Result, Seek, SeekFrom, Write};
 use std::path::PathBuf;
 
 use sha2::{Digest, Sha256};
@@ -81,7 +80,7 @@ impl Journal {
         let mut offsets = BTreeMap::new();
         let mut end = entries.at;
         while let Some((at, bytes)) = entries.next()? {
-            if let Some(job) = decode(&bytes).and_then(|(case, trial, _)| find_trial(&header, case, trial)) {
+            if let Some(job) = find_trial(&header, &bytes) {
                 offsets.insert(job, at);
                 end = entries.at;
             }
@@ -152,8 +151,19 @@ pub(crate) fn encode_entry(header: &JournalHeader, job: TrialId, observations: &
     entry(&encode(header.cases[job.case].0, job.trial, observations))
 }
 
+/// The complete entries among these bytes that are trials of the sweep.
+pub(super) fn trials_in(header: &JournalHeader, bytes: &[u8]) -> Result<Vec<(TrialId, Vec<u8>)>> {
+    let mut entries = Entries { file: Cursor::new(bytes), length: bytes.len() as u64, at: 0 };
+    let mut trials = Vec::new();
+    while let Some((_, bytes)) = entries.next()? {
+        trials.extend(find_trial(header, &bytes).map(|job| (job, entry(&bytes))));
+    }
+    Ok(trials)
+}
+
 /// Maps a record to its trial; `None` if the sweep has no such trial.
-fn find_trial(header: &JournalHeader, case: CaseId, trial: u32) -> Option<TrialId> {
+fn find_trial(header: &JournalHeader, record: &[u8]) -> Option<TrialId> {
+    let (case, trial, _) = decode(record)?;
     let is_case = |&(id, trials): &(CaseId, u32)| id == case && trial < trials;
     header.cases.iter().position(is_case).map(|case| TrialId { case, trial }).filter(|&job| header.has(job))
 }
@@ -169,14 +179,14 @@ fn checksum(length: &[u8], bytes: &[u8]) -> [u8; 16] {
 }
 
 /// Iterates over the complete entries of a file.
-struct Entries<'f> {
-    file: BufReader<&'f File>,
+struct Entries<F> {
+    file: F,
     length: u64,
     /// The offset where the search continues.
     at: u64,
 }
 
-impl Entries<'_> {
+impl<F: Read + Seek> Entries<F> {
     /// The next complete entry with its offset.
     fn next(&mut self) -> Result<Option<(u64, Vec<u8>)>> {
         while self.at + ENTRY_HEADER_BYTES as u64 <= self.length {

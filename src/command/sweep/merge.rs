@@ -1,52 +1,38 @@
 //! `edgelag merge`: combines the shards of a sweep.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use super::invalid_journal;
 use super::journal::{Journal, OpenedJournal};
 use super::results::{CompleteSweep, SavedTrials};
-use super::{invalid_journal, missing_trials};
 use crate::args::MergeArgs;
 use crate::execution::cores;
 use crate::failure::CliError;
 use crate::folder::{Directory, JOURNAL, default_folder};
 use crate::input_files::InputFile;
-use crate::output::{display_path, pluralize};
+use crate::output::{display_path, pluralize, print_message};
 use crate::source::Loaded;
-use edgelag_experiment::{CaseId, JournalHeader, Plan};
+use edgelag_experiment::{CaseId, JournalHeader, Plan, TrialId};
 use edgelag_world::Execution;
 
-/// Computes the results of all shards.
+/// The exit code if trials are missing.
+const PARTIAL: u8 = 5;
+
+/// Computes the results of the shards; they are partial if trials are missing.
 pub(crate) fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
     let journals = journals(&args.shards)?;
     let first = journals[0].header().clone();
     check_same_sweep(&journals)?;
-    let loaded = load(&first)?;
+    let loaded = load(&first, &display_path(&journals[0].path()))?;
     let plan = Plan { cases: &loaded.scenario.cases, execution: Execution::Direct, until: None };
-    if CaseId::of_plan(loaded.scenario.content, &plan) != first.cases {
-        return Err(CliError::user(format!(
-            "{} was written by another build of edgelag {}\n  = help: merge with the program that ran \
-             the shards",
-            display_path(&journals[0].path()),
-            first.version
-        )));
+    let (jobs, missing): (Vec<_>, Vec<_>) =
+        plan.jobs().partition(|&job| journals.iter().any(|journal| journal.has(job)));
+    if jobs.is_empty() {
+        return Err(CliError::user(format!("no trial has finished\n{}", describe_missing(&first, &missing))));
     }
-    let mut incomplete = Vec::new();
-    for journal in &journals {
-        let missing = missing_trials(&plan, journal).len();
-        if missing > 0 {
-            let JournalHeader { shard: (number, of), .. } = journal.header();
-            let count = pluralize(missing, "trial");
-            incomplete.push(format!(
-                "shard {number} of {of} in {} is incomplete: {count} missing",
-                display_path(&journal.path())
-            ));
-        }
-    }
-    if !incomplete.is_empty() {
-        let help = "rerun the command of the shard to complete it";
-        return Err(CliError::user(format!("{}\n  = help: {help}", incomplete.join("; "))));
-    }
+    let finished = jobs.len();
     let out = args.results.out.clone().map_or_else(|| default_folder(&first.scenario), Ok)?;
     let mut folder = args.results.open(&out)?;
     let sweep = CompleteSweep {
@@ -54,10 +40,29 @@ pub(crate) fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
         plan: &plan,
         command: &first.command,
         saved: SavedTrials(&journals),
-        jobs: plan.jobs().collect(),
+        jobs,
         solved: None,
     };
-    sweep.finish(&args.results, cores(), (&out, &mut folder))
+    let code = sweep.finish(&args.results, cores(), (&out, &mut folder))?;
+    if missing.is_empty() {
+        return Ok(code);
+    }
+    let (all, shards) = (finished + missing.len(), describe_missing(&first, &missing));
+    print_message(&format!("warning: the results are partial: {finished} of {all} trials\n{shards}"));
+    Ok(ExitCode::from(PARTIAL))
+}
+
+/// Lists the shards of missing trials as schedulers read them: `2,7`.
+fn describe_missing(header: &JournalHeader, missing: &[TrialId]) -> String {
+    let shards: BTreeSet<u32> = missing.iter().map(|&job| header.shard_of(job)).collect();
+    let numbers: Vec<String> = shards.iter().map(u32::to_string).collect();
+    format!(
+        "  = note: {} missing or incomplete: {} of {}\n  = help: run these shards again, or add their folders to \
+         the command",
+        pluralize(shards.len(), "shard"),
+        numbers.join(","),
+        header.shard.1
+    )
 }
 
 /// Opens the shards in these folders, or in their subfolders.
@@ -91,10 +96,9 @@ fn journals(folders: &[PathBuf]) -> Result<Vec<Journal>, CliError> {
     Ok(journals)
 }
 
-/// Checks that these are all shards of one sweep, and that copies of a shard are identical.
+/// Checks that these are shards of one sweep, and that copies of a shard are identical.
 fn check_same_sweep(journals: &[Journal]) -> Result<(), CliError> {
     let first = &journals[0];
-    let (_, count) = first.header().shard;
     for journal in &journals[1..] {
         let (a, b) = (first.header(), journal.header());
         let difference = if a.version != b.version {
@@ -110,17 +114,6 @@ fn check_same_sweep(journals: &[Journal]) -> Result<(), CliError> {
         };
         let (a, b) = (display_path(&first.path()), display_path(&journal.path()));
         return Err(CliError::user(format!("{a} and {b} are not shards of the same sweep: {difference}")));
-    }
-    let has_shard = |number: &u32| journals.iter().any(|journal| journal.header().shard.0 == *number);
-    let missing: Vec<String> =
-        (1..=count).filter(|number| !has_shard(number)).map(|n| n.to_string()).collect();
-    if !missing.is_empty() {
-        let plural = if missing.len() == 1 { "" } else { "s" };
-        return Err(CliError::user(format!(
-            "missing shard{plural}: {} of {count}\n  = help: run the missing shards, or add their folders \
-             to the command",
-            missing.join(", ")
-        )));
     }
     for pair in journals.windows(2).filter(|pair| pair[0].header().shard == pair[1].header().shard) {
         let read_error = |error| CliError::io(format!("reading {}", display_path(&pair[1].path())), &error);
@@ -139,8 +132,8 @@ fn check_same_sweep(journals: &[Journal]) -> Result<(), CliError> {
     Ok(())
 }
 
-/// Loads the scenario that is stored with the shards.
-fn load(header: &JournalHeader) -> Result<Loaded, CliError> {
+/// Loads the scenario that is stored in a header. `origin` names the header in errors.
+pub(super) fn load(header: &JournalHeader, origin: &str) -> Result<Loaded, CliError> {
     let files: Vec<InputFile> = header.files.iter().map(InputFile::of_shard).collect::<Result<_, _>>()?;
     let open_file = |name: &str| {
         let file = files.iter().find(|file| file.name == name);
@@ -151,5 +144,14 @@ fn load(header: &JournalHeader) -> Result<Loaded, CliError> {
     loaded.scenario.question.clone_from(&header.question);
     loaded.scenario.resolved.clone_from(&header.resolved);
     loaded.files = files;
+    let plan = Plan { cases: &loaded.scenario.cases, execution: Execution::Direct, until: None };
+    // With `--until`, the header has more trials than the scenario.
+    let ids = |cases: &[(CaseId, u32)]| cases.iter().map(|case| case.0).collect::<Vec<_>>();
+    if ids(&CaseId::of_plan(loaded.scenario.content, &plan)) != ids(&header.cases) {
+        return Err(CliError::user(format!(
+            "{origin} was written by another build of edgelag {}\n  = help: use the same program on all machines",
+            header.version
+        )));
+    }
     Ok(loaded)
 }

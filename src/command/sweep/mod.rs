@@ -1,10 +1,12 @@
 //! `edgelag sweep`, `edgelag merge` and `edgelag solve`: commands that save finished trials and can be resumed.
 
+mod executor;
 mod journal;
 mod merge;
 mod results;
 mod solve;
 mod trials;
+mod worker;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -18,13 +20,14 @@ use super::output::{display_path, pluralize, print, print_message};
 use super::rerun;
 use super::signals::Signals;
 use super::source::{self, Loaded, Source};
-use edgelag_experiment::{CaseId, JournalHeader, Plan, StoredFile, TrialId};
+use edgelag_experiment::{CaseId, JournalHeader, Plan, StoredFile};
 use edgelag_scenario::text::escape;
 use journal::{Journal, OpenedJournal};
 pub(super) use merge::merge;
 use results::{CompleteSweep, SavedTrials};
 pub(super) use solve::solve;
-use trials::{RunStatus, run_missing};
+use trials::{RunStatus, Runner, run_missing};
+pub(super) use worker::worker;
 
 /// Runs the missing trials of a sweep or of one shard.
 pub(super) fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
@@ -39,12 +42,13 @@ pub(super) fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
     let mut journal = open_journal(folder.directory(), args.results.force, header)?;
     let signals = Signals::listen()?.with_max_memory(loaded.scenario.max_memory);
     let threads = execution::threads(&args.execution_args);
-    let (status, jobs) = run_missing(&plan, &mut journal, threads, &signals, &args.results)?;
+    let runner = Runner::start(args.executor, threads, &journal, &loaded.files)?;
+    let (status, jobs) = run_missing(&plan, &mut journal, runner, &signals, &args.results)?;
     source::check_traces(&loaded.scenario)?;
     if let RunStatus::Interrupted(code) = status {
         return Ok(report_interruption(code, &plan, &journal));
     }
-    if let Some(Shard { number, of }) = args.shard {
+    if let Some(Shard { number, of, .. }) = args.shard {
         let trials = pluralize(journal.jobs().count(), "trial");
         if !args.results.quiet {
             print(&format!("shard {number} of {of} is complete: {trials} in {}\n", display_path(&out)))?;
@@ -137,9 +141,12 @@ fn shard_numbers(args: &SweepArgs) -> (u32, u32) {
 
 fn results_path(args: &SweepArgs, name: &str) -> Result<PathBuf, CliError> {
     match (&args.results.out, args.shard) {
+        (Some(out), Some(Shard { number, of, is_automatic: true })) => {
+            Ok(out.join(format!("{number}-of-{of}")))
+        }
         (Some(out), _) => Ok(out.clone()),
         (None, None) => default_folder(name),
-        (None, Some(Shard { number, of })) => {
+        (None, Some(Shard { number, of, .. })) => {
             Ok(default_folder(&format!("{name}-shards"))?.join(format!("{number}-of-{of}")))
         }
     }
@@ -199,9 +206,4 @@ fn saved_count(plan: &Plan, journal: &Journal) -> String {
     } else {
         format!("{saved} of {}", pluralize(all, "trial"))
     }
-}
-
-/// The trials that are not saved yet.
-fn missing_trials(plan: &Plan, journal: &Journal) -> Vec<TrialId> {
-    plan.jobs().filter(|&job| journal.header().has(job) && !journal.has(job)).collect()
 }

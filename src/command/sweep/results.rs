@@ -105,13 +105,15 @@ impl CompleteSweep<'_> {
             // These verdicts account for the interim analyses.
             results.gates = solved.points.iter().flat_map(|point| point.gates.clone()).collect();
         }
+        // A case finds its values on the axes by its position, so all cases are needed.
+        let has_all_cases = results.case_runs.len() == self.plan.cases.len();
         let writer = ResultsWriter {
             command: self.command,
             results: &results,
             comparison: None,
-            axes: &self.loaded.scenario.axes,
+            axes: if has_all_cases { &self.loaded.scenario.axes } else { &[] },
             solved: self.solved,
-            partial: false,
+            partial: self.solved.is_none() && self.jobs.len() < self.plan.jobs().count(),
         };
         writer.write(self.loaded, args, destination)?;
         Ok(exit_code_of_gates(&results.gates))

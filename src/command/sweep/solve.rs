@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use super::journal::Journal;
 use super::results::{CompleteSweep, SavedTrials};
-use super::trials::{RunStatus, report_saved_trials, run_and_save};
+use super::trials::{RunStatus, Runner, report_saved_trials, run_and_save};
 use super::{command, header, open_journal, remove, report_interruption};
 use crate::args::SolveArgs;
 use crate::execution;
@@ -34,7 +34,8 @@ pub(crate) fn solve(args: &SolveArgs) -> Result<ExitCode, CliError> {
     let signals = Signals::listen()?.with_max_memory(loaded.scenario.max_memory);
     let threads = execution::threads(&args.execution_args);
     let mut search = Search::new(&plan, objective);
-    let status = run_search(&mut search, &plan, &mut journal, threads, &signals, args)?;
+    let runner = Runner::start(args.executor, threads, &journal, &loaded.files)?;
+    let status = run_search(&mut search, &plan, &mut journal, runner, &signals, args)?;
     source::check_traces(&loaded.scenario)?;
     if let RunStatus::Interrupted(code) = status {
         return Ok(report_interruption(code, &plan, &journal));
@@ -64,7 +65,7 @@ fn run_search<'p>(
     search: &mut Search<'p>,
     plan: &'p Plan<'p>,
     journal: &mut Journal,
-    threads: usize,
+    runner: Runner,
     signals: &Signals,
     args: &SolveArgs,
 ) -> Result<RunStatus, CliError> {
@@ -73,7 +74,7 @@ fn run_search<'p>(
     let progress = Progress::new(missing, args.results.no_progress, args.results.quiet);
     while let Some(trials) = search.next_trials() {
         let jobs: Vec<TrialId> = trials.into_iter().flatten().filter(|&job| !journal.has(job)).collect();
-        let status = run_and_save(plan, journal, &jobs, threads, signals, &progress)?;
+        let status = run_and_save(plan, journal, &jobs, runner, signals, &progress)?;
         // Trials are discarded if their trace has changed.
         if status != RunStatus::Complete || !jobs.iter().all(|&job| journal.has(job)) {
             progress.finish();

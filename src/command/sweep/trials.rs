@@ -8,15 +8,16 @@ use std::time::{Duration, Instant};
 
 use super::journal::{Journal, encode_entry};
 use super::results::SavedTrials;
-use super::saved_count;
+use super::{executor, saved_count};
 use crate::args::OutputArgs;
 use crate::failure::CliError;
+use crate::input_files::InputFile;
 use crate::output::{display_path, print_message};
 use crate::progress::Progress;
 use crate::signals::Signals;
 use crate::until;
 use edgelag_core::observe::Observations;
-use edgelag_experiment::{Plan, TrialId, each_trial, is_precise};
+use edgelag_experiment::{JournalHeader, Plan, TrialId, each_trial, is_precise};
 
 /// How a run ended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -24,6 +25,28 @@ pub(super) enum RunStatus {
     Complete,
     /// With the exit code of the signal.
     Interrupted(u8),
+}
+
+/// Where trials run.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Runner {
+    Threads(usize),
+    /// On the workers of the caller, see [`executor`].
+    Executor,
+}
+
+impl Runner {
+    pub(super) fn start(
+        has_executor: bool,
+        threads: usize,
+        journal: &Journal,
+        files: &[InputFile],
+    ) -> std::result::Result<Runner, CliError> {
+        match has_executor {
+            true => executor::send_plan(journal.header(), files).map(|()| Runner::Executor),
+            false => Ok(Runner::Threads(threads)),
+        }
+    }
 }
 
 /// The time between disk flushes: work that a power failure can lose.
@@ -55,7 +78,7 @@ impl TrialWriter<'_> {
 pub(super) fn run_missing(
     plan: &Plan,
     journal: &mut Journal,
-    threads: usize,
+    runner: Runner,
     signals: &Signals,
     args: &OutputArgs,
 ) -> std::result::Result<(RunStatus, Vec<TrialId>), CliError> {
@@ -70,7 +93,7 @@ pub(super) fn run_missing(
         jobs.sort_unstable();
         let missing = jobs.iter().copied().filter(|&job| journal.header().has(job) && !journal.has(job));
         let missing: Vec<TrialId> = missing.collect();
-        let status = run_and_save(plan, journal, &missing, threads, signals, &progress)?;
+        let status = run_and_save(plan, journal, &missing, runner, signals, &progress)?;
         // Trials are discarded if their trace has changed.
         let is_complete = status == RunStatus::Complete && missing.iter().all(|&job| journal.has(job));
         let Some(until) = plan.until.filter(|_| is_complete) else {
@@ -104,7 +127,7 @@ pub(super) fn run_and_save(
     plan: &Plan,
     journal: &mut Journal,
     jobs: &[TrialId],
-    threads: usize,
+    runner: Runner,
     signals: &Signals,
     progress: &Progress,
 ) -> std::result::Result<RunStatus, CliError> {
@@ -115,19 +138,12 @@ pub(super) fn run_and_save(
         progress.add(fraction);
         signals.exit_code().is_none() && (fraction != 0.0 || lock().result.is_ok())
     };
-    let save_trial = |job: TrialId, observations: Observations| {
-        // The results of a trace that has changed belong to another case.
-        let populations = &plan.cases[job.case].populations;
-        if populations
-            .iter()
-            .any(|clients| clients.trace.as_ref().is_some_and(|trace| trace.broken().is_some()))
-        {
-            return;
-        }
-        let entry = encode_entry(&header, job, &observations);
-        lock().save(job, &entry);
-    };
-    each_trial(plan, jobs, threads, &on_progress, &save_trial).map_err(CliError::from_run)?;
+    let save = |job, entry: &[u8]| lock().save(job, entry);
+    match runner {
+        Runner::Threads(threads) => simulate(plan, &header, jobs, threads, &on_progress, &save)?,
+        Runner::Executor => executor::request(&header, jobs, &on_progress, &save)
+            .map_err(|error| CliError::io("running trials on the executor", &error))?,
+    }
     let writer = writer.into_inner().unwrap_or_else(PoisonError::into_inner);
     let TrialWriter { journal, result, .. } = writer;
     result.and_then(|()| journal.sync()).map_err(|error| {
@@ -136,4 +152,23 @@ pub(super) fn run_and_save(
         CliError::io(action, &error)
     })?;
     Ok(signals.exit_code().map_or(RunStatus::Complete, RunStatus::Interrupted))
+}
+
+/// Runs trials in this process and passes each one to `save` as an entry of the journal.
+pub(super) fn simulate(
+    plan: &Plan,
+    header: &JournalHeader,
+    jobs: &[TrialId],
+    threads: usize,
+    on_progress: &(dyn Fn(f64) -> bool + Sync),
+    save: &(dyn Fn(TrialId, &[u8]) + Sync),
+) -> std::result::Result<(), CliError> {
+    let save_trial = |job: TrialId, observations: Observations| {
+        // The results of a trace that has changed belong to another case.
+        let mut traces = plan.cases[job.case].populations.iter().filter_map(|clients| clients.trace.as_ref());
+        if traces.all(|trace| trace.broken().is_none()) {
+            save(job, &encode_entry(header, job, &observations));
+        }
+    };
+    each_trial(plan, jobs, threads, on_progress, &save_trial).map_err(CliError::from_run)
 }

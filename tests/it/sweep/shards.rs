@@ -58,11 +58,16 @@ fn the_order_of_axes_survives_merging() {
 fn missing_incomplete_or_unrelated_shards_are_reported() {
     let folder = shared(3);
     fs::rename(folder.at("results/s-shards/2-of-3"), folder.at("away")).unwrap();
-    folder.edgelag("merge results/s-shards").run().exits(2).says("missing shard: 2 of 3");
+    let said = folder.edgelag("merge results/s-shards").run().exits(5);
+    said.says("the results are partial: 8 of 12 trials").says("1 shard missing or incomplete: 2 of 3");
+    assert!(folder.text("results/s/run.json").contains("\"partial\": true"));
     let journal = folder.bytes("away/trials.edgelag");
     fs::create_dir(folder.at("results/s-shards/cut")).unwrap();
     fs::write(folder.at("results/s-shards/cut/trials.edgelag"), &journal[..journal.len() - 1]).unwrap();
-    folder.edgelag("merge results/s-shards").run().exits(2).says("is incomplete: 1 trial missing");
+    folder.edgelag("merge results/s-shards").run().exits(5).says("partial: 11 of 12 trials");
+    // A complete copy supplies what the other copy lacks.
+    folder.edgelag("merge results/s-shards away").run().exits(0);
+    assert!(folder.results("results/s") == undisturbed(FOUR), "the bytes differ");
     fs::remove_dir_all(folder.at("results/s-shards/cut")).unwrap();
     folder.edgelag("sweep s.toml --shard 2/3 --seed 4 -o results/s-shards/other").run().exits(0);
     let said = folder.edgelag("merge results/s-shards").run().exits(2);
@@ -77,4 +82,53 @@ fn missing_incomplete_or_unrelated_shards_are_reported() {
             .exits(2)
             .says("expected I/N with I from 1 to N");
     }
+}
+
+/// Shards 4 to 6 of 12 are the three trials of the second point. Its rows must be those of the whole sweep, and must not
+/// get the values of the first point.
+#[test]
+fn partial_results_have_the_rows_of_their_points() {
+    let folder = Folder::empty().file("s.toml", FOUR);
+    folder.edgelag("sweep s.toml -o whole").run().exits(0);
+    for number in 4..=6 {
+        folder.edgelag(&format!("sweep s.toml --shard {number}/12")).run().exits(0);
+    }
+    folder.edgelag("merge results/s-shards").run().exits(5).says("1,2,3,7,8,9,10,11,12 of 12");
+    let rows = |name: &str| {
+        let is_wanted = |line: &&str| line.starts_with("s,w=1 poisson=20/s,") && line.contains(",latency,");
+        folder.text(name).lines().filter(is_wanted).map(str::to_owned).collect::<Vec<_>>()
+    };
+    assert!(!rows("whole/summary.csv").is_empty());
+    assert_eq!(rows("results/s/summary.csv"), rows("whole/summary.csv"));
+    assert!(!folder.names("results/s").contains(&"sweep.csv".to_owned()));
+}
+
+/// The variables and their first values are from the manuals of the schedulers: Kubernetes and AWS Batch count from 0; the
+/// users of Slurm and HyperQueue choose.
+#[test]
+fn schedulers_number_the_shards() {
+    let expected = undisturbed(FOUR);
+    for (variable, first, shard) in [
+        ("SLURM_ARRAY_TASK_ID", 1, "auto"),
+        ("SLURM_ARRAY_TASK_ID", 0, "auto"),
+        ("JOB_COMPLETION_INDEX", 0, "auto/2"),
+        ("AWS_BATCH_JOB_ARRAY_INDEX", 0, "auto/2"),
+        ("HQ_TASK_ID", 1, "auto/2"),
+    ] {
+        let folder = Folder::empty().file("s.toml", FOUR);
+        for index in [first, first + 1] {
+            let task = folder.edgelag(&format!("sweep s.toml --shard {shard} -o shards"));
+            task.env("SLURM_ARRAY_TASK_COUNT", "2").env(variable, &index.to_string()).run().exits(0);
+        }
+        assert_eq!(folder.names("shards"), ["1-of-2", "2-of-2"], "{variable}");
+        folder.edgelag("merge shards").run().exits(0);
+        assert!(folder.results("results/s") == expected, "{variable}: the bytes differ");
+    }
+    let folder = Folder::empty().file("s.toml", FOUR);
+    let task = |shard: &str| folder.edgelag(&format!("sweep s.toml --shard {shard}"));
+    task("auto/2").run().exits(2).says("this is no task of a job array");
+    task("auto/2").env("HQ_TASK_ID", "3").run().exits(2).says("HQ_TASK_ID is \"3\"");
+    // The count of the Slurm job in which HyperQueue runs is not that of its tasks.
+    let nested = task("auto").env("SLURM_ARRAY_TASK_ID", "1").env("SLURM_ARRAY_TASK_COUNT", "2");
+    nested.env("HQ_TASK_ID", "1").run().exits(2).says("does not give the number of tasks");
 }
