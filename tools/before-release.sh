@@ -1,14 +1,17 @@
 #!/usr/bin/env bash
-# The tests that .ci/run leaves out: long statistics, all published results, the engine for browsers, a Slurm cluster, and
-# predictions beside real stores. Run them before a release, and when the model changes. They take about an hour, and need
-# root on a Debian machine, Node.js and the target wasm32-unknown-unknown.
+# The tests that .ci/run leaves out: long statistics, all published results, the engine for browsers, a Slurm cluster, Dask,
+# Ray, MPI, and predictions beside real stores. Run them before a release, and when the model changes. They take about an hour,
+# and need root on a Debian machine, Node.js, actionlint and the target wasm32-unknown-unknown.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+actionlint
 tools/wasm/build.sh "$@"
 slurm=$(tools/slurm/one-machine.sh)
 trap 'kill $slurm 2>/dev/null || true' EXIT
 cargo test --profile dist --workspace --all-features -- --include-ignored
+target=${CARGO_TARGET_DIR:-target}
+tools/python/check.sh "$target/dist/edgelag" "$target/wheel-tools" --engines
 
 tools/validation/install.sh redis-server nginx-light postgresql
 python3 -m unittest discover -v -s tools/validation/tests -t tools/validation

@@ -1,0 +1,51 @@
+# Builds a wheel and a program for each system, and tries both. It publishes nothing.
+# Windows is missing because edgelag does not compile there: src/command/folder needs the file operations of Unix.
+name: Wheels
+on:
+  push:
+    tags: ["v*"]
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  build:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { runner: ubuntu-24.04, target: x86_64-unknown-linux-gnu }
+          - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-gnu }
+          - { runner: macos-15-intel, target: x86_64-apple-darwin }
+          - { runner: macos-15, target: aarch64-apple-darwin }
+    runs-on: ${{ matrix.runner }}
+    env:
+      TARGET: ${{ matrix.target }}
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
+        with: { python-version: "3.10" }
+      # On Linux it builds in a container with an old C library, so that the program runs on old clusters.
+      - uses: PyO3/maturin-action@v1
+        with:
+          target: ${{ matrix.target }}
+          manylinux: "2014"
+          rust-toolchain: "1.95.0"
+          args: --profile dist --out wheels
+      - name: Try the wheel
+        run: |
+          python -m pip install wheels/*.whl pandas matplotlib
+          python examples/stale_by_ttl.py
+      - name: Check that this system gives the published results
+        run: |
+          edgelag run scenarios/quickstart.toml --out "$RUNNER_TEMP/quickstart"
+          cmp results/quickstart/summary.csv "$RUNNER_TEMP/quickstart/summary.csv"
+      - name: Pack the program
+        run: |
+          cp "$(command -v edgelag)" .
+          tar -czf "edgelag-$TARGET.tar.gz" edgelag README.md LICENSE-APACHE LICENSE-MIT
+      - uses: actions/upload-artifact@v4
+        with:
+          name: edgelag-${{ matrix.target }}
+          path: |
+            wheels/*.whl
+            edgelag-*.tar.gz

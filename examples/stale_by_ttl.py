@@ -1,0 +1,17 @@
+"""Plots the share of stale reads by the TTL of the edge caches. Needs `pip install . pandas matplotlib`."""
+
+from pathlib import Path
+
+import pandas
+
+import edgelag
+
+scenario = Path(__file__).parent.parent / "scenarios/quickstart.toml"
+ttl = "namespace.preferences.cache.edge.ttl"
+
+results = edgelag.sweep(scenario, {ttl: ["1s", "2s", "5s", "10s", "20s"]}, set={"trials": 4})
+stale = pandas.DataFrame(results.sweep.where(metric="stale_rate"))
+axes = stale.plot(x=ttl, y="value", marker="o", legend=False, xlabel="TTL in seconds", ylabel="share of stale reads")
+axes.fill_between(stale[ttl], stale.ci_lo, stale.ci_hi, alpha=0.2)
+axes.figure.savefig("stale_by_ttl.png")
+print(results.answer, "Chart: stale_by_ttl.png", sep="\n")

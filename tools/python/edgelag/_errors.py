@@ -1,0 +1,22 @@
+"""Errors and warnings."""
+
+
+class Error(Exception):
+    """A command has failed. The message is that of the program. A gate that fails is a result, not an error."""
+
+
+class InputError(Error, ValueError):
+    """The scenario or an argument is wrong, or the run exceeds a limit of the scenario."""
+
+
+class ScenarioWarning(UserWarning):
+    """The results may be misleading, for example because the horizon is too short."""
+
+
+def error_of(exit_code: int, message: str) -> Error:
+    """The exception for an exit code of the program and its standard error."""
+    message = message.strip().removeprefix("error: ")
+    if exit_code == 2:
+        return InputError(message)
+    ending = f"signal {-exit_code}" if exit_code < 0 else f"exit code {exit_code}"
+    return Error(message if exit_code == 4 else f"edgelag ended with {ending}\n{message}".strip())

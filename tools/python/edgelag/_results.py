@@ -1,0 +1,130 @@
+"""The results of a command."""
+
+import base64
+import html
+import json
+import os
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from ._table import Table, as_html, as_text, read_table, swept_keys
+
+# How to get the tables that not all results have.
+HINTS = {
+    "trials": "pass each_trial=True",
+    "gates": "add gates to the scenario",
+    "comparison": "use edgelag.compare",
+    "sweep": "use edgelag.sweep",
+    "solve": "use edgelag.solve",
+}
+
+
+@dataclass(frozen=True)
+class Picture:
+    """A chart. Notebooks show it."""
+
+    name: str
+    svg: str = field(repr=False)
+
+    def _repr_svg_(self) -> str:
+        return self.svg
+
+
+class Results:
+    """The content of a results folder, in memory: later runs into the same folder do not change it.
+
+    Each CSV file is an attribute that gives a `Table`: `summary`, `sweep`, `gates`, `trials`, `latency_cdf` and the
+    others in `tables`. After `sweep` and `solve`, each table with cases has a column for each swept key.
+    """
+
+    def __init__(self, files: dict[str, bytes], exit_code: int | None = None) -> None:
+        self.files = files
+        """The content of each file, by name."""
+        self.exit_code = exit_code
+        """0: all gates pass, or `solve` found the best point; 1: they fail; 3: inconclusive. None after `load`."""
+        self.manifest: dict[str, Any] = json.loads(files["run.json"])
+        """run.json: the version, the seed, the merged scenario, and the command that repeats the run."""
+        self._tables: dict[str, Table] = {}
+
+    @property
+    def answer(self) -> str:
+        """The main findings in sentences, one per line."""
+        notice = ["Partial results: trials are missing."] if self.manifest["partial"] else []
+        return "\n".join(notice + self._overview().get("lines", []))
+
+    @property
+    def best(self) -> dict[str, Any] | None:
+        """After `solve`: the row of the best point, with its swept keys; None if none was found."""
+        return next(iter(self.solve.where(status="best").rows()), None)
+
+    @property
+    def tables(self) -> list[str]:
+        """The names of the tables."""
+        return [name.removesuffix(".csv") for name in self.files if name.endswith(".csv")]
+
+    @property
+    def pictures(self) -> dict[str, Picture]:
+        """The charts by name, such as "map" or "latency_cdf"."""
+        names = (name.removesuffix(".svg") for name in self.files if name.endswith(".svg"))
+        return {name: Picture(name, self.files[f"{name}.svg"].decode()) for name in names}
+
+    def __getattr__(self, name: str) -> Table:
+        # pickle and notebooks look for special names, also before __init__ has run.
+        if name.startswith("_") or name == "files":
+            raise AttributeError(name)
+        if name not in self.tables:
+            missing = "solve" if name == "best" else name
+            hint = HINTS.get(missing, f"there are {', '.join(self.tables)}")
+            raise AttributeError(f"these results have no table {missing!r}; {hint}")
+        if name not in self._tables:
+            table = read_table(self.files[f"{name}.csv"])
+            needs_keys = "sweep" in self.tables and "case" in table and name not in ("sweep", "solve")
+            self._tables[name] = self._with_swept_keys(table) if needs_keys else table
+        return self._tables[name]
+
+    def __dir__(self) -> list[str]:
+        return [*super().__dir__(), *self.tables]
+
+    def _with_swept_keys(self, table: Table) -> Table:
+        sweep, columns = self.sweep, list(table.items())
+        keys = []
+        for key in swept_keys(list(sweep)):
+            value = dict(zip(sweep["case"], sweep[key]))
+            keys.append((f"sweep.{key}" if key in table else key, [value.get(case) for case in table["case"]]))
+        after_case = list(table).index("case") + 1
+        return Table(columns[:after_case] + keys + columns[after_case:])
+
+    def _overview(self) -> dict[str, Any]:
+        return next(iter(self.manifest["parts"]), {})
+
+    def _overview_rows(self) -> list[list[str]]:
+        # A highlighted cell is an object with one field.
+        rows = self._overview().get("table", [])
+        return [[cell if isinstance(cell, str) else next(iter(cell.values())) for cell in row] for row in rows]
+
+    def __repr__(self) -> str:
+        parts = [self.answer, as_text(self._overview_rows()), f"Tables: {', '.join(self.tables)}"]
+        return "\n\n".join(part for part in parts if part)
+
+    def _repr_html_(self) -> str:
+        parts = [f"<p>{html.escape(line)}</p>" for line in self.answer.splitlines()]
+        if rows := self._overview_rows():
+            parts.append(as_html(rows))
+        for part in self.manifest["parts"]:
+            if part.get("is_open") and part.get("picture") in self.files:
+                # As an image, a chart from somebody else's folder cannot run scripts.
+                source = base64.b64encode(self.files[part["picture"]]).decode()
+                parts.append(f'<img alt="{html.escape(part["title"])}" src="data:image/svg+xml;base64,{source}">')
+        for title, names in [("Tables", self.tables), ("Pictures", list(self.pictures))]:
+            parts.append(f"<p><small>{title}: {html.escape(', '.join(names))}</small></p>")
+        return "".join(parts)
+
+
+def load(folder: str | os.PathLike[str]) -> Results:
+    """Reads a results folder, for example after `edgelag merge`. Raises OSError if it has no run.json."""
+    manifest = Path(folder, "run.json").read_bytes()
+    # The folder may come from somebody else, so only its own regular files are read.
+    paths = [Path(folder, name) for name in json.loads(manifest)["files"] if Path(name).name == name]
+    files = {path.name: path.read_bytes() for path in paths if path.is_file() and not path.is_symlink()}
+    return Results({**files, "run.json": manifest})

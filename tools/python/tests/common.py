@@ -1,0 +1,70 @@
+"""What the tests share."""
+
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
+PROGRAM = Path(sys.executable).with_name("edgelag")
+TTL = "namespace.kv.cache.edge.ttl"
+# Four points. The gate excludes the long TTLs. The others are so similar that `solve` needs several rounds.
+PLAN = f"""
+seed = 3
+trials = 12
+horizon = "20s"
+warmup = "2s"
+gates = ['stale_rate{{op="read"}} < 25%']
+[network]
+rtt.constant = "80ms"
+[namespace.kv]
+keys.count = 5
+replicas = ["IAD"]
+replication.single = {{}}
+cache.edge = {{ ttl = "1s" }}
+visibility.writes = 0
+[client.users]
+at = ["SIN", "FRA"]
+namespace = "kv"
+arrivals.poisson = "20/s"
+mix = {{ read = 0.9, write = 0.1 }}
+[sweep]
+"{TTL}" = ["300ms", "301ms", "2s", "4s"]
+[solve]
+maximise = 'hit_ratio'
+"""
+
+
+class InFolder(unittest.TestCase):
+    """Each test runs in an empty folder with plan.toml."""
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(folder.name)
+        Path("plan.toml").write_text(PLAN)
+
+    def assert_same_as_program(self, folder, *arguments):
+        """The expected bytes are those of the program in one process, without Python."""
+        ran = subprocess.run([PROGRAM, *arguments, "--quiet", "--out=expected"], capture_output=True, text=True)
+        self.assertIn(ran.returncode, (0, 1, 3), ran.stderr)
+        expected, actual = (
+            {path.name: path.read_bytes() for path in Path(it).iterdir()} for it in ("expected", folder)
+        )
+        self.assertIn("summary.csv", expected)
+        self.assertEqual(sorted(actual), sorted(expected))
+        self.assertEqual([name for name in expected if actual[name] != expected[name]], [], "the bytes differ")
+
+
+def examples(page, heading=None):
+    """The Python blocks of a page of the guide, or of one of its sections, as one script."""
+    text = (ROOT / "docs/src/how-to" / page).read_text()
+    if heading:
+        text = re.split(r"^##+ ", text.split(f"# {heading}\n")[1], flags=re.M)[0]
+    blocks = re.findall(r"^```python\n(.*?)^```$", text, re.M | re.S)
+    assert blocks, f"{page} has no example"
+    return "\n".join(blocks)

@@ -1,0 +1,132 @@
+"""Dask, Ray, MPI and submitit on this machine: `tools/python/check.sh --engines`. Expected: the bytes of one process."""
+
+import logging
+import os
+import signal
+import subprocess
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import edgelag
+from common import InFolder, examples
+
+# Ray listens only on 127.0.0.1 and sends no statistics.
+os.environ.update(RAY_USAGE_STATS_ENABLED="0", RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER="0")
+# Its nodes start slowly on a busy machine.
+os.environ.update(RAY_raylet_start_wait_time_s="300", RAY_agent_register_timeout_ms="300000")
+
+
+class Gated:
+    """Each task leaves the id of its worker in a folder, and holds back its answer until the file `open` is there."""
+
+    def __init__(self, executor, folder):
+        self.executor, self.folder = executor, Path(folder).resolve()
+        self.folder.mkdir()
+
+    def submit(self, function, *args):
+        folder = self.folder
+
+        def gated(*args):
+            answer = function(*args)
+            (folder / str(os.getpid())).touch()
+            for _ in range(3000):
+                if (folder / "open").exists():
+                    return answer
+                time.sleep(0.2)
+
+        return self.executor.submit(gated, *args)
+
+    def wait_for_workers(self, count):
+        for _ in range(1500):
+            if len(list(self.folder.iterdir())) >= count:
+                return
+            time.sleep(0.2)
+        raise TimeoutError(f"fewer than {count} workers have run a task")
+
+
+class Engines(InFolder):
+    def check(self, command, executor, kill_3_add_2):
+        """Three workers die while all eight hold a task. The two new ones get tasks, too."""
+        gated = Gated(executor, f"{command}-workers")
+        # Ray starts nodes only from the main thread.
+        with ThreadPoolExecutor() as thread:
+            results = thread.submit(getattr(edgelag, command), "plan.toml", executor=gated, out=command)
+            try:
+                gated.wait_for_workers(8)
+                kill_3_add_2()
+                gated.wait_for_workers(10)
+            finally:
+                (gated.folder / "open").touch()
+            results.result()
+        self.assert_same_as_program(command, command, "plan.toml")
+
+    def test_dask_with_8_workers_3_killed_2_added(self):
+        from distributed import Client, LocalCluster
+
+        def start(count):
+            options = ["--no-nanny", "--no-dashboard", "--nthreads=1", "--host=127.0.0.1"]
+            command = [sys.executable, "-m", "distributed.cli.dask_worker", cluster.scheduler_address, *options]
+            for _ in range(count):
+                workers.append(subprocess.Popen(command, stderr=subprocess.DEVNULL, start_new_session=True))
+
+        def kill(count):
+            for _ in range(count):
+                worker = workers.pop()
+                os.killpg(worker.pid, signal.SIGKILL)
+                worker.wait()
+
+        workers = []
+        self.addCleanup(lambda: kill(len(workers)))
+        cluster = LocalCluster(
+            n_workers=0, host="127.0.0.1", dashboard_address="127.0.0.1:0", silence_logs=logging.ERROR
+        )
+        with cluster, Client(cluster) as client:
+            for command in ("sweep", "solve"):
+                start(8 - len(workers))
+                client.wait_for_workers(8, timeout=600)
+                self.check(command, client.get_executor(), lambda: (kill(3), start(2)))
+
+    def test_ray_with_8_workers_3_killed_2_added(self):
+        """Ray replaces a killed process at once, so a whole node dies. Without Ray's retries, edgelag's are tested."""
+        import ray
+        from ray.cluster_utils import Cluster
+
+        def add(cpus):
+            return cluster.add_node(num_cpus=cpus, object_store_memory=100 << 20, include_dashboard=False)
+
+        def disturb():
+            cluster.remove_node(doomed, allow_graceful=False)
+            added.append(add(2))
+
+        cluster, added = Cluster(), []
+        self.addCleanup(cluster.shutdown)
+        self.addCleanup(ray.shutdown)
+        add(5)
+        ray.init(address=cluster.address)
+        for command in ("sweep", "solve"):
+            doomed = add(3)
+            self.check(command, edgelag.RayExecutor(max_retries=0), disturb)
+            cluster.remove_node(added.pop())
+
+    def example(self, heading, *launcher):
+        Path("plan.toml").write_text(Path("plan.toml").read_text().replace("trials = 12", "trials = 2"))
+        Path("script.py").write_text(examples("many-machines.md", heading))
+        subprocess.run([*(launcher or [sys.executable]), "script.py"], check=True, timeout=900)
+        self.assert_same_as_program("results/plan", "sweep", "plan.toml")
+
+    def test_the_example_of_dask(self):
+        self.example("Dask")
+
+    def test_the_example_of_ray(self):
+        self.example("Ray")
+
+    def test_the_example_of_mpi(self):
+        self.example(
+            "MPI", Path(sys.executable).with_name("mpiexec"), "-n", "3", sys.executable, "-m", "mpi4py.futures"
+        )
+
+    def test_the_example_of_submitit(self):
+        """It uses Slurm if that is installed, and local processes otherwise."""
+        self.example("Slurm with submitit")

@@ -1,0 +1,134 @@
+"""The commands and their tables. Expected values come from the program's own files and from the arguments."""
+
+import json
+import math
+import os
+import pickle
+import signal
+import subprocess
+import threading
+import time
+from datetime import timedelta
+from pathlib import Path
+
+import edgelag
+import numpy
+import pandas
+import polars
+import tomllib
+from common import PROGRAM, ROOT, TTL, InFolder
+from edgelag._toml import to_toml
+
+ONE = {"sweep": {}, "trials": 2}
+
+
+class Commands(InFolder):
+    def test_the_summary_has_the_estimates_of_the_json_output(self):
+        results = edgelag.run("plan.toml", set=ONE)
+        command = [PROGRAM, "run", "plan.toml", "--set=sweep={}", "--trials=2", "--format=json"]
+        expected = json.loads(subprocess.run(command, capture_output=True).stdout)
+        self.assertEqual(results.answer.splitlines(), expected["answer"])
+        for row, estimate in zip(results.summary.rows(), expected["estimates"], strict=True):
+            for name, value in estimate.items():
+                if value is None:
+                    self.assertTrue(math.isnan(row[name]))
+                elif name in ("value", "ci_lo", "ci_hi"):
+                    self.assertTrue(math.isclose(row[name], value, rel_tol=1e-8), (row, name))  # CSV has 9 digits.
+                else:
+                    self.assertEqual(row[name], value)
+
+    def test_pandas_and_polars_take_all_tables(self):
+        """With one trial, most intervals are missing; their columns must still be numbers."""
+        with self.assertWarnsRegex(edgelag.ScenarioWarning, "one trial"):
+            results = edgelag.sweep("plan.toml", set={"trials": 1})
+        for name in results.tables:
+            table = getattr(results, name)
+            shape = (len(table.rows()), len(table))
+            self.assertEqual((pandas.DataFrame(table).shape, polars.DataFrame(table).shape), (shape, shape))
+            self.assertLess(len(repr(table).splitlines()), 13)
+        shares = results.summary.where(metric="stale_rate")
+        schema = polars.DataFrame(shares).schema
+        expected = {"unit": polars.String, "n": polars.Int64, "ci_lo": polars.Float64, TTL: polars.Float64}
+        self.assertEqual({name: schema[name] for name in expected}, expected)
+        self.assertEqual(pandas.DataFrame(results.summary).ci_lo.dtype, float)
+
+    def test_swept_keys_are_columns_in_base_units(self):
+        values = {TTL: [timedelta(milliseconds=500), "1min"], "namespace.kv.keys.count": numpy.array([2, 3])}
+        results = edgelag.sweep("plan.toml", values, set={"trials": 2})
+        for table in (results.sweep, results.summary, results.gates, results.latency_cdf):
+            points = dict(zip(table["case"], zip(table[TTL], table["namespace.kv.keys.count"])))
+            self.assertEqual(list(points.values()), [(0.5, 2), (0.5, 3), (60, 2), (60, 3)])
+            self.assertEqual(points["ttl=1min count=2"], (60, 2))
+
+    def test_the_trials_add_up_to_the_summary(self):
+        """All trials are equally long, so the rate of operations is the mean of their rates."""
+        results = edgelag.sweep("plan.toml", set={"trials": 3}, each_trial=True)
+        rows = {"metric": "operations", "op": "read", "location": "*"}
+        trials, summary = pandas.DataFrame(results.trials.where(**rows)), results.summary.where(**rows)
+        self.assertEqual((trials.trial.dtype, list(trials.trial)), (int, [0, 1, 2] * 4))
+        numpy.testing.assert_allclose(trials.groupby(TTL).value.mean(), summary["value"], rtol=1e-7)
+
+    def test_a_failing_gate_is_a_result(self):
+        results = edgelag.run("plan.toml", set={**ONE, "gates": ['latency{op="write"}.p50 < 1ms']})
+        self.assertEqual((results.exit_code, results.gates["verdict"]), (1, ["fail"]))
+
+    def test_solve_finds_the_ttl_with_the_fewest_stale_reads(self):
+        results = edgelag.solve("plan.toml", {TTL: ["4s", "100ms"]}, minimise='stale_rate{op="read"}')
+        self.assertEqual((results.exit_code, results.best[TTL]), (0, 0.1))
+
+    def test_compare_keeps_names_as_texts(self):
+        for name in ("2024.toml", "-1.toml"):
+            Path(name).write_text(Path("plan.toml").read_text())
+        comparison = edgelag.compare("2024.toml", "-1.toml", set=ONE).comparison
+        self.assertEqual((set(comparison["a"]), set(comparison["b"])), ({"2024"}, {"-1"}))
+
+    def test_errors_have_the_diagnostics(self):
+        with self.assertRaisesRegex(edgelag.InputError, "(?s)^unknown key `trails`.*did you mean `trials`"):
+            edgelag.run("plan.toml", set={"trails": 2})
+        with self.assertRaisesRegex(edgelag.Error, "plan.toml/results"):
+            edgelag.run("plan.toml", out="plan.toml/results")
+        results = edgelag.run("plan.toml", set=ONE)
+        with self.assertRaisesRegex(AttributeError, "each_trial=True"):
+            results.trials
+        with self.assertRaisesRegex(KeyError, "stale_rate"):
+            results.summary.where(metric="stale")
+
+    def test_warnings_point_to_the_call(self):
+        with self.assertWarnsRegex(edgelag.ScenarioWarning, "horizon is too short") as caught:
+            edgelag.run(ROOT / "scenarios/quickstart.toml", set={"warmup": "0s", "horizon": "5s", "trials": 2})
+        self.assertEqual(caught.filename, __file__)
+
+    def test_results_outlive_their_folder(self):
+        first = edgelag.run("plan.toml", set=ONE, out="results")
+        files = edgelag.load("results").files
+        second = edgelag.run("plan.toml", set={**ONE, "seed": 4}, out="results")
+        self.assertEqual(pickle.loads(pickle.dumps(first)).files, files)
+        self.assertNotEqual(first.summary["value"], second.summary["value"])
+
+    def test_an_interrupt_stops_the_program(self):
+        """The sweep would take hours. Its lock on the folder ends with it, so the next run can use the folder."""
+
+        def interrupt():
+            for _ in range(6000):
+                if Path("results/trials.edgelag").exists():
+                    break
+                time.sleep(0.01)
+            os.kill(os.getpid(), signal.SIGINT)
+
+        # Shells start background jobs with SIGINT ignored.
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
+        threading.Thread(target=interrupt).start()
+        with self.assertRaises(KeyboardInterrupt):
+            edgelag.sweep("plan.toml", set={"horizon": "10h", "trials": 1000}, out="results", threads=1)
+        with self.assertRaisesRegex(edgelag.InputError, "of another scenario"):
+            edgelag.sweep("plan.toml", out="results")
+
+    def test_values_are_toml(self):
+        """Python's own parser reads them back."""
+        for value in ['a"\\\n\x7f\x00é😀', True, -3, 1e-9, math.inf, [1, ["a"]], {"a.b": {"c": []}}]:
+            self.assertEqual(tomllib.loads(f"x = {to_toml(value)}")["x"], value)
+        durations = pandas.to_timedelta([1, 0.25], unit="s")
+        for value in (durations, durations.to_numpy().astype("timedelta64[ns]"), pandas.Series(durations)):
+            self.assertEqual(to_toml(value), '["1s", "250ms"]')
+        self.assertEqual(to_toml([numpy.int8(1), numpy.True_, None]), '[1, true, "off"]')
+        self.assertRaises(TypeError, to_toml, {1, 2})

@@ -1,0 +1,110 @@
+"""Executors that misbehave. The expected bytes are those of one process."""
+
+import shutil
+import subprocess
+from concurrent.futures import Future, ProcessPoolExecutor
+from pathlib import Path
+
+import edgelag
+from common import PROGRAM, ROOT, InFolder
+
+
+class Unreliable:
+    """Runs each task at once, and passes its number and its result through `change`. None means no answer, ever."""
+
+    def __init__(self, change=lambda number, result: result):
+        self.change, self.trials = change, []
+
+    def submit(self, function, *args):
+        future = Future()
+        self.trials.append(args[1])
+        try:
+            if (result := self.change(len(self.trials), function(*args))) is not None:
+                future.set_result(result)
+        except ConnectionError as error:
+            future.set_exception(error)
+        return future
+
+
+def misbehave(number, result):
+    code, output, message = result
+    middle = len(output) // 2
+    match number:
+        case 1:
+            raise ConnectionError("the worker has died")
+        case 2:
+            return -9, output[:middle], ""
+        case 3:
+            return code, output + output, message
+        case 4:
+            return code, output[:middle] + bytes([output[middle] ^ 1]) + output[middle + 1 :], message
+        case 5:
+            return None
+        case 6:
+            return code, b"", message
+    return result
+
+
+def die(*_):
+    raise ConnectionError("the worker has died")
+
+
+class Executors(InFolder):
+    def test_workers_die_repeat_damage_and_hang(self):
+        for command in ("sweep", "solve"):
+            executor = Unreliable(misbehave)
+            getattr(edgelag, command)("plan.toml", executor=executor, tasks=6, timeout=0.05, out=command)
+            self.assertGreater(len(executor.trials), 6)
+            self.assert_same_as_program(command, command, "plan.toml")
+
+    def test_solve_runs_only_the_trials_of_its_rounds(self):
+        executor = Unreliable()
+        results = edgelag.solve("plan.toml", executor=executor, tasks=1)
+        self.assertGreater(len(executor.trials), 1)
+        self.assertEqual(sum(map(len, executor.trials)), sum(results.solve["trials"]))
+        self.assertLess(sum(results.solve["trials"]), 4 * 12)
+
+    def test_until_adds_trials_on_processes(self):
+        until = 'stale_rate{op="read"} ± 3%'
+        with ProcessPoolExecutor(2) as executor:
+            results = edgelag.sweep("plan.toml", until=until, executor=executor, tasks=2, out="results")
+        self.assertGreater(max(results.sweep["trials"]), 12)
+        self.assert_same_as_program("results", "sweep", "plan.toml", f"--until={until}")
+
+    def test_attempts_are_bounded_and_the_call_resumes(self):
+        executor = Unreliable(lambda number, result: result if number == 1 else die())
+        with self.assertRaisesRegex(edgelag.Error, "failed 5 times.*the worker has died"):
+            edgelag.sweep("plan.toml", executor=executor, tasks=2, out="results")
+        self.assertEqual(len(executor.trials), 1 + 5)
+        again = Unreliable()
+        edgelag.sweep("plan.toml", executor=again, tasks=1, out="results")
+        self.assertEqual(again.trials, [executor.trials[1]])
+        self.assert_same_as_program("results", "sweep", "plan.toml")
+
+    def test_useless_answers_end_the_run(self):
+        for result, message in [((0, b"noise", ""), "none of the requested trials"), (None, "no worker has answered")]:
+            with self.assertRaisesRegex(edgelag.Error, message):
+                edgelag.sweep("plan.toml", executor=Unreliable(lambda *_: result), tasks=1, timeout=0.01)
+
+    def test_a_task_contains_its_files_and_is_checked(self):
+        for name in ("trace-replay.toml", "trace-replay.csv"):
+            shutil.copy(ROOT / "scenarios" / name, name)
+        Path("elsewhere").mkdir()
+
+        def worker(task):
+            ran = subprocess.run([PROGRAM, "worker"], input=task, cwd="elsewhere", capture_output=True)
+            return ran.returncode, ran.stdout, ran.stderr.decode()
+
+        class Elsewhere:
+            def submit(self, _, plan, trials, *rest):
+                self.plan, future = plan, Future()
+                future.set_result(worker(" ".join(trials).encode() + b"\n" + plan))
+                return future
+
+        executor = Elsewhere()
+        edgelag.sweep("trace-replay.toml", set={"trials": 1}, executor=executor, tasks=1, out="results")
+        self.assert_same_as_program("results", "sweep", "trace-replay.toml", "--set=trials=1")
+        plan = executor.plan
+        other = plan.replace(b"trials = 1", b"trials = 2")
+        for task in (b"", b"0:0\n", b"9:0\n" + plan, b"0:1\n" + plan, b"0:0\n" + plan[:-5], b"0:0\n" + other):
+            self.assertEqual(worker(task)[:2], (2, b""), task[:8])
