@@ -14,8 +14,6 @@ from common import InFolder, examples
 
 # Ray listens only on 127.0.0.1 and sends no statistics.
 os.environ.update(RAY_USAGE_STATS_ENABLED="0", RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER="0")
-# Its nodes start slowly on a busy machine.
-os.environ.update(RAY_raylet_start_wait_time_s="300", RAY_agent_register_timeout_ms="300000")
 
 
 class Gated:
@@ -90,6 +88,7 @@ class Engines(InFolder):
 
     def test_ray_with_8_workers_3_killed_2_added(self):
         """Ray replaces a killed process at once, so a whole node dies. Without Ray's retries, edgelag's are tested."""
+        # Ray gives a node 15 s to start, which is too short on an overloaded machine.
         import ray
         from ray.cluster_utils import Cluster
 
