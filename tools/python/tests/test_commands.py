@@ -51,6 +51,7 @@ class Commands(InFolder):
         expected = {"unit": polars.String, "n": polars.Int64, "ci_lo": polars.Float64, TTL: polars.Float64}
         self.assertEqual({name: schema[name] for name in expected}, expected)
         self.assertEqual(pandas.DataFrame(results.summary).ci_lo.dtype, float)
+        self.assertEqual(results.gates["unit"], ["1"] * 4)
 
     def test_swept_keys_are_columns_in_base_units(self):
         values = {TTL: [timedelta(milliseconds=500), "1min"], "namespace.kv.keys.count": numpy.array([2, 3])}
