@@ -19,7 +19,7 @@ use edgelag_world::{Execution, TrialError, run_trial};
 static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 
 /// The memory in use, in bytes.
-pub(super) fn allocated() -> usize {
+pub fn allocated() -> usize {
     ALLOCATOR.allocated()
 }
 

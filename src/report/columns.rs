@@ -360,7 +360,7 @@ pub static TABLES: &[TableFile] = &[
                 "Why this read was selected: `worst`, `typical`, `chosen`, `nearest` or its cause",
             ),
             column("number", "Number of the read, counted from 1; its diagram is `why-NUMBER.svg`"),
-            column("kind", "`verdict`, `heading`, `sentence` or `counterfactual`"),
+            column("kind", "`verdict`, `heading`, `sentence`, `counterfactual` or `advice`"),
             column("sentence", "The sentence"),
             column(
                 "outcome",

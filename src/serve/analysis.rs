@@ -5,7 +5,7 @@ use std::path::Path;
 use serde_json::{Value, json};
 
 use super::log::LogEntry;
-use super::session::{ReplayScenario, outside_clients};
+use super::session::{OUTSIDE, ReplayScenario};
 use edgelag_command::failure::CliError;
 use edgelag_command::folder::ResultsFolder;
 use edgelag_command::rerun;
@@ -27,12 +27,13 @@ const MIN_TRIALS: u64 = 4;
 pub(super) fn explain(replay: &ReplayScenario, read: &LogEntry) -> Result<Value, CliError> {
     let (scenario, case) = (&replay.scenario, &replay.scenario.cases[0]);
     let (observations, history) = record_trial(case, 0).map_err(CliError::user)?;
-    let clients = outside_clients(&read.namespace);
     let is_wanted = |record: &Record| {
-        record.begun == read.begun && case.populations[record.client.population.index()].name == clients
+        // Operations from outside begin at different times. In the replay, their clients have traces.
+        record.begun == read.begun
+            && case.populations[record.client.population.index()].name.starts_with(OUTSIDE)
     };
     let record = history.records.iter().position(is_wanted);
-    let record = record.ok_or_else(|| CliError::user("the replay does not contain this read"))?;
+    let record = record.ok_or_else(|| CliError::user("the session was too long to explain this read"))?;
     let pick = SelectedRead { record, reason: Reason::Chosen, among: 1, is_part: true };
     let open = |wanted: &str| -> Result<SourceFile, String> {
         let found = replay.files.iter().find(|(name, _)| name == wanted);
@@ -63,6 +64,7 @@ pub(super) fn explain(replay: &ReplayScenario, read: &LogEntry) -> Result<Value,
         "heading": texts(LineKind::Heading).concat(),
         "events": texts(LineKind::Sentence),
         "changes": texts(LineKind::Counterfactual),
+        "advice": texts(LineKind::Advice),
         "diagram": diagram.map(|(_, svg)| String::from_utf8_lossy(&svg).into_owned()),
     }))
 }

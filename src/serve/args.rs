@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use clap::{Args as ClapArgs, ValueHint};
 
-use edgelag_command::ScenarioArgs;
+use edgelag_command::{Hosts, ScenarioArgs};
 use edgelag_core::base::Span;
 
 #[derive(Debug, ClapArgs)]
@@ -16,6 +16,8 @@ pub struct ServeArgs {
     /// Address of the server. Other programs on this machine can use it; there is no authentication
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:9100")]
     pub(crate) address: SocketAddr,
+    #[command(flatten)]
+    pub(crate) hosts: Hosts,
     /// How simulated time passes: `real`, faster such as `10x`, or `manual`: only with operations and requests to
     /// advance
     #[arg(long, value_name = "PACE", default_value = "real")]
@@ -32,7 +34,7 @@ pub struct ServeArgs {
     /// Write each operation to a new file, as JSON lines
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) log: Option<PathBuf>,
-    /// Record the session in a new folder: its results, and a scenario that `edgelag run` repeats
+    /// Record the main session in a new folder: a scenario that `edgelag run` repeats, and its results
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub(crate) record: Option<PathBuf>,
 }

@@ -1,7 +1,5 @@
 //! The protocol between workerd and a KV namespace: one request for each call of a Worker.
 
-use std::sync::Arc;
-
 use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use hyper::body::Incoming;
@@ -10,14 +8,12 @@ use hyper::{Method, Request, StatusCode};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::kv_limits::{BULK_GET_KEYS, LIST_KEYS, METADATA_BYTES, VALUE_BYTES};
+use super::kv_limits::{BULK_GET_KEYS, LIST_KEYS, METADATA_BYTES, VALUE_BYTES, reject_if};
 use super::miniflare;
-use super::rejection::{Rejection, check_key};
+use super::rejection::Rejection;
 use super::request::{Query, segments};
-use super::server::{Answered, Server, json, ok};
-use super::store_client::{
-    Action, Answer, Expiration, ListQuery, ListedKey, NewValue, Operation, Place, StoreRequest,
-};
+use super::server::{Answered, Server, Target, json, ok};
+use super::store_client::{Action, Answer, Expiration, ListQuery, ListedKey, NewValue, StoreRequest};
 use super::values::Content;
 use edgelag_core::base::{LocationIx, Span};
 
@@ -30,33 +26,30 @@ pub(super) async fn answer(
     location: Option<LocationIx>,
 ) -> Result<Answered, Rejection> {
     let request = miniflare::original(request)?;
-    let place = server.place(&request, location)?;
+    let target = &Target { server, place: server.place(&request, location)?, store: server.store(&request)? };
     let query = Query::of(request.uri())?;
     let path = segments(request.uri())?;
     match (request.method().clone(), &path[..]) {
-        (Method::GET, [root]) if root.is_empty() => list(server, place, &query).await,
+        (Method::GET, [root]) if root.is_empty() => list(target, &query).await,
         (Method::POST, [bulk, get]) if (bulk.as_str(), get.as_str()) == ("bulk", "get") => {
-            get_several(server, place, request.into_body()).await
+            get_several(target, request.into_body()).await
         }
-        (method, [key]) => {
-            check_key(key)?;
-            match method {
-                Method::GET => get(server, place, key, &query).await,
-                Method::PUT => put(server, place, key, &query, request).await,
-                Method::DELETE => {
-                    let deleted = server.store.operate(place, key.clone(), Action::Delete).await?;
-                    Ok(with_verdict(ok(""), &deleted))
-                }
-                _ => Err(Rejection::new(StatusCode::METHOD_NOT_ALLOWED, "Method Not Allowed")),
+        (method, [key]) => match method {
+            Method::GET => get(target, key, &query).await,
+            Method::PUT => put(target, key, &query, request).await,
+            Method::DELETE => {
+                let deleted = target.operate(key, Action::Delete).await?;
+                Ok(with_verdict(ok(""), &deleted))
             }
-        }
+            _ => Err(Rejection::new(StatusCode::METHOD_NOT_ALLOWED, "Method Not Allowed")),
+        },
         _ => Err(Rejection::new(StatusCode::NOT_FOUND, "Not Found")),
     }
 }
 
-async fn get(server: &Server, place: Place, key: &str, query: &Query) -> Result<Answered, Rejection> {
+async fn get(target: &Target<'_>, key: &str, query: &Query) -> Result<Answered, Rejection> {
     let cache_ttl = query.number("cache_ttl")?.map(cache_ttl);
-    let found = server.store.operate(place, key.to_owned(), Action::Get { cache_ttl }).await?;
+    let found = target.operate(key, Action::Get { cache_ttl }).await?;
     let mut answer = ok(found.content.as_ref().map(|content| content.bytes.clone()).unwrap_or_default());
     match &found.content {
         None => *answer.status_mut() = StatusCode::NOT_FOUND,
@@ -70,8 +63,7 @@ async fn get(server: &Server, place: Place, key: &str, query: &Query) -> Result<
 }
 
 async fn put(
-    server: &Server,
-    place: Place,
+    target: &Target<'_>,
     key: &str,
     query: &Query,
     request: Request<Incoming>,
@@ -80,9 +72,9 @@ async fn put(
         request.headers().get(METADATA).map(|value| String::from_utf8_lossy(value.as_bytes()).into());
     let expiration = expiration(query.number("expiration")?, query.number("expiration_ttl")?);
     let metadata = check_metadata(metadata)?;
-    let bytes = server.read_body(request.into_body(), VALUE_BYTES).await?;
+    let bytes = target.server.read_body(request.into_body(), VALUE_BYTES).await?;
     let value = NewValue { bytes, metadata, expiration };
-    let written = server.store.operate(place, key.to_owned(), Action::Put(value)).await?;
+    let written = target.operate(key, Action::Put(value)).await?;
     Ok(with_verdict(ok(""), &written))
 }
 
@@ -90,8 +82,8 @@ async fn put(
 #[derive(Deserialize)]
 pub(super) struct SeveralKeys {
     keys: Vec<String>,
-    #[serde(rename = "type", default)]
-    value_type: ValueType,
+    #[serde(rename = "type")]
+    value_type: Option<String>,
     #[serde(rename = "withMetadata", default)]
     with_metadata: bool,
     /// Seconds, as a number or as text.
@@ -99,35 +91,29 @@ pub(super) struct SeveralKeys {
     cache_ttl: Option<Value>,
 }
 
-/// The types of values that a request for several keys can have.
-#[derive(Clone, Copy, PartialEq, Eq, Default, Deserialize)]
-#[serde(rename_all = "lowercase")]
-enum ValueType {
-    #[default]
-    Text,
-    Json,
-}
-
-async fn get_several(server: &Server, place: Place, body: Incoming) -> Result<Answered, Rejection> {
-    let body = server.read_body(body, 1 << 20).await?;
+async fn get_several(target: &Target<'_>, body: Incoming) -> Result<Answered, Rejection> {
+    let body = target.server.read_body(body, 1 << 20).await?;
     let request = serde_json::from_slice(&body)
         .map_err(|error| Rejection::bad_request(format!("Invalid request: {error}")))?;
-    Ok(json(&values(server, place, request).await?))
+    Ok(json(&values(target, request).await?))
 }
 
 /// The values of several keys; null for those that were not found.
 pub(super) async fn values(
-    server: &Server,
-    place: Place,
+    target: &Target<'_>,
     request: SeveralKeys,
 ) -> Result<Map<String, Value>, Rejection> {
-    if !(1..=BULK_GET_KEYS).contains(&request.keys.len()) {
-        let message = format!("You can request a minimum of 1 and a maximum of {BULK_GET_KEYS} keys");
-        return Err(Rejection::bad_request(message));
-    }
+    reject_if(request.keys.is_empty(), || "You must request a minimum of 1 key".to_owned())?;
+    reject_if(request.keys.len() > BULK_GET_KEYS, || {
+        format!("You can request a maximum of {BULK_GET_KEYS} keys")
+    })?;
+    let value_type = request.value_type.as_deref().unwrap_or("text");
+    reject_if(!["text", "json"].contains(&value_type), || {
+        format!("{value_type:?} is not a valid type. Use \"json\" or \"text\"")
+    })?;
     let seconds = request.cache_ttl.map(|ttl| ttl.as_u64().or_else(|| ttl.as_str()?.parse().ok()));
     let cache_ttl = seconds.map(|seconds| cache_ttl(seconds.unwrap_or_default()));
-    let found = read(server, place, request.keys, cache_ttl).await?;
+    let found = read(target, request.keys, cache_ttl).await?;
     let sizes = found.iter().filter_map(|answer| answer.content.as_ref()).map(|content| content.bytes.len());
     if sizes.sum::<usize>() > VALUE_BYTES {
         return Err(Rejection::too_large("Total size of request exceeds the limit of 25MB"));
@@ -137,7 +123,7 @@ pub(super) async fn values(
         let value = match &content {
             None => Value::Null,
             Some(content) => {
-                let value = json_value(content, request.value_type, &entry.key)?;
+                let value = json_value(content, value_type)?;
                 match request.with_metadata {
                     true => json!({ "value": value, "metadata": metadata_value(content.metadata.as_ref()) }),
                     false => value,
@@ -151,27 +137,24 @@ pub(super) async fn values(
 
 /// Reads several keys at the same time.
 async fn read(
-    server: &Server,
-    place: Place,
+    target: &Target<'_>,
     keys: Vec<String>,
     cache_ttl: Option<Span>,
 ) -> Result<Vec<Answer>, Rejection> {
-    keys.iter().try_for_each(|key| check_key(key))?;
-    let get = |key| Operation { place, key, action: Action::Get { cache_ttl } };
-    let operations = keys.into_iter().map(get).collect();
-    let answers = server.store.ask(|reply| StoreRequest::Operate(operations, reply)).await?;
+    let operations = keys.iter().map(|key| target.operation(key, Action::Get { cache_ttl }));
+    let operations = operations.collect::<Result<_, _>>()?;
+    let answers = target.store.ask(|reply| StoreRequest::Operate(operations, reply)).await?;
     match answers.iter().find_map(|answer| answer.failure) {
         Some(failure) => Err(failure.into()),
         None => Ok(answers),
     }
 }
 
-fn json_value(content: &Arc<Content>, value_type: ValueType, key: &str) -> Result<Value, Rejection> {
+fn json_value(content: &Content, value_type: &str) -> Result<Value, Rejection> {
+    let message = "At least one of the requested keys corresponds to a non-json value";
     match value_type {
-        ValueType::Json => serde_json::from_slice(&content.bytes).map_err(|_| {
-            Rejection::bad_request(format!("At least one of the requested keys is not JSON: {key}"))
-        }),
-        ValueType::Text => Ok(Value::String(String::from_utf8_lossy(&content.bytes).into_owned())),
+        "json" => serde_json::from_slice(&content.bytes).map_err(|_| Rejection::bad_request(message)),
+        _ => Ok(Value::String(String::from_utf8_lossy(&content.bytes).into_owned())),
     }
 }
 
@@ -180,8 +163,8 @@ pub(super) fn metadata_value(metadata: Option<&String>) -> Value {
     metadata.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default()
 }
 
-async fn list(server: &Server, place: Place, query: &Query) -> Result<Answered, Rejection> {
-    let (keys, cursor) = list_page(server, place, query, true).await?;
+async fn list(target: &Target<'_>, query: &Query) -> Result<Answered, Rejection> {
+    let (keys, cursor) = list_page(target, query, true).await?;
     let listed = keys.into_iter().map(|key| {
         // Here, metadata is JSON text inside a string.
         let fields = [
@@ -201,25 +184,29 @@ async fn list(server: &Server, place: Place, query: &Query) -> Result<Answered, 
 
 /// A page of a list, and the cursor of the next one, if any. It is for a Worker or for the REST API.
 pub(super) async fn list_page(
-    server: &Server,
-    place: Place,
+    target: &Target<'_>,
     query: &Query,
     by_worker: bool,
 ) -> Result<(Vec<ListedKey>, Option<String>), Rejection> {
     let limit_name = if by_worker { "key_count_limit" } else { "limit" };
     let limit = query.number(limit_name)?.unwrap_or(LIST_KEYS as u64);
-    if !(1..=LIST_KEYS as u64).contains(&limit) {
-        let message =
-            format!("Invalid {limit_name} of {limit}. Please specify an integer from 1 to {LIST_KEYS}.");
-        return Err(Rejection::bad_request(message));
-    }
+    let invalid =
+        |bound: &str| format!("Invalid {limit_name} of {limit}. Please specify an integer {bound}.");
+    reject_if(limit == 0, || invalid("greater than 0"))?;
+    reject_if(limit > LIST_KEYS as u64, || invalid(&format!("less than {LIST_KEYS}")))?;
     let decode = |cursor| String::from_utf8(BASE64_URL_SAFE_NO_PAD.decode(cursor).ok()?).ok();
     let after = query
         .get("cursor")
         .map(|cursor| decode(cursor).ok_or_else(|| Rejection::bad_request("Invalid cursor")));
     let prefix = query.get("prefix").unwrap_or_default().to_owned();
-    let list = ListQuery { place, by_worker, prefix, after: after.transpose()?, limit: limit as usize };
-    let page = server.store.ask(|reply| StoreRequest::List(list, reply)).await?;
+    let list = ListQuery {
+        place: target.place.clone(),
+        by_worker,
+        prefix,
+        after: after.transpose()?,
+        limit: limit as usize,
+    };
+    let page = target.store.ask(|reply| StoreRequest::List(list, reply)).await?;
     let last = page.keys.last().filter(|_| !page.is_last);
     let cursor = last.map(|key| BASE64_URL_SAFE_NO_PAD.encode(&key.name));
     Ok((page.keys, cursor))
@@ -249,7 +236,11 @@ pub(super) fn check_metadata(metadata: Option<String>) -> Result<Option<String>,
 fn with_verdict(mut answer: Answered, operation: &Answer) -> Answered {
     let entry = &operation.entry;
     let cause = entry.judgement.as_ref().and_then(|judgement| judgement.cause.clone());
+    // Workers see no other header than this one, as `cacheStatus` of `getWithMetadata`.
+    let status = if operation.is_hit { "HIT" } else { "MISS" };
+    let status = cause.as_ref().map_or_else(|| status.to_owned(), |cause| format!("{status}; stale={cause}"));
     let headers = [
+        ("cf-cache-status", entry.judgement.as_ref().map(|_| status)),
         ("el-id", Some(entry.id.to_string())),
         ("el-latency-ms", Some(entry.latency_ms.to_string())),
         ("el-version", Some(entry.version.to_string())),

@@ -13,15 +13,12 @@ pub(super) struct Clock {
     pace: Pace,
     /// A simulated time, and when it was reached.
     reached: (Time, Instant),
-    /// The start of the session in seconds since 1970.
-    started: u64,
 }
 
 impl Clock {
     /// Starts at time zero.
     pub(super) fn new(pace: Pace) -> Clock {
-        let started = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-        Clock { pace, reached: (Time::ZERO, Instant::now()), started }
+        Clock { pace, reached: (Time::ZERO, Instant::now()) }
     }
 
     pub(super) fn pace(&self) -> Pace {
@@ -52,14 +49,9 @@ impl Clock {
         let remaining = time.since(self.present()?).as_nanos() as f64 / factor;
         Some(Duration::from_nanos(remaining as u64))
     }
+}
 
-    /// A simulated time as seconds since 1970.
-    pub(super) fn unix_seconds(&self, time: Time) -> u64 {
-        self.started + time.as_nanos() / 1_000_000_000
-    }
-
-    /// The simulated time at a number of seconds since 1970.
-    pub(super) fn time_at_unix(&self, seconds: u64) -> Time {
-        Time::ZERO + Span::from_nanos(seconds.saturating_sub(self.started).saturating_mul(1_000_000_000))
-    }
+/// The real time in seconds since 1970.
+pub(super) fn unix_seconds() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
 }

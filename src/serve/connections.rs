@@ -9,7 +9,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use hyper::body::Incoming;
-use hyper::header::{HOST, HeaderValue, ORIGIN};
+use hyper::header::{CONTENT_TYPE, HeaderValue, X_CONTENT_TYPE_OPTIONS};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, StatusCode};
@@ -36,13 +36,6 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 const CLOSING_INTERVAL: Duration = Duration::from_millis(1);
 /// Maximum size of the head of a request, in bytes.
 const HEAD_BYTES: usize = 64 << 10;
-
-/// An open port, and the location whose requests enter there.
-#[derive(Debug)]
-pub(super) struct Entrance {
-    pub(super) location: Option<LocationIx>,
-    pub(super) listener: TcpListener,
-}
 
 /// The open connections of all ports.
 #[derive(Debug)]
@@ -85,13 +78,17 @@ fn max_connections(ports: usize) -> usize {
 }
 
 /// Accepts connections at a port.
-pub(super) async fn accept(entrance: Entrance, server: Arc<Server>, connections: Arc<Connections>) {
+pub(super) async fn accept(
+    listener: TcpListener,
+    location: Option<LocationIx>,
+    server: Arc<Server>,
+    connections: Arc<Connections>,
+) {
     loop {
-        match entrance.listener.accept().await {
+        match listener.accept().await {
             Ok((stream, _)) => {
                 let Some(reserved) = connections.reserve().await else { return };
-                let (server, location) = (Arc::clone(&server), entrance.location);
-                let connections = Arc::clone(&connections);
+                let (server, connections) = (Arc::clone(&server), Arc::clone(&connections));
                 tokio::spawn(async move {
                     serve_connection(stream, location, &server, &connections).await;
                     drop(reserved);
@@ -116,7 +113,12 @@ async fn serve_connection(
     let activity = AtomicU32::new(0);
     let service = service_fn(async |request| {
         activity.fetch_add(1, Ordering::Relaxed);
-        let answer = answer(server, request, location).await;
+        let mut answer =
+            answer(server, request, location).await.unwrap_or_else(|rejection| failed(&rejection));
+        // A browser must not run a value as a page of this server.
+        let headers = answer.headers_mut();
+        headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static("application/octet-stream"));
+        headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
         activity.fetch_add(1, Ordering::Relaxed);
         Ok::<_, Infallible>(answer)
     });
@@ -148,25 +150,21 @@ async fn serve_connection(
     }
 }
 
-/// Whether a browser sends a request for a page of another site. Such a page could change the session of a user who
-/// visits it.
-fn comes_from_another_site<B>(request: &Request<B>) -> bool {
-    let header = |name| request.headers().get(name).and_then(|value: &HeaderValue| value.to_str().ok());
-    let site = |origin: &str| origin.split_once("://").map(|(_, site)| site.to_owned());
-    header(ORIGIN).is_some_and(|origin| site(origin).as_deref() != header(HOST))
-}
-
 /// Answers a request by the protocol that its path belongs to.
-async fn answer(server: &Server, request: Request<Incoming>, location: Option<LocationIx>) -> Answered {
-    if comes_from_another_site(&request) {
-        return failed(&Rejection::new(StatusCode::FORBIDDEN, "Pages of other sites cannot use this store"));
-    }
+async fn answer(
+    server: &Server,
+    request: Request<Incoming>,
+    location: Option<LocationIx>,
+) -> Result<Answered, Rejection> {
     let path = request.uri().path();
+    let header = |name: &str| request.headers().get(name).map(HeaderValue::as_bytes);
+    let allowed = server.hosts.check(header, path == "/edgelag/");
+    allowed.map_err(|refusal| Rejection::new(StatusCode::FORBIDDEN, refusal))?;
     if path.starts_with("/edgelag/") {
-        return control::answer(server, &request).await.unwrap_or_else(|rejection| failed(&rejection));
+        return control::answer(server, &request).await;
     }
     if path.starts_with("/client/v4/") {
-        return rest_api::answer(server, request).await;
+        return Ok(rest_api::answer(server, request).await);
     }
-    binding::answer(server, request, location).await.unwrap_or_else(|rejection| failed(&rejection))
+    binding::answer(server, request, location).await
 }

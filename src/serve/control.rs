@@ -8,14 +8,16 @@ use hyper::{Method, Request, StatusCode, header};
 use serde_json::json;
 
 use super::analysis::{SessionResults, explain};
+use super::kv_limits::reject_if;
 use super::log::LogEntry;
 use super::recording::{RESULTS, Recording};
 use super::rejection::Rejection;
 use super::request::Query;
-use super::server::{Answered, Server, json, ok, path_after};
+use super::server::{Answered, Server, json, ok, path_after, session_name};
 use super::session::Session;
-use super::store_client::{ClockState, StoreRequest};
+use super::store_client::{ClockState, StoreClient, StoreRequest};
 use crate::args::Pace;
+use edgelag_command::failure::CliError;
 use edgelag_core::base::Span;
 use edgelag_report::GLOBE_SCRIPT;
 
@@ -23,51 +25,57 @@ use edgelag_report::GLOBE_SCRIPT;
 pub(super) async fn answer<B>(server: &Server, request: &Request<B>) -> Result<Answered, Rejection> {
     let query = Query::of(request.uri())?;
     let path = path_after(request, 1)?;
+    let store = || server.store(request);
     match (request.method(), path.join("/").as_str()) {
-        (&Method::GET, "clock") => advance(server, Span::ZERO).await,
+        (&Method::GET, "clock") => advance(&store()?, Span::ZERO).await,
         (&Method::POST, "clock") => {
             let pace = query.get("pace").ok_or_else(|| Rejection::bad_request("Missing parameter: pace"))?;
             let pace: Pace = pace.parse().map_err(Rejection::bad_request)?;
-            server.store.ask(|reply| StoreRequest::SetPace(pace, reply)).await.map(clock)
+            store()?.ask(|reply| StoreRequest::SetPace(pace, reply)).await.map(clock)
         }
         (&Method::POST, "advance") => {
             let seconds = query.get("seconds").and_then(|text| text.parse::<f64>().ok());
             let seconds = seconds.filter(|seconds| (0.0..=1e9).contains(seconds));
             let message = "Send the time to advance, for example ?seconds=30";
             let seconds = seconds.ok_or_else(|| Rejection::bad_request(message))?;
-            advance(server, Span::from_nanos_f64(seconds * 1e9)).await
+            advance(&store()?, Span::from_nanos_f64(seconds * 1e9)).await
         }
         (&Method::GET, "log") => {
             let since = query.number("since")?.unwrap_or(0);
-            server.store.ask(|reply| StoreRequest::Log(since, reply)).await.map(|entries| json(&entries))
+            store()?.ask(|reply| StoreRequest::Log(since, reply)).await.map(|entries| json(&entries))
         }
         (&Method::GET, "map") => {
-            let namespace = server.places.namespace(query.get("namespace").or(first_namespace(server)))?;
+            let place = server.places.central(query.get("namespace").or(first_namespace(server)))?;
             let key = query.get("key").unwrap_or_default().to_owned();
-            let map = server.store.ask(|reply| StoreRequest::Map(namespace, key, reply)).await;
+            let map = store()?.ask(|reply| StoreRequest::Map(place, key, reply)).await;
             map.map(|locations| json(&locations))
         }
         (&Method::GET, "why") => {
             let id = query.number("id")?.ok_or_else(|| Rejection::bad_request("Missing parameter: id"))?;
-            let request = |reply| StoreRequest::Read(id, reply);
-            let explained = server.analyse(request, |session, (read, recording): (LogEntry, Recording)| {
-                explain(&recording.replay(session)?, &read)
-            });
+            let (store, request) = (store()?, |reply| StoreRequest::Read(id, reply));
+            let explained =
+                server.analyse(&store, request, |session, (read, recording): (LogEntry, Recording)| {
+                    explain(&recording.replay(session)?, &read)
+                });
             explained.await.map(|explanation| json(&explanation))
         }
         (&Method::GET, "report") => {
             let results = |session: &Session, recording: Recording| {
-                SessionResults::of(&recording.replay(session)?, Path::new("session"))
+                SessionResults::of(&complete(recording)?.replay(session)?, Path::new("session"))
             };
-            server.analyse(StoreRequest::Recording, results).await.map(|results| html(results.page()))
+            server
+                .analyse(&store()?, StoreRequest::Recording, results)
+                .await
+                .map(|results| html(results.page()))
         }
-        (&Method::POST, "results") => {
-            let message = "Start the server with --record DIR, which receives the results";
-            let folder = server.folder.clone().ok_or_else(|| Rejection::bad_request(message))?;
-            let results = folder.join(RESULTS).display().to_string();
-            let save = move |session: &Session, recording: Recording| recording.save(session, &folder);
-            server.analyse(StoreRequest::Recording, save).await?;
-            Ok(json(&json!({ "results": results })))
+        (&Method::POST, "results") => write_results(server, request).await,
+        (&Method::POST, "reset") => {
+            let name = session_name(request)?;
+            let message =
+                || "The main session is recorded; name another one with the header EL-Session".to_owned();
+            reject_if(name.is_empty() && server.folder.is_some(), message)?;
+            server.sessions.reset(&name);
+            Ok(json(&json!({})))
         }
         (&Method::GET, "") => Ok(page()),
         (&Method::GET, "globe.js") => {
@@ -78,9 +86,29 @@ pub(super) async fn answer<B>(server: &Server, request: &Request<B>) -> Result<A
         }
         _ => {
             let message = "Available: GET clock, POST clock?pace=10x, POST advance?seconds=30, GET log?since=0, \
-                           GET why?id=0, GET map?key=k, GET report, POST results";
+                           GET why?id=0, GET map?key=k, GET report, POST results, POST reset";
             Err(Rejection::new(StatusCode::NOT_FOUND, message))
         }
+    }
+}
+
+async fn write_results<B>(server: &Server, request: &Request<B>) -> Result<Answered, Rejection> {
+    let message = "Start the server with --record DIR, which receives the results of the main session";
+    let is_main = session_name(request)?.is_empty();
+    let folder = server.folder.clone().filter(|_| is_main).ok_or_else(|| Rejection::bad_request(message))?;
+    let results = folder.join(RESULTS).display().to_string();
+    let write = move |session: &Session, recording| complete(recording)?.write_results(session, &folder);
+    server.analyse(&server.store(request)?, StoreRequest::Recording, write).await?;
+    Ok(json(&json!({ "results": results })))
+}
+
+/// The results of a part would look like those of the whole.
+fn complete(recording: Recording) -> Result<Recording, CliError> {
+    let help = "with --record DIR, `edgelag run DIR/scenario.toml` gives its results";
+    if recording.is_cut {
+        Err(CliError::user(format!("the session is too long; {help}")))
+    } else {
+        Ok(recording)
     }
 }
 
@@ -92,7 +120,7 @@ fn first_namespace(server: &Server) -> Option<&str> {
 fn page() -> Answered {
     let mut page = html(include_str!("page.html"));
     let policy = "default-src 'none'; connect-src 'self'; img-src data:; script-src 'self' 'unsafe-inline'; \
-                  style-src 'unsafe-inline'";
+                  style-src 'unsafe-inline'; frame-ancestors 'none'";
     page.headers_mut().insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
     page
 }
@@ -104,8 +132,8 @@ fn html(page: impl Into<Bytes>) -> Answered {
     answer
 }
 
-async fn advance(server: &Server, span: Span) -> Result<Answered, Rejection> {
-    server.store.ask(|reply| StoreRequest::Advance(span, reply)).await.map(clock)
+async fn advance(store: &StoreClient, span: Span) -> Result<Answered, Rejection> {
+    store.ask(|reply| StoreRequest::Advance(span, reply)).await.map(clock)
 }
 
 fn clock(ClockState { now, pace }: ClockState) -> Answered {

@@ -1,5 +1,6 @@
 //! Published limits of Workers KV (developers.cloudflare.com/kv/platform/limits and the API reference, stored 2026). The
-//! scenario sets the limit of writes per key, `quota.writes_per_key`, and can set others in `limits`.
+//! scenario sets the limit of writes per key, `quota.writes_per_key`, and can set others in `limits`. The texts of
+//! errors are those that miniflare 4.20260426 has for the platform.
 
 use super::rejection::Rejection;
 use super::store_client::{Action, Expiration, NewValue};
@@ -44,6 +45,13 @@ pub(super) fn check_limits(
                 return Err(Rejection::too_large(message));
             }
             match *expiration {
+                Some(Expiration::After(0)) => Err(Rejection::bad_request(
+                    "Invalid expiration_ttl of 0. Please specify integer greater than 0.",
+                )),
+                Some(Expiration::At(time)) if time <= now => Err(Rejection::bad_request(format!(
+                    "Invalid expiration of {time}. Please specify integer greater than the current number of seconds \
+                     since the UNIX epoch."
+                ))),
                 Some(Expiration::After(ttl)) => reject_if(ttl < MIN_EXPIRATION_S, || {
                     format!(
                         "Invalid expiration_ttl of {ttl}. Expiration TTL must be at least {MIN_EXPIRATION_S}."
@@ -62,6 +70,7 @@ pub(super) fn check_limits(
     }
 }
 
-fn reject_if(is_invalid: bool, message: impl FnOnce() -> String) -> Result<(), Rejection> {
+/// Rejects an invalid request with a message.
+pub(super) fn reject_if(is_invalid: bool, message: impl FnOnce() -> String) -> Result<(), Rejection> {
     if is_invalid { Err(Rejection::bad_request(message())) } else { Ok(()) }
 }

@@ -4,7 +4,7 @@
 //!  Workers, wrangler, tests ──HTTP──► connections ► binding, rest_api, control
 //!                                                  │ requests, by a channel
 //!                                                  ▼
-//!                                     store: the only thread that uses the simulation, the clock and the values
+//!                                     store: for each session, the only thread that uses its simulation, clock and values
 //! ```
 
 mod analysis;
@@ -24,99 +24,78 @@ mod request;
 mod rest_api;
 mod server;
 mod session;
+mod sessions;
 mod store;
 mod store_client;
 mod values;
 mod workerd_config;
 
+use std::net::TcpListener;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::thread;
 use std::time::Duration;
 
-use tokio::net::TcpListener;
-
 pub use args::ServeArgs;
-use clock::Clock;
-use connections::{Connections, Entrance, accept};
+use connections::{Connections, accept};
 use edgelag_command::failure::CliError;
 use edgelag_command::output::{display_path, print_document, print_message};
 use edgelag_command::signals::Signals;
 use edgelag_core::base::LocationIx;
-use edgelag_world::live;
 use log::Log;
-use places::Places;
-use recording::{RESULTS, create_folder};
+use recording::{RESULTS, Recorder};
 use server::Server;
 use session::Session;
-use store::Store;
-use store_client::StoreClient;
+use sessions::Sessions;
 
 /// How often the server checks whether it should end.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
+
+/// An open port, and the location whose requests enter there.
+type Entrance = (TcpListener, Option<LocationIx>);
 
 /// Serves until a signal arrives or the simulation fails.
 pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
     let session = Arc::new(Session::load(args)?);
     let signals = Signals::listen()?;
-    let log = Log::create(args.log.as_deref())?;
-    args.record.as_deref().map(|folder| create_folder(folder, &session)).transpose()?;
-    let (client, requests) = StoreClient::new();
-    let server = Server::new(client, Arc::clone(&session), args.record.clone());
-    let recording = thread::scope(|scope| {
-        let simulation = thread::Builder::new().name("simulation".to_owned()).spawn_scoped(scope, || {
-            live(&session.case, 0, |live| {
-                Store::new(live, &session, Clock::new(args.clock), log).run(requests)
-            })
-        });
-        let simulation = simulation.map_err(|error| CliError::io("starting a thread", &error))?;
-        let has_ended = || simulation.is_finished() || signals.exit_code().is_some();
-        let locations = if args.port_per_location { &session.client_locations[..] } else { &[] };
-        let served = run_server(args, locations, server, has_ended);
-        // The server has dropped the client of the store, which ends the simulation.
-        let simulated = simulation.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
-        served?;
-        simulated
-    })?;
+    let locations = session.client_locations.iter().filter(|_| args.port_per_location).copied().map(Some);
+    let entrances = (0..).zip([None].into_iter().chain(locations));
+    let entrances = entrances.map(|(offset, location)| Ok((bind(args, offset)?, location)));
+    let entrances: Vec<Entrance> = entrances.collect::<Result<_, CliError>>()?;
+    let address = entrances[0].0.local_addr().unwrap_or(args.address);
+    let log = Log::create(args.log.as_deref(), format!("http://{address}/edgelag/"))?;
+    let recorder = args.record.as_deref().map(|folder| Recorder::in_folder(folder, &session)).transpose()?;
+    let sessions =
+        Arc::new(Sessions::new(Arc::clone(&session), args.clock, log, recorder.unwrap_or_default())?);
+    announce(args, &session, &entrances)?;
+    let server = Server::new(Arc::clone(&sessions), Arc::clone(&session), args);
+    let served = run_server(entrances, server, || sessions.has_failed() || signals.exit_code().is_some());
+    let recording = sessions.finish()?.finish(&session)?;
+    served.map_err(|error| CliError::io("starting the server", &error))?;
     if let Some(folder) = &args.record {
-        recording.save(&session, folder)?;
-        if !recording.is_complete {
-            let count = recording.operations.len();
+        let scenario = display_path(&folder.join("scenario.toml"));
+        print_message(&format!("the session is recorded; repeat it with: edgelag run {scenario}"));
+        // The results of a part would look like those of the whole.
+        if !recording.is_cut {
             print_message(&format!(
-                "warning: the session was too long; only its first {count} operations were recorded"
+                "writing results to {}; Ctrl-C skips this",
+                display_path(&folder.join(RESULTS))
             ));
+            recording.write_results(&session, folder)?;
         }
-        let (results, scenario) = (folder.join(RESULTS), folder.join("scenario.toml"));
-        print_message(&format!(
-            "results written to {}; repeat the session with: edgelag run {}",
-            display_path(&results),
-            display_path(&scenario)
-        ));
     }
     Ok(signals.exit_code().map_or(ExitCode::SUCCESS, ExitCode::from))
 }
 
-/// Accepts connections until `has_ended`, on the common port and on the port of each location.
-fn run_server(
-    args: &ServeArgs,
-    locations: &[LocationIx],
-    server: Server,
-    has_ended: impl Fn() -> bool,
-) -> Result<(), CliError> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| CliError::io("starting the server", &error))?;
+/// Accepts connections until `has_ended`.
+fn run_server(entrances: Vec<Entrance>, server: Server, has_ended: impl Fn() -> bool) -> std::io::Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let served = runtime.block_on(async {
-        let mut entrances = vec![Entrance { location: None, listener: bind(args, 0).await? }];
-        for (at, &location) in locations.iter().enumerate() {
-            let listener = bind(args, at as u16 + 1).await?;
-            entrances.push(Entrance { location: Some(location), listener });
-        }
-        announce(args, &server.places, &entrances)?;
         let (server, connections) = (Arc::new(server), Arc::new(Connections::new(entrances.len())));
-        for entrance in entrances {
-            tokio::spawn(accept(entrance, Arc::clone(&server), Arc::clone(&connections)));
+        for (listener, location) in entrances {
+            listener.set_nonblocking(true)?;
+            let listener = tokio::net::TcpListener::from_std(listener)?;
+            tokio::spawn(accept(listener, location, Arc::clone(&server), Arc::clone(&connections)));
         }
-        drop(server);
         while !has_ended() {
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
@@ -128,24 +107,23 @@ fn run_server(
 }
 
 /// Opens the port that is `offset` after the first one; any free port if the first one is 0.
-async fn bind(args: &ServeArgs, offset: u16) -> Result<TcpListener, CliError> {
+fn bind(args: &ServeArgs, offset: u16) -> Result<TcpListener, CliError> {
     let mut address = args.address;
     if address.port() != 0 {
         let port = address.port().checked_add(offset);
         address.set_port(port.ok_or_else(|| CliError::user("there are not enough ports after `--address`"))?);
     }
-    let listener = TcpListener::bind(address).await;
-    listener.map_err(|error| CliError::io(format!("listening on {address}"), &error))
+    TcpListener::bind(address).map_err(|error| CliError::io(format!("listening on {address}"), &error))
 }
 
 /// Prints the address. With a port for each location, the output is a configuration for workerd.
-fn announce(args: &ServeArgs, places: &Places, entrances: &[Entrance]) -> Result<(), CliError> {
+fn announce(args: &ServeArgs, session: &Session, entrances: &[Entrance]) -> Result<(), CliError> {
     if !args.address.ip().is_loopback() {
         print_message("warning: other machines can reach this server, which has no authentication");
     }
-    let address = |entrance: &Entrance| entrance.listener.local_addr().unwrap_or(args.address);
+    let address = |(listener, _): &Entrance| listener.local_addr().unwrap_or(args.address);
     let listening = format!("listening on http://{}\n", address(&entrances[0]));
-    let port = |entrance: &Entrance| Some((places.location_name(entrance.location?), address(entrance)));
+    let port = |entrance: &Entrance| Some((session.location(entrance.1?), address(entrance)));
     let ports: Vec<_> = entrances.iter().filter_map(port).collect();
     match ports.is_empty() {
         true => print_document(&listening),

@@ -1,14 +1,17 @@
 //! The log: what each operation from outside returned, and whether it was stale.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::fs::{File, OpenOptions};
-use std::io::{BufWriter, Write};
+use std::io::Write;
 use std::path::Path;
+use std::sync::Arc;
 
 use serde::Serialize;
+use serde_json::json;
 
+use super::request::encode;
 use edgelag_command::failure::CliError;
-use edgelag_command::output::display_path;
+use edgelag_command::output::{display_path, print_message};
 use edgelag_core::base::Time;
 
 /// An operation that has ended.
@@ -16,6 +19,9 @@ use edgelag_core::base::Time;
 pub(super) struct LogEntry {
     /// Its number, from 0, in order of the ends.
     pub(super) id: u64,
+    /// The name of its session; empty for the main one.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(super) session: String,
     #[serde(skip)]
     pub(super) begun: Time,
     /// Its start in seconds of simulated time.
@@ -53,42 +59,67 @@ pub(super) struct Judgement {
     pub(super) cause: Option<String>,
 }
 
-/// The last operations in memory, and all of them in a file on request.
-#[derive(Debug)]
+/// The last operations of a session in memory, and all of them in a file on request.
+#[derive(Clone, Debug)]
 pub(super) struct Log {
+    session: String,
     entries: VecDeque<LogEntry>,
     next_id: u64,
-    file: Option<BufWriter<File>>,
+    /// Shared by all sessions.
+    file: Option<Arc<File>>,
+    /// The address of the page that explains reads.
+    page: String,
+    /// The keys whose stale reads the terminal has named, with their namespaces.
+    named: BTreeSet<(String, String)>,
 }
 
 /// Number of operations that stay in memory.
 const KEPT: usize = 10_000;
+/// The terminal names stale reads of at most this many keys of a session.
+const NAMED: usize = 100;
 
 impl Log {
-    /// Creates the log and its file.
-    pub(super) fn create(path: Option<&Path>) -> Result<Log, CliError> {
-        let file = path.map(new_file).transpose()?;
-        Ok(Log { entries: VecDeque::new(), next_id: 0, file })
+    /// Creates the log of the main session, and its file.
+    pub(super) fn create(path: Option<&Path>, page: String) -> Result<Log, CliError> {
+        let file = path.map(new_file).transpose()?.map(Arc::new);
+        Ok(Log {
+            session: String::new(),
+            entries: VecDeque::new(),
+            next_id: 0,
+            file,
+            page,
+            named: BTreeSet::new(),
+        })
+    }
+
+    /// The same log for another session.
+    pub(super) fn of_session(&self, session: &str) -> Log {
+        Log { session: session.to_owned(), ..self.clone() }
     }
 
     /// Adds an operation, and numbers it.
-    pub(super) fn add(&mut self, entry: LogEntry) -> std::io::Result<LogEntry> {
-        let entry = LogEntry { id: self.next_id, ..entry };
+    pub(super) fn add(&mut self, entry: LogEntry) -> Result<LogEntry, CliError> {
+        let entry = LogEntry { id: self.next_id, session: self.session.clone(), ..entry };
         self.next_id += 1;
-        if let Some(file) = &mut self.file {
-            serde_json::to_writer(&mut *file, &entry)?;
-            file.write_all(b"\n")?;
+        if let Some(mut file) = self.file.as_deref() {
+            // One call for each line, so that the lines of sessions do not mix.
+            let written = file.write_all(format!("{}\n", json!(entry)).as_bytes());
+            written.map_err(|error| CliError::io("writing the log", &error))?;
+        }
+        let LogEntry { id, location, namespace, key, judgement, .. } = &entry;
+        if let Some(Judgement { cause: Some(cause), .. }) = judgement
+            && self.named.len() < NAMED
+            && self.named.insert((namespace.clone(), key.clone()))
+        {
+            let session = if self.session.is_empty() { "" } else { "&session=" };
+            let link = format!("{}?why={id}{session}{}", self.page, encode(&self.session));
+            print_message(&format!("stale read of {key:?} at {location} ({cause}): {link}"));
         }
         if self.entries.len() == KEPT {
             self.entries.pop_front();
         }
         self.entries.push_back(entry.clone());
         Ok(entry)
-    }
-
-    /// Writes everything to the file.
-    pub(super) fn flush(&mut self) -> std::io::Result<()> {
-        self.file.as_mut().map_or(Ok(()), Write::flush)
     }
 
     /// The operation with this number, if it is in memory.
@@ -103,7 +134,7 @@ impl Log {
 }
 
 /// Creates a file that does not exist yet.
-fn new_file(path: &Path) -> Result<BufWriter<File>, CliError> {
-    let file = OpenOptions::new().write(true).create_new(true).open(path);
-    file.map(BufWriter::new).map_err(|error| CliError::io(format!("creating {}", display_path(path)), &error))
+pub(super) fn new_file(path: &Path) -> Result<File, CliError> {
+    let file = OpenOptions::new().append(true).create_new(true).open(path);
+    file.map_err(|error| CliError::io(format!("creating {}", display_path(path)), &error))
 }

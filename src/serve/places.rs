@@ -5,6 +5,15 @@ use edgelag_core::base::{LocationIx, NamespaceIx};
 use edgelag_core::case::Case;
 use edgelag_core::model::topology::locations_named;
 
+/// Where an operation enters.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Place {
+    pub(super) namespace: NamespaceIx,
+    /// The name that the client uses for it.
+    pub(super) name: String,
+    pub(super) location: LocationIx,
+}
+
 /// Names of locations and namespaces.
 #[derive(Clone, Debug)]
 pub(super) struct Places {
@@ -23,17 +32,8 @@ impl Places {
         }
     }
 
-    pub(super) fn location_name(&self, location: LocationIx) -> &str {
-        &self.locations[location.index()]
-    }
-
     pub(super) fn namespace_names(&self) -> &[String] {
         &self.namespaces
-    }
-
-    /// The location of a namespace's first replica, where requests of the REST API enter.
-    pub(super) fn central(&self, namespace: NamespaceIx) -> LocationIx {
-        self.central[namespace.index()]
     }
 
     /// The location with this name, or that of a city or another airport.
@@ -46,15 +46,18 @@ impl Places {
         })
     }
 
-    /// The namespace with this name. If there is only one, any name or identifier stands for it.
-    pub(super) fn namespace(&self, name: Option<&str>) -> Result<NamespaceIx, Rejection> {
+    /// The first replica of the namespace with this name, where requests of the REST API enter. If the scenario has only one
+    /// namespace, any name or identifier stands for a store like it.
+    pub(super) fn central(&self, name: Option<&str>) -> Result<Place, Rejection> {
         let found = match &self.namespaces[..] {
             [_] => Some(0),
             several => several.iter().position(|other| Some(other.as_str()) == name),
         };
-        found.map(NamespaceIx::from_position).ok_or_else(|| {
+        let at = found.ok_or_else(|| {
             let known = self.namespaces.join(", ");
             Rejection::bad_request(format!("name a namespace of the scenario: {known}"))
-        })
+        })?;
+        let name = name.unwrap_or(&self.namespaces[at]).to_owned();
+        Ok(Place { namespace: NamespaceIx::from_position(at), name, location: self.central[at] })
     }
 }

@@ -1,186 +1,245 @@
 //! Everything that happened in a session, and the scenario that repeats it: each client replays a trace of its operations.
 //! `edgelag run` then simulates the same operations with the same results.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
-use std::fs::create_dir;
-use std::path::Path;
-use std::sync::Arc;
+use std::fs::{File, create_dir};
+use std::io::Write;
+use std::path::{Path, PathBuf};
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::json;
 
 use super::analysis::SessionResults;
+use super::log::new_file;
+use super::places::Place;
 use super::request::encode;
 use super::session::{ReplayScenario, Session, clients_with, load_text};
 use super::values::Content;
 use edgelag_command::failure::CliError;
 use edgelag_command::folder::write_named;
 use edgelag_command::output::display_path;
-use edgelag_core::base::{Span, Time};
-use edgelag_core::case::{Population, Stream};
+use edgelag_core::base::{KeyId, Span, Time};
+use edgelag_core::case::Stream;
 use edgelag_core::model::workload::{ArrivalProcess, OpKind};
 use edgelag_world::OutsideOperation;
 
-/// What happened in a session so far.
-#[derive(Debug)]
-pub(super) struct Recording {
-    /// The operations in order of time, with those of simulated clients.
-    pub(super) operations: Vec<(Time, OutsideOperation)>,
-    /// Whether these are all operations. Long sessions are recorded only in part.
-    pub(super) is_complete: bool,
-    /// For each namespace, the names of its keys by their numbers.
-    pub(super) keys: Vec<Vec<String>>,
-    /// The values that were put, each with the position of its operation.
-    pub(super) puts: Vec<(usize, Arc<Content>)>,
-}
-
-/// The operations of some clients as a trace.
-struct TraceText {
-    name: String,
-    text: String,
-    rows: u64,
-    is_outside: bool,
-    has_cache: bool,
-}
-
-impl TraceText {
-    fn new(session: &Session, at: usize, clients: &Population) -> TraceText {
-        let (is_outside, has_cache) =
-            (clients.is_outside(), session.case.namespaces[clients.namespace.index()].edge.is_some());
-        let columns = match (is_outside, has_cache) {
-            (false, _) => "time,key,location\n",
-            (true, false) => "time,key,location,operation,expires\n",
-            (true, true) => "time,key,location,operation,expires,ttl\n",
-        };
-        let name = format!("operations-{at}.csv");
-        TraceText { name, text: columns.to_owned(), rows: 0, is_outside, has_cache }
-    }
-
-    /// Adds an operation. Encoded keys contain no characters with a meaning in CSV files.
-    fn add(&mut self, at: Time, key: &str, location: &str, operation: &OutsideOperation) {
-        let kind = match operation.kind {
-            // Lists are not recorded.
-            OpKind::Read | OpKind::List => "read",
-            OpKind::Write | OpKind::Update => "write",
-            OpKind::Delete => "delete",
-        };
-        let seconds = |ttl: Option<Span>| ttl.map_or_else(String::new, |ttl| ttl.as_secs_f64().to_string());
-        let mut line = format!("{},{},{location}", at.as_nanos(), encode(key));
-        if self.is_outside {
-            let _ = write!(line, ",{kind},{}", seconds(operation.expires));
-            if self.has_cache {
-                let _ = write!(line, ",{}", seconds(operation.ttl));
-            }
-        }
-        self.rows += 1;
-        self.text += &(line + "\n");
-    }
-}
-
 /// The folder of the results, within that of a recorded session.
 pub(super) const RESULTS: &str = "results";
-
 /// Keys of `[client.NAME]` that a trace replaces.
 const TRAFFIC: [&str; 6] = ["arrivals", "day", "weights", "flash", "mix", "keys"];
+/// Maximum size of the traces of a session in memory, in bytes: about four million operations.
+const MAX_BYTES: usize = 128 << 20;
+
+/// The beginning of a session, usually all of it.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Recording {
+    /// The operations of each population that has any, by its position.
+    traces: BTreeMap<usize, String>,
+    /// The start of the last operation.
+    end: Time,
+    /// Whether later operations are missing.
+    pub(super) is_cut: bool,
+}
+
+/// Records a session in memory and, on request, completely in a folder.
+#[derive(Debug, Default)]
+pub(super) struct Recorder {
+    pub(super) recording: Recording,
+    /// The name in traces of each namespace's keys, and all these names.
+    keys: (BTreeMap<(usize, KeyId), String>, BTreeSet<String>),
+    folder: Option<Folder>,
+}
+
+/// The files of a recorded session, which grow with it.
+#[derive(Debug)]
+struct Folder {
+    path: PathBuf,
+    values: File,
+    traces: BTreeMap<usize, File>,
+    end: Time,
+}
+
+fn trace_name(population: usize) -> String {
+    format!("operations-{population}.csv")
+}
+
+/// The number of columns in the trace of a population.
+fn columns(session: &Session, population: usize) -> usize {
+    let clients = &session.case.populations[population];
+    let has_cache = session.case.namespaces[clients.namespace.index()].edge.is_some();
+    if clients.is_outside() { 5 + usize::from(has_cache) } else { 3 }
+}
+
+fn header(session: &Session, population: usize) -> String {
+    ["time", "key", "location", "operation", "expires", "ttl"][..columns(session, population)].join(",")
+        + "\n"
+}
+
+/// The scenario whose populations at these positions replay their traces, until `end` if that is known.
+fn scenario_text(
+    session: &Session,
+    replayed: &BTreeSet<usize>,
+    end: Option<Time>,
+) -> Result<String, CliError> {
+    let load = |settings: &[String]| load_text(&session.text, settings, &session.files);
+    // Faults and bursts after the session would be errors with a shorter horizon.
+    let short = end.and_then(|end| load(&[format!("horizon={}s", end.as_secs_f64().ceil() + 1.0)]).ok());
+    let scenario = short.map_or_else(|| load(&[]), Ok)?;
+    let mut populations: Vec<_> = session.case.populations.iter().enumerate().collect();
+    // Keys are numbered in the order of the traces. All keys are first used from outside.
+    populations.sort_by_key(|(_, clients)| !clients.is_outside());
+    let mut tables = toml::Table::new();
+    for (at, clients) in populations {
+        let is_loop = |stream: &Stream| matches!(stream.process, ArrivalProcess::Closed { .. });
+        let trace = format!("trace = {{ file = \"{}\", unit = \"ns\", start = \"0\" }}", trace_name(at));
+        let table = match replayed.contains(&at) {
+            true => clients_with(&scenario, clients, &TRAFFIC, &trace),
+            // The replay repeats closed loops by itself.
+            false if clients.streams.iter().any(is_loop) => clients_with(&scenario, clients, &[], ""),
+            false => clients_with(&scenario, clients, &TRAFFIC, "arrivals.poisson = \"0/s\""),
+        };
+        tables.insert(clients.name.clone(), table);
+    }
+    let mut document: toml::Table = scenario.resolved.parse().map_err(CliError::user)?;
+    document.insert("client".to_owned(), tables.into());
+    Ok(document.to_string())
+}
 
 impl Recording {
-    /// The operations of each population.
-    fn traces(&self, session: &Session) -> Vec<TraceText> {
-        let populations = session.case.populations.iter().enumerate();
-        let mut traces: Vec<TraceText> =
-            populations.map(|(at, clients)| TraceText::new(session, at, clients)).collect();
-        for (at, operation) in &self.operations {
-            let trace = &mut traces[operation.population.index()];
-            trace.add(*at, self.key(session, operation), session.location(operation.location), operation);
-        }
-        traces
-    }
-
-    fn key(&self, session: &Session, operation: &OutsideOperation) -> &str {
-        let namespace = session.case.populations[operation.population.index()].namespace;
-        &self.keys[namespace.index()][operation.key.index()]
-    }
-
-    /// The scenario that repeats the session until now.
-    pub(super) fn replay(&self, session: &Session) -> Result<ReplayScenario, CliError> {
-        let traces = self.traces(session);
-        let scenario = load_text(&session.text, &[], &session.files)?;
-        let clients = session.case.populations.iter().zip(&traces).map(|(clients, trace)| {
-            let is_loop = |stream: &Stream| matches!(stream.process, ArrivalProcess::Closed { .. });
-            let table = match trace.rows {
-                // The replay repeats closed loops by itself.
-                0 if clients.streams.iter().any(is_loop) => clients_with(&scenario, clients, &[], ""),
-                0 => clients_with(&scenario, clients, &TRAFFIC, "arrivals.poisson = \"0/s\""),
-                _ => {
-                    let file = json!(trace.name);
-                    let trace = format!("trace = {{ file = {file}, unit = \"ns\", start = \"0\" }}");
-                    clients_with(&scenario, clients, &TRAFFIC, &trace)
-                }
-            };
-            (clients.is_outside(), format!("{} = {table}", json!(clients.name)))
-        });
-        // Keys are numbered in the order of the traces. All keys are first used from outside.
-        let (outside, simulated): (Vec<_>, Vec<_>) = clients.partition(|(is_outside, _)| *is_outside);
-        let tables: Vec<String> = outside.into_iter().chain(simulated).map(|(_, table)| table).collect();
-        let settings = format!("client={{ {} }}", tables.join(", "));
+    /// The scenario that repeats the recording.
+    pub(super) fn replay(self, session: &Session) -> Result<ReplayScenario, CliError> {
+        let text = scenario_text(session, &self.traces.keys().copied().collect(), Some(self.end))?;
         let mut files = session.files.clone();
-        let traces = traces.into_iter().filter(|trace| trace.rows > 0);
-        files.extend(traces.map(|trace| (trace.name, trace.text.into_bytes().into())));
-        // Faults and bursts after the session would be errors with a shorter horizon.
-        let last = self.operations.last().map_or(0.0, |(at, _)| at.as_secs_f64());
-        let short = format!("horizon={}s", last.ceil() + 1.0);
-        let scenario = load_text(&session.text, &[settings.clone(), short], &files)
-            .or_else(|_| load_text(&session.text, &[settings], &files))?;
-        Ok(ReplayScenario { scenario, files })
+        files.extend(self.traces.into_iter().map(|(at, trace)| (trace_name(at), trace.into_bytes().into())));
+        Ok(ReplayScenario { scenario: load_text(&text, &[], &files)?, files })
     }
 
-    /// Writes the session into a folder: the scenario that repeats it, its traces and values, and its results.
-    pub(super) fn save(&self, session: &Session, folder: &Path) -> Result<(), CliError> {
-        let replay = self.replay(session)?;
-        let write = |name: &str, bytes: &[u8]| {
-            let path = folder.join(name);
-            let written = write_named(&path, |file| file.write_all(bytes));
-            written.map_err(|error| CliError::io(format!("writing {}", display_path(&path)), &error))
-        };
-        for (name, file) in &replay.files {
-            write(name, &file.read_all().map_err(CliError::user)?)?;
-        }
-        write("values.jsonl", self.values(session).as_bytes())?;
-        write("scenario.toml", replay.scenario.resolved.as_bytes())?;
-        SessionResults::of(&replay, folder)?.write(&folder.join(RESULTS))
-    }
-
-    /// The values that were put, one a line. Values that are not text are in Base64.
-    fn values(&self, session: &Session) -> String {
-        let line = |(at, content): &(usize, Arc<Content>)| {
-            let (begun, operation) = &self.operations[*at];
-            let (value, is_binary) = match std::str::from_utf8(&content.bytes) {
-                Ok(text) => (text.to_owned(), false),
-                Err(_) => (BASE64_STANDARD.encode(&content.bytes), true),
-            };
-            let mut entry = json!({
-                "time": begun.as_nanos(),
-                "namespace": session.namespace_of(operation.population),
-                "location": session.location(operation.location),
-                "key": self.key(session, operation),
-                "value": value,
-                "base64": is_binary,
-            });
-            if let Some(metadata) = &content.metadata {
-                entry["metadata"] = serde_json::from_str(metadata).unwrap_or_else(|_| json!(metadata));
-            }
-            format!("{entry}\n")
-        };
-        self.puts.iter().map(line).collect()
+    /// Writes the results of the recording into the folder of a recorded session.
+    pub(super) fn write_results(self, session: &Session, folder: &Path) -> Result<(), CliError> {
+        SessionResults::of(&self.replay(session)?, folder)?.write(&folder.join(RESULTS))
     }
 }
 
-/// Creates the folder of a recorded session.
-pub(super) fn create_folder(folder: &Path, session: &Session) -> Result<(), CliError> {
-    if let Some((name, _)) = session.files.first() {
-        let problem = format!("`--record` does not support scenarios that name files, such as `{name}`");
-        return Err(CliError::user(problem));
+impl Recorder {
+    /// Creates a recorder with a new folder.
+    pub(super) fn in_folder(path: &Path, session: &Session) -> Result<Recorder, CliError> {
+        if let Some((name, _)) = session.files.first() {
+            let problem = format!("`--record` does not support scenarios that name files, such as `{name}`");
+            return Err(CliError::user(problem));
+        }
+        create_dir(path).map_err(|error| CliError::io(format!("creating {}", display_path(path)), &error))?;
+        let values = new_file(&path.join("values.jsonl"))?;
+        let folder = Folder { path: path.to_owned(), values, traces: BTreeMap::new(), end: Time::ZERO };
+        Ok(Recorder { folder: Some(folder), ..Recorder::default() })
     }
-    create_dir(folder).map_err(|error| CliError::io(format!("creating {}", display_path(folder)), &error))
+
+    /// Gives the number of a key a name in traces, unless it has one. A number keeps it if another key gets the number.
+    pub(super) fn name(&mut self, session: &Session, place: &Place, key: &str, number: KeyId) {
+        let (by_number, all) = &mut self.keys;
+        by_number.entry((place.namespace.index(), number)).or_insert_with(|| {
+            // Encoded keys contain no characters with a meaning in CSV files, and neither `/` nor `@`.
+            let name = match place.name == session.case.namespaces[place.namespace.index()].name {
+                true => encode(key),
+                false => format!("{}/{}", encode(&place.name), encode(key)),
+            };
+            if all.insert(name.clone()) { name } else { format!("{name}@{}", number.0) }
+        });
+    }
+
+    /// Adds operations in order of time, with those of simulated clients.
+    pub(super) fn add(
+        &mut self,
+        session: &Session,
+        operations: Vec<(Time, OutsideOperation)>,
+    ) -> Result<(), CliError> {
+        let Some(&(end, _)) = operations.last() else { return Ok(()) };
+        let mut rows: BTreeMap<usize, String> = BTreeMap::new();
+        for (at, OutsideOperation { population, location, key, kind, ttl, expires }) in operations {
+            let (rows, columns) =
+                (rows.entry(population.index()).or_default(), columns(session, population.index()));
+            let key = &self.keys.0[&(session.case.populations[population.index()].namespace.index(), key)];
+            let _ = write!(rows, "{},{key},{}", at.as_nanos(), session.location(location));
+            if columns > 3 {
+                let seconds =
+                    |ttl: Option<Span>| ttl.map_or_else(String::new, |ttl| ttl.as_secs_f64().to_string());
+                let kind = if kind == OpKind::Update { OpKind::Write } else { kind };
+                let cells = [kind.name().to_owned(), seconds(expires), seconds(ttl)];
+                let _ = write!(rows, ",{}", cells[..columns - 3].join(","));
+            }
+            rows.push('\n');
+        }
+        let recording = &mut self.recording;
+        recording.is_cut |= recording.traces.values().map(String::len).sum::<usize>() > MAX_BYTES;
+        for (at, rows) in rows {
+            if !recording.is_cut {
+                recording.traces.entry(at).or_insert_with(|| header(session, at)).push_str(&rows);
+                recording.end = end;
+            }
+            self.folder.iter_mut().try_for_each(|folder| folder.add(session, at, &rows, end))?;
+        }
+        Ok(())
+    }
+
+    /// Adds a value that was put as one line. Values that are not text are in Base64.
+    pub(super) fn add_value(
+        &mut self,
+        session: &Session,
+        at: Time,
+        (place, key): (&Place, &str),
+        content: &Content,
+    ) -> Result<(), CliError> {
+        let Some(folder) = &self.folder else { return Ok(()) };
+        let (value, is_binary) = match std::str::from_utf8(&content.bytes) {
+            Ok(text) => (text.to_owned(), false),
+            Err(_) => (BASE64_STANDARD.encode(&content.bytes), true),
+        };
+        let mut entry = json!({
+            "time": at.as_nanos(),
+            "namespace": place.name,
+            "location": session.location(place.location),
+            "key": key,
+            "value": value,
+            "base64": is_binary,
+        });
+        if let Some(metadata) = &content.metadata {
+            entry["metadata"] = serde_json::from_str(metadata).unwrap_or_else(|_| json!(metadata));
+        }
+        folder.append(&folder.values, &format!("{entry}\n"))
+    }
+
+    /// Lets the scenario in the folder end with the last operation.
+    pub(super) fn finish(self, session: &Session) -> Result<Recording, CliError> {
+        self.folder.iter().try_for_each(|folder| folder.write_scenario(session, Some(folder.end)))?;
+        Ok(self.recording)
+    }
+}
+
+impl Folder {
+    /// Adds rows to a trace. The scenario names each trace from its start, so a killed server leaves a complete folder.
+    fn add(&mut self, session: &Session, population: usize, rows: &str, end: Time) -> Result<(), CliError> {
+        self.end = end;
+        if let Some(file) = self.traces.get(&population) {
+            return self.append(file, rows);
+        }
+        let file = new_file(&self.path.join(trace_name(population)))?;
+        self.append(&file, &(header(session, population) + rows))?;
+        self.traces.insert(population, file);
+        self.write_scenario(session, None)
+    }
+
+    fn append(&self, mut file: &File, text: &str) -> Result<(), CliError> {
+        file.write_all(text.as_bytes()).map_err(|error| self.error(&error))
+    }
+
+    fn write_scenario(&self, session: &Session, end: Option<Time>) -> Result<(), CliError> {
+        let text = scenario_text(session, &self.traces.keys().copied().collect(), end)?;
+        let written = write_named(&self.path.join("scenario.toml"), |file| file.write_all(text.as_bytes()));
+        written.map_err(|error| self.error(&error))
+    }
+
+    fn error(&self, error: &std::io::Error) -> CliError {
+        CliError::io(format!("writing into {}", display_path(&self.path)), error)
+    }
 }

@@ -47,10 +47,13 @@ impl From<Failure> for Rejection {
 pub(super) fn check_key(key: &str) -> Result<(), Rejection> {
     match key {
         "" => Err(Rejection::bad_request("Key names must not be empty")),
-        "." | ".." => Err(Rejection::bad_request(format!("\"{key}\" is not allowed as a key name"))),
+        "." | ".." => {
+            Err(Rejection::bad_request(format!("Illegal key name \"{key}\". Please use a different name.")))
+        }
         _ if key.len() > KEY_BYTES => {
             let (status, length) = (StatusCode::URI_TOO_LONG, key.len());
-            let message = format!("UTF-8 encoded length of {length} exceeds key length limit of {KEY_BYTES}");
+            let message =
+                format!("UTF-8 encoded length of {length} exceeds key length limit of {KEY_BYTES}.");
             Err(Rejection::new(status, message))
         }
         _ => Ok(()),

@@ -9,10 +9,10 @@ use serde_json::{Map, Value, json};
 
 use super::binding::{SeveralKeys, check_metadata, expiration, list_page, metadata_value, values};
 use super::kv_limits::{BULK_BYTES, BULK_KEYS, METADATA_BYTES, VALUE_BYTES};
-use super::rejection::{Rejection, check_key};
+use super::rejection::Rejection;
 use super::request::{Query, form_parts};
-use super::server::{Answered, Server, json, ok, path_after};
-use super::store_client::{Action, ListedKey, NewValue, Operation, Place, StoreRequest};
+use super::server::{Answered, Server, Target, json, ok, path_after};
+use super::store_client::{Action, ListedKey, NewValue, Operation, StoreRequest};
 
 /// The code of the API for a missing key.
 const KEY_NOT_FOUND: u16 = 10_009;
@@ -42,35 +42,36 @@ async fn route(server: &Server, request: Request<Incoming>) -> Result<Answered, 
     };
     let method = request.method().clone();
     let [namespace, rest @ ..] = rest else { return namespaces(server, request).await };
-    let namespace = server.places.namespace(Some(namespace))?;
-    let place = Place { namespace, location: server.places.central(namespace) };
+    let target =
+        &Target { server, place: server.places.central(Some(namespace))?, store: server.store(&request)? };
     match (method, rest) {
         (Method::GET, ["values", key]) => {
-            let found = server.store.operate(place, checked(key)?, Action::Get { cache_ttl: None }).await?;
-            found.content.map(|content| ok(content.bytes.clone())).ok_or_else(|| not_found("key not found"))
+            let found = target.operate(key, Action::Get { cache_ttl: None }).await?;
+            found
+                .content
+                .map(|content| ok(content.bytes.clone()))
+                .ok_or_else(|| not_found("get: 'key not found'"))
         }
         (Method::GET, ["metadata", key]) => {
-            let found = server.store.operate(place, checked(key)?, Action::Get { cache_ttl: None }).await?;
-            let content = found.content.ok_or_else(|| not_found("key not found"))?;
+            let found = target.operate(key, Action::Get { cache_ttl: None }).await?;
+            let content = found.content.ok_or_else(|| not_found("get: 'key not found'"))?;
             Ok(success(metadata_value(content.metadata.as_ref())))
         }
         (Method::PUT, ["values", key]) => {
-            let key = checked(key)?;
             let value = uploaded(server, request).await?;
-            server.store.operate(place, key, Action::Put(value)).await?;
+            target.operate(key, Action::Put(value)).await?;
             Ok(success(Value::Null))
         }
         (Method::DELETE, ["values", key]) => {
-            server.store.operate(place, checked(key)?, Action::Delete).await?;
+            target.operate(key, Action::Delete).await?;
             Ok(success(Value::Null))
         }
-        (Method::GET, ["keys"]) => list(server, place, &request).await,
-        (Method::PUT, ["bulk"]) => put_several(server, place, request.into_body()).await,
-        (Method::POST, ["bulk", "get"]) => get_several(server, place, request.into_body()).await,
+        (Method::GET, ["keys"]) => list(target, &request).await,
+        (Method::PUT, ["bulk"]) => put_several(target, request.into_body()).await,
+        (Method::POST, ["bulk", "get"]) => get_several(target, request.into_body()).await,
         (Method::DELETE, ["bulk"]) | (Method::POST, ["bulk", "delete"]) => {
             let keys: Vec<String> = parsed(server, request.into_body()).await?;
-            let delete = |key: String| Ok(Operation { place, key: checked(&key)?, action: Action::Delete });
-            operate(server, keys.into_iter().map(delete).collect::<Result<_, Rejection>>()?).await
+            operate(target, keys.iter().map(|key| target.operation(key, Action::Delete))).await
         }
         (Method::DELETE, []) => Err(Rejection::bad_request("The scenario defines the namespaces")),
         _ => Err(not_found("This path of the API is not available")),
@@ -86,7 +87,7 @@ async fn namespaces(server: &Server, request: Request<Incoming>) -> Result<Answe
     let describe = |name: &str| json!({ "id": name, "title": name, "supports_url_encoding": true });
     if request.method() == Method::POST {
         let Title { title } = parsed(server, request.into_body()).await?;
-        server.places.namespace(Some(&title))?;
+        server.places.central(Some(&title))?;
         return Ok(success(describe(&title)));
     }
     let query = Query::of(request.uri())?;
@@ -97,8 +98,8 @@ async fn namespaces(server: &Server, request: Request<Incoming>) -> Result<Answe
     Ok(with_info(all.into(), json!({ "count": count, "total_count": count, "page": 1, "per_page": 1000 })))
 }
 
-async fn list(server: &Server, place: Place, request: &Request<Incoming>) -> Result<Answered, Rejection> {
-    let (keys, cursor) = list_page(server, place, &Query::of(request.uri())?, false).await?;
+async fn list(target: &Target<'_>, request: &Request<Incoming>) -> Result<Answered, Rejection> {
+    let (keys, cursor) = list_page(target, &Query::of(request.uri())?, false).await?;
     let describe = |key: ListedKey| {
         let fields = [
             ("name", Some(key.name.into())),
@@ -145,8 +146,8 @@ struct KeyValue {
     expiration_ttl: Option<u64>,
 }
 
-async fn put_several(server: &Server, place: Place, body: Incoming) -> Result<Answered, Rejection> {
-    let pairs: Vec<KeyValue> = parsed(server, body).await?;
+async fn put_several(target: &Target<'_>, body: Incoming) -> Result<Answered, Rejection> {
+    let pairs: Vec<KeyValue> = parsed(target.server, body).await?;
     let operation = |pair: KeyValue| {
         let bytes = match pair.base64 {
             false => pair.value.into_bytes(),
@@ -157,18 +158,22 @@ async fn put_several(server: &Server, place: Place, body: Incoming) -> Result<An
         let metadata = check_metadata(pair.metadata.map(|metadata| metadata.to_string()))?;
         let expiration = expiration(pair.expiration, pair.expiration_ttl);
         let value = NewValue { bytes: Bytes::from(bytes), metadata, expiration };
-        Ok(Operation { place, key: checked(&pair.key)?, action: Action::Put(value) })
+        target.operation(&pair.key, Action::Put(value))
     };
-    operate(server, pairs.into_iter().map(operation).collect::<Result<_, Rejection>>()?).await
+    operate(target, pairs.into_iter().map(operation)).await
 }
 
 /// Executes several puts or deletes at the same time.
-async fn operate(server: &Server, operations: Vec<Operation>) -> Result<Answered, Rejection> {
+async fn operate(
+    target: &Target<'_>,
+    operations: impl Iterator<Item = Result<Operation, Rejection>>,
+) -> Result<Answered, Rejection> {
+    let operations: Vec<Operation> = operations.collect::<Result<_, _>>()?;
     if operations.len() > BULK_KEYS {
         return Err(Rejection::bad_request(format!("A request can contain at most {BULK_KEYS} keys")));
     }
     let count = operations.len();
-    let answers = server.store.ask(|reply| StoreRequest::Operate(operations, reply)).await?;
+    let answers = target.store.ask(|reply| StoreRequest::Operate(operations, reply)).await?;
     let unsuccessful: Vec<String> = answers
         .into_iter()
         .filter(|answer| answer.failure.is_some())
@@ -178,19 +183,15 @@ async fn operate(server: &Server, operations: Vec<Operation>) -> Result<Answered
     Ok(success(json!({ "successful_key_count": successful, "unsuccessful_keys": unsuccessful })))
 }
 
-async fn get_several(server: &Server, place: Place, body: Incoming) -> Result<Answered, Rejection> {
-    let request: SeveralKeys = parsed(server, body).await?;
-    Ok(success(json!({ "values": values(server, place, request).await? })))
+async fn get_several(target: &Target<'_>, body: Incoming) -> Result<Answered, Rejection> {
+    let request: SeveralKeys = parsed(target.server, body).await?;
+    Ok(success(json!({ "values": values(target, request).await? })))
 }
 
 /// Parses the JSON body of a request.
 async fn parsed<T: for<'de> Deserialize<'de>>(server: &Server, body: Incoming) -> Result<T, Rejection> {
     let body = server.read_body(body, BULK_BYTES).await?;
     serde_json::from_slice(&body).map_err(|error| Rejection::bad_request(format!("Invalid request: {error}")))
-}
-
-fn checked(key: &str) -> Result<String, Rejection> {
-    check_key(key).map(|()| key.to_owned())
 }
 
 fn not_found(message: &str) -> Rejection {

@@ -12,11 +12,14 @@ use hyper::{Request, Response, StatusCode, header};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
-use super::places::Places;
-use super::rejection::Rejection;
-use super::request::segments;
+use super::places::{Place, Places};
+use super::rejection::{Rejection, check_key};
+use super::request::{Query, segments};
 use super::session::Session;
-use super::store_client::{Place, Reply, StoreClient, StoreRequest};
+use super::sessions::Sessions;
+use super::store_client::{Action, Answer, Operation, Reply, StoreClient, StoreRequest};
+use crate::args::ServeArgs;
+use edgelag_command::Hosts;
 use edgelag_command::failure::CliError;
 use edgelag_core::base::LocationIx;
 
@@ -28,11 +31,13 @@ const LARGE_BODIES: [(u64, usize); 2] = [(1 << 20, 16), (64 << 10, 512)];
 const IGNORED_BYTES: usize = 200 << 20;
 
 const LOCATION: HeaderName = HeaderName::from_static("el-location");
+const SESSION: HeaderName = HeaderName::from_static("el-session");
 const NAMESPACE: HeaderName = HeaderName::from_static("el-namespace");
 
 /// The way to the simulation, and its limits.
 pub(super) struct Server {
-    pub(super) store: StoreClient,
+    pub(super) sessions: Arc<Sessions>,
+    pub(super) hosts: Hosts,
     pub(super) places: Places,
     /// The folder of `--record`.
     pub(super) folder: Option<PathBuf>,
@@ -43,26 +48,50 @@ pub(super) struct Server {
     analyses: Arc<Semaphore>,
 }
 
+/// The server, with the session of a request and where it enters.
+pub(super) struct Target<'s> {
+    pub(super) server: &'s Server,
+    pub(super) store: StoreClient,
+    pub(super) place: Place,
+}
+
+impl Target<'_> {
+    /// An operation on a key there.
+    pub(super) fn operation(&self, key: &str, action: Action) -> Result<Operation, Rejection> {
+        check_key(key).map(|()| Operation { place: self.place.clone(), key: key.to_owned(), action })
+    }
+
+    /// Executes one operation.
+    pub(super) async fn operate(&self, key: &str, action: Action) -> Result<Answer, Rejection> {
+        let operations = vec![self.operation(key, action)?];
+        let answers = self.store.ask(|reply| StoreRequest::Operate(operations, reply)).await?;
+        let answer = answers.into_iter().next().expect("each operation has an answer");
+        answer.failure.map_or(Ok(answer), |failure| Err(failure.into()))
+    }
+}
+
 /// An answer with its body.
 pub(super) type Answered = Response<Full<Bytes>>;
 
 impl Server {
-    pub(super) fn new(store: StoreClient, session: Arc<Session>, folder: Option<PathBuf>) -> Server {
+    pub(super) fn new(sessions: Arc<Sessions>, session: Arc<Session>, args: &ServeArgs) -> Server {
         let large_bodies = LARGE_BODIES.map(|(_, count)| Semaphore::new(count));
         let analyses = Arc::new(Semaphore::new(1));
-        Server { store, places: Places::of(&session.case), folder, session, large_bodies, analyses }
+        let (hosts, folder) = (args.hosts.clone(), args.record.clone());
+        Server { sessions, hosts, places: Places::of(&session.case), folder, session, large_bodies, analyses }
     }
 
     /// Analyses what `request` returns on another thread, while the server answers other requests. Recordings are large,
     /// so the next one is requested only when the analysis before has ended.
     pub(super) async fn analyse<R: Send + 'static, T: Send + 'static>(
         &self,
+        store: &StoreClient,
         request: impl FnOnce(Reply<R>) -> StoreRequest,
         analysis: impl FnOnce(&Session, R) -> Result<T, CliError> + Send + 'static,
     ) -> Result<T, Rejection> {
         let failed = |message: String| Rejection::new(StatusCode::INTERNAL_SERVER_ERROR, message);
         let permit = Arc::clone(&self.analyses).acquire_owned().await;
-        let recorded = self.store.ask(request).await?;
+        let recorded = store.ask(request).await?;
         let session = Arc::clone(&self.session);
         let analysed = tokio::task::spawn_blocking(move || {
             let result = analysis(&session, recorded);
@@ -74,13 +103,18 @@ impl Server {
             .map_err(|(CliError::User(message) | CliError::Io(message))| failed(message.trim().to_owned()))
     }
 
+    /// The session that a request names.
+    pub(super) fn store<B>(&self, request: &Request<B>) -> Result<StoreClient, Rejection> {
+        self.sessions.get(&session_name(request)?)
+    }
+
     /// Where a request of a Worker enters: by its headers, or by the port.
     pub(super) fn place<B>(
         &self,
         request: &Request<B>,
         location: Option<LocationIx>,
     ) -> Result<Place, Rejection> {
-        let header = |name: HeaderName| request.headers().get(name).and_then(|value| value.to_str().ok());
+        let header = |name| header_text(request, name);
         let location = match (header(LOCATION), location) {
             (Some(name), _) => self.places.location(name)?,
             (None, Some(location)) => location,
@@ -90,7 +124,7 @@ impl Server {
                 return Err(Rejection::bad_request(message));
             }
         };
-        Ok(Place { namespace: self.places.namespace(header(NAMESPACE))?, location })
+        Ok(Place { location, ..self.places.central(header(NAMESPACE))? })
     }
 
     /// Reads a body of at most `limit` bytes.
@@ -104,6 +138,16 @@ impl Server {
         let is_late = |_| Rejection::new(StatusCode::REQUEST_TIMEOUT, "The body did not arrive in time");
         timeout(BODY_TIMEOUT, collect(body, limit)).await.map_err(is_late)?
     }
+}
+
+fn header_text<B>(request: &Request<B>, name: HeaderName) -> Option<&str> {
+    request.headers().get(name).and_then(|value| std::str::from_utf8(value.as_bytes()).ok())
+}
+
+/// The name of the session of a request, from a header or a parameter; empty for the main one.
+pub(super) fn session_name<B>(request: &Request<B>) -> Result<String, Rejection> {
+    let query = Query::of(request.uri())?;
+    Ok(header_text(request, SESSION).or(query.get("session")).unwrap_or_default().to_owned())
 }
 
 async fn collect(mut body: Incoming, limit: usize) -> Result<Bytes, Rejection> {
@@ -145,6 +189,9 @@ pub(super) fn json(value: &impl serde::Serialize) -> Answered {
 pub(super) fn failed(rejection: &Rejection) -> Answered {
     let mut answer = ok(rejection.message.clone() + "\n");
     *answer.status_mut() = rejection.status;
+    answer
+        .headers_mut()
+        .insert(header::CONTENT_TYPE, header::HeaderValue::from_static("text/plain; charset=utf-8"));
     if let Ok(reason) = ReasonPhrase::try_from(rejection.message.as_bytes()) {
         answer.extensions_mut().insert(reason);
     }

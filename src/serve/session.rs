@@ -14,6 +14,9 @@ use edgelag_scenario::{Scenario, load, quoted};
 /// The number of keys in a session without traffic, unless the scenario has more.
 const KEYS: usize = 100_000;
 
+/// The names of the clients whose operations come from outside begin with this.
+pub(super) const OUTSIDE: &str = "outside ";
+
 /// The scenario of a session.
 pub(super) struct Session {
     pub(super) case: Case,
@@ -60,11 +63,6 @@ impl Session {
     pub(super) fn location(&self, location: LocationIx) -> &str {
         &self.case.locations[location.index()].name
     }
-
-    /// The name of the namespace that some clients use.
-    pub(super) fn namespace_of(&self, clients: PopulationIx) -> &str {
-        &self.case.namespaces[self.case.populations[clients.index()].namespace.index()].name
-    }
 }
 
 /// The names of the locations where a case has clients.
@@ -88,8 +86,8 @@ pub(super) fn load_text(
 }
 
 /// The name of the clients of a namespace whose operations come from outside.
-pub(super) fn outside_clients(namespace: &str) -> String {
-    format!("outside {namespace}")
+fn outside_clients(namespace: &str) -> String {
+    format!("{OUTSIDE}{namespace}")
 }
 
 /// Rejects scenarios that cannot be served.
@@ -176,18 +174,18 @@ fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
 /// Keys of `[client.NAME]` that concern writes.
 const WRITING: [&str; 4] = ["mix", "write_keys", "think", "expires"];
 
-/// The table of some clients without some keys and with other settings, as one line of TOML.
+/// The table of some clients without some keys and with other settings.
 pub(super) fn clients_with(
     scenario: &Scenario,
     clients: &Population,
     removed: &[&str],
     added: &str,
-) -> String {
+) -> toml::Value {
     let path = format!("client.{}", quoted(&clients.name));
     let mut table: toml::Table = scenario.single_case(0, 0).read(&path).unwrap_or_default();
     table.retain(|key, _| !removed.contains(&key));
     table.extend(added.parse::<toml::Table>().unwrap_or_default());
-    toml::Value::Table(table).to_string()
+    table.into()
 }
 
 /// The table of the clients at all locations whose operations come from outside. Their `access` delay is that of the

@@ -9,11 +9,12 @@ use serde::Serialize;
 use tokio::sync::oneshot;
 
 use super::log::LogEntry;
+use super::places::Place;
 use super::recording::Recording;
 use super::rejection::Rejection;
 use super::values::Content;
 use crate::args::Pace;
-use edgelag_core::base::{Failure, LocationIx, NamespaceIx, Span};
+use edgelag_core::base::{Failure, Span};
 
 /// A request to the simulation, with the channel for its answer.
 #[derive(Debug)]
@@ -31,18 +32,11 @@ pub(super) enum StoreRequest {
     /// Everything so far, to explain the stale read with this number.
     Read(u64, Reply<(LogEntry, Recording)>),
     /// What each location would return for a key.
-    Map(NamespaceIx, String, Reply<Vec<MapEntry>>),
+    Map(Place, String, Reply<Vec<MapEntry>>),
 }
 
 /// The channel for an answer.
 pub(super) type Reply<T> = oneshot::Sender<Result<T, Rejection>>;
-
-/// Where an operation enters.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct Place {
-    pub(super) namespace: NamespaceIx,
-    pub(super) location: LocationIx,
-}
 
 /// An operation on a key.
 #[derive(Clone, Debug)]
@@ -83,6 +77,8 @@ pub(super) struct Answer {
     pub(super) entry: LogEntry,
     pub(super) failure: Option<Failure>,
     pub(super) content: Option<Arc<Content>>,
+    /// Whether a cache had the key.
+    pub(super) is_hit: bool,
 }
 
 /// Which keys to list.
@@ -153,18 +149,5 @@ impl StoreClient {
         let has_ended = || Rejection::new(StatusCode::SERVICE_UNAVAILABLE, "The simulation has ended");
         self.0.send(request(reply)).map_err(|_| has_ended())?;
         answer.await.unwrap_or_else(|_| Err(has_ended()))
-    }
-
-    /// Executes one operation.
-    pub(super) async fn operate(
-        &self,
-        place: Place,
-        key: String,
-        action: Action,
-    ) -> Result<Answer, Rejection> {
-        let operation = Operation { place, key, action };
-        let answers = self.ask(|reply| StoreRequest::Operate(vec![operation], reply)).await?;
-        let answer = answers.into_iter().next().expect("each operation has an answer");
-        answer.failure.map_or(Ok(answer), |failure| Err(failure.into()))
     }
 }

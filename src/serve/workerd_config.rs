@@ -6,6 +6,12 @@ use std::net::SocketAddr;
 /// The port of the first Worker; those of other locations follow.
 const FIRST_PORT: u16 = 8081;
 
+/// Without a service for it, each use of the Cache API fails. This one stores nothing.
+const NO_CACHE: &str = r#"const noCache :Workerd.Worker = (
+  modules = [(name = "cache", esModule = "export default { fetch: ({ method }) => new Response(null, { status: { PUT: 204, PURGE: 404 }[method] ?? 504, headers: { 'CF-Cache-Status': 'MISS' } }) }")],
+  compatibilityDate = "2025-01-01");
+"#;
+
 /// The configuration for locations, each with the address of its store.
 pub(super) fn text(ports: &[(&str, SocketAddr)]) -> String {
     let mut services = String::new();
@@ -27,7 +33,7 @@ pub(super) fn text(ports: &[(&str, SocketAddr)]) -> String {
         let _ = write!(
             workers,
             "const {name} :Workerd.Worker = (\n  modules = [(name = \"worker\", esModule = embed \"worker.js\")],\n  \
-             compatibilityDate = \"2025-01-01\",\n  \
+             compatibilityDate = \"2025-01-01\",\n  cacheApiOutbound = \"no-cache\",\n  \
              bindings = [(name = \"MY_KV_NAMESPACE\", kvNamespace = \"kv-{location}\")]);\n"
         );
     }
@@ -35,6 +41,6 @@ pub(super) fn text(ports: &[(&str, SocketAddr)]) -> String {
         "# A configuration for workerd. Save it as config.capnp beside worker.js, then run: workerd serve config.capnp\n\
          # Replace MY_KV_NAMESPACE by the name of the binding in your Worker.\n\
          using Workerd = import \"/workerd/workerd.capnp\";\nconst config :Workerd.Config = (\n  services = [\n\
-         {services}  ],\n  sockets = [\n{sockets}  ]);\n{workers}"
+         {services}    (name = \"no-cache\", worker = .noCache),\n  ],\n  sockets = [\n{sockets}  ]);\n{workers}{NO_CACHE}"
     )
 }

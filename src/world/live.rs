@@ -26,7 +26,7 @@ pub struct Live<'a> {
     now: Time,
     /// Number of operations so far, by population.
     begun: Vec<u64>,
-    /// The operations so far, in order of time, up to [`Live::MAX_OPERATIONS`].
+    /// The operations that have not been taken, in order of time.
     operations: Vec<(Time, OutsideOperation)>,
     /// The keys that have been written from outside.
     written: FxHashSet<(NamespaceIx, KeyId)>,
@@ -76,9 +76,6 @@ pub fn live<T>(case: &Case, trial: u32, session: impl FnOnce(Live) -> T) -> T {
 }
 
 impl Live<'_> {
-    /// Maximum number of operations that are kept.
-    pub const MAX_OPERATIONS: usize = 4_000_000;
-
     /// The current time.
     pub fn now(&self) -> Time {
         self.now
@@ -89,15 +86,15 @@ impl Live<'_> {
         self.next().map(|(at, _)| at)
     }
 
-    /// The first [`Live::MAX_OPERATIONS`] operations with their times. Those of closed loops are not included: a replay
-    /// repeats them.
-    pub fn operations(&self) -> &[(Time, OutsideOperation)] {
-        &self.operations
+    /// The operations since the last call, with their times. Those of closed loops are not included: a replay repeats
+    /// them.
+    pub fn take_operations(&mut self) -> Vec<(Time, OutsideOperation)> {
+        std::mem::take(&mut self.operations)
     }
 
-    /// Whether there were no more operations than are kept.
-    pub fn has_all_operations(&self) -> bool {
-        self.begun.iter().sum::<u64>() == self.operations.len() as u64
+    /// Simulated clients no longer read a key, until it is written again.
+    pub fn forget(&mut self, namespace: NamespaceIx, key: KeyId) {
+        self.written.remove(&(namespace, key));
     }
 
     /// Begins an operation one nanosecond from now. Returns its number, for [`Live::record`].
@@ -128,9 +125,7 @@ impl Live<'_> {
     }
 
     fn enter(&mut self, next: NextArrival, operation: OutsideOperation) {
-        if self.operations.len() < Live::MAX_OPERATIONS {
-            self.operations.push((next.arrival.at, operation));
-        }
+        self.operations.push((next.arrival.at, operation));
         self.world.enter(next, Some(RowTtls { cache: operation.ttl, value: operation.expires }));
     }
 

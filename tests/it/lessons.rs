@@ -279,6 +279,8 @@ fn a_class_is_compared() {
     let text = words(&text);
     assert!(text.contains("0 of 2 predictions right; most common mistake: 5 % (2 times)"), "{text}");
     assert!(text.contains("Now and then"), "{text}");
+    let folder = folder.file("damaged.toml", "[lesson");
+    assert_eq!(words(&folder.edgelag("learn --class .").run().exits(0).says("damaged.toml").stdout()), text);
     Folder::empty().edgelag("learn --class .").run().exits(2).says("contains no answers");
 }
 

@@ -1,7 +1,9 @@
 //! `edgelag serve`: a store for Workers that returns stale values when the simulation does.
 
 mod analysis;
+mod attacks;
 mod binding;
+mod isolation;
 mod limits;
 mod page;
 mod replay;
@@ -40,6 +42,8 @@ fn a_change_is_visible_elsewhere_when_the_cache_entry_ends() {
     let stale = server.get("NRT", "user123");
     assert_eq!((stale.as_str().unwrap(), stale.header("EL-Latency-Ms")), ("light", Some("0")));
     assert_eq!((stale.header("EL-Stale"), stale.header("EL-Version")), (Some("edge-cache"), Some("1")));
+    let statuses = [&first, &stale].map(|answer| answer.header("CF-Cache-Status"));
+    assert_eq!(statuses, [Some("MISS"), Some("HIT; stale=edge-cache")]);
     let fresh = server.get("CDG", "user123");
     assert_eq!((fresh.as_str().unwrap(), fresh.header("EL-Stale")), ("dark", None));
     server.advance(59.0);

@@ -8,6 +8,7 @@ mod folders;
 mod gates;
 mod judge;
 mod mutate;
+mod requests;
 mod tables;
 mod values;
 
@@ -20,6 +21,7 @@ use corpus::{Input, read_corpus};
 use folders::Folders;
 use judge::{Finding, Judge};
 use mutate::Mutator;
+use requests::Requests;
 
 /// Command-line options.
 struct Plan {
@@ -37,7 +39,7 @@ struct Plan {
 const HELP: &str = "fuzz [--seed N] [--from N] [--checks N] [--runs N] [--seconds N]
 
 Replays the corpus, then checks damaged scenarios, runs those that are small and accepted, and has commands read damaged
-folders of results and trials.
+folders of results and trials. Sends damaged HTTP requests to an `edgelag serve` of its own.
   --checks N   how many inputs to check (0: the corpus only)
   --runs N     how many of them to run at most
   --seconds N  when to stop at the latest
@@ -61,7 +63,7 @@ fn plan() -> Option<Plan> {
     Some(plan)
 }
 
-/// One input in this many is a damaged folder. Folders take much longer than scenarios.
+/// One input in this many is a damaged folder, and one a series of HTTP requests. They take much longer than scenarios.
 const FOLDERS: u64 = 50;
 
 fn main() -> ExitCode {
@@ -84,7 +86,7 @@ fn main() -> ExitCode {
 
 fn fuzz(plan: &Plan, corpus: &[Input], judge: &mut Judge) -> u64 {
     let (begun, mutator) = (Instant::now(), Mutator::new(corpus));
-    let mut folders = Folders::new();
+    let (mut folders, mut requests) = (Folders::new(), Requests::new());
     let (mut findings, mut runs) = (0, 0);
     for number in plan.from..plan.from + plan.checks {
         if begun.elapsed() > plan.time {
@@ -93,8 +95,13 @@ fn fuzz(plan: &Plan, corpus: &[Input], judge: &mut Judge) -> u64 {
         // Each input depends only on the seed and its number, so it can be reproduced.
         let mut rng = RngStream::of_trial(plan.seed, 0).named("fuzz").substream(number).rng();
         let name = format!("--seed {} --from {number} --checks 1", plan.seed);
-        if number % FOLDERS == 0 {
-            if let Some(Finding { what }) = folders.try_one(&mut rng) {
+        if number % FOLDERS < 2 {
+            let found = if number % FOLDERS == 0 {
+                folders.try_one(&mut rng)
+            } else {
+                requests.try_session(&mut rng)
+            };
+            if let Some(Finding { what }) = found {
                 println!("FOUND {name}: {what}");
                 findings += 1;
             }
@@ -109,7 +116,7 @@ fn fuzz(plan: &Plan, corpus: &[Input], judge: &mut Judge) -> u64 {
         runs = judge.runs();
         findings += report(&name, &input, found);
     }
-    println!("{} damaged folders", folders.tried());
+    println!("{} damaged folders, {} HTTP requests", folders.tried(), requests.tried);
     findings
 }
 

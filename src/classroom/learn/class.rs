@@ -8,7 +8,7 @@ use super::answers::Answers;
 use super::mark;
 use edgelag_command::failure::CliError;
 use edgelag_command::folder::Directory;
-use edgelag_command::output::{display_path, pluralize, print_results};
+use edgelag_command::output::{display_path, pluralize, print_message, print_results};
 use edgelag_scenario::{Lesson, lessons};
 
 /// A student's name and answers.
@@ -48,9 +48,18 @@ fn read(folder: &Path) -> Result<Vec<Student>, CliError> {
         .names()
         .map_err(|error| CliError::io(format!("listing {}", display_path(folder)), &error))?;
     let files = names.iter().filter_map(|file| Some((file.strip_suffix(".toml")?.to_owned(), file)));
-    let students: Vec<Student> = files
-        .map(|(name, file)| Ok((name, Answers::read_from(&directory, file)?)))
-        .collect::<Result<_, CliError>>()?;
+    let mut students = Vec::new();
+    for (name, file) in files {
+        match Answers::read_from(&directory, file) {
+            Ok(answers) => students.push((name, answers)),
+            Err(CliError::User(error) | CliError::Io(error)) => {
+                print_message(&format!(
+                    "warning: {}; it is left out",
+                    error.trim().trim_start_matches("error: ")
+                ));
+            }
+        }
+    }
     if students.is_empty() {
         let help = "copy each student's learn/answers.toml to this folder, as NAME.toml";
         return Err(CliError::user(format!(

@@ -2,8 +2,19 @@
 //
 // `#quickstart` is a scenario of the page, and `#my-scenario~DATA` another one, compressed. `&present=3` may follow.
 
+// The command's limit. A short link could otherwise unpack to gigabytes.
+const SCENARIO_BYTES = 1 << 20;
+
 async function through(bytes, stream) {
-  const output = new Blob([bytes]).stream().pipeThrough(stream);
+  let size = 0;
+  const limit = new TransformStream({
+    transform(chunk, controller) {
+      size += chunk.length;
+      if (size > SCENARIO_BYTES) throw new RangeError("the scenario exceeds 1 MiB");
+      controller.enqueue(chunk);
+    },
+  });
+  const output = new Blob([bytes]).stream().pipeThrough(stream).pipeThrough(limit);
   return new Uint8Array(await new Response(output).arrayBuffer());
 }
 

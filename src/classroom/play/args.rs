@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, ValueHint};
+use edgelag_command::Hosts;
 
 #[derive(Debug, ClapArgs)]
 pub struct PlayArgs {
@@ -13,6 +14,8 @@ pub struct PlayArgs {
     /// Address of the server
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:9200")]
     pub(crate) address: SocketAddr,
+    #[command(flatten)]
+    pub(crate) hosts: Hosts,
     /// Write the page to a file instead of serving it; needs --engine
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with = "address")]
     #[arg(requires = "engine")]

@@ -37,7 +37,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
     });
     let engine = args.engine.as_deref().map(read_engine).transpose()?;
     let page = page::page(&start.unwrap_or_default(), engine.as_deref());
-    let Some(path) = &args.out else { return server::serve(args.address, page) };
+    let Some(path) = &args.out else { return server::serve(args.address, args.hosts.clone(), page) };
     let written = write_named(path, |file| file.write_all(page.as_bytes()));
     written.map_err(|error| CliError::io(format!("writing {}", display_path(path)), &error))?;
     print_message(&format!("created {0}; open it in a browser", display_path(path)));

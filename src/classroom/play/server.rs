@@ -1,7 +1,7 @@
 //! Serves the page to browsers on this machine, and answers its requests with the engine of this program.
 
 use std::convert::Infallible;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::{Bytes, Incoming};
-use hyper::header::{CONTENT_TYPE, HOST, HeaderValue};
+use hyper::header::{CONTENT_TYPE, HeaderValue, X_CONTENT_TYPE_OPTIONS};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
@@ -19,6 +19,7 @@ use tokio::net::{TcpListener, TcpStream};
 use edgelag_command::failure::CliError;
 use edgelag_command::output::{print_document, print_message};
 use edgelag_command::signals::Signals;
+use edgelag_command::{Hosts, allocated};
 
 /// How often the server checks whether a signal has arrived.
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
@@ -28,11 +29,13 @@ const HEAD_TIMEOUT: Duration = Duration::from_secs(10);
 const ENGINES: usize = 4;
 /// Maximum size of a request: a scenario with the files that it names.
 const REQUEST_BYTES: usize = 64 << 20;
+/// Runs stop above this memory, whatever their `[limits]`: a link of somebody else can start them.
+const MEMORY_BYTES: u64 = 4 << 30;
 /// The parser of scenarios recurses into nested tables.
 const STACK_BYTES: usize = 8 << 20;
 
 /// Serves the page until a signal arrives.
-pub(super) fn serve(address: SocketAddr, page: String) -> Result<ExitCode, CliError> {
+pub(super) fn serve(address: SocketAddr, hosts: Hosts, page: String) -> Result<ExitCode, CliError> {
     let signals = Signals::listen()?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .max_blocking_threads(ENGINES)
@@ -47,7 +50,7 @@ pub(super) fn serve(address: SocketAddr, page: String) -> Result<ExitCode, CliEr
             print_message("note: other machines can open this page and run simulations here");
         }
         print_document(&format!("open http://{}\n", listener.local_addr().unwrap_or(address)))?;
-        let served = Served { page: Bytes::from(page), is_local: address.ip().is_loopback() };
+        let served = Served { page: Bytes::from(page), hosts };
         tokio::spawn(accept(listener, Arc::new(served)));
         loop {
             match signals.exit_code() {
@@ -64,8 +67,7 @@ pub(super) fn serve(address: SocketAddr, page: String) -> Result<ExitCode, CliEr
 /// What the server needs to answer.
 struct Served {
     page: Bytes,
-    /// Whether only this machine can reach the server.
-    is_local: bool,
+    hosts: Hosts,
 }
 
 async fn accept(listener: TcpListener, served: Arc<Served>) {
@@ -90,10 +92,10 @@ async fn serve_connection(stream: TcpStream, served: Arc<Served>) {
 async fn answer(request: Request<Incoming>, served: &Served) -> Response<Full<Bytes>> {
     // Browsers let pages of other sites send requests, but not with this type.
     let is_json = request.headers().get(CONTENT_TYPE).is_some_and(|kind| kind == "application/json");
+    let header = |name: &str| request.headers().get(name).map(HeaderValue::as_bytes);
+    let allowed = served.hosts.check(header, request.uri().path() == "/");
     let (status, kind, body) = match (request.method(), request.uri().path()) {
-        _ if served.is_local && !names_this_machine(&request) => {
-            (StatusCode::FORBIDDEN, "text/plain", Bytes::from_static(b"open the printed address\n"))
-        }
+        _ if let Err(refusal) = allowed => (StatusCode::FORBIDDEN, "text/plain", refusal.into()),
         (&Method::GET, "/") => (StatusCode::OK, "text/html; charset=utf-8", served.page.clone()),
         (&Method::POST, "/answer") if is_json => match Limited::new(request, REQUEST_BYTES).collect().await {
             Ok(request) => (StatusCode::OK, "application/json", ask(request.to_bytes()).await),
@@ -104,15 +106,8 @@ async fn answer(request: Request<Incoming>, served: &Served) -> Response<Full<By
     let mut response = Response::new(Full::new(body));
     *response.status_mut() = status;
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(kind));
+    response.headers_mut().insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     response
-}
-
-/// Whether the request names this machine as its host. The name of another site may lead here, and its pages could then
-/// read the scenario.
-fn names_this_machine<B>(request: &Request<B>) -> bool {
-    let host = request.headers().get(HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
-    let name = host.rsplit_once(':').map_or(host, |(name, _)| name).trim_matches(['[', ']']);
-    name == "localhost" || name.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
 }
 
 /// The answer of the engine. If the page no longer waits for it, this future is dropped, which stops the run.
@@ -126,7 +121,13 @@ async fn ask(request: Bytes) -> Bytes {
     let wanted = Wanted(Arc::new(AtomicBool::new(true)));
     let is_wanted = Arc::clone(&wanted.0);
     let engine = tokio::task::spawn_blocking(move || {
-        edgelag_playground::answer(&request, || is_wanted.load(Ordering::Relaxed))
+        let is_too_large = AtomicBool::new(false);
+        let answer = edgelag_playground::answer(&request, || {
+            is_too_large.fetch_or(allocated() as u64 > MEMORY_BYTES, Ordering::Relaxed);
+            is_wanted.load(Ordering::Relaxed) && !is_too_large.load(Ordering::Relaxed)
+        });
+        let failure = br#"{"failure":"the run needs too much memory for the playground; use `edgelag run`"}"#;
+        if is_too_large.into_inner() { failure.to_vec() } else { answer }
     });
     let failure = || br#"{"failure":"bug in edgelag: the engine has stopped; see the terminal"}"#.to_vec();
     engine.await.unwrap_or_else(|_| failure()).into()

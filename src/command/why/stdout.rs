@@ -32,14 +32,17 @@ fn start_of_trace(case: &Case) -> String {
 /// The explanation of one read: the verdict, what happened, and the tested changes.
 pub(crate) fn explanation(number: usize, lines: &[Line]) -> String {
     let mut text = String::new();
-    let mut tested = false;
     for (at, line) in lines.iter().enumerate() {
         let line_text = escape(&line.text);
-        if line.kind == LineKind::Counterfactual {
-            if !tested {
-                text.push_str("   Changes tested, each with the same random numbers:\n");
+        let heading = match line.kind {
+            LineKind::Counterfactual => Some("   Changes tested, each with the same random numbers:\n"),
+            LineKind::Advice => Some("   What you can do:\n"),
+            _ => None,
+        };
+        if let Some(heading) = heading {
+            if at == 0 || lines[at - 1].kind != line.kind {
+                text.push_str(heading);
             }
-            tested = true;
             text += &format!("   - {line_text}\n");
         } else {
             let start = if at == 0 { format!("{number}. ") } else { "   ".to_owned() };

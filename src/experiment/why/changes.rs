@@ -145,6 +145,11 @@ pub(super) enum Candidate {
     OtherLocations,
 }
 
+/// The shortest TTL that a namespace may have, if it is a service with such a limit. Its customers can change nothing else.
+pub fn min_ttl_of_service(namespace: &Namespace) -> Option<Span> {
+    namespace.limits.as_ref()?.min_ttl
+}
+
 /// All changes that might make a read fresh. Invalid ones are detected when the scenario is loaded.
 pub(super) fn candidates(context: &TrialContext, facts: &ReadHistory) -> Vec<Candidate> {
     let namespace = &context.case.namespaces[facts.read.namespace.index()];
@@ -159,6 +164,9 @@ pub(super) fn candidates(context: &TrialContext, facts: &ReadHistory) -> Vec<Can
     let from_replicas = facts.value_path.origin.is_some();
     if let Some(spec) = context.single_case.read::<ReplicationSpec>(&replication).filter(|_| from_replicas) {
         all.extend(replication_changes(&spec, context, facts, &replication));
+    }
+    if min_ttl_of_service(namespace).is_some() {
+        all.retain(|it| matches!(it, Candidate::Duration { setting: DurationSetting::EdgeTtl, .. }));
     }
     if namespace.visibility.readers.iter().any(|&reader| reader != facts.read.location) {
         all.push(Candidate::OtherLocations);

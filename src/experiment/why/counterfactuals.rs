@@ -1,6 +1,6 @@
 //! Repeats a trial with changes that might make a read fresh. All repetitions use the same random numbers.
 
-use super::changes::{BehindEdge, Candidate, Change, DurationSetting, candidates};
+use super::changes::{BehindEdge, Candidate, Change, DurationSetting, candidates, min_ttl_of_service};
 use super::facts::ReadHistory;
 use super::repeated_fetch::{Fetch, RepeatedFetch};
 use super::{FilesOfAny, TrialContext};
@@ -122,7 +122,9 @@ impl ChangeTester<'_> {
                 result.map(|result| TestedChange::Single(*change, result))
             }
             Candidate::Duration { setting, path, current } => {
-                let durations = tested_durations(*setting, *current);
+                let mut durations = tested_durations(*setting, *current);
+                let namespace = &self.context.case.namespaces[self.facts.read.namespace.index()];
+                durations.retain(|duration| Some(*duration) >= min_ttl_of_service(namespace));
                 let tested = self.test_durations(path, &durations, setting.behind_edge());
                 (!tested.is_empty()).then_some(TestedChange::Duration(*setting, tested))
             }

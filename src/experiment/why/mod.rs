@@ -11,7 +11,7 @@ mod routing;
 mod selection;
 mod typical_read;
 
-pub use changes::{Change, DurationSetting};
+pub use changes::{Change, DurationSetting, min_ttl_of_service};
 pub use counterfactuals::{ChangePlan, ChangeResult, ReadOutcome, TestedChange, test_changes};
 pub use facts::{CacheEntry, ReadHistory, ReplicaAnswer, ReplicaReceipt, ValuePath};
 pub use local::{LocalEntry, local_entry};

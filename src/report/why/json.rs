@@ -67,6 +67,7 @@ fn read_entry(why: &Why, read: &Explanation) -> Value {
         "verdict": lines_of(LineKind::Verdict).pop(),
         "heading": lines_of(LineKind::Heading).concat(),
         "sentences": lines_of(LineKind::Sentence),
+        "advice": lines_of(LineKind::Advice),
         "counterfactuals": read.tried.iter().map(|it| counterfactual(&context, it)).collect::<Vec<_>>(),
     });
     if missed.is_expiry {

@@ -1,5 +1,6 @@
 //! Explanations of stale reads: a verdict, sentences, a table of them, and a space-time diagram for each read.
 
+mod advice;
 mod counterfactuals;
 mod detour;
 mod diagram;
@@ -40,6 +41,8 @@ pub enum LineKind {
     Sentence,
     /// Reports the outcome of a changed setting.
     Counterfactual,
+    /// Says what a customer of the service can do.
+    Advice,
 }
 
 impl LineKind {
@@ -50,6 +53,7 @@ impl LineKind {
             LineKind::Heading => "heading",
             LineKind::Sentence => "sentence",
             LineKind::Counterfactual => "counterfactual",
+            LineKind::Advice => "advice",
         }
     }
 }
@@ -117,7 +121,8 @@ impl Why<'_> {
             outcome: counterfactuals::counterfactual_outcome(&context, tested_change),
             settings: counterfactuals::settings(&context, tested_change),
         });
-        verdict.into_iter().chain(heading).chain(events).chain(tested_changes).collect()
+        let advice = advice::advice(self.trial_context.case, read).into_iter().map(line(LineKind::Advice));
+        verdict.into_iter().chain(heading).chain(events).chain(tested_changes).chain(advice).collect()
     }
 
     /// The table and one diagram per read.

@@ -45,13 +45,23 @@ fn results_are_written_on_request() {
     assert_eq!(unrecorded.status_code, 400);
 }
 
-/// A page of another site that the user visits could otherwise change the session.
+/// A customer can choose a TTL of 30 s or more, but neither purges nor replicas.
 #[test]
-fn pages_of_other_sites_are_refused() {
-    let server = Server::start("--clock manual");
-    let advance = |origin: &str| {
-        let request = server.request("POST", "/edgelag/advance?seconds=1").with_header("Origin", origin);
-        request.send().unwrap().status_code
-    };
-    assert_eq!((advance("https://example.com"), advance(&server.address)), (403, 200));
+fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
+    let limits = "limits = { min_ttl = \"30s\", source = \"made up\" }\nkeys.count";
+    let server = Server::of(&super::SCENARIO.replace("keys.count", limits), "--clock manual --no-traffic");
+    server.put("CDG", "k", "old");
+    server.get("NRT", "k");
+    server.put("CDG", "k", "new");
+    server.advance(35.0);
+    server.get("NRT", "k");
+    let why = json(&server.request("GET", "/edgelag/why?id=3").send().unwrap());
+    let (changes, advice) = (why["changes"].to_string(), why["advice"].to_string());
+    assert!(
+        changes.contains("ttl=30s") && !changes.contains("purge") && !changes.contains(" 20"),
+        "{changes}"
+    );
+    assert!(advice.contains("Durable Object") && advice.contains("no less than 30 s"), "{advice}");
+    let own = json(&session_with_a_stale_read("").request("GET", "/edgelag/why?id=3").send().unwrap());
+    assert!(own["changes"].to_string().contains("purge") && own["advice"] == serde_json::json!([]), "{own}");
 }

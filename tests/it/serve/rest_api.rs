@@ -56,6 +56,7 @@ fn a_form_contains_value_and_metadata() {
     let put = server.request("PUT", &format!("{NAMESPACE}/values/k"));
     let put = put.with_header("Content-Type", "multipart/form-data; boundary=b").with_body(form);
     assert_eq!(put.send().unwrap().status_code, 200);
-    let found = server.get("CDG", "k");
+    let id = NAMESPACE.rsplit('/').next().unwrap();
+    let found = server.at("CDG", "GET", "k").with_header("EL-Namespace", id).send().unwrap();
     assert_eq!((found.as_str().unwrap(), found.header("CF-KV-Metadata")), ("light", Some("{\"v\":2}")));
 }

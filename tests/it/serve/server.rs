@@ -79,6 +79,12 @@ impl Server {
         assert_eq!(self.request("POST", &path).send().expect("the server answers").status_code, 200);
     }
 
+    /// Ends the server without a warning. Returns what it has printed on standard error.
+    pub(crate) fn kill(&mut self) -> String {
+        self.child.kill().unwrap();
+        std::io::read_to_string(self.child.stderr.take().expect("it is a pipe")).unwrap()
+    }
+
     /// Ends the server as a user does, and returns its folder.
     pub(crate) fn stop(mut self) -> Folder {
         assert!(

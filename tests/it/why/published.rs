@@ -269,7 +269,9 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize, rerun: 
 #[test]
 #[ignore = "release: 8 s"]
 fn user_preferences() {
-    assert_explanations_hold(&text("user-preferences"), &["horizon=9min"], 1, &|_| true);
+    // Without the limits of the service, all changes are tested.
+    let settings = ["horizon=9min", "namespace.kv.limits=off"];
+    assert_explanations_hold(&text("user-preferences"), &settings, 1, &|_| true);
 }
 
 /// Cases with R + W > 3 have no stale reads. The other three do, the one with R = 1 and W = 2 for two in a thousand
