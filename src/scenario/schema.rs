@@ -43,14 +43,14 @@ pub fn schema() -> Value {
     });
     properties["variant"] = serde_json::json!({
         "description": "Variants to compare, by name. Each contains edits: dotted keys, or tables that are merged \
-                        into the scenario. `extends` sets another base scenario for the variant. Run `edgelag \
-                        compare` to compare them.",
+                        into the scenario. `extends` adds the system of a preset or file, without its workload. \
+                        Run `edgelag compare` to compare them.",
         "type": "object",
         "additionalProperties": {
             "type": "object",
             "properties": {
                 "extends": {
-                    "description": "Base scenario of the variant: \"preset:NAME\" or a file path.",
+                    "description": "The system of the variant: \"preset:NAME\" or a file path.",
                     "type": "string"
                 }
             }

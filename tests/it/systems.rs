@@ -251,14 +251,21 @@ fn wrong_systems_are_reported() {
     }
 }
 
-/// Both presets have clients of their own, `users` at six locations.
+/// A law: a variant that extends a preset is the scenario on this system. The presets have clients `users` with writes
+/// and sessions, skewed keys in `kv`, a network and a warm-up; none of them may reach a scenario with the same names.
 #[test]
-fn variants_that_extend_a_preset_keep_the_clients_of_the_scenario() {
-    let text = WORKLOAD.replace("preferences", "kv")
-        + "[variant.sql]\nextends = \"preset:postgres-async\"\n[variant.memory]\nextends = \"preset:redis-replicas\"\n";
-    for case in &load(&text, &[]).unwrap().cases {
-        let names: Vec<&str> = case.populations.iter().map(|clients| clients.name.as_str()).collect();
-        assert_eq!(names, ["people"], "{}", case.label);
+fn a_variant_that_extends_a_preset_equals_the_scenario_on_it() {
+    let only_reads = &WORKLOAD[..WORKLOAD.find("mix =").unwrap()];
+    let systems = ["redis-replicas", "workers-kv", "cosmos-session"];
+    let variants = systems.map(|name| format!("[variant.{name}]\nextends = \"preset:{name}\"\n")).concat();
+    let merged = |text: &str, settings: &[&str]| -> Vec<String> {
+        load(text, settings).unwrap().variants.into_iter().map(|variant| variant.resolved).collect()
+    };
+    for workload in [only_reads.replace("preferences", "kv").replace("people", "users"), WORKLOAD.to_owned()]
+    {
+        let extended = merged(&format!("{workload}{variants}"), &[]);
+        assert_eq!(extended, merged(&workload, &[&format!("compare.systems={systems:?}")]));
+        assert!(extended.iter().all(|text| text.contains("mix") == workload.contains("mix")), "{extended:?}");
     }
 }
 

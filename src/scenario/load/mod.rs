@@ -8,6 +8,7 @@ pub(crate) mod play;
 pub(crate) mod provenance;
 pub(crate) mod single_case;
 pub(crate) mod sweep;
+mod system_parts;
 pub(crate) mod systems;
 pub(crate) mod traffic_layering;
 pub(crate) mod uncertain;

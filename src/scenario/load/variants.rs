@@ -5,8 +5,9 @@ use toml::Spanned;
 
 use crate::check::size_limits::{check_counts, check_total_size};
 use crate::load::misspelt_tables::TableNames;
+use crate::load::system_parts::only_system;
 use crate::load::traffic_layering::remove_replaced_traffic;
-use crate::load::workloads::{SYSTEM_KEYS, paths, table_keys};
+use crate::load::workloads::{SYSTEM_KEYS, paths};
 use crate::load::{
     CHOICES, Scenario, Variant, apply, check_size, failure, keys_not_merged, layer_over, limits, read_base,
     uncertain, with_help,
@@ -40,8 +41,8 @@ pub(crate) fn is_variant_setting(assignment: &str) -> bool {
     path.trim() == VARIANTS
 }
 
-/// The variants of a scenario. Each one starts from the scenario, layered over the variant's own `extends` if it has
-/// one. The variant's edits follow, then the settings.
+/// The variants of a scenario. Each one starts from the scenario, layered over the system of the variant's own
+/// `extends` if it has one. The variant's edits follow, then the settings.
 pub(crate) fn load_variants(
     document: &Document,
     settings: &[&(String, String)],
@@ -139,14 +140,9 @@ fn draft(
     let mut edits = variant.node.as_table().cloned().unwrap_or_default();
     let mut document = common.clone();
     if let Some(extends) = edits.take("extends") {
-        let mut base = read_base(&extends, &document, files, &mut vec![format!("variant.{}", variant.key)])?;
+        let base = read_base(&extends, &document, files, &mut vec![format!("variant.{}", variant.key)])?;
+        let base = only_system(base, &variant.key, common, warnings)?;
         warnings.extend(kept_parts(&variant.key, &extends, common, &base));
-        // All variants have the clients of the scenario, if it has any, and not also those of a preset.
-        let own_clients = table_keys(common, "client");
-        let others = table_keys(&base, "client").into_iter().filter(|name| !own_clients.contains(name));
-        for client in others.filter(|_| !own_clients.is_empty()) {
-            base.take(&format!("client.{client}"));
-        }
         document = layer_over(base, document);
     }
     let (dotted, nested): (Vec<Entry>, Vec<Entry>) =
