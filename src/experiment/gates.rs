@@ -88,11 +88,8 @@ fn evaluate_gate(gate: &Gate, case: &str, trials: u32, rows: &[Row]) -> Vec<Gate
         })
         .collect();
     // A location without answers has no latency. Its gate is inconclusive, as if it were named.
-    let answers =
-        |location: &str| results.iter().any(|it| it.row.as_ref().is_some_and(|row| row.location == location));
-    let silent: Vec<GateResult> = locations_with_clients(&gate.rows, rows)
+    let silent: Vec<GateResult> = silent_locations(&gate.rows, rows)
         .into_iter()
-        .filter(|location| !answers(location))
         .map(|location| {
             let rows = Selection { location: Some(location.to_owned()), ..gate.rows.clone() };
             let gate = Gate { rows, ..gate.clone() };
@@ -104,8 +101,10 @@ fn evaluate_gate(gate: &Gate, case: &str, trials: u32, rows: &[Row]) -> Vec<Gate
     if results.is_empty() { vec![result(None, GateVerdict::Inconclusive, None)] } else { results }
 }
 
-/// The locations at which the selected operations begin, answered or not, if the selection is for each location.
-fn locations_with_clients<'r>(selection: &Selection, rows: &'r [Row]) -> BTreeSet<&'r str> {
+/// The locations at which the selected operations begin, but which have no selected row, if the selection is for each
+/// location.
+pub(super) fn silent_locations<'r>(selection: &Selection, rows: &'r [Row]) -> BTreeSet<&'r str> {
+    let with_row: BTreeSet<&str> = selected(selection, rows).iter().map(|row| &*row.location).collect();
     let is_each = selection.location.as_deref() == Some(EACH_LOCATION);
     let with_clients = rows.iter().filter(|row| {
         is_each
@@ -114,7 +113,7 @@ fn locations_with_clients<'r>(selection: &Selection, rows: &'r [Row]) -> BTreeSe
             && selection.op.is_none_or(|op| row.op == op)
             && selection.namespace.as_ref().is_none_or(|name| row.namespace == *name)
     });
-    with_clients.map(|row| row.location.as_str()).collect()
+    with_clients.map(|row| row.location.as_str()).filter(|name| !with_row.contains(name)).collect()
 }
 
 /// The selected rows. Without a namespace in the selection, the rows for all namespaces together are preferred.

@@ -5,16 +5,18 @@
 //! points get twice as many trials in each round, up to the requested number. All points use the same random numbers,
 //! so objectives are compared trial by trial. With uncertain inputs, all points get all trials.
 
+mod objective;
 mod regret;
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
-use super::gates::{evaluate_gates, is_selected, selected};
+use super::gates::evaluate_gates;
 use super::summary::rows_for_gates;
 use super::{CaseTrials, GateResult, GateVerdict, Plan, Row, TrialId, overall_verdict};
 use edgelag_core::case::{Comparison, Objective};
 use edgelag_core::stats::{InterimAnalyses, SampledEstimate, interim_difference};
+use objective::{is_worse, minimised, worst_first};
 pub use regret::Regret;
 use regret::{costs, set_regrets};
 
@@ -37,7 +39,7 @@ pub struct SearchResult {
 pub enum Solution {
     /// This point meets all gates, and no other point is known to be better.
     Best(usize),
-    /// More trials are needed.
+    /// More trials or a longer horizon are needed.
     Open,
     /// No point meets all gates; this one is the closest, by [`distance_to_gates`].
     Infeasible(usize),
@@ -50,8 +52,10 @@ pub struct Point {
     pub case: String,
     /// The number of its trials.
     pub trials: u32,
-    /// The estimate of the objective; `None` if the results have no such row.
+    /// The estimate of the objective, for `location="each"` at the worst location; `None` if the results have no such row.
     pub objective: Option<Row>,
+    /// The estimates of the objective at the other locations, for `location="each"`.
+    pub other_locations: Vec<Row>,
     /// The verdicts of its gates.
     pub gates: Vec<GateResult>,
     /// The status.
@@ -113,6 +117,7 @@ impl<'p> Search<'p> {
             case: case.label.clone(),
             trials: 0,
             objective: None,
+            other_locations: Vec::new(),
             gates: Vec::new(),
             status: PointStatus::Open,
             on_front: false,
@@ -194,15 +199,18 @@ fn count_analyses(max_trials: u32) -> InterimAnalyses {
 impl Point {
     /// Evaluates the gates and the objective with the current trials.
     fn update(&mut self, outcome: &CaseTrials, objective: &Objective) {
-        let is_needed = |row: &Row| {
-            let mut selections = outcome.case.gates.iter().map(|gate| &gate.rows).chain([&objective.rows]);
-            selections.any(|rows| is_selected(rows, row))
-        };
-        let rows: Vec<Row> = rows_for_gates(outcome).into_iter().filter(is_needed).collect();
+        let rows = rows_for_gates(outcome);
         self.trials = outcome.trials.len() as u32;
         self.gates = evaluate_gates(outcome.case, self.trials, &rows);
-        self.objective = selected(&objective.rows, &rows).first().map(|row| (*row).clone());
+        let mut estimates = worst_first(objective, &rows).into_iter().cloned();
+        self.objective = estimates.next();
+        self.other_locations = estimates.collect();
         self.costs = costs(outcome, objective);
+    }
+
+    /// All estimates of the objective, the worst first.
+    pub fn objective_rows(&self) -> impl Iterator<Item = &Row> {
+        self.objective.iter().chain(&self.other_locations)
     }
 
     /// The status without a comparison with other points.
@@ -212,6 +220,8 @@ impl Point {
             // Where the objective has no value, no number of trials gives it one.
             (_, None) => PointStatus::Infeasible,
             (Some(GateVerdict::Inconclusive), _) => PointStatus::Open,
+            // Without an interval, no other point can turn out worse.
+            _ if self.objective_rows().any(|row| row.estimate.interval.is_none()) => PointStatus::Open,
             (Some(GateVerdict::Pass) | None, Some(_)) => PointStatus::Feasible,
         }
     }
@@ -246,13 +256,9 @@ fn compare(points: &mut [Point], objective: &Objective) {
         .min_by(|a, b| a.1.total_cmp(&b.1));
     let Some((best, _)) = best else { return };
     points[best].status = PointStatus::Best;
-    let best_estimate = points[best].objective.as_ref().map(Row::sampled);
+    let of_best: Vec<SampledEstimate> = points[best].objective_rows().map(Row::sampled).collect();
     for point in points.iter_mut().filter(|point| point.status != PointStatus::Best) {
-        let (Some(a), Some(b)) = (&best_estimate, point.objective.as_ref().map(Row::sampled)) else {
-            continue;
-        };
-        let Some((lo, hi)) = interim_difference(InterimAnalyses::ONE, a, &b) else { continue };
-        if is_candidate(point.status) && (if objective.minimise { lo > 0.0 } else { hi < 0.0 }) {
+        if is_candidate(point.status) && is_worse(point, &of_best, objective) {
             point.status = PointStatus::Worse(best);
         }
     }
@@ -261,10 +267,6 @@ fn compare(points: &mut [Point], objective: &Objective) {
 /// The objective, negated if it is maximised: lower is better.
 fn cost(point: &Point, objective: &Objective) -> Option<f64> {
     Some(minimised(point.objective.as_ref()?.estimate.value, objective))
-}
-
-fn minimised(value: f64, objective: &Objective) -> f64 {
-    if objective.minimise { value } else { -value }
 }
 
 fn answer(points: &[Point], objective: &Objective) -> Solution {

@@ -9,7 +9,6 @@ use super::csv_table::csv;
 use super::format::{csv_number, csv_text, format_estimate, formatter};
 use edgelag_core::base::limits::TRIALS;
 use edgelag_core::case::Comparison;
-use edgelag_core::stats::Estimate;
 use edgelag_experiment::{EVERYWHERE, GateResult, GateVerdict, Row};
 
 /// `gates.csv`.
@@ -123,19 +122,27 @@ fn inconclusive_reason(GateResult { verdict, row, more_trials, .. }: &GateResult
     if *verdict != GateVerdict::Inconclusive {
         return String::new();
     }
-    match (row.as_ref().map(|row| row.estimate), more_trials) {
+    match (row, more_trials) {
         (None, _) => String::new(),
         (_, Some(1)) => "about 1 more trial needed".to_owned(),
         (_, Some(more)) if *more > u64::from(TRIALS) => "too close to the bound to decide".to_owned(),
         (_, Some(more)) => format!("about {more} more trials needed"),
-        (Some(Estimate { interval: None, trials: 1, .. }), None) => {
-            "a single trial gives no confidence interval".to_owned()
-        }
-        (Some(Estimate { interval: None, .. }), None) => {
-            "too few values above this percentile in each trial; use a longer horizon".to_owned()
-        }
-        _ => String::new(),
+        (Some(row), None) => why_no_interval(row).unwrap_or_default().to_owned(),
     }
+}
+
+/// Why an estimate has no interval, with the remedy; `None` if it has one.
+pub(super) fn why_no_interval(row: &Row) -> Option<&'static str> {
+    row.estimate.interval.is_none().then_some(match (row.stat, row.estimate.trials) {
+        ("max", _) => "a maximum has no confidence interval; use a percentile",
+        (_, 1) => "a single trial gives no confidence interval",
+        _ => "too few values above this percentile in each trial; use a longer horizon",
+    })
+}
+
+/// The same for a gate that is inconclusive for this reason.
+pub(super) fn missing_interval(result: &GateResult) -> Option<&'static str> {
+    why_no_interval(result.row.as_ref().filter(|_| result.verdict == GateVerdict::Inconclusive)?)
 }
 
 /// The cases by verdict, one line for each gate. With a single case, the counts of verdicts.
@@ -145,8 +152,10 @@ fn verdicts_by_gate(gates: &[GateResult]) -> Vec<String> {
         by_gate.entry(&result.gate.text).or_default().push(result.clone());
     }
     let line = |(gate, results): (&str, Vec<GateResult>)| {
+        let reason =
+            results.iter().find_map(missing_interval).map_or_else(String::new, |why| format!(" ({why})"));
         if results.iter().all(|result| result.case == results[0].case) {
-            return format!("`{gate}`: {}", counts(&results));
+            return format!("`{gate}`: {}{reason}", counts(&results));
         }
         let mut cases: [Vec<&str>; 4] = Default::default();
         for of_case in results.chunk_by(|a, b| a.case == b.case) {
@@ -166,7 +175,7 @@ fn verdicts_by_gate(gates: &[GateResult]) -> Vec<String> {
                 0..=MAX_NAMES => format!("{verdict} for {}", cases.join(", ")),
                 count => format!("{verdict} for {count} cases"),
             });
-        format!("`{gate}`: {}", parts.collect::<Vec<_>>().join("; "))
+        format!("`{gate}`: {}{reason}", parts.collect::<Vec<_>>().join("; "))
     };
     by_gate.into_iter().map(line).collect()
 }

@@ -3,17 +3,18 @@
 use std::cmp::Ordering;
 
 use super::csv_table::csv_by_axes;
+use super::figures::city;
 use super::format::{csv_number, csv_text, format_estimate, formatter, percent};
 use super::futures::safest;
-use super::gates::by_badness;
+use super::gates::{by_badness, missing_interval, why_no_interval};
 use super::grid::{Cell, Grid};
 use super::key_metrics::name_of;
 use super::sweep::positions;
 use super::{Report, ResultFile};
-use edgelag_core::case::Axis;
+use edgelag_core::case::{Axis, EACH_LOCATION};
 use edgelag_experiment::{
-    GateResult, GateVerdict, Lever, Point, PointStatus, Row, SearchResult, Solution, axes_without_effect,
-    distance_to_gates, nearest_lever,
+    EVERYWHERE, GateResult, GateVerdict, Lever, Point, PointStatus, Row, SearchResult, Solution,
+    axes_without_effect, distance_to_gates, nearest_lever,
 };
 use edgelag_scenario::text::escape;
 
@@ -55,12 +56,27 @@ pub fn point_reason(solved: &SearchResult, point: &Point) -> String {
             format!("no data for {}", solved.objective.text)
         }
         PointStatus::Infeasible => gates(GateVerdict::Fail),
+        PointStatus::Open if point.objective_rows().any(|row| row.estimate.interval.is_none()) => {
+            format!("no interval for {}", solved.objective.text)
+        }
         PointStatus::Open => gates(GateVerdict::Inconclusive),
     }
 }
 
 fn format_row(row: &Row) -> String {
     format_estimate(&row.estimate, formatter(row.unit, row.stat))
+}
+
+/// The location of an estimate, to follow its value; empty for all locations together.
+fn place(row: &Row) -> String {
+    if row.location == EVERYWHERE { String::new() } else { format!(" in {}", city(&row.location)) }
+}
+
+/// The objective for people; `name` replaces its text.
+fn objective_name(solved: &SearchResult, name: Option<&str>) -> String {
+    let name = name.map_or_else(|| with_plain_labels(&solved.objective.text), str::to_owned);
+    let is_each = solved.objective.rows.location.as_deref() == Some(EACH_LOCATION);
+    if is_each { format!("{} at the worst location", name.replacen("each ", "", 1)) } else { name }
 }
 
 /// The maximum number of points in the terminal table; `solve.csv` has all.
@@ -94,13 +110,12 @@ pub(super) fn points_table(solved: &SearchResult) -> Grid {
     });
     let gates = gates_by_failures(solved);
     let headings = gates.iter().map(|gate| Cell::from(short_gate(gate)));
-    let first_headings = ["".into(), "".into(), Cell::from(with_plain_labels(&solved.objective.text))];
+    let first_headings = ["".into(), "".into(), Cell::from(objective_name(solved, None))];
     let header = first_headings.into_iter().chain(headings).collect();
     let rows = points.into_iter().take(MAX_LINES).map(|point| {
         let is_best = point.status == PointStatus::Best;
-        let objective = point.objective.as_ref();
-        let objective =
-            objective.map_or_else(|| "–".to_owned(), |row| formatter(row.unit, row.stat)(row.estimate.value));
+        let value = |row: &Row| formatter(row.unit, row.stat)(row.estimate.value) + &escape(&place(row));
+        let objective = point.objective.as_ref().map_or_else(|| "–".to_owned(), value);
         let cells = [escape(&point.case), short_status(point.status).to_owned(), objective];
         let cells = cells.into_iter().map(|text| Cell { text, is_best });
         cells.chain(gates.iter().map(|gate| gate_cell(point, gate))).collect()
@@ -216,7 +231,7 @@ pub(super) fn best_point(point: &Point) -> String {
             format!(" that meets all gates on average, and in {} of the futures", percent(regret.meets_gates))
         }
     };
-    let value = point.objective.as_ref().map_or_else(String::new, format_row);
+    let value = point.objective.as_ref().map_or_else(String::new, |row| format_row(row) + &place(row));
     format!("Best{condition}: {} ({value})", point.case)
 }
 
@@ -224,7 +239,7 @@ pub(super) fn best_point(point: &Point) -> String {
 fn sentence(solved: &SearchResult) -> String {
     let extreme = if solved.objective.minimise { "lowest" } else { "highest" };
     let name = solved.points.iter().find_map(|point| point.objective.as_ref()).and_then(name_of);
-    let objective = name.map_or_else(|| escape(&with_plain_labels(&solved.objective.text)), str::to_owned);
+    let objective = escape(&objective_name(solved, name));
     match solved.answer {
         Solution::Best(best) => {
             let point = &solved.points[best];
@@ -238,14 +253,26 @@ fn sentence(solved: &SearchResult) -> String {
             format!("{}, the {extreme} {objective}{equivalents}", escape(&best_point(point)))
         }
         Solution::Open => format!(
-            "inconclusive: a point with status `inconclusive` may have the {extreme} {objective}; more \
-             trials are needed"
+            "inconclusive: a point with status `inconclusive` may have the {extreme} {objective}; {}",
+            remedy(solved).unwrap_or_else(|| "more trials are needed".to_owned())
         ),
         Solution::Infeasible(nearest) => {
             let point = &solved.points[nearest];
             format!("infeasible: no point meets all gates; {}", describe_failed_gates(solved, point))
         }
     }
+}
+
+/// What helps if the objective or a gate of an inconclusive point has no interval.
+fn remedy(solved: &SearchResult) -> Option<String> {
+    let (text, reason) =
+        solved.points.iter().filter(|point| point.status == PointStatus::Open).find_map(|point| {
+            let of_objective = point.objective_rows().find_map(why_no_interval);
+            let of_gate =
+                point.gates.iter().find_map(|result| Some((&result.gate.text, missing_interval(result)?)));
+            of_objective.map(|reason| (&solved.objective.text, reason)).or(of_gate)
+        })?;
+    Some(format!("`{}`: {reason}", escape(text)))
 }
 
 /// The gates that the closest point fails, and how many points fail each of them.

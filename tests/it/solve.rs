@@ -2,6 +2,7 @@
 
 mod levers;
 mod looks;
+mod worst_location;
 
 use serde_json::Value;
 

@@ -1,8 +1,8 @@
 //! How each point does in each future, if inputs are uncertain.
 
-use super::{Point, minimised};
+use super::{Point, minimised, worst_first};
 use crate::futures::each_future;
-use crate::gates::{evaluate_gates, holds, selected};
+use crate::gates::{evaluate_gates, holds};
 use crate::summary::rows_for_gates;
 use crate::{CaseTrials, GateResult};
 use edgelag_core::case::Objective;
@@ -27,7 +27,7 @@ pub(super) fn costs(outcome: &CaseTrials, objective: &Objective) -> Vec<Option<f
             result.row.as_ref().is_some_and(|row| holds(&result.gate, row.estimate.value))
         };
         let meets_gates = evaluate_gates(outcome.case, 1, &rows).iter().all(is_met);
-        let row = selected(&objective.rows, &rows).into_iter().next().filter(|_| meets_gates)?;
+        let row = worst_first(objective, &rows).into_iter().next().filter(|_| meets_gates)?;
         Some(minimised(row.estimate.value, objective)).filter(|cost| cost.is_finite())
     };
     each_future(outcome).map(cost).collect()

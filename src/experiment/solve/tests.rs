@@ -34,6 +34,7 @@ fn point(case: &str, stale: f64, p99: f64, cost: f64) -> Point {
         case: case.to_owned(),
         trials: 2,
         objective: Some(row("cost", "per_month", cost)),
+        other_locations: Vec::new(),
         gates: vec![failed("stale_rate", "rate", stale, 0.005), failed("latency", "p99", p99, 0.08)],
         status: PointStatus::Infeasible,
         on_front: false,

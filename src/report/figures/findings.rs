@@ -191,7 +191,7 @@ pub(super) fn solution(report: &Report) -> Option<String> {
     let solved = report.solved?;
     Some(match solved.answer {
         Solution::Best(best) => best_point(&solved.points[best]),
-        Solution::Open => "More trials are needed to find the best point".to_owned(),
+        Solution::Open => "These runs do not show which point is best".to_owned(),
         Solution::Infeasible(_) => "No point meets all gates".to_owned(),
     })
 }

@@ -32,7 +32,7 @@ pub(crate) fn objective(
         if rows.metric.stats.is_empty() && rows.location.is_none() {
             return ambiguous(
                 "this metric is reported only for single locations",
-                "select one: location=\"NAME\"".to_owned(),
+                "select one: location=\"NAME\", or the worst one: location=\"each\"".to_owned(),
             );
         }
         let covers_all_namespaces = rows.op == Some("*");

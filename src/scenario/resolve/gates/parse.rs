@@ -85,10 +85,6 @@ fn parse_selection(text: &str, known: &KnownNames) -> Result<Selection, TextErro
     let mut reader = Reader::new(text);
     let rows = parse_rows(&mut reader, known)?;
     match reader.remainder() {
-        _ if rows.location.as_deref() == Some(EACH_LOCATION) => {
-            let problem = "`each` selects several values, but one is needed";
-            Err(TextError::new(0..text.len(), problem).help("name a location, or remove `location`"))
-        }
         ("", _) => Ok(rows),
         (_, at) => Err(TextError::new(at, "unexpected text after the metric")),
     }
