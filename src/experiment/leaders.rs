@@ -1,6 +1,8 @@
-//! The best of several cases in one metric, and the cases without a significant difference from it.
+//! Which cases are the best: the leaders in one metric, and the Pareto front in several.
 
-use super::solve::over_first;
+use std::cmp::Ordering;
+
+use super::solve::{over_first, significant_order};
 use super::{ENOUGH_ANSWERED, EVERYWHERE, Row, Summary, better};
 use edgelag_core::case::Better;
 use edgelag_core::stats::{InterimAnalyses, interim_difference};
@@ -21,12 +23,21 @@ pub struct Leaders<'r> {
 ///
 /// `None` for fewer than two rows and for a metric without a better direction.
 pub fn leaders<'r>(rows: &[&'r Row]) -> Option<Leaders<'r>> {
-    let (&first, [_, ..]) = rows.split_first()? else { return None };
-    let sign = match better(first.metric) {
-        Better::Lower => 1.0,
-        Better::Higher => -1.0,
-        Better::Neither => return None,
-    };
+    match better(rows.first()?.metric) {
+        Better::Lower => ranked(rows, 1.0),
+        Better::Higher => ranked(rows, -1.0),
+        Better::Neither => None,
+    }
+}
+
+/// The row with the highest value, if it is significantly above all others by the rule of [`leaders`].
+pub fn highest<'r>(rows: &[&'r Row]) -> Option<&'r Row> {
+    ranked(rows, -1.0).filter(|leaders| leaders.equal.is_empty()).map(|leaders| leaders.best)
+}
+
+/// `sign` is 1 if the lowest value leads, and −1 if the highest one does.
+fn ranked<'r>(rows: &[&'r Row], sign: f64) -> Option<Leaders<'r>> {
+    let [_, _, ..] = rows else { return None };
     let mut sorted = rows.to_vec();
     sorted.sort_by(|a, b| (sign * a.estimate.value).total_cmp(&(sign * b.estimate.value)));
     let best = sorted.remove(0);
@@ -39,6 +50,27 @@ pub fn leaders<'r>(rows: &[&'r Row]) -> Option<Leaders<'r>> {
     };
     let (worse, equal) = sorted.into_iter().partition(is_worse);
     Some(Leaders { best, equal, worse })
+}
+
+/// A larger relative difference counts as worse even if it is not significant: few trials do not show that two cases are equal.
+const MAX_CHANCE: f64 = 0.05;
+
+/// Whether one case beats another: it is significantly better in one metric, and in none significantly worse or more than 5 %
+/// worse. The cases that no other one beats are the Pareto front.
+///
+/// Each metric has the row of the one case, the row of the other case, and whether less is better.
+pub fn beats<'r>(metrics: impl IntoIterator<Item = (&'r Row, &'r Row, bool)>) -> bool {
+    let mut is_better = false;
+    for (one, other, less_is_better) in metrics {
+        let (low, high) = if less_is_better { (one, other) } else { (other, one) };
+        let order = significant_order(low, high);
+        let (excess, base) = (low.estimate.value - high.estimate.value, other.estimate.value.abs());
+        if order == Ordering::Greater || excess > MAX_CHANCE * base {
+            return false;
+        }
+        is_better |= order == Ordering::Less;
+    }
+    is_better
 }
 
 /// The availabilities that are too low for a comparison with other cases, the lowest first.
@@ -82,5 +114,18 @@ mod tests {
         assert!(leaders(&[&a]).is_none());
         let [a, b] = [("a", 0.5), ("b", 0.75)].map(|(case, value)| row(case, "hit_ratio", &[value; 4]));
         assert_eq!(leaders(&[&a, &b]).unwrap().best.case, "b", "more hits are better");
+    }
+
+    /// By hand: `slow` is 1 above `fast` in every trial, which only paired trials show. `close` and `noisy` differ from `fast`
+    /// by chance, as `c` above: by 4 % and by 20 %.
+    #[test]
+    fn a_case_beats_another_if_it_is_better_in_one_metric_and_worse_in_none() {
+        let [fast, slow, close, noisy] = &[(0.0, 0.0), (1.0, 1.0), (0.0, 0.4), (0.0, 2.0)]
+            .map(|(odd, even)| row("", "latency", &[1.0 + odd, 5.0 + even, 9.0 + odd, 5.0 + even]));
+        assert!(beats([(fast, slow, true), (close, fast, true)]) && beats([(slow, fast, false)]));
+        assert!(!beats([(fast, slow, true), (slow, fast, true)]) && !beats([(fast, noisy, true)]));
+        assert!(!beats([(fast, slow, true), (noisy, fast, true)]));
+        assert!(highest(&[fast, slow]).is_some_and(|row| row.estimate.value == 6.0));
+        assert!(highest(&[fast, noisy]).is_none());
     }
 }

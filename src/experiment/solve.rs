@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 use super::gates::{evaluate_gates, is_selected, selected};
 use super::summary::rows_for_gates;
-use super::{CaseTrials, GateResult, GateVerdict, Plan, Row, TrialId, overall_verdict};
+use super::{CaseTrials, GateResult, GateVerdict, Plan, Row, TrialId, beats, overall_verdict};
 use edgelag_core::case::{Comparison, Objective};
 use edgelag_core::stats::{InterimAnalyses, SampledEstimate, interim_difference};
 pub use regret::Regret;
@@ -314,26 +314,20 @@ pub(super) fn violation(result: &GateResult) -> Option<f64> {
     Some((row.estimate.value - bound).abs() / if bound == 0.0 { 1.0 } else { bound.abs() })
 }
 
-/// Marks the Pareto front: the points that no other point dominates. A point dominates another if it is significantly
-/// better in one metric, and significantly worse in none.
+/// Marks the Pareto front: the points that no other point [`beats`] in the objective and the metrics of the gates.
 fn mark_front(points: &mut [Point], objective: &Objective) {
     let dominates = |other: &Point, own: &Point| {
         let objectives = own.objective.as_ref().zip(other.objective.as_ref());
-        let objectives = objectives.map(|(own, other)| (own, other, objective.minimise));
+        let objectives = objectives.map(|(own, other)| (other, own, objective.minimise));
         let gates = own.gates.iter().filter_map(|result| {
             let less_is_better = match result.gate.side {
                 Comparison::Above | Comparison::From => false,
                 Comparison::Below | Comparison::UpTo => true,
                 Comparison::Exactly => result.gate.bound <= 0.0,
             };
-            Some((result.row.as_ref()?, same_metric(other, result)?, less_is_better))
+            Some((same_metric(other, result)?, result.row.as_ref()?, less_is_better))
         });
-        let orders = objectives.into_iter().chain(gates).map(|(own, other, less_is_better)| {
-            let order = significant_order(own, other);
-            if less_is_better { order } else { order.reverse() }
-        });
-        let orders: Vec<Ordering> = orders.collect();
-        orders.contains(&Ordering::Greater) && !orders.contains(&Ordering::Less)
+        beats(objectives.into_iter().chain(gates))
     };
     let has_metrics =
         |own: &Point| own.objective.is_some() && own.gates.iter().all(|gate| gate.row.is_some());

@@ -31,7 +31,7 @@ const CHARTS: [Chart; 14] = [
     ("pareto", pareto::pareto, findings::solution),
     ("map", map::map, findings::stale_places),
     ("tradeoff", tradeoff::tradeoff, findings::tradeoff),
-    ("comparison", comparison, findings::most_often_best),
+    ("comparison", comparison, findings::comparison),
     ("latency_cdf", latency_cdf, findings::latency),
     ("staleness_cdf", staleness_cdf, findings::staleness),
     ("visibility", visibility, findings::visibility),
@@ -44,8 +44,7 @@ const CHARTS: [Chart; 14] = [
     ("timeline", timeline::timeline, findings::over_time),
 ];
 
-/// The charts for which the report has data. Their titles state what they show, if it can be said in a few words; else
-/// they describe the chart.
+/// The charts for which the report has data. Their titles state what they show.
 pub(super) fn figures(report: &Report) -> Vec<(&'static str, Figure)> {
     let colours = Colours::new(report);
     let drawn = CHARTS

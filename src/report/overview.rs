@@ -86,7 +86,7 @@ fn table_of_cases(report: &Report, key_metrics: &[KeyMetric], layout: Layout) ->
     let best: Vec<Vec<&Row>> = key_metrics.iter().map(|key_metric| best_rows(report, key_metric)).collect();
     let rows = report.curves.iter().take(MAX_ROWS).map(|curves| {
         let cell = |(at, key_metric): (usize, &KeyMetric)| {
-            let Some(row) = find_row(report, curves, key_metric) else { return "–".into() };
+            let Some(row) = find_row(report, curves, key_metric.key) else { return "–".into() };
             let formatter = format_metric(key_metric);
             let scope = (curves.case.as_str(), curves.namespace.as_str());
             let text = match (layout, split_median(report.summary, scope, key_metric.key)) {
@@ -102,11 +102,10 @@ fn table_of_cases(report: &Report, key_metrics: &[KeyMetric], layout: Layout) ->
     Grid::new(std::iter::once(header).chain(rows).collect())
 }
 
-fn find_row<'r>(report: &'r Report, curves: &Curves, key_metric: &KeyMetric) -> Option<&'r Row> {
+/// The estimate of a case and a namespace over all locations.
+pub(super) fn find_row<'r>(report: &'r Report, curves: &Curves, key: [&str; 3]) -> Option<&'r Row> {
     let mut rows = report.summary.rows.iter();
-    rows.find(|row| {
-        is_of(row, key_metric.key) && (&row.case, &row.namespace) == (&curves.case, &curves.namespace)
-    })
+    rows.find(|row| is_of(row, key) && (&row.case, &row.namespace) == (&curves.case, &curves.namespace))
 }
 
 /// The estimates of each location; `None` unless there are several.
@@ -151,10 +150,15 @@ pub(super) fn distinct<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
     seen
 }
 
-/// Ranks the cases by a metric (operation, name and statistic). Leaves out cases with many failures that the metric
-/// ignores, systems beyond their published limits, closed loops among open ones, those whose servers cannot keep up, and those that fail a gate, unless
-/// all do.
+/// Ranks the comparable cases of a namespace by a metric (operation, name and statistic).
 pub(super) fn ranking<'r>(report: &'r Report, namespace: &str, key: [&str; 3]) -> Option<Leaders<'r>> {
+    leaders(&comparable(report, key).into_iter().filter(|row| row.namespace == namespace).collect::<Vec<_>>())
+}
+
+/// The estimates of a metric that can be ranked. Leaves out cases with many failures that the metric ignores, systems beyond
+/// their published limits, closed loops among open ones, those whose servers cannot keep up, and those that fail a gate,
+/// unless all do.
+pub(super) fn comparable<'r>(report: &'r Report, key: [&str; 3]) -> Vec<&'r Row> {
     let (unavailable, saturated) = (low_availabilities(report.summary), saturated(report));
     let any_passes = report.curves.iter().any(|curves| !fails_a_gate(report, &curves.case));
     let ignored = Metric::named(key[1]).map(|metric| metric.ignored_failures);
@@ -171,8 +175,7 @@ pub(super) fn ranking<'r>(report: &'r Report, namespace: &str, key: [&str; 3]) -
             && !saturated.iter().any(|full| full.case == row.case)
             && (!any_passes || !fails_a_gate(report, &row.case))
     };
-    let rows = report.summary.rows.iter().filter(|row| is_of(row, key) && row.namespace == namespace);
-    leaders(&rows.filter(is_available).collect::<Vec<_>>())
+    report.summary.rows.iter().filter(|row| is_of(row, key)).filter(is_available).collect()
 }
 
 /// Whether the case is a closed loop with faults, and others are open. It asks less during a fault, so its shares look better.

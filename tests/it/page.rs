@@ -72,8 +72,13 @@ fn titles_name_no_system_without_a_significant_difference() {
     let folder = Folder::empty().file("alike.toml", format!("{SMALL}{variants}"));
     let ran = folder.edgelag("compare alike.toml --trials 3 -o out").run().exits(0);
     assert!(ran.stdout().contains("Freshest: no significant difference"), "{}", ran.stdout());
-    assert_eq!(title_of(&folder, "out/tradeoff.svg"), "Latency and staleness of reads");
-    assert_eq!(title_of(&folder, "out/cases.svg"), "Key figures by variant");
+    for title in ["tradeoff", "cases"].map(|chart| title_of(&folder, &format!("out/{chart}.svg"))) {
+        // Names stand in parentheses, or before a value in parentheses.
+        assert!(
+            title.contains("Stale reads: ") && title.ends_with(" % in all cases") && !title.contains('('),
+            "{title}"
+        );
+    }
 }
 
 /// The only replica is in FRA, and all round trips have the same distribution: SIN and IAD are equally slow.
@@ -88,7 +93,8 @@ fn titles_name_no_location_without_a_significant_difference() {
         text.replace("quorum = { r = 1, w = 2 }", "single = {}").replace("cache.edge = { ttl = \"2s\" }", "");
     let folder = Folder::empty().file("alike.toml", text);
     folder.edgelag("run alike.toml -q -o out").run().exits(0);
-    assert_eq!(title_of(&folder, "out/locations.svg"), "Staleness and latency by location");
+    let title = title_of(&folder, "out/locations.svg");
+    assert!(title.starts_with("Read p99: ") && title.ends_with(" everywhere"), "{title}");
 }
 
 /// Not the next time at which the chart has a point.

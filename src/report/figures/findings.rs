@@ -1,15 +1,16 @@
 //! What charts show, as titles. They are made from the same results as the sentences of the answer.
 
+use super::MIN_READS;
 use super::map::city;
 use crate::Report;
-use crate::format::{percent, seconds};
-use crate::key_metrics::{KEY_METRICS, capitalised, format_metric};
-use crate::overview::{by_location, is_of, namespaces, ranking};
+use crate::format::{join_names, percent, seconds};
+use crate::key_metrics::{KEY_METRICS, capitalised, format_metric, latency as format_latency};
+use crate::overview::{by_location, find_row, namespaces, ranking};
 use crate::solve::best_point;
 use crate::tradeoff::STALE;
 use crate::verdict::{MONTHLY_COST, READ_LATENCY, headline, list, read_latency, stale_reads};
 use edgelag_core::stats::Estimate;
-use edgelag_experiment::{CausePoint, Curves, Leaders, Row, Solution, VisibilityPoint, leaders};
+use edgelag_experiment::{CausePoint, Curves, Row, Solution, VisibilityPoint, highest, leaders};
 
 /// A share of stale reads that many users accept.
 const LOW: f64 = 0.01;
@@ -35,51 +36,47 @@ pub(super) fn stale_places(report: &Report) -> Option<String> {
     let most =
         highest(&rows).map(|most| format!("{}, {}", city(&most.location), percent(most.estimate.value)));
     let low = rows.iter().filter(|row| highest_end(&row.estimate) < LOW).count();
-    match range(&rows) {
-        Some((least, most)) => {
-            Some(format!("Stale reads: {} to {} everywhere", percent(least), percent(most)))
+    Some(match most {
+        Some(most) if low > 0 => {
+            format!("{low} of {} locations stay below {} stale reads; most: {most}", rows.len(), percent(LOW))
         }
-        None if low > 0 => {
-            let most = most.map_or_else(String::new, |most| format!("; most: {most}"));
-            Some(format!("{low} of {} locations stay below {} stale reads{most}", rows.len(), percent(LOW)))
-        }
-        None => most.map(|most| format!("Most stale reads: {most}")),
-    }
+        Some(most) => format!("Most stale reads: {most}"),
+        None => format!("Stale reads: {} everywhere", span(&rows, percent)?),
+    })
 }
 
 pub(super) fn slow_places(report: &Report) -> Option<String> {
-    let rows = by_location(report, single(report)?, READ_LATENCY[1])?;
-    if let Some((least, most)) = range(&rows) {
-        return Some(format!("1 in 100 reads takes {} to {} everywhere", seconds(least), seconds(most)));
-    }
-    let most = highest(&rows)?;
-    Some(format!("Slowest reads: {}, p99 {}", city(&most.location), seconds(most.estimate.value)))
-}
-
-/// The row with the highest value, if its interval lies above all others.
-fn highest<'r>(rows: &[&'r Row]) -> Option<&'r Row> {
-    let most = rows.iter().max_by(|a, b| a.estimate.value.total_cmp(&b.estimate.value))?;
-    let (low, _) = most.estimate.interval?;
-    let mut others = rows.iter().filter(|row| row.location != most.location);
-    others.all(|row| highest_end(&row.estimate) < low).then_some(*most)
+    let rows = report.curves.iter().filter_map(|curves| by_location(report, curves, READ_LATENCY[1]));
+    let rows: Vec<&Row> = rows.flatten().collect();
+    let Some(most) = highest(&rows) else {
+        return Some(format!("Read p99: {} everywhere", span(&rows, format_latency)?));
+    };
+    let place = join_names(&city(&most.location), single(report).map_or(&most.namespace, |_| ""));
+    Some(format!("Slowest reads: {place}, p99 {}", seconds(most.estimate.value)))
 }
 
 fn highest_end(estimate: &Estimate) -> f64 {
     estimate.interval.map_or(estimate.value, |(_, high)| high)
 }
 
-/// The lowest and the highest value if they differ and all intervals overlap: no location is known to be better.
-fn range(rows: &[&Row]) -> Option<(f64, f64)> {
-    let estimates = || rows.iter().map(|row| row.estimate);
-    let lowest_ends = estimates().map(|estimate| estimate.interval.map_or(estimate.value, |(low, _)| low));
-    let lowest_highest_end = estimates().map(|estimate| highest_end(&estimate)).fold(f64::INFINITY, f64::min);
-    let values = || estimates().map(|estimate| estimate.value);
-    let (least, most) = (values().fold(f64::INFINITY, f64::min), values().fold(0.0, f64::max));
-    (least < most && lowest_ends.fold(0.0, f64::max) <= lowest_highest_end).then_some((least, most))
+/// The rows with the lowest and the highest value.
+fn ends<'r>(rows: &[&'r Row]) -> Option<[&'r Row; 2]> {
+    let by_value = |a: &&&Row, b: &&&Row| a.estimate.value.total_cmp(&b.estimate.value);
+    Some([*rows.iter().min_by(by_value)?, *rows.iter().max_by(by_value)?])
+}
+
+/// `1 % to 3 %`, or one value if both are written alike.
+fn span(rows: &[&Row], format: fn(f64) -> String) -> Option<String> {
+    let [least, most] = ends(rows)?.map(|row| format(row.estimate.value));
+    Some(if least == most { least } else { format!("{least} to {most}") })
+}
+
+pub(super) fn comparison(report: &Report) -> Option<String> {
+    most_often_best(report).or_else(|| range_of_cases(report, ["*", "useful", "rate"]))
 }
 
 /// The systems that are the best ones, or not significantly worse, in the most key figures.
-pub(super) fn most_often_best(report: &Report) -> Option<String> {
+fn most_often_best(report: &Report) -> Option<String> {
     let [namespace] = namespaces(report)[..] else { return None };
     let rankings = KEY_METRICS.iter().filter_map(|key_metric| ranking(report, namespace, key_metric.key));
     let decided: Vec<Vec<&str>> = rankings
@@ -93,52 +90,60 @@ pub(super) fn most_often_best(report: &Report) -> Option<String> {
     Some(format!("Among the best in {most} key figures: {}", list(&best)))
 }
 
-/// The best systems by latency and by staleness, as far as the answer names any.
+/// The best systems by latency and by staleness.
 pub(super) fn tradeoff(report: &Report) -> Option<String> {
     let best: Vec<String> =
-        [READ_LATENCY[1], STALE].into_iter().filter_map(|key| headline(report, key)).collect();
+        [READ_LATENCY[1], STALE].into_iter().filter_map(|key| best_or_range(report, key)).collect();
     (!best.is_empty()).then(|| best.join(" · "))
 }
 
 pub(super) fn latency(report: &Report) -> Option<String> {
     let Some(curves) = single(report) else {
-        return headline(report, READ_LATENCY[0]).or_else(|| headline(report, READ_LATENCY[1]));
+        return headline(report, READ_LATENCY[0]).or_else(|| best_or_range(report, READ_LATENCY[1]));
     };
     read_latency(report, curves).map(title)
 }
 
 pub(super) fn staleness(report: &Report) -> Option<String> {
-    let Some(curves) = single(report) else { return headline(report, STALE) };
-    let nearly_all = curves.overdue.iter().find(|point| point.estimate.value >= NEARLY_ALL);
-    let nearly_all = nearly_all.filter(|point| point.at > 0.0)?;
+    let nearly_all = single(report)
+        .and_then(|curves| curves.overdue.iter().find(|point| point.estimate.value >= NEARLY_ALL));
+    let Some(nearly_all) = nearly_all.filter(|point| point.at > 0.0) else {
+        return best_or_range(report, STALE);
+    };
     Some(format!("{} of reads are at most {} out of date", percent(NEARLY_ALL), seconds(nearly_all.at)))
 }
 
+/// From when on nearly all reads see a write, or how many do at the end of the lowest curve.
 pub(super) fn visibility(report: &Report) -> Option<String> {
     let seen = |curves: &Curves| {
+        // Thresholds come first, then probes, then reads, as the chart prefers them.
+        let source = curves.visibility.first()?.source;
         let is_shown = |point: &&VisibilityPoint| {
-            matches!((point.source, point.from), ("probe", "elsewhere") | ("threshold", _))
+            let has_enough = source != "reads" || point.fresh.n >= MIN_READS;
+            point.source == source && point.from != "own" && point.at > 0.0 && has_enough
         };
-        let seen = curves
-            .visibility
-            .iter()
-            .filter(is_shown)
-            .find(|point| point.fresh.value >= NEARLY_ALL && point.at > 0.0)?;
+        let shown = || curves.visibility.iter().filter(is_shown).rev();
+        let seen = shown().take_while(|point| point.fresh.value >= NEARLY_ALL).last().or(shown().next())?;
         Some((seen.at, seen.fresh.value))
     };
-    let all: Vec<(f64, f64)> = report.curves.iter().map(seen).collect::<Option<_>>()?;
-    let (last, share) = all.iter().max_by(|a, b| a.0.total_cmp(&b.0))?;
-    let (share, scope) = if all.len() == 1 { (*share, "") } else { (NEARLY_ALL, " in each case") };
-    Some(format!("{} after a write, {} of reads see it{scope}", seconds(*last), percent(share)))
+    let all: Vec<(f64, f64)> = report.curves.iter().filter_map(seen).collect();
+    let (last, _) = all.iter().max_by(|a, b| a.0.total_cmp(&b.0))?;
+    let (at, share, scope) = match *all.iter().min_by(|a, b| a.1.total_cmp(&b.1))? {
+        (at, share) if report.curves.len() == 1 => (at, share, ""),
+        (at, share) if share < NEARLY_ALL => (at, share, " in the slowest case"),
+        _ => (*last, NEARLY_ALL, " in each case"),
+    };
+    Some(format!("{} after a write, {} of reads see it{scope}", seconds(at), percent(share)))
 }
 
 pub(super) fn propagation(report: &Report) -> Option<String> {
-    let Some(Curves { case, namespace, .. }) = single(report) else {
-        return range_of_cases(report, ["write", "propagation_100", "p99"]);
-    };
-    let p99 = report.summary.find(case, namespace, "write", "propagation_100", "p99")?.value;
-    (p99 > 0.0 && p99.is_finite())
-        .then(|| format!("99 % of writes are visible everywhere after {}", seconds(p99)))
+    let key = ["write", "propagation_100", "p99"];
+    match single(report).and_then(|curves| find_row(report, curves, key)).map(|row| row.estimate.value) {
+        Some(p99) if p99.is_finite() => {
+            Some(format!("99 % of writes are visible everywhere after {}", seconds(p99)))
+        }
+        _ => range_of_cases(report, key),
+    }
 }
 
 pub(super) fn main_cause(report: &Report) -> Option<String> {
@@ -155,7 +160,7 @@ pub(super) fn main_cause(report: &Report) -> Option<String> {
     let scope = match (count(most), all.len()) {
         (count, all) if count == all => "everywhere".to_owned(),
         (count, all) if 2 * count > all => format!("in {count} of {all} systems with stale reads"),
-        _ => return None,
+        _ => return cases(report),
     };
     Some(format!("Main cause {scope}: {}", most.description()))
 }
@@ -168,23 +173,30 @@ pub(super) fn sweep(report: &Report) -> Option<String> {
     range_of_cases(report, MONTHLY_COST).or_else(|| range_of_cases(report, READ_LATENCY[1]))
 }
 
-/// The cases with the lowest and the highest value of a key metric, if they differ significantly.
+/// The lowest and the highest value of a key metric. Their systems are named only if they differ significantly.
 fn range_of_cases(report: &Report, key: [&str; 3]) -> Option<String> {
-    let [namespace] = namespaces(report)[..] else { return None };
     let key_metric = KEY_METRICS.iter().find(|key_metric| key_metric.key == key)?;
-    let is_own = |row: &&Row| is_of(row, key) && row.namespace == namespace;
-    let Leaders { best, equal, worse } =
-        leaders(&report.summary.rows.iter().filter(is_own).collect::<Vec<_>>())?;
-    let worst = worse.last()?;
-    let is_highest = equal.iter().all(|row| row.estimate.value <= worst.estimate.value);
-    let [least, most] = [best, worst].map(|row| format_metric(key_metric)(row.estimate.value));
-    let name = capitalised(key_metric.name);
-    (is_highest && least != most)
-        .then(|| format!("{name}: from {least} ({}) to {most} ({})", best.case, worst.case))
+    let (name, format) = (capitalised(key_metric.name), format_metric(key_metric));
+    let rows: Vec<&Row> = report.curves.iter().filter_map(|curves| find_row(report, curves, key)).collect();
+    let ends = ends(&rows)?;
+    let is_end = |row: &&Row| ends.iter().any(|end| std::ptr::eq(*end, *row));
+    let [least, most] = ends.map(|row| format(row.estimate.value));
+    if least == most || !leaders(&rows).is_some_and(|leaders| leaders.worse.iter().any(is_end)) {
+        let scope = if rows.len() > 1 { " in all cases" } else { "" };
+        return Some(format!("{name}: {}{scope}", span(&rows, format)?));
+    }
+    let [low, high] =
+        ends.map(|row| join_names(&row.case, if namespaces(report).len() > 1 { &row.namespace } else { "" }));
+    Some(format!("{name}: from {least} ({low}) to {most} ({high})"))
+}
+
+/// The best systems if the answer names any, otherwise the range of all.
+fn best_or_range(report: &Report, key: [&str; 3]) -> Option<String> {
+    headline(report, key).or_else(|| range_of_cases(report, key))
 }
 
 pub(super) fn cheapest(report: &Report) -> Option<String> {
-    headline(report, MONTHLY_COST)
+    best_or_range(report, MONTHLY_COST)
 }
 
 pub(super) fn solution(report: &Report) -> Option<String> {
