@@ -37,7 +37,8 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
         format_range(scenario.cases.iter().map(operations_per_second)),
     );
     let threads = execution::threads(&args.execution_args);
-    let Estimate { seconds, bytes } = estimate(&execution::plan(&args.execution_args, &scenario), threads);
+    let Estimate { seconds, bytes, sweep_bytes } =
+        estimate(&execution::plan(&args.execution_args, &scenario), threads);
     let _ = writeln!(
         text,
         "to run it: about {} and {} of memory on {}",
@@ -45,6 +46,13 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
         format_memory(bytes),
         pluralize(threads, "thread")
     );
+    if !scenario.axes.is_empty() {
+        let _ = writeln!(
+            text,
+            "with `sweep` or `solve` instead of `run`: about {} of memory",
+            format_memory(sweep_bytes)
+        );
+    }
     for case in scenario.cases.iter().filter(|case| !case.label.is_empty()) {
         let _ = writeln!(text, "  {}", case.label);
     }

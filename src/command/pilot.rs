@@ -28,8 +28,10 @@ pub fn allocated() -> usize {
 pub(super) struct Estimate {
     /// Time in seconds, without the report.
     pub(super) seconds: f64,
-    /// Peak memory in bytes.
+    /// Peak memory in bytes of `run` and `compare`, which keep all trials.
     pub(super) bytes: f64,
+    /// Peak memory in bytes of `sweep` and `solve`, which keep the trials of one case and the results of all.
+    pub(super) sweep_bytes: f64,
 }
 
 /// Most cases of a run that are tried.
@@ -44,6 +46,8 @@ const LEAST_PARTS: usize = 3;
 const FIRST_OPERATIONS: f64 = 4_000.0;
 /// Memory that the allocator holds, relative to what is in use.
 const HELD: f64 = 1.3;
+/// The results and files of a case, relative to the measurements of one trial; measured with sweeps of 40 and 200 cases.
+const RESULTS: f64 = 0.2;
 /// The program itself, in bytes.
 const PROGRAM: f64 = 12e6;
 
@@ -58,10 +62,14 @@ pub(super) fn estimate(plan: &Plan, threads: usize) -> Estimate {
     let mean = |value: fn(&TrialNeeds) -> f64| needs.iter().map(value).sum::<f64>() / needs.len() as f64;
     let largest = needs.iter().map(|trial| trial.running).fold(0.0, f64::max);
     let running = threads.min(trials) as f64;
+    let bytes = |kept: f64| {
+        PROGRAM + HELD * (allocated() as f64 + running * largest + mean(|trial| trial.kept) * kept)
+    };
+    let cases = plan.cases.len() as f64;
     Estimate {
         seconds: mean(|trial| trial.seconds) * trials as f64 / threads as f64,
-        bytes: PROGRAM
-            + HELD * (allocated() as f64 + running * largest + mean(|trial| trial.kept) * trials as f64),
+        bytes: bytes(trials as f64),
+        sweep_bytes: bytes(trials as f64 / cases + RESULTS * cases),
     }
 }
 

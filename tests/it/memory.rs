@@ -39,6 +39,14 @@ arrivals.poisson = "20000/s"
 mix = { read = 0.9, write = 0.1 }
 "#;
 
+/// The memory with which a text begins, such as `40 MiB`.
+fn bytes(text: &str) -> f64 {
+    let mut words = text.split_whitespace();
+    let number: f64 = words.next().and_then(|word| word.parse().ok()).expect("a number");
+    let unit = if words.next() == Some("MiB") { 20 } else { 30 };
+    number * f64::from(1 << unit)
+}
+
 /// A scenario with settings, an execution and a number of threads.
 struct Run<'a> {
     folder: &'a Folder,
@@ -59,10 +67,7 @@ impl Run<'_> {
         let output = self.edgelag("check scenario.toml").run().exits(0).stdout();
         let (_, line) = output.split_once("to run it: about ").expect("there is an estimate");
         let (_, line) = line.split_once(" and ").expect("the memory follows the time");
-        let mut words = line.split_whitespace();
-        let number: f64 = words.next().and_then(|word| word.parse().ok()).expect("a number");
-        let unit = if words.next() == Some("MiB") { 20 } else { 30 };
-        number * f64::from(1 << unit)
+        bytes(line)
     }
 
     /// The peak memory of a run in bytes. Linux reports it only while the process exists. To keep the process alive
@@ -145,4 +150,19 @@ fn the_estimated_memory_is_within_a_factor_of_two() {
     let limited = ["site.edge={ at=\"edges\", cache={ entries=50000, eviction=\"lfu\" } }"];
     assert_known(ONE_READER, &limited, general);
     assert_known(ONE_READER, &["site.busy={ at=\"FRA\", servers=1, service.hit=\"1ms\" }"], general);
+}
+
+/// 100 cases of 20 trials: `run` keeps 2,000 trials, and `sweep` those of one case and the results of all.
+#[test]
+fn a_sweep_has_an_estimate_of_its_own() {
+    let sweep =
+        "\n[sweep]\n\"client.users.arrivals.poisson\" = { from = \"1/s\", to = \"2/s\", steps = 100 }\n";
+    let folder = Folder::with_small().file("sweep.toml", format!("{}{sweep}", crate::edgelag::SMALL));
+    assert!(!folder.edgelag("check small.toml").run().exits(0).stdout().contains("`sweep`"));
+    let text = folder.edgelag("check sweep.toml --trials 20 --threads 1").run().exits(0).stdout();
+    let [run, sweep] = [" and ", "instead of `run`: about "].map(|before| {
+        let (_, estimates) = text.split_once("to run it").expect("there is an estimate");
+        bytes(estimates.split_once(before).expect("there are two").1)
+    });
+    assert!(run > 10.0 * sweep, "{text}");
 }
