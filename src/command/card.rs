@@ -144,5 +144,5 @@ fn deviation(measured: f64, published: f64) -> String {
     }
     let deviation = measured / published - 1.0;
     let mark = if deviation.abs() > MAX_DEVIATION { "! " } else { "" };
-    format!("{mark}{:+.0} %", 100.0 * deviation)
+    format!("{mark}{:+} %", (100.0 * deviation).round() as i64)
 }

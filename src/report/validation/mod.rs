@@ -25,7 +25,8 @@ pub fn validation(title: &str, values: &[Validated]) -> Part {
             _ if predicted.value > 10.0 * measured.value => {
                 format!("× {:.0}", predicted.value / measured.value)
             }
-            _ => format!("{:+.0} %", 100.0 * (predicted.value / measured.value - 1.0)),
+            // An integer has no negative zero.
+            _ => format!("{:+} %", (100.0 * (predicted.value / measured.value - 1.0)).round() as i64),
         };
         let difference = format!("{difference} {}", value.verdict.symbol());
         [
