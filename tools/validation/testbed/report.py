@@ -82,20 +82,20 @@ def draw(predicted, measured, duration):
         drawn["t-visibility.svg"] = charts.chart(
             "Reads that return a version or a newer one", "time since the commit of the version",
             *(list(curves.visibility(samples, window)) for samples in (predicted, measured)))
-    for name, title, times in [
+    for name, subject, times in [
         ("read-latency.svg", "Reads answered within a time", metrics.latencies("read")),
         ("write-latency.svg", "Writes answered within a time", metrics.latencies("write")),
         ("staleness-age.svg", "Stale reads up to an age of staleness", metrics.staleness_ages),
     ]:
         values = [[time for part in samples for time in times(part.operations)] for samples in (predicted, measured)]
         if all(values):
-            drawn[name] = charts.chart(title, "time", *map(curves.cumulative, values))
-    for name, title, count in [
+            drawn[name] = charts.chart(subject, "time", *map(curves.cumulative, values), finding=charts.medians)
+    for name, subject, count in [
         ("stale-reads.svg", "Stale reads by time of the trial", curves.is_stale),
         ("answers.svg", "Answered operations by time of the trial", curves.is_answered),
     ]:
         drawn[name] = charts.chart(
-            title, "time", *(list(curves.timeline(samples, duration, count)) for samples in (predicted, measured)))
+            subject, "time", *(list(curves.timeline(samples, duration, count)) for samples in (predicted, measured)))
     return drawn
 
 
