@@ -4,9 +4,11 @@
 use std::fs;
 use std::path::Path;
 
+use serde_json::Value;
+
 use super::edgelag::Folder;
 
-/// Runs a published scenario and compares every file, byte for byte.
+/// Runs a published scenario and compares every file, byte for byte. Terminal and page must have the published answer.
 fn holds(scenario: &str) {
     holds_by("run", scenario);
 }
@@ -14,8 +16,8 @@ fn holds(scenario: &str) {
 fn holds_by(command: &str, scenario: &str) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let folder = Folder::empty();
-    let run = folder.edgelag(&format!("{command} scenarios/{scenario}.toml --quiet --out")).within(root);
-    run.arg(folder.at("out")).run().exits(0);
+    let run = folder.edgelag(&format!("{command} scenarios/{scenario}.toml --out")).within(root);
+    let terminal = run.arg(folder.at("out")).run().exits(0).sentences();
     let published = root.join("results").join(scenario);
     let mut names: Vec<String> = fs::read_dir(&published)
         .unwrap_or_else(|error| panic!("{}: {error}", published.display()))
@@ -29,6 +31,38 @@ fn holds_by(command: &str, scenario: &str) {
     for name in names {
         let (now, then) = (folder.bytes(&format!("out/{name}")), fs::read(published.join(&name)).unwrap());
         assert!(now == then, "results/{scenario}/{name} is not what the scenario gives today");
+    }
+    let answer = published_answer(scenario);
+    assert!(terminal.starts_with(&(answer.join("\n") + "\n")), "{terminal}\n{answer:#?}");
+    let page = folder.text("out/report.html");
+    let places: Option<Vec<usize>> =
+        answer.iter().map(|line| page.find(&line.replace('<', "&lt;").replace('>', "&gt;"))).collect();
+    assert!(places.is_some_and(|places| places.is_sorted()), "page of {scenario}: {answer:#?}");
+}
+
+/// The sentences of the answer in the published `run.json`. They name the best systems.
+fn published_answer(scenario: &str) -> Vec<String> {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("results/{scenario}/run.json"));
+    let mut run: Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
+    serde_json::from_value(run["parts"][0]["lines"].take()).expect("the answer is the first part")
+}
+
+/// A run prints one format, so each further format needs another run. These are the two shortest published comparisons.
+#[test]
+fn json_and_markdown_have_the_published_answer() {
+    for (command, scenario) in [("compare", "partition"), ("run", "trace-replay")] {
+        let [json, markdown] = ["json", "markdown"].map(|format| {
+            let folder = Folder::empty();
+            let run = folder.edgelag(&format!("{command} scenarios/{scenario}.toml --format {format} --out"));
+            run.within(Path::new(env!("CARGO_MANIFEST_DIR"))).arg(folder.at("out")).run().exits(0).stdout()
+        });
+        let answer = published_answer(scenario);
+        assert_eq!(serde_json::from_str::<Value>(&json).unwrap()["answer"], Value::from(answer.clone()));
+        let items = markdown
+            .lines()
+            .filter_map(|line| line.strip_prefix("- "))
+            .filter(|item| !item.starts_with("**Warning"));
+        assert_eq!(items.map(|item| item.replace('\\', "")).collect::<Vec<_>>(), answer);
     }
 }
 

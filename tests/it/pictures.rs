@@ -6,7 +6,7 @@
 mod font_widths;
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use font_widths::{BOLD_WIDTHS, REGULAR_WIDTHS, position};
 
@@ -112,22 +112,45 @@ fn defects(svg: &str) -> Vec<String> {
     defects
 }
 
-#[test]
-fn published_pictures_have_clear_texts() {
+/// The paths and contents of all published pictures.
+fn published() -> Vec<(PathBuf, String)> {
     let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("results")];
-    let (mut all, mut count) = (Vec::new(), 0);
+    let mut pictures = Vec::new();
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).unwrap() {
             let path = entry.unwrap().path();
             if path.is_dir() {
                 folders.push(path);
             } else if path.extension().is_some_and(|extension| extension == "svg") {
-                count += 1;
-                let found = defects(&fs::read_to_string(&path).unwrap());
-                all.extend(found.into_iter().map(|defect| format!("{}: {defect}", path.display())));
+                let svg = fs::read_to_string(&path).unwrap();
+                pictures.push((path, svg));
             }
         }
     }
-    assert!(count > 100, "{count} pictures");
+    pictures
+}
+
+#[test]
+fn published_pictures_have_clear_texts() {
+    let (pictures, mut all) = (published(), Vec::new());
+    for (path, svg) in &pictures {
+        all.extend(defects(svg).into_iter().map(|defect| format!("{}: {defect}", path.display())));
+    }
+    assert!(pictures.len() > 100, "{} pictures", pictures.len());
     assert!(all.is_empty(), "{} defects:\n{}", all.len(), all.join("\n"));
+}
+
+/// A finding has a number, or a subject and its value, as in `Main cause: replica behind`. The kind of a chart has neither.
+/// The charts of `results/validation` are not those of a report.
+#[test]
+fn titles_of_published_charts_are_findings() {
+    let mut charts = published();
+    charts.retain(|(path, _)| path.with_file_name("summary.csv").exists());
+    assert!(charts.len() > 100, "{} charts", charts.len());
+    let kinds = charts.iter().filter_map(|(path, svg)| {
+        let title = attribute(svg, "aria-label").expect("a chart has a title");
+        let has_number = title.split(' ').any(|word| word.parse::<f64>().is_ok());
+        (!has_number && !title.contains(": ")).then(|| format!("{}: {title}", path.display()))
+    });
+    assert_eq!(kinds.collect::<Vec<_>>(), [""; 0]);
 }
