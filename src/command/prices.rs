@@ -5,7 +5,7 @@ use std::fmt::Write;
 use super::failure::CliError;
 use super::output::{print, print_scenario};
 use edgelag_core::model::price::{PriceList, price_lists};
-use edgelag_scenario::text::nearest;
+use edgelag_scenario::text::suggestion;
 
 pub(super) fn list() -> Result<(), CliError> {
     let width = price_lists().keys().map(String::len).max().unwrap_or(0);
@@ -23,10 +23,7 @@ pub(super) fn list() -> Result<(), CliError> {
 pub(super) fn show(name: &str) -> Result<(), CliError> {
     let text = PriceList::text(name).ok_or_else(|| {
         let names: Vec<&str> = price_lists().keys().map(String::as_str).collect();
-        let help = match nearest(name, &names) {
-            Some(near) => format!("did you mean `{near}`?"),
-            None => format!("available price lists: {}", names.join(", ")),
-        };
+        let help = suggestion(name, &names, "price lists");
         CliError::user(format!("unknown price list `{}`\n  = help: {help}", name.escape_debug()))
     })?;
     print_scenario(&format!("{}\n", text.trim_end()))

@@ -15,7 +15,6 @@ use edgelag_experiment::CaseTrials;
 use edgelag_report::live_metrics;
 
 /// The progress of a run.
-#[derive(Debug)]
 pub struct Progress {
     bar: ProgressBar,
     trials: f64,
@@ -24,7 +23,6 @@ pub struct Progress {
     last_drawn: Mutex<Instant>,
 }
 
-#[derive(Debug)]
 struct State {
     finished: f64,
     last_message: Instant,

@@ -31,33 +31,24 @@ pub struct Compared {
     pub unanswered: Option<Unanswered>,
 }
 
-/// The verdict on a difference.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum DifferenceVerdict {
-    /// The first variant is significantly better: the interval of the difference does not contain 0.
-    A,
-    /// The other variant is significantly better.
-    B,
-    /// A significant difference in a metric without a better direction, or one that failures distort.
-    Differ,
-    /// No significant difference: the interval contains 0, or there is no interval.
-    NotSignificant,
-    /// Equal in every trial.
-    Identical,
+edgelag_core::named! {
+    /// The verdict on a difference.
+    #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+    pub enum DifferenceVerdict {
+        /// The first variant is significantly better: the interval of the difference does not contain 0.
+        A = "a better",
+        /// The other variant is significantly better.
+        B = "b better",
+        /// A significant difference in a metric without a better direction, or one that failures distort.
+        Differ = "differ",
+        /// No significant difference: the interval contains 0, or there is no interval.
+        NotSignificant = "no significant difference",
+        /// Equal in every trial.
+        Identical = "identical",
+    }
 }
 
 impl DifferenceVerdict {
-    /// The name in tables.
-    pub fn name(self) -> &'static str {
-        match self {
-            DifferenceVerdict::A => "a better",
-            DifferenceVerdict::B => "b better",
-            DifferenceVerdict::Differ => "differ",
-            DifferenceVerdict::NotSignificant => "no significant difference",
-            DifferenceVerdict::Identical => "identical",
-        }
-    }
-
     /// `is_identical` if the variants are known to be equal in this metric.
     fn of(metric: &str, difference: &Difference, is_identical: bool) -> DifferenceVerdict {
         match (difference.interval, better(metric)) {

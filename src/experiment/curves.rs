@@ -203,15 +203,10 @@ fn latency(tallies: &[&LocationTally], per_nine: f64) -> Vec<(OpKind, Vec<CurveP
             continue;
         }
         let quantiles = tail_quantiles(n, per_nine);
-        let points =
-            quantiles.iter().zip(pooled_quantiles(&trials, &quantiles)).map(|(&at, nanos)| CurvePoint {
-                at,
-                estimate: Estimate {
-                    value: nanos.value / 1e9,
-                    interval: nanos.interval.map(|(lo, hi)| (lo / 1e9, hi / 1e9)),
-                    ..nanos
-                },
-            });
+        let points = quantiles
+            .iter()
+            .zip(pooled_quantiles(&trials, &quantiles))
+            .map(|(&at, nanos)| CurvePoint { at, estimate: nanos.in_unit(1e9) });
         all.push((op, points.collect()));
     }
     all

@@ -132,14 +132,25 @@ fn location_text(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
             let arrow = if ends.one_way { "→" } else { "–" };
             format!("{} {arrow} {}", link_end(&ends.from), link_end(&ends.to))
         }
-        FaultEffect::Site { at, .. } | FaultEffect::Slow { at, .. } | FaultEffect::Clock { at, .. } => {
-            name_list(at)
+        FaultEffect::Purges { to: None, .. } => "any".to_owned(),
+        effect => name_list(&fault_locations(effect, namespace)),
+    }
+}
+
+pub(crate) fn fault_locations(effect: &FaultEffect, namespace: &Namespace) -> Vec<LocationIx> {
+    match effect {
+        FaultEffect::Link { ends, .. } => {
+            let end = [&ends.from, &ends.to].into_iter().find(|end| end.contains(&false));
+            let at = end.into_iter().flatten().enumerate().filter(|(_, is_in)| **is_in);
+            at.map(|(at, _)| LocationIx::from_position(at)).collect()
         }
-        FaultEffect::Purges { to, .. } => to.as_deref().map_or_else(|| "any".to_owned(), name_list),
-        FaultEffect::Store(_) | FaultEffect::ChangeStreams(..) => name_list(&namespace.placement.at),
+        FaultEffect::Site { at, .. } | FaultEffect::Slow { at, .. } | FaultEffect::Clock { at, .. } => {
+            at.clone()
+        }
+        FaultEffect::Purges { to, .. } => to.clone().unwrap_or_default(),
+        FaultEffect::Store(_) | FaultEffect::ChangeStreams(..) => namespace.placement.at.clone(),
         FaultEffect::Replicas(_, replicas, _) => {
-            let at = replicas.iter().map(|&replica| namespace.placement.at[usize::from(replica)]);
-            name_list(&at.collect::<Vec<_>>())
+            replicas.iter().map(|&replica| namespace.placement.at[usize::from(replica)]).collect()
         }
     }
 }

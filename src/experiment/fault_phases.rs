@@ -5,7 +5,7 @@
 
 use super::CaseTrials;
 use super::fault_intervals::FaultInterval;
-use edgelag_core::observe::Bucket;
+use edgelag_core::observe::{Bucket, Merge};
 use edgelag_core::stats::{Estimate, ratio};
 
 /// The figures of one phase, over all trials. `None` without such operations.
@@ -94,7 +94,7 @@ fn totals(intervals: &[(Period, Bucket)], faults: &[Period]) -> [(f64, Bucket); 
             () => 0,
         };
         totals[phase].0 += interval.1 - interval.0;
-        totals[phase].1.add(bucket);
+        totals[phase].1.merge(bucket);
     }
     totals
 }

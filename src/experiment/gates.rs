@@ -26,28 +26,21 @@ pub struct GateResult {
     pub more_trials: Option<u64>,
 }
 
-/// The verdict of a gate.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum GateVerdict {
-    /// The whole confidence interval meets the bound.
-    Pass,
-    /// The confidence interval contains the bound, or there is no interval.
-    Inconclusive,
-    /// The whole confidence interval violates the bound.
-    Fail,
+edgelag_core::named! {
+    /// The verdict of a gate.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, JsonSchema)]
+    #[serde(rename_all = "lowercase")]
+    pub enum GateVerdict {
+        /// The whole confidence interval meets the bound.
+        Pass = "pass",
+        /// The confidence interval contains the bound, or there is no interval.
+        Inconclusive = "inconclusive",
+        /// The whole confidence interval violates the bound.
+        Fail = "fail",
+    }
 }
 
 impl GateVerdict {
-    /// The name in tables.
-    pub fn name(self) -> &'static str {
-        match self {
-            GateVerdict::Pass => "pass",
-            GateVerdict::Inconclusive => "inconclusive",
-            GateVerdict::Fail => "fail",
-        }
-    }
-
     /// A symbol for tables.
     pub fn symbol(self) -> &'static str {
         match self {

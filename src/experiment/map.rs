@@ -69,28 +69,18 @@ pub struct Link {
     pub round_trip: f64,
 }
 
-/// The use of a link.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Usage {
-    /// Reads from the upper tier.
-    Upper,
-    /// Reads from the replicas.
-    Read,
-    /// Writes to the replicas.
-    Write,
-    /// Messages between replicas.
-    Replication,
-}
-
-impl Usage {
-    /// The name in tables.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Usage::Upper => "upper",
-            Usage::Read => "read",
-            Usage::Write => "write",
-            Usage::Replication => "replication",
-        }
+edgelag_core::named! {
+    /// The use of a link.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+    pub enum Usage {
+        /// Reads from the upper tier.
+        Upper = "upper",
+        /// Reads from the replicas.
+        Read = "read",
+        /// Writes to the replicas.
+        Write = "write",
+        /// Messages between replicas.
+        Replication = "replication",
     }
 }
 
@@ -98,8 +88,7 @@ impl Usage {
 pub fn maps(outcome: &CaseTrials) -> Vec<Map> {
     let case = outcome.case;
     let to_map = |(at, namespace): (usize, &Namespace)| {
-        let clients = case.populations.iter().filter(|clients| clients.namespace.index() == at);
-        let traffic = Traffic::new(NamespaceIx::from_position(at), case, &clients.collect::<Vec<_>>());
+        let traffic = Traffic::new(NamespaceIx::from_position(at), case);
         let faults = fault_intervals(outcome, NamespaceIx::from_position(at));
         Map {
             case: case.label.clone(),
@@ -130,12 +119,12 @@ struct Traffic<'a> {
 const SAMPLED_READS: u32 = 256;
 
 impl<'a> Traffic<'a> {
-    fn new(index: NamespaceIx, case: &'a Case, clients: &[&Population]) -> Traffic<'a> {
+    fn new(index: NamespaceIx, case: &'a Case) -> Traffic<'a> {
         let locations_of = |kinds: &[OpKind]| -> BTreeSet<LocationIx> {
-            let has_kind = |clients: &&&Population| kinds.iter().any(|&kind| clients.mix.share(kind) > 0.0);
-            clients.iter().filter(has_kind).flat_map(|clients| clients.at.iter().copied()).collect()
+            let has_kind = |clients: &&Population| kinds.iter().any(|&kind| clients.mix.share(kind) > 0.0);
+            case.clients(index).filter(has_kind).flat_map(|clients| clients.at.iter().copied()).collect()
         };
-        let sessions = clients.iter().filter_map(|clients| clients.sessions.as_ref());
+        let sessions = case.clients(index).filter_map(|clients| clients.sessions.as_ref());
         let read_backs = sessions.filter_map(|sessions| sessions.read_back.as_ref());
         let mut reads = locations_of(&[OpKind::Read, OpKind::Update]);
         reads.extend(read_backs.map(|read_back| read_back.at));

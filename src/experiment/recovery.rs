@@ -11,7 +11,7 @@ use super::effective_sample::EffectiveSample;
 use super::fault_intervals::affecting_faults;
 use edgelag_core::base::{NamespaceIx, Time};
 use edgelag_core::case::Case;
-use edgelag_core::observe::{Bucket, FaultPeriod, FineTimeline};
+use edgelag_core::observe::{Bucket, FaultPeriod, FineTimeline, Merge};
 use edgelag_core::stats::{CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio};
 
 /// The recovery of one namespace from one fault in one trial.
@@ -70,7 +70,7 @@ fn fault_recovery(
     let before = buckets_within(buckets, baseline_start, period.from);
     let after = buckets_within(buckets, period.until, end);
     let mut baseline = Bucket::default();
-    before.iter().for_each(|(_, bucket)| baseline.add(bucket));
+    before.iter().for_each(|(_, bucket)| baseline.merge(bucket));
     if baseline.answered + baseline.failed == 0 || after.len() < FineTimeline::BUCKETS_PER_SLICE {
         return None;
     }
@@ -116,7 +116,7 @@ fn buckets_within<'a>(buckets: &'a [(Time, &'a Bucket)], from: u64, until: u64) 
 /// Whether a rate exceeds the baseline by at most two standard errors, given the current number of operations.
 fn is_at_baseline(slice: &[(Time, &Bucket)], rate: fn(&Bucket) -> (u64, u64), baseline: (u64, u64)) -> bool {
     let mut sum = Bucket::default();
-    slice.iter().for_each(|(_, bucket)| sum.add(bucket));
+    slice.iter().for_each(|(_, bucket)| sum.merge(bucket));
     let (hits, total) = rate(&sum);
     if total == 0 {
         return baseline.1 == 0;

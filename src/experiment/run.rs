@@ -13,7 +13,6 @@ use edgelag_core::stats::InterimAnalyses;
 use edgelag_world::{Execution, OnProgress, QueueOverflow, TrialError, run_trial};
 
 /// The finished trials of one case, in order.
-#[derive(Debug)]
 pub struct CaseTrials<'a> {
     /// The case.
     pub case: &'a Case,

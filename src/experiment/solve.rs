@@ -96,7 +96,6 @@ impl PointStatus {
 const FIRST_TRIALS: u32 = 4;
 
 /// The search for the best point of a plan. It requests trials and analyses them; the caller runs them.
-#[derive(Debug)]
 pub struct Search<'p> {
     plan: &'p Plan<'p>,
     objective: &'p Objective,

@@ -52,7 +52,7 @@ pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
 
 /// Whether any clients of a namespace start operations on their own, without a trace.
 fn has_earlier_operations(case: &Case, at: NamespaceIx) -> bool {
-    case.populations.iter().any(|clients| clients.namespace == at && clients.trace.is_none())
+    case.clients(at).any(|clients| clients.trace.is_none())
 }
 
 fn namespace_indices(case: &Case) -> impl Iterator<Item = NamespaceIx> + use<> {
@@ -61,7 +61,7 @@ fn namespace_indices(case: &Case) -> impl Iterator<Item = NamespaceIx> + use<> {
 
 /// How much longer entries can be used if fetches may fail.
 fn kept_after_errors(case: &Case, at: NamespaceIx) -> Span {
-    let kept = tiers(&case.namespaces[at.index()]).map(|rules| rules.stale_if_error).max();
+    let kept = case.namespaces[at.index()].tiers().map(|rules| rules.stale_if_error).max();
     if case.faults.is_empty() { Span::ZERO } else { kept.unwrap_or_default() }
 }
 
@@ -69,7 +69,7 @@ fn kept_after_errors(case: &Case, at: NamespaceIx) -> Span {
 fn time_to_steady_state(case: &Case, at: NamespaceIx) -> Span {
     let namespace = &case.namespaces[at.index()];
     let lag = namespace.policy.typical_lag(namespace.placement.count(), case.horizon.since(Time::ZERO));
-    let lists = case.populations.iter().any(|clients| clients.namespace == at && clients.list_keys());
+    let lists = case.clients(at).any(|clients| clients.list_keys());
     let kept = longest_kept(namespace).max(if lists { namespace.list_ttl } else { Span::ZERO });
     // Expired entries occupy space, but answer no reads.
     kept.max(cache_turnover_time(case, at).min(kept + kept)) + lag
@@ -113,7 +113,7 @@ fn cache_turnover_time(case: &Case, at: NamespaceIx) -> Span {
 /// before their TTL ends.
 fn needs_only_hits(case: &Case, at: NamespaceIx) -> bool {
     let namespace = &case.namespaces[at.index()];
-    let mut clients = case.populations.iter().filter(|clients| clients.namespace == at);
+    let mut clients = case.clients(at);
     let only_edges = namespace.upper.is_none() && namespace.local.is_none();
     if !only_edges || clients.any(|clients| clients.writes_per_second() > 0.0 || clients.list_keys()) {
         return false;
@@ -126,8 +126,7 @@ fn needs_only_hits(case: &Case, at: NamespaceIx) -> bool {
 
 /// Mean reads, including those of updates, that start per second at a location in a namespace.
 fn gets_at(case: &Case, namespace: NamespaceIx, location: LocationIx) -> f64 {
-    let clients = case.populations.iter().filter(|clients| clients.namespace == namespace);
-    let streams = clients.flat_map(|clients| &clients.streams);
+    let streams = case.clients(namespace).flat_map(|clients| &clients.streams);
     streams.filter(|stream| stream.location == location).map(|stream| stream.gets_per_second()).sum()
 }
 
@@ -154,7 +153,7 @@ fn steady_state_warning(case: &Case, at: NamespaceIx) -> Option<(String, String,
     if is_long_enough || is_intentional || has_settled {
         return None;
     }
-    let subject = if tiers(namespace).next().is_some() { "caches" } else { "replicas" };
+    let subject = if namespace.tiers().next().is_some() { "caches" } else { "replicas" };
     let text = if !is_cold {
         format!(
             "{subject} of `{name}` need {seconds} s to reach their long-run state, but only {} s are simulated \
@@ -189,8 +188,7 @@ fn has_settled_by_purges(case: &Case, at: NamespaceIx, lead: Span) -> bool {
         let new = keys.distinct(reads + 1.0, Span::ZERO) - keys.distinct(reads, Span::ZERO);
         if reads > 0.0 { new } else { 0.0 }
     };
-    let clients = case.populations.iter().filter(|clients| clients.namespace == at);
-    let written = clients.map(Population::writes_per_second).sum::<f64>() * lead.as_secs_f64();
+    let written = case.clients(at).map(Population::writes_per_second).sum::<f64>() * lead.as_secs_f64();
     let losses_are_corrected =
         !loses_purges(&case.namespaces[at.index()]) || written > 3.0 * catalogue.count() as f64;
     losses_are_corrected
@@ -201,8 +199,7 @@ fn has_settled_by_purges(case: &Case, at: NamespaceIx, lead: Span) -> bool {
 /// often in empty caches than in a long run.
 fn has_few_first_reads(case: &Case, at: NamespaceIx) -> bool {
     let measured = case.horizon.since(case.warmup).as_secs_f64();
-    let clients = case.populations.iter().filter(|clients| clients.namespace == at);
-    let reads = clients.map(|clients| match &clients.trace {
+    let reads = case.clients(at).map(|clients| match &clients.trace {
         Some(trace) => trace.counts.rows as f64 * clients.mix.share(OpKind::Read),
         None => clients.streams.iter().map(|stream| stream.gets_per_second()).sum::<f64>() * measured,
     });
@@ -229,22 +226,18 @@ pub(crate) fn fault_warnings(case: &Case) -> impl Iterator<Item = (String, Strin
     })
 }
 
-fn tiers(namespace: &Namespace) -> impl Iterator<Item = &TierSpec> {
-    namespace.edge.iter().chain(namespace.upper.as_ref().map(|upper| &upper.rules))
-}
-
 /// The longest time that a value is served from caches, through all tiers, after a replica has sent it. It can be
 /// longer only if fetches fail.
 fn longest_kept(namespace: &Namespace) -> Span {
-    tiers(namespace).map(TierSpec::longest_use).fold(namespace.local_ttl(), |sum, kept| sum + kept)
+    namespace.tiers().map(TierSpec::longest_use).fold(namespace.local_ttl(), |sum, kept| sum + kept)
 }
 
 /// Whether each write purges the key from all caches.
 fn is_purged(namespace: &Namespace) -> bool {
     let is_purged = |rules: &TierSpec| rules.purge.as_ref().is_some_and(PurgeSpec::arrives);
-    namespace.edge.is_some() && namespace.local.is_none() && tiers(namespace).all(is_purged)
+    namespace.edge.is_some() && namespace.local.is_none() && namespace.tiers().all(is_purged)
 }
 
 fn loses_purges(namespace: &Namespace) -> bool {
-    tiers(namespace).any(|rules| rules.purge.as_ref().is_some_and(PurgeSpec::may_be_lost))
+    namespace.tiers().any(|rules| rules.purge.as_ref().is_some_and(PurgeSpec::may_be_lost))
 }

@@ -27,7 +27,7 @@ pub(crate) struct Change {
 }
 
 /// The changes on their way to all namespaces.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct Changes {
     pub(crate) waiting: IdSlab<ChangeId, Change>,
     /// The last change of each key to each namespace.

@@ -3,7 +3,7 @@
 
 use crate::event::Event;
 use crate::faults::Faults;
-use crate::trace::{Payload, ReplicaChange, RequestTrace, Step, StepKind, Subject, Tracer};
+use crate::trace::{Payload, RequestTrace, Step, StepKind, Subject, Tracer};
 use crate::trial::{Part, Trial};
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time, Version};
 use edgelag_core::engine::{Pending, Priority};
@@ -70,21 +70,12 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Records a change of a replica if a key of its namespace is traced.
-    pub(crate) fn note_change(&mut self, namespace: NamespaceIx, replica: u16, change: ReplicaChange) {
+    /// Records a step that concerns all keys of a namespace, if one of them is traced.
+    pub(crate) fn note_for_all_keys(&mut self, namespace: NamespaceIx, what: StepKind) {
         if let Some(tracer) = &mut self.tracer
             && tracer.is_in(namespace)
         {
-            tracer.note(Step { at: self.pending.now(), what: StepKind::Changed { replica, change } });
-        }
-    }
-
-    /// Records that an outage empties the caches at a location, if a key of their namespace is traced.
-    pub(crate) fn note_emptied(&mut self, namespace: NamespaceIx, at: LocationIx) {
-        if let Some(tracer) = &mut self.tracer
-            && tracer.is_in(namespace)
-        {
-            tracer.note(Step { at: self.pending.now(), what: StepKind::Emptied { at } });
+            tracer.note(Step { at: self.pending.now(), what });
         }
     }
 

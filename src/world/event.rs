@@ -10,18 +10,6 @@ use edgelag_core::model::replication::{Message, Node};
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct OpId(pub(crate) u32);
 
-impl From<usize> for OpId {
-    fn from(index: usize) -> OpId {
-        OpId(index as u32)
-    }
-}
-
-impl From<OpId> for usize {
-    fn from(id: OpId) -> usize {
-        id.0 as usize
-    }
-}
-
 /// Ends a linked list of operations or fetches that wait.
 pub(crate) const NO_WAITER: u32 = u32::MAX;
 
@@ -60,33 +48,26 @@ impl From<FetchId> for usize {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ExchangeId(pub(crate) u32);
 
-impl From<usize> for ExchangeId {
-    fn from(index: usize) -> ExchangeId {
-        ExchangeId(index as u32)
-    }
-}
-
-impl From<ExchangeId> for usize {
-    fn from(id: ExchangeId) -> usize {
-        id.0 as usize
-    }
-}
-
 /// The index of a change on its way to another namespace.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ChangeId(pub(crate) u32);
 
-impl From<usize> for ChangeId {
-    fn from(index: usize) -> ChangeId {
-        ChangeId(index as u32)
-    }
-}
+macro_rules! slab_indices {
+    ($($Id:ident),*) => {$(
+        impl From<usize> for $Id {
+            fn from(index: usize) -> $Id {
+                $Id(index as u32)
+            }
+        }
 
-impl From<ChangeId> for usize {
-    fn from(id: ChangeId) -> usize {
-        id.0 as usize
-    }
+        impl From<$Id> for usize {
+            fn from(id: $Id) -> usize {
+                id.0 as usize
+            }
+        }
+    )*};
 }
+slab_indices!(OpId, ExchangeId, ChangeId);
 
 /// The operation, fetch or change that receives the result of an exchange with the replicas.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

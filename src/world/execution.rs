@@ -7,23 +7,15 @@ use edgelag_core::base::LocationIx;
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::replication::{Coupling, ReadPath};
 
-/// A way to simulate a trial.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub enum Execution {
-    /// Computes reads immediately if nothing can change their course.
-    #[default]
-    Direct,
-    /// Simulates every message as an event, in order of time. The reference for the direct execution.
-    General,
-}
-
-impl Execution {
-    /// The name on the command line and in `run.json`.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Execution::Direct => "direct",
-            Execution::General => "general",
-        }
+edgelag_core::named! {
+    /// A way to simulate a trial.
+    #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+    pub enum Execution {
+        /// Computes reads immediately if nothing can change their course.
+        #[default]
+        Direct = "direct",
+        /// Simulates every message as an event, in order of time. The reference for the direct execution.
+        General = "general",
     }
 }
 

@@ -1,6 +1,5 @@
 //! A slab with its own id type, so that ids of different slabs cannot be confused.
 
-use std::fmt;
 use std::marker::PhantomData;
 use std::ops::{Index, IndexMut};
 
@@ -58,11 +57,5 @@ impl<I: Into<usize>, T> IndexMut<I> for IdSlab<I, T> {
 impl<I, T> Default for IdSlab<I, T> {
     fn default() -> IdSlab<I, T> {
         IdSlab { items: Slab::new(), ids: PhantomData }
-    }
-}
-
-impl<I, T: fmt::Debug> fmt::Debug for IdSlab<I, T> {
-    fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        self.items.fmt(formatter)
     }
 }

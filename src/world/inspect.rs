@@ -55,7 +55,6 @@ pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, Tri
 }
 
 /// The results of a traced trial.
-#[derive(Debug)]
 pub struct TracedTrial {
     /// The measurements.
     pub observations: Observations,

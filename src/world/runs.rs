@@ -59,7 +59,6 @@ pub fn record_trial(case: &Case, trial: u32) -> Result<(Observations, History), 
 }
 
 /// Everything that happens to one key in a trial.
-#[derive(Debug)]
 pub struct TracedKey {
     /// All operations on the key.
     pub history: History,

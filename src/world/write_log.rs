@@ -10,7 +10,6 @@ use edgelag_core::model::replication::{Applied, VersionHistory};
 use edgelag_core::truth::CommitHistory;
 
 /// The effects of all writes in one namespace.
-#[derive(Debug)]
 pub(crate) struct NamespaceLog {
     /// The commits of all keys.
     pub(crate) commit_history: Arc<CommitHistory>,
@@ -23,7 +22,7 @@ pub(crate) struct NamespaceLog {
 }
 
 /// The log of a namespace while its writes are simulated.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct WriteLog {
     pub(crate) applied: Vec<Applied>,
     pub(crate) write_throughs: Vec<WriteThrough>,

@@ -12,6 +12,10 @@ mod nothing {
 
     /// A type with a schema.
     pub trait JsonSchema {
+        /// Whether its schema stands in place of a reference to it.
+        fn inline_schema() -> bool {
+            false
+        }
         /// Its name in schemas.
         fn schema_name() -> Cow<'static, str>;
         /// Its schema.

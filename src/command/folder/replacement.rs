@@ -6,7 +6,6 @@ use super::Directory;
 use edgelag_report::ResultFile;
 
 /// New files under temporary names, and the renames so far.
-#[derive(Debug)]
 pub(super) struct Replacement<'d> {
     directory: &'d Directory,
     /// Completely written files.

@@ -17,7 +17,6 @@ use edgelag_report::{ResultFile, is_result};
 use edgelag_scenario::text::escape;
 
 /// A results folder that is locked by this run.
-#[derive(Debug)]
 pub struct ResultsFolder {
     directory: Directory,
     /// The open lock file; closing it releases the lock.

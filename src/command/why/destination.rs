@@ -17,7 +17,6 @@ use edgelag_report::why::is_ours;
 use edgelag_report::{Manifest, PAGE, Part, ResultFile};
 
 /// A results folder to which the explanation is added.
-#[derive(Debug)]
 pub(crate) struct Destination {
     path: PathBuf,
     folder: ResultsFolder,

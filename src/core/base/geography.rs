@@ -1,7 +1,5 @@
 //! Coordinates on the earth, and the network areas of the world.
 
-use std::fmt;
-
 use super::math::{asin, cos, sin};
 
 /// Mean radius R1 of the WGS 84 ellipsoid, as the IUGG defines it.
@@ -20,12 +18,12 @@ impl Coordinates {
     /// # Errors
     ///
     /// A value is outside its range or not a number.
-    pub fn new(latitude_deg: f64, longitude_deg: f64) -> Result<Self, CoordinatesError> {
+    pub fn new(latitude_deg: f64, longitude_deg: f64) -> Result<Self, String> {
         if !(-90.0..=90.0).contains(&latitude_deg) {
-            return Err(CoordinatesError::Latitude(latitude_deg));
+            return Err(format!("latitude {latitude_deg} is not between -90 and 90 degrees"));
         }
         if !(-180.0..=180.0).contains(&longitude_deg) {
-            return Err(CoordinatesError::Longitude(longitude_deg));
+            return Err(format!("longitude {longitude_deg} is not between -180 and 180 degrees"));
         }
         Ok(Self { latitude_deg, longitude_deg })
     }
@@ -43,28 +41,6 @@ impl Coordinates {
     }
 }
 
-/// A coordinate outside its range, in degrees.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum CoordinatesError {
-    /// Not in [−90, 90].
-    Latitude(f64),
-    /// Not in [−180, 180].
-    Longitude(f64),
-}
-
-impl fmt::Display for CoordinatesError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Latitude(deg) => write!(f, "latitude {deg} is not between -90 and 90 degrees"),
-            Self::Longitude(deg) => {
-                write!(f, "longitude {deg} is not between -180 and 180 degrees")
-            }
-        }
-    }
-}
-
-impl std::error::Error for CoordinatesError {}
-
 /// Length of the shorter great-circle arc between two points, in kilometres: [0, 20 016].
 ///
 /// Uses the haversine formula: exact to a millimetre, except within a few kilometres of the antipode, where rounding
@@ -80,47 +56,35 @@ pub fn great_circle_km(a: Coordinates, b: Coordinates) -> f64 {
     2.0 * EARTH_RADIUS_KM * asin(haversine.min(1.0).sqrt())
 }
 
-/// A part of the world inside which packets take direct paths. Cables define the areas, not continents: Europe includes
-/// North Africa, the Caucasus and Central Asia; North America includes the Caribbean.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Area {
-    /// `NA`: Greenland to Panama, with the Caribbean and Hawaii.
-    NorthAmerica,
-    /// `EU`: Iceland to Siberia, with North Africa, Turkey, the Caucasus and Central Asia.
-    Europe,
-    /// `LV`: Israel, Jordan, Lebanon, Palestine, Syria.
-    Levant,
-    /// `RS`: the landing points between Suez and the Gulf.
-    RedSea,
-    /// `ME`: the Arabian peninsula, Iraq, Iran.
-    MiddleEast,
-    /// `IN`: India and its neighbours, with Afghanistan.
-    SouthAsia,
-    /// `AS`: Mongolia to Indonesia, with Guam.
-    EastAsia,
-    /// `OC`: Australia, New Zealand, the Pacific islands.
-    Oceania,
-    /// `SA`: Colombia to Patagonia.
-    SouthAmerica,
-    /// `AF`: Africa south of the Sahara, with the islands around it.
-    Africa,
+crate::named! {
+    /// A part of the world inside which packets take direct paths. Cables define the areas, not continents: Europe includes
+    /// North Africa, the Caucasus and Central Asia; North America includes the Caribbean.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub enum Area {
+        /// `NA`: Greenland to Panama, with the Caribbean and Hawaii.
+        NorthAmerica = "North America",
+        /// `EU`: Iceland to Siberia, with North Africa, Turkey, the Caucasus and Central Asia.
+        Europe = "Europe",
+        /// `LV`: Israel, Jordan, Lebanon, Palestine, Syria.
+        Levant = "Levant",
+        /// `RS`: the landing points between Suez and the Gulf.
+        RedSea = "Red Sea",
+        /// `ME`: the Arabian peninsula, Iraq, Iran.
+        MiddleEast = "Middle East",
+        /// `IN`: India and its neighbours, with Afghanistan.
+        SouthAsia = "South Asia",
+        /// `AS`: Mongolia to Indonesia, with Guam.
+        EastAsia = "East Asia",
+        /// `OC`: Australia, New Zealand, the Pacific islands.
+        Oceania = "Oceania",
+        /// `SA`: Colombia to Patagonia.
+        SouthAmerica = "South America",
+        /// `AF`: Africa south of the Sahara, with the islands around it.
+        Africa = "Africa",
+    }
 }
 
 impl Area {
-    /// Every area, once.
-    pub const ALL: [Self; 10] = [
-        Self::NorthAmerica,
-        Self::Europe,
-        Self::Levant,
-        Self::RedSea,
-        Self::MiddleEast,
-        Self::SouthAsia,
-        Self::EastAsia,
-        Self::Oceania,
-        Self::SouthAmerica,
-        Self::Africa,
-    ];
-
     /// The two-letter code in the tables.
     #[must_use]
     pub fn code(self) -> &'static str {
@@ -135,23 +99,6 @@ impl Area {
             Self::Oceania => "OC",
             Self::SouthAmerica => "SA",
             Self::Africa => "AF",
-        }
-    }
-
-    /// The name for readers.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::NorthAmerica => "North America",
-            Self::Europe => "Europe",
-            Self::Levant => "Levant",
-            Self::RedSea => "Red Sea",
-            Self::MiddleEast => "Middle East",
-            Self::SouthAsia => "South Asia",
-            Self::EastAsia => "East Asia",
-            Self::Oceania => "Oceania",
-            Self::SouthAmerica => "South America",
-            Self::Africa => "Africa",
         }
     }
 
@@ -196,8 +143,8 @@ mod tests {
     #[test]
     fn coordinates_out_of_range_are_rejected() {
         assert!(Coordinates::new(-90.0, 180.0).is_ok());
-        assert_eq!(Coordinates::new(90.1, 0.0), Err(CoordinatesError::Latitude(90.1)));
-        assert_eq!(Coordinates::new(0.0, -180.5), Err(CoordinatesError::Longitude(-180.5)));
+        assert!(Coordinates::new(90.1, 0.0).unwrap_err().starts_with("latitude 90.1 "));
+        assert!(Coordinates::new(0.0, -180.5).unwrap_err().starts_with("longitude -180.5 "));
         assert!(Coordinates::new(f64::NAN, 0.0).is_err());
         assert!(Coordinates::new(0.0, f64::INFINITY).is_err());
     }

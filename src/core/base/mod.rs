@@ -1,18 +1,21 @@
 //! Layer 0: quantities, identifiers and random streams that all other modules use.
 
 pub mod array;
+pub mod defaults;
 mod failure;
 pub mod geography;
 mod id;
 mod key_set;
 pub mod limits;
 pub mod math;
+mod named;
 pub mod nanos;
 pub mod parallel;
 mod parse;
 mod quantity;
 mod rng_stream;
 mod source_file;
+mod spanned;
 mod time;
 
 pub use failure::Failure;
@@ -22,4 +25,5 @@ pub use parse::measured_nanos;
 pub use quantity::{Bandwidth, Bytes, Probability, Quantity, Rate, format_memory};
 pub use rng_stream::{Rng, RngStream};
 pub use source_file::SourceFile;
+pub use spanned::Spanned;
 pub use time::{Span, Time};

@@ -16,7 +16,6 @@ mod threads {
     use super::ThreadError;
 
     /// Threads that share work.
-    #[derive(Debug)]
     pub struct Pool(rayon::ThreadPool);
 
     impl Pool {
@@ -46,7 +45,6 @@ mod threads {
     use super::ThreadError;
 
     /// Stands in for threads.
-    #[derive(Debug)]
     pub struct Pool;
 
     impl Pool {

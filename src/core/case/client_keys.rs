@@ -38,7 +38,7 @@ impl<'a> KeyMix<'a> {
 
     fn new(case: &'a Case, at: NamespaceIx, kinds: &[OpKind]) -> KeyMix<'a> {
         let common = case.namespaces[at.index()].catalogue.popularity();
-        let clients = case.populations.iter().filter(|clients| clients.namespace == at);
+        let clients = case.clients(at);
         let (mut total, mut own) = (0.0, Vec::<(&Popularity, f64)>::new());
         for (clients, &kind) in clients.flat_map(|clients| kinds.iter().map(move |kind| (clients, kind))) {
             let rates = clients.streams.iter().map(|stream| stream.per_second * stream.mix.share(kind));
@@ -67,10 +67,5 @@ impl<'a> KeyMix<'a> {
                 distinct.sum::<f64>().min(f64::from(several[0].0.count()))
             }
         }
-    }
-
-    /// An upper bound of the share of operations on the most popular key.
-    pub fn largest_share(&self) -> f64 {
-        self.0.iter().map(|(keys, share)| keys.largest_share() * share).sum()
     }
 }

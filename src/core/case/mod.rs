@@ -262,8 +262,8 @@ impl Case {
     /// The number of a namespace's hottest keys, which are the first ones; 0 if its keys are alike, or if traces or
     /// clients determine their popularity.
     pub fn hot_keys(&self, namespace: NamespaceIx) -> u32 {
-        let mut clients = self.populations.iter().filter(|clients| clients.namespace == namespace);
-        let has_others = clients.any(|clients| clients.trace.is_some() || clients.read_keys.is_some());
+        let has_others =
+            self.clients(namespace).any(|clients| clients.trace.is_some() || clients.read_keys.is_some());
         if has_others { 0 } else { self.namespaces[namespace.index()].catalogue.hottest() }
     }
 
@@ -318,7 +318,7 @@ impl Case {
 
     /// Whether requests at a location may have to wait for servers, judged by the mean load.
     pub fn may_queue(&self, at: LocationIx) -> bool {
-        let station = self.sites.get(at.index()).and_then(|site| site.as_ref()?.station.as_ref());
+        let station = self.station(at);
         // The number of busy servers is about Poisson distributed. It is hardly ever six standard deviations above the mean.
         station.is_some_and(|it| f64::from(it.servers) < it.mean_busy + 6.0 * it.mean_busy.sqrt() + 6.0)
             || station.is_some() && self.closed_loop_clients().next().is_some()
@@ -377,8 +377,12 @@ impl Namespace {
 
     /// The purge rules of its tiers.
     fn purges(&self) -> impl Iterator<Item = &PurgeSpec> {
-        let upper = self.upper.as_ref().map(|upper| &upper.rules);
-        self.edge.iter().chain(upper).filter_map(|rules| rules.purge.as_ref())
+        self.tiers().filter_map(|rules| rules.purge.as_ref())
+    }
+
+    /// The rules of its edge tier and of its upper tier, if it has them.
+    pub fn tiers(&self) -> impl Iterator<Item = &TierSpec> {
+        self.edge.iter().chain(self.upper.as_ref().map(|upper| &upper.rules))
     }
 }
 

@@ -54,6 +54,13 @@ pub struct Population {
     pub hedge: Option<Hedge>,
 }
 
+impl super::Case {
+    /// The clients of a namespace.
+    pub fn clients(&self, namespace: NamespaceIx) -> impl Iterator<Item = &Population> + Clone {
+        self.populations.iter().filter(move |clients| clients.namespace == namespace)
+    }
+}
+
 impl Population {
     /// Whether they list keys.
     pub fn list_keys(&self) -> bool {

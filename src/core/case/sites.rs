@@ -46,6 +46,11 @@ pub struct LimitedCaches {
 }
 
 impl Case {
+    /// The servers of a location, if it has any.
+    pub fn station(&self, at: LocationIx) -> Option<&StationSpec> {
+        self.sites.get(at.index())?.as_ref()?.station.as_ref()
+    }
+
     /// The namespaces with edge caches at a location, with their rules.
     pub fn edges_at(&self, location: LocationIx) -> Vec<(&Namespace, &TierSpec)> {
         let uses_location = |at: usize, namespace: &Namespace| {
@@ -113,10 +118,7 @@ impl Case {
         let changes_by_writes = |rules: &TierSpec| {
             rules.write_through.as_f64() > 0.0 || rules.purge.as_ref().is_some_and(PurgeSpec::arrives)
         };
-        let writes_change_caches = |namespace: &Namespace| {
-            let upper = namespace.upper.as_ref().map(|upper| &upper.rules);
-            namespace.edge.iter().chain(upper).any(changes_by_writes)
-        };
+        let writes_change_caches = |namespace: &Namespace| namespace.tiers().any(changes_by_writes);
         self.limits_caches() && self.namespaces.len() > 1 && self.namespaces.iter().any(writes_change_caches)
     }
 }

@@ -7,7 +7,7 @@ mod sampler;
 mod spec;
 mod ziggurat;
 
-pub use counts::{binomial, poisson};
+pub use counts::poisson;
 pub use percentiles::{PercentileKey, Percentiles, interpolate};
 pub use sampler::Dist;
 pub use spec::{DistSpec, QuantileSpec, WeightedSpec};

@@ -11,7 +11,6 @@ use super::radix_heap::RadixHeap;
 use super::sorted_window::{SortedWindow, WINDOW_CAPACITY};
 
 /// The pending-event set and the simulation clock.
-#[derive(Debug)]
 pub struct Pending<E> {
     window: SortedWindow<E>,
     heap: RadixHeap<E>,
@@ -97,11 +96,6 @@ impl<E: Copy> Pending<E> {
         Some(event)
     }
 
-    /// The number of pending events.
-    pub fn len(&self) -> usize {
-        self.len
-    }
-
     /// Whether no events are pending.
     pub fn is_empty(&self) -> bool {
         self.len == 0
@@ -155,10 +149,10 @@ mod tests {
             for event in 0..500 {
                 pending.at(Time::ZERO + Span::from_nanos(event % 7 * 1_000_000), Priority(0), event + round);
             }
-            assert_eq!((pending.len(), pending.next()), (500, Some((Time::ZERO, Priority(0)))));
+            assert_eq!((pending.len, pending.next()), (500, Some((Time::ZERO, Priority(0)))));
             while pending.pop().is_some() {}
             pending.restart();
-            assert_eq!((pending.len(), pending.next(), pending.now()), (0, None, Time::MIN));
+            assert_eq!((pending.len, pending.next(), pending.now()), (0, None, Time::MIN));
         }
     }
 
@@ -180,7 +174,7 @@ mod tests {
         fn compare_next(&self) {
             let next = self.sorted.first_key_value().map(|(&(at, priority, _), ())| (at, priority));
             assert_eq!(self.pending.next(), next);
-            assert_eq!(self.pending.len(), self.sorted.len());
+            assert_eq!(self.pending.len, self.sorted.len());
         }
 
         fn pop(&mut self) {

@@ -20,7 +20,6 @@ const NONE: u32 = u32::MAX;
 /// Events after `anchor`. The bucket of an event is the highest digit in which its key differs from the anchor, and
 /// the value of that digit. All events of a bucket come before those of the next one, and events move only to lower
 /// levels.
-#[derive(Debug)]
 pub(super) struct RadixHeap<E> {
     anchor: Key,
     /// One bucket per level and digit.
@@ -43,7 +42,6 @@ struct Bucket {
 const EMPTY: Bucket = Bucket { earliest: Key::MAX, top: NONE, len: 0 };
 
 /// Pool of fixed-size chunks that buckets borrow, so memory is shared instead of reserved per bucket.
-#[derive(Debug)]
 struct Chunks<E> {
     entries: Vec<(Key, E)>,
     /// The next lower chunk in its bucket, or the next spare chunk.

@@ -8,7 +8,6 @@ pub(super) const WINDOW_CAPACITY: usize = 128;
 const _: () = assert!(WINDOW_CAPACITY < 1 << u8::BITS);
 
 /// Keys in descending order, so the next event is last. Events stay in their slots; only keys move.
-#[derive(Debug)]
 pub(super) struct SortedWindow<E> {
     keys: Vec<Key>,
     slots: Vec<E>,

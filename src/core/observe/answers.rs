@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Fraction;
+use super::{Fraction, Merge, merge_fields};
 
 /// Answered reads of clients, over all locations.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -12,6 +12,7 @@ pub struct AnswerTally {
     /// Stale reads among the reads of the hottest keys.
     pub hot_keys: Fraction,
 }
+merge_fields!(AnswerTally { not_found, hot_keys });
 
 /// The key and the answer of reads that are counted together.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -28,13 +29,7 @@ impl AnswerTally {
     pub fn count(&mut self, kind: AnswerKind, reads: Fraction) {
         self.not_found += if kind.is_absent { reads.of } else { 0 };
         if kind.is_hot {
-            self.hot_keys.merge(reads);
+            self.hot_keys.merge(&reads);
         }
-    }
-
-    /// Adds other counts.
-    pub fn merge(&mut self, other: AnswerTally) {
-        self.not_found += other.not_found;
-        self.hot_keys.merge(other.hot_keys);
     }
 }

@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use serde::{Deserialize, Serialize};
 
+use super::{Merge, merge_fields};
 use crate::base::math::pow;
 use crate::base::{Span, array};
 use crate::stats::Resolution;
@@ -16,6 +17,7 @@ pub struct Fraction {
     /// Number of observations.
     pub of: u64,
 }
+merge_fields!(Fraction { hits, of });
 
 impl Fraction {
     /// Counts one observation.
@@ -23,12 +25,6 @@ impl Fraction {
     pub fn count(&mut self, hit: bool) {
         self.hits += u64::from(hit);
         self.of += 1;
-    }
-
-    /// Adds other counts.
-    pub fn merge(&mut self, other: Fraction) {
-        self.hits += other.hits;
-        self.of += other.of;
     }
 }
 
@@ -38,6 +34,7 @@ pub struct AgeBins {
     #[serde(with = "array")]
     bins: [Fraction; AgeBins::COUNT],
 }
+merge_fields!(AgeBins { bins });
 
 /// Upper bounds of the bins in nanoseconds: 1 ms · 10^(i/8), rounded, up to about 28 hours.
 const BOUNDS: usize = 65;
@@ -106,12 +103,7 @@ impl AgeBins {
 
     /// Adds counts to one bin.
     pub fn add(&mut self, bin: usize, counts: Fraction) {
-        self.bins[bin].merge(counts);
-    }
-
-    /// Adds other counts.
-    pub fn merge(&mut self, other: &AgeBins) {
-        self.bins.iter_mut().zip(&other.bins).for_each(|(own, other)| own.merge(*other));
+        self.bins[bin].merge(&counts);
     }
 
     /// The bins, each with the geometric mean of its bounds in seconds.
@@ -124,7 +116,7 @@ impl AgeBins {
         let first = (middle(0.0), self.bins[0]);
         let pairs = self.bins[1..].chunks(2).enumerate().map(|(at, pair)| {
             let mut sum = Fraction::default();
-            pair.iter().for_each(|&bin| sum.merge(bin));
+            pair.iter().for_each(|bin| sum.merge(bin));
             (middle(2.0 * at as f64 + 1.5), sum)
         });
         std::iter::once(first).chain(pairs)
@@ -143,6 +135,7 @@ pub struct LogHistogram {
     /// Covers the steps up to the longest recorded duration.
     counts: Vec<u64>,
 }
+merge_fields!(LogHistogram { counts });
 
 /// The longest duration of each step in nanoseconds, up to three years; the last step also counts all longer ones.
 /// The values are ends of buckets of [`Resolution::Fine`], so both histograms give the same counts.
@@ -164,14 +157,6 @@ impl LogHistogram {
     /// Whether the number of steps is valid.
     pub(super) fn fits(&self) -> bool {
         self.counts.len() <= STEPS.bounds.len()
-    }
-
-    /// Adds other counts.
-    pub fn merge(&mut self, other: &LogHistogram) {
-        if other.counts.len() > self.counts.len() {
-            self.counts.resize(other.counts.len(), 0);
-        }
-        self.counts.iter_mut().zip(&other.counts).for_each(|(own, other)| *own += other);
     }
 
     /// The number of recorded durations.

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::merge_fields;
+
 /// Counts of one namespace in the caches of one tier at one location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct BoundedCacheTally {
@@ -16,20 +18,12 @@ pub struct BoundedCacheTally {
     /// Bytes of the values of the entries.
     pub bytes: u64,
 }
+merge_fields!(BoundedCacheTally { asked_bytes, hit_bytes, evictions, entries, bytes });
 
 impl BoundedCacheTally {
     /// Counts a measured request for this many bytes.
     pub fn count(&mut self, bytes: u64, is_hit: bool) {
         self.asked_bytes += bytes;
         self.hit_bytes += if is_hit { bytes } else { 0 };
-    }
-
-    /// Adds other counts.
-    pub fn merge(&mut self, other: &BoundedCacheTally) {
-        self.asked_bytes += other.asked_bytes;
-        self.hit_bytes += other.hit_bytes;
-        self.evictions += other.evictions;
-        self.entries += other.entries;
-        self.bytes += other.bytes;
     }
 }

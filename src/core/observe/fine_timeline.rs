@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::{Span, Time, nanos};
 
 use super::timeline::SLICES;
+use super::{Merge, merge_fields};
 
 /// Short slices of the time from the start of a trial to its horizon: ten per slice of the
 /// [`Timeline`](super::Timeline).
@@ -17,6 +18,7 @@ pub struct FineTimeline {
     short: Span,
     buckets: Vec<Bucket>,
 }
+merge_fields!(FineTimeline { buckets, .. });
 
 /// Operations that began in one slice.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -41,6 +43,11 @@ pub struct Bucket {
     pub waited: u64,
     /// Read requests sent to the replicas in this slice.
     pub origin: u64,
+}
+merge_fields! {
+    Bucket {
+        answered, failed, failed_reads, failed_writes, answered_reads, written, reads, stale, waited, origin
+    }
 }
 
 /// An active period of a fault.
@@ -93,33 +100,12 @@ impl FineTimeline {
         let mut sum = Bucket::default();
         self.buckets[index * FineTimeline::BUCKETS_PER_SLICE..][..FineTimeline::BUCKETS_PER_SLICE]
             .iter()
-            .for_each(|bucket| sum.add(bucket));
+            .for_each(|bucket| sum.merge(bucket));
         sum
     }
 
     /// Whether the slices match those of another trial.
     pub(super) fn fits(&self, other: &FineTimeline) -> bool {
         (self.long, self.short, self.buckets.len()) == (other.long, other.short, other.buckets.len())
-    }
-
-    /// Adds the measurements of another part of the same trial.
-    pub(super) fn merge(&mut self, other: &FineTimeline) {
-        self.buckets.iter_mut().zip(&other.buckets).for_each(|(own, other)| own.add(other));
-    }
-}
-
-impl Bucket {
-    /// Adds the counts of another slice.
-    pub fn add(&mut self, other: &Bucket) {
-        self.answered += other.answered;
-        self.failed += other.failed;
-        self.failed_reads += other.failed_reads;
-        self.failed_writes += other.failed_writes;
-        self.answered_reads += other.answered_reads;
-        self.written += other.written;
-        self.reads += other.reads;
-        self.stale += other.stale;
-        self.waited += other.waited;
-        self.origin += other.origin;
     }
 }

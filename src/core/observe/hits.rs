@@ -7,7 +7,6 @@ use crate::truth::{Cause, Verdict};
 use super::{AnswerKind, Fraction, Judged, NamespaceTally};
 
 /// Counts reads at one location that its edge cache answers immediately, in order of time.
-#[derive(Debug)]
 pub struct HitTally<'a> {
     tally: &'a mut NamespaceTally,
     location: LocationIx,

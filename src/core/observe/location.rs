@@ -8,7 +8,7 @@ use crate::stats::{Distribution, Resolution};
 use crate::truth::{Cause, Verdict};
 
 use super::timeline::SLICES;
-use super::{AgeBins, Fraction, LocationSlice, LogHistogram, SessionTally};
+use super::{AgeBins, Fraction, LocationSlice, LogHistogram, Merge, SessionTally, merge_fields};
 
 /// Counts of operations and of their requests through the cache tiers.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -52,7 +52,7 @@ pub struct LocationTally {
 const MAX_VERSIONS_BEHIND: usize = 100;
 
 /// Results of the operations of one kind.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct OpTally {
     /// Time from the intended start to the answer in nanoseconds. Immediate answers are added at the end of a trial.
     pub latency: Distribution,
@@ -82,6 +82,7 @@ pub struct Judged {
     /// Sum of the times overdue in nanoseconds.
     pub overdue: u128,
 }
+merge_fields!(Judged { reads, stale, ahead, behind, overdue });
 
 /// Committed updates.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -93,6 +94,7 @@ pub struct UpdateTally {
     /// Updates overwritten by an update that had not read them.
     pub overwritten: u64,
 }
+merge_fields!(UpdateTally { committed, blind, overwritten });
 
 /// Keys of lists, compared with what a read at the same location would have returned. [`OpTally::judged`] counts all
 /// keys.
@@ -103,6 +105,7 @@ pub struct ListTally {
     /// The list had an older version.
     pub older: u64,
 }
+merge_fields!(ListTally { newer, older });
 
 /// Requests that reached a cache tier.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -114,6 +117,7 @@ pub struct TierTally {
     /// Requests coalesced with a fetch in progress.
     pub coalesced: u64,
 }
+merge_fields!(TierTally { requests, hits, coalesced });
 
 impl OpTally {
     /// Number of operations that started: answered and failed ones.
@@ -125,14 +129,7 @@ impl OpTally {
 impl LocationTally {
     /// Creates empty counts with latencies at this resolution.
     pub fn new(resolution: Resolution) -> LocationTally {
-        let op = OpTally {
-            latency: Distribution::new(resolution),
-            at_once: 0,
-            retries: 0,
-            hedges: 0,
-            failed: [0; Failure::ALL.len()],
-            judged: Judged::default(),
-        };
+        let op = OpTally { latency: Distribution::new(resolution), ..OpTally::default() };
         LocationTally {
             ops: std::array::from_fn(|_| op.clone()),
             local: TierTally::default(),
@@ -192,17 +189,12 @@ impl LocationTally {
     /// Counts a stale read.
     pub(super) fn stale(&mut self, verdict: Verdict, cause: Cause, invoked: Time) {
         self.causes[cause as usize] += 1;
-        self.missed(verdict.behind as usize, 1);
-        self.overdue.record_times(verdict.overdue(invoked), 1);
-    }
-
-    /// Counts stale reads that missed this many versions.
-    pub(super) fn missed(&mut self, versions: usize, reads: u64) {
-        let versions = versions.min(MAX_VERSIONS_BEHIND);
+        let versions = (verdict.behind as usize).min(MAX_VERSIONS_BEHIND);
         if versions >= self.missed.len() {
             self.missed.resize(versions + 1, 0);
         }
-        self.missed[versions] += reads;
+        self.missed[versions] += 1;
+        self.overdue.record_times(verdict.overdue(invoked), 1);
     }
 
     /// Counts a completed probe from this location. `delay` is the index of its delay after the commit.
@@ -242,36 +234,32 @@ impl LocationTally {
     pub(super) fn hits(&mut self, kind: OpKind, judged: Judged) {
         self.edge.requests += judged.reads;
         self.edge.hits += judged.reads;
-        self.ops[kind as usize].judged.merge(judged);
+        self.ops[kind as usize].judged.merge(&judged);
     }
 
     /// Adds the counts of another location, except latencies and propagation: the totals have a finer resolution for
     /// these.
     pub fn add_counts(&mut self, other: &LocationTally) {
         for (own, other) in self.ops.iter_mut().zip(&other.ops) {
-            own.judged.merge(other.judged);
+            own.judged.merge(&other.judged);
             own.retries += other.retries;
             own.hedges += other.hedges;
-            own.failed.iter_mut().zip(other.failed).for_each(|(own, other)| *own += other);
+            own.failed.merge(&other.failed);
         }
-        self.local.merge(other.local);
-        self.edge.merge(other.edge);
-        self.upper.merge(other.upper);
-        self.updates.merge(other.updates);
-        self.lists.merge(other.lists);
+        self.local.merge(&other.local);
+        self.edge.merge(&other.edge);
+        self.upper.merge(&other.upper);
+        self.updates.merge(&other.updates);
+        self.lists.merge(&other.lists);
         self.origin_requests += other.origin_requests;
         self.origin_bytes += other.origin_bytes;
-        self.sessions.merge(other.sessions);
-        add(&mut self.causes, &other.causes);
-        self.missed.resize(self.missed.len().max(other.missed.len()), 0);
-        add(&mut self.missed, &other.missed);
+        self.sessions.merge(&other.sessions);
+        self.causes.merge(&other.causes);
+        self.missed.merge(&other.missed);
         self.overdue.merge(&other.overdue);
         self.by_age.merge(&other.by_age);
-        self.probes.resize(self.probes.len().max(other.probes.len()), Default::default());
-        for (own, other) in self.probes.iter_mut().flatten().zip(other.probes.iter().flatten()) {
-            own.merge(*other);
-        }
-        self.timeline.iter_mut().zip(other.timeline).for_each(|(own, other)| own.merge(other));
+        self.probes.merge(&other.probes);
+        self.timeline.merge(&other.timeline);
     }
 
     /// Whether the dimensions are valid for latencies of this resolution.
@@ -281,20 +269,20 @@ impl LocationTally {
             && self.overdue.fits()
             && self.propagation.fits()
     }
+}
 
-    /// Adds all measurements of the same location.
-    pub fn merge(&mut self, other: &LocationTally) {
+impl Merge for LocationTally {
+    fn merge(&mut self, other: &LocationTally) {
         self.add_counts(other);
-        for (own, other) in self.ops.iter_mut().zip(&other.ops) {
-            own.latency.merge(&other.latency);
-        }
+        self.ops.iter_mut().zip(&other.ops).for_each(|(own, other)| own.latency.merge(&other.latency));
         self.propagation.merge(&other.propagation);
     }
 }
 
-/// Adds counts element by element.
-pub(super) fn add(own: &mut [u64], other: &[u64]) {
-    own.iter_mut().zip(other).for_each(|(own, other)| *own += other);
+impl Default for LocationTally {
+    fn default() -> LocationTally {
+        LocationTally::new(Resolution::Fine)
+    }
 }
 
 impl Judged {
@@ -308,38 +296,9 @@ impl Judged {
             self.overdue += u128::from(verdict.overdue(invoked).as_nanos());
         }
     }
-
-    fn merge(&mut self, other: Judged) {
-        self.reads += other.reads;
-        self.stale += other.stale;
-        self.ahead += other.ahead;
-        self.behind += other.behind;
-        self.overdue += other.overdue;
-    }
-}
-
-impl UpdateTally {
-    fn merge(&mut self, other: UpdateTally) {
-        self.committed += other.committed;
-        self.blind += other.blind;
-        self.overwritten += other.overwritten;
-    }
-}
-
-impl ListTally {
-    fn merge(&mut self, other: ListTally) {
-        self.newer += other.newer;
-        self.older += other.older;
-    }
 }
 
 impl TierTally {
-    fn merge(&mut self, other: TierTally) {
-        self.requests += other.requests;
-        self.hits += other.hits;
-        self.coalesced += other.coalesced;
-    }
-
     /// Counts a request: a hit, a request coalesced with a fetch in progress, or neither.
     pub fn count(&mut self, hit: bool, coalesced: bool) {
         self.requests += 1;

@@ -6,6 +6,7 @@ mod capacity;
 mod fine_timeline;
 mod hits;
 mod location;
+mod merge;
 mod namespace;
 mod sessions;
 mod siblings;
@@ -20,6 +21,8 @@ pub use capacity::BoundedCacheTally;
 pub use fine_timeline::{Bucket, FaultPeriod, FineTimeline};
 pub use hits::HitTally;
 pub use location::{Judged, LocationTally, OpTally, TierTally, UpdateTally};
+pub use merge::Merge;
+use merge::merge_fields;
 pub use namespace::{NamespaceTally, ReadOutcome};
 pub use sessions::{GuaranteeTally, SessionTally, SessionTimes};
 pub use siblings::SiblingTally;
@@ -73,6 +76,6 @@ impl Observations {
         if self.sites.is_empty() {
             self.sites = other.sites;
         }
-        self.namespaces.iter_mut().zip(&other.namespaces).for_each(|(own, other)| own.merge(other));
+        self.namespaces.merge(&other.namespaces);
     }
 }

@@ -9,15 +9,14 @@ use crate::model::workload::OpKind;
 use crate::stats::{Distribution, Resolution};
 use crate::truth::{Cause, Source, UpdateConflict, Verdict};
 
-use super::location::add;
 use super::visibility::{Propagation, Thresholds};
 use super::{
     AnswerTally, BoundedCacheTally, FineTimeline, Fraction, LocationTally, SessionTimes, SiblingTally,
-    SpreadSample, SpreadWrite, Timeline,
+    SpreadSample, SpreadWrite, Timeline, merge_fields,
 };
 
 /// All measurements of one namespace in one trial.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct NamespaceTally {
     /// Totals over all locations. Latencies have a finer resolution here than per location.
     pub all: LocationTally,
@@ -62,6 +61,13 @@ pub struct NamespaceTally {
     /// Counts in short slices of time; present if the case has faults.
     pub fine_timeline: Option<Box<FineTimeline>>,
 }
+merge_fields! {
+    NamespaceTally {
+        all, locations, overdue, answers, session_times, thresholds, propagation, spread, timeline, commits,
+        outranked, lost_writes, siblings, updates_kept, purges, bounded_caches, answered_bytes, written_bytes,
+        further_units, stored_bytes, fine_timeline
+    }
+}
 
 /// The result of a completed read.
 #[derive(Clone, Copy, Debug)]
@@ -89,35 +95,7 @@ impl NamespaceTally {
         used.for_each(|location| {
             locations[location.index()] = Some(Box::new(LocationTally::new(Resolution::Coarse)))
         });
-        let fine = || Distribution::new(Resolution::Fine);
-        NamespaceTally {
-            all: LocationTally::new(Resolution::Fine),
-            locations,
-            overdue: fine(),
-            answers: AnswerTally::default(),
-            session_times: SessionTimes::default(),
-            thresholds: Thresholds { at_once: 0, later: fine(), within: Vec::new() },
-            propagation: Propagation {
-                locations: fine(),
-                shares: [fine(), fine(), fine(), fine()],
-                writes: 0,
-                unfinished: 0,
-            },
-            spread: SpreadSample::default(),
-            timeline: Timeline::new(horizon),
-            commits: 0,
-            outranked: Fraction::default(),
-            lost_writes: 0,
-            siblings: Default::default(),
-            updates_kept: (0, 0),
-            purges: [0; 2],
-            bounded_caches: Default::default(),
-            answered_bytes: 0,
-            written_bytes: 0,
-            further_units: [0; 3],
-            stored_bytes: 0,
-            fine_timeline: None,
-        }
+        NamespaceTally { locations, timeline: Timeline::new(horizon), ..NamespaceTally::default() }
     }
 
     /// Also counts in short slices of time.
@@ -338,42 +316,6 @@ impl NamespaceTally {
             && self.timeline.fits(&other.timeline)
             && self.bounded_caches.iter().all(|caches| caches.len() <= locations)
             && fine_timelines_fit
-    }
-
-    /// Adds the measurements of another part of the same trial.
-    pub fn merge(&mut self, other: &NamespaceTally) {
-        self.all.merge(&other.all);
-        for (own, other) in self.locations.iter_mut().zip(&other.locations) {
-            match (own, other) {
-                (Some(own), Some(other)) => own.merge(other),
-                (own, other) => *own = own.take().or_else(|| other.clone()),
-            }
-        }
-        self.overdue.merge(&other.overdue);
-        self.answers.merge(other.answers);
-        self.session_times.merge(&other.session_times);
-        self.thresholds.merge(&other.thresholds);
-        self.propagation.merge(&other.propagation);
-        self.spread.merge(&other.spread);
-        self.timeline.merge(&other.timeline);
-        self.commits += other.commits;
-        self.outranked.merge(other.outranked);
-        self.lost_writes += other.lost_writes;
-        self.siblings.iter_mut().zip(other.siblings).for_each(|(own, other)| own.merge(other));
-        self.updates_kept.0 += other.updates_kept.0;
-        self.updates_kept.1 += other.updates_kept.1;
-        add(&mut self.purges, &other.purges);
-        for (own, other) in self.bounded_caches.iter_mut().zip(&other.bounded_caches) {
-            own.resize(own.len().max(other.len()), BoundedCacheTally::default());
-            own.iter_mut().zip(other).for_each(|(own, other)| own.merge(other));
-        }
-        self.answered_bytes += other.answered_bytes;
-        self.written_bytes += other.written_bytes;
-        add(&mut self.further_units, &other.further_units);
-        self.stored_bytes += other.stored_bytes;
-        if let (Some(own), Some(other)) = (&mut self.fine_timeline, &other.fine_timeline) {
-            own.merge(other);
-        }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Fraction;
+use super::{Fraction, merge_fields};
 use crate::stats::{Distribution, Resolution};
 use crate::truth::{Guarantee, ViolatedGuarantees};
 
@@ -16,15 +16,17 @@ pub struct SessionTally {
     /// Read-backs that returned an older value than the user had written, and all read-backs.
     pub read_backs: Fraction,
 }
+merge_fields!(SessionTally { reads, writes, read_backs });
 
 /// Times in sessions, in nanoseconds.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct SessionTimes {
     /// For each stale read-back: the time from the answer to the write until its location returned it.
     pub read_back_lag: Distribution,
     /// The size of the step back in time of each monotonic-read violation.
     pub step_back: Distribution,
 }
+merge_fields!(SessionTimes { read_back_lag, step_back });
 
 /// Operations of one kind.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -34,6 +36,7 @@ pub struct GuaranteeTally {
     /// Operations that violated each guarantee, in the order of [`Guarantee::ALL`].
     pub broken: [u64; Guarantee::ALL.len()],
 }
+merge_fields!(GuaranteeTally { judged, broken });
 
 impl SessionTally {
     /// Counts an operation that was checked against some guarantees.
@@ -44,36 +47,11 @@ impl SessionTally {
             tally.broken[guarantee as usize] += u64::from(violated.contains(guarantee));
         }
     }
-
-    pub(super) fn merge(&mut self, other: SessionTally) {
-        self.reads.merge(other.reads);
-        self.writes.merge(other.writes);
-        self.read_backs.merge(other.read_backs);
-    }
-}
-
-impl Default for SessionTimes {
-    fn default() -> SessionTimes {
-        let none = || Distribution::new(Resolution::Fine);
-        SessionTimes { read_back_lag: none(), step_back: none() }
-    }
 }
 
 impl SessionTimes {
     /// Whether the dimensions are valid.
     pub(super) fn fits(&self) -> bool {
         [&self.read_back_lag, &self.step_back].into_iter().all(|times| times.fits(Resolution::Fine))
-    }
-
-    pub(super) fn merge(&mut self, other: &SessionTimes) {
-        self.read_back_lag.merge(&other.read_back_lag);
-        self.step_back.merge(&other.step_back);
-    }
-}
-
-impl GuaranteeTally {
-    fn merge(&mut self, other: GuaranteeTally) {
-        self.judged.iter_mut().zip(other.judged).for_each(|(own, other)| *own += other);
-        self.broken.iter_mut().zip(other.broken).for_each(|(own, other)| *own += other);
     }
 }

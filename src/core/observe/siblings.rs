@@ -23,8 +23,10 @@ impl SiblingTally {
         self.returned += u64::from(returned);
         self.most = self.most.max(returned);
     }
+}
 
-    pub(super) fn merge(&mut self, other: SiblingTally) {
+impl super::Merge for SiblingTally {
+    fn merge(&mut self, other: &SiblingTally) {
         self.reads += other.reads;
         self.several += other.several;
         self.returned += other.returned;

@@ -49,11 +49,6 @@ impl SpreadSample {
         self.writes.iter().all(|write| write.from.index() < locations)
     }
 
-    /// Adds the writes of another part of the same trial.
-    pub(super) fn merge(&mut self, other: &SpreadSample) {
-        other.writes.iter().for_each(|write| self.insert(write.clone()));
-    }
-
     /// The writes sorted by the time from the commit until all locations served them.
     pub fn by_time_taken(&self) -> Vec<&SpreadWrite> {
         let mut writes: Vec<&SpreadWrite> = self.writes.iter().collect();
@@ -62,10 +57,17 @@ impl SpreadSample {
     }
 }
 
+impl super::Merge for SpreadSample {
+    fn merge(&mut self, other: &SpreadSample) {
+        other.writes.iter().for_each(|write| self.insert(write.clone()));
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::base::Span;
+    use crate::observe::Merge;
 
     fn write(order: u64) -> SpreadWrite {
         let at = |seconds: u64| Time::ZERO + Span::from_nanos(seconds * 1_000_000_000);

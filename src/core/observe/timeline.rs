@@ -5,16 +5,17 @@ use serde::{Deserialize, Serialize};
 use crate::base::{Span, Time, nanos};
 use crate::stats::{Distribution, Resolution};
 
-use super::Fraction;
+use super::{Fraction, Merge, merge_fields};
 
 /// Equal slices of the time from the start of a trial to its horizon.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Timeline {
     #[serde(with = "nanos")]
     slice: Span,
     slices_per_nanosecond: f64,
     slices: Vec<Slice>,
 }
+merge_fields!(Timeline { slices, .. });
 
 /// Operations that began in one slice of time, over all locations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -28,6 +29,7 @@ pub struct Slice {
     /// Read requests sent to the replicas in this slice.
     pub origin: u64,
 }
+merge_fields!(Slice { latency, writes, failed, origin });
 
 /// Reads that began in one slice of time at one location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -39,6 +41,7 @@ pub struct LocationSlice {
     /// Sum of the latencies of all reads in nanoseconds.
     pub waited: u128,
 }
+merge_fields!(LocationSlice { stale, edge, waited });
 
 /// Number of slices per trial.
 pub(super) const SLICES: usize = 60;
@@ -46,15 +49,8 @@ pub(super) const SLICES: usize = 60;
 impl LocationSlice {
     /// Counts reads that the edge cache answered immediately.
     pub(super) fn hits(&mut self, reads: Fraction) {
-        self.edge.merge(Fraction { hits: reads.of, of: reads.of });
-        self.stale.merge(reads);
-    }
-
-    /// Adds other counts.
-    pub fn merge(&mut self, other: LocationSlice) {
-        self.stale.merge(other.stale);
-        self.edge.merge(other.edge);
-        self.waited += other.waited;
+        self.edge.merge(&Fraction { hits: reads.of, of: reads.of });
+        self.stale.merge(&reads);
     }
 }
 
@@ -124,16 +120,6 @@ impl Timeline {
         self.slice == other.slice
             && self.slices.len() == other.slices.len()
             && self.slices.iter().all(|slice| slice.latency.fits(Resolution::Coarse))
-    }
-
-    /// Adds the measurements of another part of the same trial.
-    pub fn merge(&mut self, other: &Timeline) {
-        for (own, other) in self.slices.iter_mut().zip(&other.slices) {
-            own.latency.merge(&other.latency);
-            own.writes += other.writes;
-            own.failed += other.failed;
-            own.origin += other.origin;
-        }
     }
 
     /// The slices in order, each with its start and end in seconds.

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::location::add;
+use super::merge_fields;
 use crate::base::Span;
 use crate::stats::Distribution;
 
@@ -10,7 +10,7 @@ use crate::stats::Distribution;
 pub const PROPAGATION_SHARES: [f64; 4] = [0.5, 0.9, 0.99, 1.0];
 
 /// Distribution of the time after a commit from which a random read is fresh.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Thresholds {
     /// Reads that are fresh immediately after the commit.
     pub at_once: u64,
@@ -20,9 +20,10 @@ pub struct Thresholds {
     /// there.
     pub(super) within: Vec<u64>,
 }
+merge_fields!(Thresholds { at_once, later, within });
 
 /// Time until locations serve the sampled writes.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Propagation {
     /// Time from the commit until a location serves the write, in nanoseconds, over all writes and locations.
     pub locations: Distribution,
@@ -33,6 +34,7 @@ pub struct Propagation {
     /// Sampled writes that had not reached all locations at the end of the trial. The distributions exclude them.
     pub unfinished: u64,
 }
+merge_fields!(Propagation { locations, shares, writes, unfinished });
 
 impl Thresholds {
     /// Counts one random read. `delays` must be the same in each call.
@@ -53,13 +55,6 @@ impl Thresholds {
         self.within.get(delay).copied().unwrap_or(0)
     }
 
-    pub(super) fn merge(&mut self, other: &Thresholds) {
-        self.at_once += other.at_once;
-        self.later.merge(&other.later);
-        self.within.resize(self.within.len().max(other.within.len()), 0);
-        add(&mut self.within, &other.within);
-    }
-
     /// All random reads; those that are fresh immediately count as zero.
     pub fn all(&self) -> Distribution {
         let mut all = self.later.clone();
@@ -69,13 +64,6 @@ impl Thresholds {
 }
 
 impl Propagation {
-    pub(super) fn merge(&mut self, other: &Propagation) {
-        self.locations.merge(&other.locations);
-        self.shares.iter_mut().zip(&other.shares).for_each(|(own, other)| own.merge(other));
-        self.writes += other.writes;
-        self.unfinished += other.unfinished;
-    }
-
     /// Counts a write that reached all locations, with the time from the commit to each location.
     pub(super) fn spread(&mut self, mut until: Vec<Span>) {
         until.sort_unstable();

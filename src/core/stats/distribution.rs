@@ -14,6 +14,12 @@ pub struct Distribution {
     max: u64,
 }
 
+impl Default for Distribution {
+    fn default() -> Distribution {
+        Distribution::new(Resolution::Fine)
+    }
+}
+
 /// Greater values are recorded as this value: 2^62 ns.
 const HIGHEST: u64 = 1 << 62;
 

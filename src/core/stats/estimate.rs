@@ -20,6 +20,14 @@ pub struct Estimate {
     pub n: u64,
 }
 
+impl Estimate {
+    /// The same estimate in a unit of this size.
+    pub fn in_unit(self, size: f64) -> Estimate {
+        let interval = self.interval.map(|(lo, hi)| (lo / size, hi / size));
+        Estimate { value: self.value / size, interval, ..self }
+    }
+}
+
 /// An estimate with its variation per trial, as needed to compare it with another estimate of the same trials.
 #[derive(Clone, PartialEq, Debug)]
 pub struct SampledEstimate {
@@ -95,11 +103,7 @@ impl SampledEstimate {
             "these have one unit only"
         );
         SampledEstimate {
-            estimate: Estimate {
-                value: estimate.value / size,
-                interval: estimate.interval.map(|(lo, hi)| (lo / size, hi / size)),
-                ..estimate
-            },
+            estimate: estimate.in_unit(size),
             variation: TrialVariation {
                 deviations: convert(variation.deviations),
                 control: convert(variation.control),

@@ -6,7 +6,6 @@ use super::history::{self, Commit, PENDING, UNWRITTEN, Verdict};
 use crate::base::{KeyId, Time};
 
 /// Commit times of all writes so far, by key.
-#[derive(Debug)]
 pub struct CausalLedger {
     replicas: usize,
     /// For each key the position of its history, from 1; 0 if the key was never written.

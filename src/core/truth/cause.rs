@@ -22,62 +22,34 @@ pub enum Source {
 
 const _: () = assert!(size_of::<Source>() == 1);
 
-/// Why a read was stale.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Cause {
-    /// The edge cache held a value that was overwritten after it was fetched.
-    EdgeCache,
-    /// The upper cache held a value that was overwritten after it was fetched.
-    UpperCache,
-    /// A cache held "not found" after the key was written.
-    NegativeEntry,
-    /// A cache served an expired value while refreshing it.
-    Revalidating,
-    /// The read was coalesced with a fetch that had read the replica before the overwrite.
-    Coalesced,
-    /// The replicas that answered had not yet received the write.
-    ReplicaBehind,
-    /// A cache served an expired value because the fetch failed.
-    StaleIfError,
-    /// The local cache held a value that was overwritten after it was stored there.
-    LocalCache,
-    /// No replica had the write any more, because a fault had destroyed the disk with it.
-    LostWrite,
-    /// The stream of changes had not yet brought the write from the namespace in which it was committed.
-    ChangeStream,
+crate::named! {
+    /// Why a read was stale.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+    pub enum Cause {
+        /// The edge cache held a value that was overwritten after it was fetched.
+        EdgeCache = "edge_cache",
+        /// The upper cache held a value that was overwritten after it was fetched.
+        UpperCache = "upper_cache",
+        /// A cache held "not found" after the key was written.
+        NegativeEntry = "negative_entry",
+        /// A cache served an expired value while refreshing it.
+        Revalidating = "revalidating",
+        /// The read was coalesced with a fetch that had read the replica before the overwrite.
+        Coalesced = "coalesced",
+        /// The replicas that answered had not yet received the write.
+        ReplicaBehind = "replica_behind",
+        /// A cache served an expired value because the fetch failed.
+        StaleIfError = "last_resort",
+        /// The local cache held a value that was overwritten after it was stored there.
+        LocalCache = "local_cache",
+        /// No replica had the write any more, because a fault had destroyed the disk with it.
+        LostWrite = "lost_write",
+        /// The stream of changes had not yet brought the write from the namespace in which it was committed.
+        ChangeStream = "change_stream",
+    }
 }
 
 impl Cause {
-    /// All causes, in the order of tables.
-    pub const ALL: [Cause; 10] = [
-        Cause::EdgeCache,
-        Cause::UpperCache,
-        Cause::NegativeEntry,
-        Cause::Revalidating,
-        Cause::Coalesced,
-        Cause::ReplicaBehind,
-        Cause::StaleIfError,
-        Cause::LocalCache,
-        Cause::LostWrite,
-        Cause::ChangeStream,
-    ];
-
-    /// The name in tables.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Cause::EdgeCache => "edge_cache",
-            Cause::UpperCache => "upper_cache",
-            Cause::NegativeEntry => "negative_entry",
-            Cause::Revalidating => "revalidating",
-            Cause::Coalesced => "coalesced",
-            Cause::ReplicaBehind => "replica_behind",
-            Cause::StaleIfError => "last_resort",
-            Cause::LocalCache => "local_cache",
-            Cause::LostWrite => "lost_write",
-            Cause::ChangeStream => "change_stream",
-        }
-    }
-
     /// A short description for reports.
     pub const fn description(self) -> &'static str {
         match self {

@@ -1,35 +1,17 @@
 //! Session guarantees, and which of them an operation violated.
 
-/// A session guarantee.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Guarantee {
-    /// Reads return the client's own writes or newer versions.
-    ReadYourWrites,
-    /// Reads return nothing older than earlier reads of the client.
-    MonotonicReads,
-    /// Every reader sees the client's writes in their order.
-    MonotonicWrites,
-    /// Readers that see the client's write also see what it had read before.
-    WritesFollowReads,
-}
-
-impl Guarantee {
-    /// All guarantees, in the order of tables.
-    pub const ALL: [Guarantee; 4] = [
-        Guarantee::ReadYourWrites,
-        Guarantee::MonotonicReads,
-        Guarantee::MonotonicWrites,
-        Guarantee::WritesFollowReads,
-    ];
-
-    /// The name in tables.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Guarantee::ReadYourWrites => "read_your_writes",
-            Guarantee::MonotonicReads => "monotonic_reads",
-            Guarantee::MonotonicWrites => "monotonic_writes",
-            Guarantee::WritesFollowReads => "writes_follow_reads",
-        }
+crate::named! {
+    /// A session guarantee.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+    pub enum Guarantee {
+        /// Reads return the client's own writes or newer versions.
+        ReadYourWrites = "read_your_writes",
+        /// Reads return nothing older than earlier reads of the client.
+        MonotonicReads = "monotonic_reads",
+        /// Every reader sees the client's writes in their order.
+        MonotonicWrites = "monotonic_writes",
+        /// Readers that see the client's write also see what it had read before.
+        WritesFollowReads = "writes_follow_reads",
     }
 }
 

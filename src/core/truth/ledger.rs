@@ -4,7 +4,6 @@ use super::history::{self, Commit, PENDING, UNWRITTEN, Verdict};
 use crate::base::{KeyId, Time, Version};
 
 /// Commit times of all versions of all keys so far.
-#[derive(Debug)]
 pub struct Ledger {
     /// For each key the position of its history, from 1; 0 if the key was never written.
     history_positions: Vec<u32>,
@@ -81,8 +80,7 @@ impl Ledger {
     /// Whether a version has committed. The initial version always has.
     #[inline]
     pub fn has_committed(&self, key: KeyId, version: Version) -> bool {
-        let Some(position) = self.history_positions[key.index()].checked_sub(1) else { return true };
-        let history = &self.histories[position as usize];
+        let Some(history) = self.written(key) else { return true };
         match history.count_up_to(version) {
             0 => true,
             count => count == history.newest || history.commits[count - 1].at != Time::NEVER,
@@ -91,13 +89,7 @@ impl Ledger {
 
     /// Whether a later version than `version` has already committed.
     pub fn is_outranked(&self, key: KeyId, version: Version) -> bool {
-        match self.history_positions[key.index()] {
-            0 => false,
-            position => {
-                let history = &self.histories[position as usize - 1];
-                history.newest > history.count_up_to(version)
-            }
-        }
+        self.written(key).is_some_and(|history| history.newest > history.count_up_to(version))
     }
 
     fn history(&mut self, key: KeyId) -> &mut KeyHistory {
@@ -107,6 +99,13 @@ impl Ledger {
             *position = self.histories.len() as u32;
         }
         &mut self.histories[*position as usize - 1]
+    }
+
+    /// `None` if the key has not been written.
+    #[inline]
+    fn written(&self, key: KeyId) -> Option<&KeyHistory> {
+        let position = self.history_positions[key.index()].checked_sub(1)?;
+        Some(&self.histories[position as usize])
     }
 
     /// Commits an issued version. `now` must not be earlier than previous commits.
@@ -122,8 +121,7 @@ impl Ledger {
 
     /// The number of versions after the first and up to the second one that committed at `since` or later.
     pub fn count_commits(&self, key: KeyId, (after, up_to): (Version, Version), since: Time) -> u64 {
-        let Some(position) = self.history_positions[key.index()].checked_sub(1) else { return 0 };
-        let history = &self.histories[position as usize];
+        let Some(history) = self.written(key) else { return 0 };
         let versions = &history.commits[history.count_up_to(after)..history.count_up_to(up_to)];
         versions.iter().filter(|commit| commit.at >= since && commit.at != Time::NEVER).count() as u64
     }
@@ -131,18 +129,12 @@ impl Ledger {
     /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`, which must not be later than
     /// the latest commit.
     pub fn judge(&self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
-        match self.history_positions[key.index()] {
-            0 => UNWRITTEN,
-            position => self.histories[position as usize - 1].judge(version, invoked, now),
-        }
+        self.written(key).map_or(UNWRITTEN, |history| history.judge(version, invoked, now))
     }
 
     /// The commits of a key in the order of versions; empty if it was never written.
     pub(super) fn commits(&self, key: KeyId) -> &[Commit] {
-        match self.history_positions[key.index()] {
-            0 => &[],
-            position => &self.histories[position as usize - 1].commits,
-        }
+        self.written(key).map_or(&[], |history| &history.commits)
     }
 
     /// The number of keys.

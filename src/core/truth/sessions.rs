@@ -205,7 +205,6 @@ fn check_own_steps(
 }
 
 /// The last write of each other session that a client has seen.
-#[derive(Debug)]
 struct SeenWrites {
     /// Position by session, from 1; 0 if no write was seen.
     last_seen: Vec<u32>,

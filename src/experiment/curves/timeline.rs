@@ -2,7 +2,7 @@
 
 use super::TimelinePoint;
 use crate::effective_sample::EffectiveSample;
-use edgelag_core::observe::{Fraction, LocationSlice, LocationTally, NamespaceTally, Slice, Timeline};
+use edgelag_core::observe::{Fraction, LocationSlice, LocationTally, Merge, NamespaceTally, Slice, Timeline};
 use edgelag_core::stats::{Distribution, Estimate, quantiles, ratio};
 
 /// A metric, its unit and its value. Single locations have read metrics only.
@@ -56,7 +56,7 @@ pub(super) fn of_location(
         let merged = |tally: &&LocationTally| {
             let mut sum = LocationSlice::default();
             let slices = tally.timeline.iter().skip(at * SLICES_PER_INTERVAL).take(bounds.len());
-            slices.for_each(|&slice| sum.merge(slice));
+            slices.for_each(|slice| sum.merge(slice));
             sum
         };
         let reads: Vec<LocationSlice> = tallies.iter().map(merged).collect();
@@ -97,9 +97,5 @@ fn read_metrics(slices: &[LocationSlice], sample: &EffectiveSample) -> [MetricEs
 
 fn p99(slices: &[&Slice]) -> Option<Estimate> {
     let latencies: Vec<&Distribution> = slices.iter().map(|slice| &slice.latency).collect();
-    quantiles(&latencies, &[0.99]).first().map(|nanos| Estimate {
-        value: nanos.value / 1e9,
-        interval: nanos.interval.map(|(lo, hi)| (lo / 1e9, hi / 1e9)),
-        ..*nanos
-    })
+    quantiles(&latencies, &[0.99]).first().map(|nanos| nanos.in_unit(1e9))
 }

@@ -2,9 +2,9 @@
 
 use serde::Serialize;
 
-use crate::fault_intervals::{affecting_faults, fault_label};
-use edgelag_core::base::{LocationIx, NamespaceIx, Time};
-use edgelag_core::case::{Case, Namespace};
+use crate::fault_intervals::{affecting_faults, fault_label, fault_locations};
+use edgelag_core::base::{NamespaceIx, Time};
+use edgelag_core::case::Case;
 use edgelag_core::model::faults::{Fault, FaultEffect};
 use edgelag_core::observe::FaultPeriod;
 
@@ -38,28 +38,13 @@ pub(super) fn faults(
         (from_ns < until.signed_nanos() && until_ns > from.signed_nanos()).then(|| RecordedFault {
             label: fault_label(case, fault, namespace),
             is_outage: matches!(fault.effect, FaultEffect::Site { .. }),
-            locations: locations(&fault.effect, namespace).into_iter().map(|location| location.0).collect(),
+            locations: fault_locations(&fault.effect, namespace)
+                .into_iter()
+                .map(|location| location.0)
+                .collect(),
             from_ns,
             until_ns,
         })
     });
     recorded.collect()
-}
-
-fn locations(effect: &FaultEffect, namespace: &Namespace) -> Vec<LocationIx> {
-    match effect {
-        FaultEffect::Link { ends, .. } => {
-            let end = [&ends.from, &ends.to].into_iter().find(|end| end.contains(&false));
-            let at = end.into_iter().flatten().enumerate().filter(|(_, is_in)| **is_in);
-            at.map(|(at, _)| LocationIx::from_position(at)).collect()
-        }
-        FaultEffect::Site { at, .. } | FaultEffect::Slow { at, .. } | FaultEffect::Clock { at, .. } => {
-            at.clone()
-        }
-        FaultEffect::Purges { to, .. } => to.clone().unwrap_or_default(),
-        FaultEffect::Store(_) | FaultEffect::ChangeStreams(..) => namespace.placement.at.clone(),
-        FaultEffect::Replicas(_, replicas, _) => {
-            replicas.iter().map(|&replica| namespace.placement.at[usize::from(replica)]).collect()
-        }
-    }
 }

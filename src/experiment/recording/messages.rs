@@ -80,6 +80,7 @@ pub(super) fn messages(steps: &[Step], history: &History, from: Time) -> (Vec<Me
 }
 
 /// Reads messages from the steps of a trace.
+#[derive(Default)]
 struct MessageReader {
     messages: Vec<Message>,
     requests: RequestNumbers,
@@ -103,16 +104,7 @@ impl MessageReader {
             StepKind::Issued { trace_id, version, .. } => Some((trace_id, version)),
             _ => None,
         });
-        MessageReader {
-            messages: Vec::new(),
-            requests: RequestNumbers::default(),
-            issued: issued.collect(),
-            found: BTreeMap::new(),
-            redirected: BTreeMap::new(),
-            served: BTreeMap::new(),
-            winners: BTreeMap::new(),
-            refused: None,
-        }
+        MessageReader { issued: issued.collect(), ..MessageReader::default() }
     }
 
     fn read(&mut self, step: &Step) {

@@ -162,7 +162,7 @@ fn end(case: &Case, story: &Story, steps: &[Step]) -> (Time, bool) {
 fn commits(steps: &[Step], from: Time) -> Vec<(u32, i64)> {
     let mut commits: Vec<(u32, i64)> = Vec::new();
     for step in steps {
-        let StepKind::Committed { version, .. } = step.what else { continue };
+        let StepKind::Committed { version } = step.what else { continue };
         if commits.last().is_some_and(|&(newest, _)| version.number() <= newest) {
             continue;
         }

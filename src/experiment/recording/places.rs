@@ -26,9 +26,8 @@ pub(super) fn places(case: &Case, index: NamespaceIx) -> Vec<Place> {
     let namespace = &case.namespaces[index.index()];
     let leader = namespace.policy.leader(&namespace.placement);
     let primary = leader.map(|leader| namespace.placement.at[usize::from(leader)]);
-    let has_clients = |location: LocationIx| {
-        case.populations.iter().any(|clients| clients.namespace == index && clients.at.contains(&location))
-    };
+    let has_clients =
+        |location: LocationIx| case.clients(index).any(|clients| clients.at.contains(&location));
     let locations = case.locations.iter().enumerate();
     let place = locations.map(|(at, location)| {
         let at = LocationIx::from_position(at);

@@ -2,7 +2,7 @@
 
 use super::{ANY, Table, per_second};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{BoundedCacheTally, NamespaceTally};
+use edgelag_core::observe::{BoundedCacheTally, Merge, NamespaceTally};
 use edgelag_core::stats::{SampledEstimate, sampled_ratio};
 
 /// Names of metrics, for the edge caches and for the upper tier.

@@ -15,8 +15,7 @@ pub(super) fn poisson_clients(case: &Case, at: NamespaceIx) -> Option<Vec<&Popul
         && !namespace.may_fail
         && !namespace.catalogue.popularity().changes()
         && matches!(namespace.conflicts, ConflictsSpec::Arrival);
-    let clients: Vec<&Population> =
-        case.populations.iter().filter(|clients| clients.namespace == at).collect();
+    let clients: Vec<&Population> = case.clients(at).collect();
     (is_plain && !clients.is_empty() && clients.iter().all(|clients| is_poisson(clients))).then_some(clients)
 }
 

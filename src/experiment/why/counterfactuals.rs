@@ -60,7 +60,6 @@ const MAX_STEPS: u64 = 100;
 const SIXTIETHS: [u64; 8] = [1, 5, 10, 15, 20, 30, 40, 50];
 
 /// The changes to test for one read.
-#[derive(Debug)]
 pub struct ChangePlan {
     candidates: Vec<Candidate>,
     /// The approximate number of trials that the tests run.

@@ -1,10 +1,8 @@
 //! Checks the client timeout, the retry budget and hedging.
 
-use toml::Spanned;
-
 use crate::spec::file::ClientSpec;
 use crate::text::Diagnostic;
-use edgelag_core::base::{Probability, Span};
+use edgelag_core::base::{Probability, Span, Spanned};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::HedgeAfter;
 
@@ -13,10 +11,7 @@ const HEDGES: std::ops::RangeInclusive<u8> = 1..=10;
 
 /// Reports options without effect, and values out of range.
 pub(crate) fn check_client_timeouts(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
-    let mut report = |problem: String, place, help: &str| {
-        let problem = Diagnostic::new(problem, place, "");
-        errors.push(if help.is_empty() { problem } else { problem.with_help(help) });
-    };
+    let mut report = |problem: String, place, help: &str| errors.push(Diagnostic::at(problem, place, help));
     let timeout = spec.timeout.as_ref().map(Spanned::get_ref);
     if let (Some(&Span::ZERO), Some(at)) = (timeout, &spec.timeout) {
         report("`timeout` must be longer than 0s".to_owned(), at.span(), "");

@@ -1,9 +1,8 @@
 //! Checks of conflict rules, updates, retries and tokens against the replication policy.
 
-use toml::Spanned;
-
 use crate::spec::file::{ClientSpec, NamespaceSpec};
 use crate::text::Diagnostic;
+use edgelag_core::base::Spanned;
 use edgelag_core::case::{Population, Token, WhenBehind};
 use edgelag_core::model::conflicts::{Retries, UpdatesSpec};
 use edgelag_core::model::replication::{Placement, Policy, ReadPath};
@@ -42,7 +41,7 @@ pub(crate) fn check_think(
     } else {
         return;
     };
-    errors.push(Diagnostic::new(problem, think.span(), "").with_help(help));
+    errors.push(Diagnostic::at(problem, think.span(), help));
 }
 
 /// Checks the conflict rule and the updates of a namespace.
@@ -59,7 +58,7 @@ pub(crate) fn check_conflicts(
         let problem =
             "`bounds.versions` counts versions in order of arrival, but `conflicts` orders them by clock";
         let help = "set `bounds.age` instead, or remove `conflicts`";
-        errors.push(Diagnostic::new(problem, spec.replication.span(), "").with_help(help));
+        errors.push(Diagnostic::at(problem, spec.replication.span(), help));
     }
     if let Some(quota) = &spec.quota
         && let Some(problem) = quota.get_ref().validate()
@@ -73,7 +72,7 @@ pub(crate) fn check_conflicts(
             if budget.is_some() {
                 let problem = "`budget` applies to retries after failures, not after conflicts";
                 let help = "set it for the clients: retries = { budget = \"10%\" }";
-                errors.push(Diagnostic::new(problem, updates.span(), "").with_help(help));
+                errors.push(Diagnostic::at(problem, updates.span(), help));
             }
             if *retries > MAX_RETRIES {
                 let problem = format!("`retries` is {retries}; it must be from 0 to {MAX_RETRIES}");
@@ -83,9 +82,7 @@ pub(crate) fn check_conflicts(
         }
         UpdatesSpec::AtOwner => "`at-owner`",
     };
-    let mut report = |problem: String, help: &str| {
-        errors.push(Diagnostic::new(problem, updates.span(), "").with_help(help));
-    };
+    let mut report = |problem: String, help: &str| errors.push(Diagnostic::at(problem, updates.span(), help));
     if !capabilities.orders_writes && placement.count() > 1 {
         report(
             format!("{mode} needs one replica that orders all writes; this replication policy has none"),
@@ -104,9 +101,7 @@ pub(crate) fn check_conflicts(
 
 /// Checks that a token has a session, and that a single replica answers each read.
 fn check_token(token: &Spanned<Token>, has_session: bool, policy: &Policy, errors: &mut Vec<Diagnostic>) {
-    let mut report = |problem: &str, help: &str| {
-        errors.push(Diagnostic::new(problem, token.span(), "").with_help(help));
-    };
+    let mut report = |problem: &str, help: &str| errors.push(Diagnostic::at(problem, token.span(), help));
     if !has_session {
         report("`token` needs `sessions`, but these clients have none", "add sessions = { users = 100 }");
     }

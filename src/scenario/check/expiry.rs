@@ -40,6 +40,6 @@ pub(crate) fn check_expiry<'a>(
         } else {
             continue;
         };
-        errors.push(Diagnostic::new(problem, place, "").with_help(help));
+        errors.push(Diagnostic::at(problem, place, help));
     }
 }

@@ -4,7 +4,6 @@ use crate::spec::file::ScenarioFile;
 use crate::text::Diagnostic;
 use edgelag_core::base::{LocationIx, NamespaceIx};
 use edgelag_core::case::{Case, Namespace};
-use edgelag_core::model::conflicts::ConflictsSpec;
 use edgelag_core::model::faults::{ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds, Schedule};
 
 /// Checks the faults of a case.
@@ -19,16 +18,14 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
         let Some((name, spec)) = file.fault.iter().find(|(name, _)| *name.get_ref() == fault.name) else {
             continue;
         };
-        let mut report = |problem: String, help: &str| {
-            let problem = Diagnostic::new(problem, spec.what.span(), "");
-            errors.push(if help.is_empty() { problem } else { problem.with_help(help) });
-        };
+        let mut report =
+            |problem: String, help: &str| errors.push(Diagnostic::at(problem, spec.what.span(), help));
         match &fault.effect {
             FaultEffect::Link { ends, .. } if !is_used(case, ends) => report(
                 "no messages are sent over this link".to_owned(),
                 "use client locations at one end, and replicas or upper caches at the other; or two replicas",
             ),
-            FaultEffect::Clock { .. } if !case.namespaces.iter().any(uses_clocks) => report(
+            FaultEffect::Clock { .. } if !case.namespaces.iter().any(|it| it.conflicts.by_clock()) => report(
                 "clock faults have no effect: no namespace orders its writes by clocks".to_owned(),
                 "set conflicts.clock or conflicts.hybrid-clock in a namespace",
             ),
@@ -37,7 +34,7 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
                 "enable purges for a cache tier: cache.edge.purge = {}",
             ),
             FaultEffect::Slow { at, factor, .. }
-                if *factor > 1.0 && !at.iter().any(|&at| has_servers(case, at)) =>
+                if *factor > 1.0 && !at.iter().any(|&at| case.station(at).is_some()) =>
             {
                 report(
                     format!(
@@ -59,17 +56,9 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
         if let Some(other) = case.faults[..at].iter().find(|other| overlaps(other, fault)) {
             let problem =
                 format!("this fault overlaps with the fault `{}` at the same locations", other.name);
-            errors.push(Diagnostic::new(problem, name.span(), "").with_help("combine them into one"));
+            errors.push(Diagnostic::at(problem, name.span(), "combine them into one"));
         }
     }
-}
-
-fn uses_clocks(namespace: &Namespace) -> bool {
-    matches!(namespace.conflicts, ConflictsSpec::Clock(_) | ConflictsSpec::HybridClock(_))
-}
-
-fn has_servers(case: &Case, at: LocationIx) -> bool {
-    case.sites.get(at.index()).and_then(Option::as_ref).is_some_and(|site| site.station.is_some())
 }
 
 fn is_purged(case: &Case, to: Option<&[LocationIx]>) -> bool {
@@ -126,7 +115,7 @@ fn check_outages(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>)
     for (namespace, spec) in case.namespaces.iter().zip(file.namespace.values()) {
         let outage = spec.outages.iter().find(|outage| outage.disk == Disk::Lost);
         if let Some((outage, problem)) = outage.zip(problem_with_lost_disks(namespace)) {
-            errors.push(Diagnostic::new(problem, outage.replicas.span(), "").with_help(KEEP_DISKS));
+            errors.push(Diagnostic::at(problem, outage.replicas.span(), KEEP_DISKS));
         }
     }
 }

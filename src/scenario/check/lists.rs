@@ -13,9 +13,7 @@ pub(crate) fn check_lists<'a>(
     clients: impl Iterator<Item = (&'a ClientSpec, &'a Population)>,
     errors: &mut Vec<Diagnostic>,
 ) {
-    let mut report = |problem: String, place, help: &str| {
-        errors.push(Diagnostic::new(problem, place, "").with_help(help));
-    };
+    let mut report = |problem: String, place, help: &str| errors.push(Diagnostic::at(problem, place, help));
     let merges = spec.conflicts.as_ref().is_some_and(|rule| rule.get_ref().merges());
     let quota = spec.quota.as_ref().map(|quota| quota.get_ref());
     for (clients, population) in clients {

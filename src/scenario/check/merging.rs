@@ -1,9 +1,8 @@
 //! Checks of namespaces whose replicas merge concurrent writes.
 
-use toml::Spanned;
-
 use crate::spec::file::{ClientSpec, NamespaceSpec};
 use crate::text::Diagnostic;
+use edgelag_core::base::Spanned;
 use edgelag_core::case::Population;
 use edgelag_core::model::conflicts::{ConflictsSpec, UpdatesSpec};
 use edgelag_core::model::replication::Policy;
@@ -22,9 +21,7 @@ pub(crate) fn check_merging<'a>(
         ConflictsSpec::Set => "set",
         _ => "siblings",
     };
-    let mut report = |problem: String, place, help: &str| {
-        errors.push(Diagnostic::new(problem, place, "").with_help(help));
-    };
+    let mut report = |problem: String, place, help: &str| errors.push(Diagnostic::at(problem, place, help));
     if !policy.capabilities().merges {
         let problem = format!(
             "`conflicts = \"{rule}\"` needs a replica that coordinates each write, merges it and forwards the merged \

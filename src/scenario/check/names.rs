@@ -1,8 +1,7 @@
 //! Checks of the names that a scenario gives to its tables.
 
-use toml::Spanned;
-
 use crate::text::{Diagnostic, SimilarNames, check_name};
+use edgelag_core::base::Spanned;
 
 /// Reports invalid names, and names that differ only in upper and lower case.
 pub(crate) fn check_table_names<'a>(

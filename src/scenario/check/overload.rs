@@ -142,9 +142,7 @@ fn slow_server_warning(case: &Case, at: usize, station: &StationSpec, load: Load
 /// Adds the load of one arrival stream.
 fn add_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut [Load]) {
     let namespace = &case.namespaces[clients.namespace.index()];
-    let mean = |at: LocationIx, work: ServiceKind| {
-        case.sites[at.index()].as_ref()?.station.as_ref()?.mean_service[work as usize]
-    };
+    let mean = |at: LocationIx, work: ServiceKind| case.station(at)?.mean_service[work as usize];
     let (from, rate) = (stream.location, stream.per_second);
     let [reads, lists] = [OpKind::Read, OpKind::List].map(|kind| rate * stream.mix.share(kind));
     // A location that keeps lists answers nearly all of them itself.
@@ -199,8 +197,10 @@ fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
     if !is_known || has_other_fills || namespace.upper.is_some() || namespace.local.is_some() {
         return 0.0;
     }
-    let same = case.populations.iter().filter(|other| other.namespace == clients.namespace);
-    let streams = same.flat_map(|clients| &clients.streams).filter(|stream| stream.location == at);
+    let streams = case
+        .clients(clients.namespace)
+        .flat_map(|clients| &clients.streams)
+        .filter(|stream| stream.location == at);
     let reads: f64 = streams.map(Stream::reads_per_second).sum();
     let (popularity, mut rng) = (namespace.catalogue.popularity(), RngStream::of_trial(0, 0).rng());
     let missed = |_| {

@@ -70,7 +70,7 @@ pub(crate) fn check_total_size(
     let problem =
         format!("{cases} cases of a scenario with {values} values exceed the limit of {max_values} values");
     let help = "use fewer cases or a smaller scenario, or raise the limit: [limits] cases = …";
-    Err(Diagnostic::new(problem, place.clone(), "").with_help(help))
+    Err(Diagnostic::at(problem, place.clone(), help))
 }
 
 /// Rejects scenarios with too many pairs of a location and a replica or upper cache; the network stores a distance for

@@ -20,8 +20,7 @@ pub fn exceeded_limits(case: &Case, namespace: NamespaceIx) -> Vec<ExceededLimit
     let Some(limits) = &spec.limits else { return Vec::new() };
     let keys = spec.catalogue.count();
     let data = Bytes::new((keys as f64 * spec.catalogue.mean_size()) as u64);
-    let clients = case.populations.iter().filter(|clients| clients.namespace == namespace);
-    let writes: f64 = clients.map(Population::writes_per_second).sum();
+    let writes: f64 = case.clients(namespace).map(Population::writes_per_second).sum();
     let ttl = spec.edge.as_ref().map_or(Span::MAX, |edge| edge.ttl.mean);
     let value = spec.catalogue.largest_size();
     let is_above = |value: Bytes| move |limit: &Bytes| value > *limit;

@@ -92,10 +92,7 @@ fn fetch_seconds(case: &Case, namespace: &Namespace, delays: &MeanDelays, from: 
         true => 0.0,
         false => delays.round_trip([Leg::Request, Leg::Response], from, to),
     };
-    let service = |at: LocationIx| {
-        case.sites.get(at.index())?.as_ref()?.station.as_ref()?.mean_service
-            [ServiceKind::ReplicaRead as usize]
-    };
+    let service = |at: LocationIx| case.station(at)?.mean_service[ServiceKind::ReplicaRead as usize];
     let answers = replicas_asked(namespace, from).into_iter();
     let first = answers.map(|(at, _)| hop(coordinator, at) + service(at).unwrap_or(0.0)).reduce(f64::min);
     hop(from, coordinator) + first.unwrap_or(0.0)

@@ -1,5 +1,6 @@
 //! Layers a scenario over the presets and files that it extends.
 
+use super::failure;
 use crate::load::play::PLAY;
 use crate::load::traffic_layering::remove_replaced_traffic;
 use crate::presets::{preset_named, suggest_preset};
@@ -80,11 +81,8 @@ pub(crate) fn read_base(
     files: &Files,
     seen: &mut Vec<String>,
 ) -> Result<Document, Failure> {
-    let to_failure = |message: String, help: &str| {
-        let problem = Diagnostic::new(message, extends.span.clone(), "");
-        let problem = if help.is_empty() { problem } else { problem.with_help(help) };
-        Failure { sources: document.sources().clone(), diagnostics: problem.into() }
-    };
+    let to_failure =
+        |message: String, help: &str| failure(document, Diagnostic::at(message, extends.span.clone(), help));
     let Some(base) = extends.as_str() else {
         return Err(to_failure("expected \"preset:NAME\" or the path of a scenario".to_owned(), ""));
     };

@@ -4,7 +4,7 @@
 use crate::spec::faults::FaultSpec;
 use crate::spec::file::{ClientSpec, NamespaceSpec};
 use crate::spec::sites::SiteSpec;
-use crate::text::{Diagnostic, Diagnostics, Document, Entry, Node, nearest};
+use crate::text::{Diagnostic, Diagnostics, Document, Entry, Node, suggestion};
 
 /// The tables whose entries have names of the user.
 const SECTIONS: [&str; 4] = ["namespace", "client", "fault", "site"];
@@ -14,7 +14,7 @@ pub(crate) struct TableNames([Vec<String>; SECTIONS.len()]);
 
 impl TableNames {
     pub(crate) fn of(document: &Document) -> TableNames {
-        let names = |section| entries(document, section).map(|entry| entry.key.clone()).collect();
+        let names = |section| document.entries(section).map(|entry| entry.key.clone()).collect();
         TableNames(SECTIONS.map(names))
     }
 
@@ -44,22 +44,15 @@ impl TableNames {
     ) -> Result<(), Diagnostics> {
         let mut errors = Vec::new();
         for (section, known) in SECTIONS.into_iter().zip(&self.0).filter(|(_, known)| !known.is_empty()) {
-            let new = entries(changed, section).filter(|entry| !known.contains(&entry.key));
+            let new = changed.entries(section).filter(|entry| !known.contains(&entry.key));
             for entry in new.filter(|entry| is_misspelt(section, entry)) {
                 let problem = format!("the scenario has no {section} `{}`", entry.key);
-                let help = match nearest(&entry.key, known) {
-                    Some(near) => format!("did you mean `{near}`?"),
-                    None => format!("available names: {}", known.join(", ")),
-                };
-                errors.push(Diagnostic::new(problem, entry.key_span.clone(), "").with_help(help));
+                let help = suggestion(&entry.key, known, "names");
+                errors.push(Diagnostic::at(problem, entry.key_span.clone(), help));
             }
         }
         Diagnostics::check(errors)
     }
-}
-
-fn entries<'d>(document: &'d Document, section: &str) -> impl Iterator<Item = &'d Entry> + use<'d> {
-    document.get(section).and_then(Node::as_table).into_iter().flatten()
 }
 
 /// A table that a path has created has no text of its own, so its place is its key.

@@ -287,7 +287,7 @@ pub(crate) fn check_size(document: &Document, cases: &[Case], limit: u64) -> Res
     let place = document.get("horizon").map_or(0..0, |horizon| horizon.span.clone());
     let help = "shorten the horizon, reduce trials, rates or isolated writes, or raise the limit: [limits] operations \
                 = …";
-    Err(Diagnostic::new(message, place, "").with_help(help))
+    Err(Diagnostic::at(message, place, help))
 }
 
 fn with_point_label(errors: Diagnostics, label: &str) -> Diagnostics {

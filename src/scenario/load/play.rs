@@ -33,14 +33,13 @@ pub(crate) fn take_settings(document: &mut Document) -> Result<Vec<PlaySetting>,
 
 fn settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, Diagnostics> {
     if table.as_table().is_none() {
-        let problem = Diagnostic::new("`play` must be a table of lists", table.span.clone(), "");
-        return Err(problem.with_help(EXAMPLE).into());
+        return Err(Diagnostic::at("`play` must be a table of lists", table.span.clone(), EXAMPLE).into());
     }
     let settings = axes(table, MAX_VALUES)?;
     let count: usize = settings.iter().map(|setting| setting.values.len()).sum();
     if count as u64 > MAX_VALUES {
         let problem = format!("`play` has {count} values; the limit is {MAX_VALUES}");
-        return Err(Diagnostic::new(problem, table.span.clone(), "").with_help("use fewer values").into());
+        return Err(Diagnostic::at(problem, table.span.clone(), "use fewer values").into());
     }
     Diagnostics::check(settings.iter().flat_map(|setting| errors(setting, document)))?;
     let setting =
@@ -53,7 +52,7 @@ fn errors(setting: &Values, document: &Document) -> Vec<Diagnostic> {
     let [(path, place)] = &setting.keys[..] else {
         let problem = format!("`{}` has several keys; a slider changes one", setting.path);
         let place = setting.keys.first().map_or(0..0, |(_, place)| place.clone());
-        return vec![Diagnostic::new(problem, place, "").with_help(EXAMPLE)];
+        return vec![Diagnostic::at(problem, place, EXAMPLE)];
     };
     let with_value = |value| errors_with(document, path, place, value);
     setting.values.iter().flat_map(with_value).collect()

@@ -121,7 +121,7 @@ impl SweepKeys {
                     "use a list, such as [1, 2, 3], or a range, such as { from = 1, to = 9, steps = 5 }",
                 ),
             };
-            self.errors.push(Diagnostic::new(problem, node.span.clone(), "").with_help(help));
+            self.errors.push(Diagnostic::at(problem, node.span.clone(), help));
             return;
         };
         for entry in table.iter() {
@@ -153,7 +153,7 @@ impl SweepKeys {
         let read: Vec<(String, SourceRange)> = read.collect();
         if read.is_empty() || read.len() < keys.len() {
             let problem = format!("`{name}.keys` must be a list of dotted keys");
-            self.errors.push(Diagnostic::new(problem, place.clone(), "").with_help(JOINT_EXAMPLE));
+            self.errors.push(Diagnostic::at(problem, place.clone(), JOINT_EXAMPLE));
         }
         read
     }

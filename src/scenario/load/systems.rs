@@ -2,7 +2,6 @@
 //! and faults. Each system defines replicas, replication, caches, service times, limits and prices.
 
 use serde::Deserialize;
-use toml::Spanned;
 
 use crate::load::variants::{Draft, VARIANTS, side_by_side};
 use crate::load::workloads::{SYSTEM_KEYS, paths, table_keys};
@@ -10,6 +9,7 @@ use crate::load::{Scenario, apply, failure, keys_not_merged, read_base, with_hel
 use crate::text::{
     Diagnostic, Diagnostics, Document, Entry, Failure, Files, Node, SourceRange, Table, Value, check_name,
 };
+use edgelag_core::base::Spanned;
 use edgelag_core::model::replication::CustomPolicies;
 
 /// The table that lists the systems.
@@ -79,15 +79,12 @@ pub(crate) fn drafts<'f>(
             settings.iter().find_map(|(_, setting)| other_policy(&document, setting, &name))
         {
             let help = "to replace it, set the whole policy: replication={ … }";
-            return Err(to_failure(Diagnostic::new(problem, system.span(), "").with_help(help).into()));
+            return Err(to_failure(Diagnostic::at(problem, system.span(), help).into()));
         }
         apply(&mut document, settings.to_vec())?;
         drafts.push(Draft { name, document, files });
     }
-    let has_price = |document: &Document| {
-        paths(document, "namespace", &["price"]).iter().any(|path| document.get(path).is_some())
-    };
-    if drafts.iter().any(|draft| has_price(&draft.document)) {
+    if drafts.iter().any(|draft| namespace_has(&draft.document, "price")) {
         notes.extend(changed_load_note(settings));
     }
     Ok(drafts)
@@ -164,27 +161,23 @@ fn on_system(
         }
         false => error,
     })?;
-    if base.get("fault").is_some()
-        || !paths(&base, "namespace", &["outages"]).iter().all(|path| base.get(path).is_none())
-    {
+    if base.get("fault").is_some() || namespace_has(&base, "outages") {
         notes.push(format!("`{name}` runs without its own faults: the scenario defines them"));
     }
     let parts = system_parts(&mut base).map_err(|error| failure(&base, error))?;
     let mut root = Table::default();
     let mut stored = Table::default();
     for name in namespaces(workload) {
-        let (key_span, node) = (parts.namespace.span.clone(), parts.namespace.clone());
-        stored.put(Entry { key: name.to_owned(), key_span, node });
+        stored.put(entry(name, parts.namespace.clone()));
     }
     root.put(table_entry("namespace", stored, &parts.namespace.span));
     for (key, node) in [("site", parts.site), ("locations", parts.own_locations)] {
         if let Some(node) = node {
-            root.put(Entry { key: key.to_owned(), key_span: node.span.clone(), node });
+            root.put(entry(key, node));
         }
     }
     if let Some(legs) = parts.legs {
-        let entry = Entry { key: "legs".to_owned(), key_span: legs.span.clone(), node: legs.clone() };
-        root.put(table_entry("network", Table::from_iter([entry]), &legs.span));
+        root.put(entry("network", table_with("legs", legs)));
     }
     if let Some(token) = parts.token {
         root.put(clients_with_token(workload, &token));
@@ -195,12 +188,11 @@ fn on_system(
 
 /// The namespaces that a workload defines, or else those that its clients name. Some appear several times.
 fn namespaces(workload: &Document) -> Vec<&str> {
-    let entries = |name: &str| workload.get(name).and_then(Node::as_table).into_iter().flatten();
-    let defined: Vec<&str> = entries("namespace").map(|entry| entry.key.as_str()).collect();
+    let defined: Vec<&str> = workload.entries("namespace").map(|entry| entry.key.as_str()).collect();
     if !defined.is_empty() {
         return defined;
     }
-    let named = entries("client").filter_map(|client| client.node.as_table()?.get("namespace"));
+    let named = workload.entries("client").filter_map(|client| client.node.as_table()?.get("namespace"));
     named.filter_map(Node::as_str).collect()
 }
 
@@ -227,28 +219,34 @@ fn system_parts(system: &mut Document) -> Result<SystemParts, Diagnostic> {
     }
     let clients = table_keys(system, "client");
     let token = clients.iter().find_map(|client| system.take(&format!("client.{client}.token")));
-    let own = system.take("locations.own");
-    let own_locations = own.map(|own| {
-        let span = own.span.clone();
-        let entry = Entry { key: "own".to_owned(), key_span: span.clone(), node: own };
-        Node { span, value: Value::Table(Table::from_iter([entry])) }
-    });
+    let own_locations = system.take("locations.own").map(|own| table_with("own", own));
     let legs = system.take(LEGS);
     Ok(SystemParts { namespace, site: system.take("site"), own_locations, legs, token })
 }
 
 fn table_entry(key: &str, table: Table, span: &SourceRange) -> Entry {
-    let node = Node { span: span.clone(), value: Value::Table(table) };
-    Entry { key: key.to_owned(), key_span: span.clone(), node }
+    entry(key, Node { span: span.clone(), value: Value::Table(table) })
+}
+
+fn entry(key: &str, node: Node) -> Entry {
+    Entry { key: key.to_owned(), key_span: node.span.clone(), node }
+}
+
+fn table_with(key: &str, node: Node) -> Node {
+    Node { span: node.span.clone(), value: Value::Table(Table::from_iter([entry(key, node)])) }
+}
+
+fn namespace_has(document: &Document, key: &str) -> bool {
+    paths(document, "namespace", &[key]).iter().any(|path| document.get(path).is_some())
 }
 
 /// Gives the session token to all clients that have sessions.
 fn clients_with_token(workload: &Document, token: &Node) -> Entry {
-    let clients = workload.get("client").and_then(Node::as_table).into_iter().flatten();
+    let clients = workload.entries("client");
     let with_sessions =
         clients.filter(|client| client.node.as_table().is_some_and(|table| table.get("sessions").is_some()));
     let with_token = with_sessions.map(|client| {
-        let token = Entry { key: "token".to_owned(), key_span: token.span.clone(), node: token.clone() };
+        let token = entry("token", token.clone());
         table_entry(&client.key, Table::from_iter([token]), &client.key_span)
     });
     table_entry("client", with_token.collect(), &token.span)

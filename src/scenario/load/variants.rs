@@ -1,7 +1,6 @@
 //! The variants of a comparison: those of one scenario, or several scenarios side by side.
 
 use indexmap::IndexMap;
-use toml::Spanned;
 
 use crate::check::size_limits::{check_counts, check_total_size};
 use crate::load::misspelt_tables::TableNames;
@@ -18,7 +17,7 @@ use crate::text::{
     Diagnostic, Diagnostics, Document, Entry, Failure, Files, Node, SimilarNames, SourceRange, Table,
     check_name,
 };
-use edgelag_core::base::Time;
+use edgelag_core::base::{Spanned, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::replication::CustomPolicies;
 
@@ -68,8 +67,9 @@ pub(crate) fn drafts<'f>(
     let variants = common.take(VARIANTS).expect("only called for scenarios with variants");
     let to_failure = |diagnostics: Diagnostics| failure(document, diagnostics);
     let Some(table) = variants.as_table() else {
-        let problem = Diagnostic::new("`variant` must be a table of tables", variants.span.clone(), "");
-        return Err(to_failure(problem.with_help(EXAMPLE).into()));
+        return Err(to_failure(
+            Diagnostic::at("`variant` must be a table of tables", variants.span.clone(), EXAMPLE).into(),
+        ));
     };
     let max_cases = limits(&common).map_err(to_failure)?.cases;
     check_variants(table, &variants.span, max_cases).map_err(to_failure)?;
@@ -96,11 +96,14 @@ fn check_variants(variants: &Table, place: &SourceRange, max_cases: u64) -> Resu
     let (mut errors, mut known_names) = (Vec::new(), SimilarNames::default());
     if variants.len() < 2 {
         let problem = match variants.iter().next() {
-            None => Diagnostic::new("the table `variant` is empty", place.clone(), "").with_help(EXAMPLE),
+            None => Diagnostic::at("the table `variant` is empty", place.clone(), EXAMPLE),
             Some(only) => {
                 let problem = format!("`{}` is the only variant; a comparison needs at least two", only.key);
-                Diagnostic::new(problem, only.key_span.clone(), "")
-                    .with_help("add an empty variant for the unchanged scenario: [variant.baseline]")
+                Diagnostic::at(
+                    problem,
+                    only.key_span.clone(),
+                    "add an empty variant for the unchanged scenario: [variant.baseline]",
+                )
             }
         };
         errors.push(problem);
@@ -117,7 +120,7 @@ fn check_variants(variants: &Table, place: &SourceRange, max_cases: u64) -> Resu
         }
         let Some(edits) = variant.node.as_table() else {
             let problem = format!("the variant `{}` must be a table of edits", variant.key);
-            errors.push(Diagnostic::new(problem, variant.node.span.clone(), "").with_help(EXAMPLE));
+            errors.push(Diagnostic::at(problem, variant.node.span.clone(), EXAMPLE));
             continue;
         };
         for edit in edits.iter().filter(|edit| COMMON.contains(&edit.key.as_str())) {
@@ -274,7 +277,7 @@ fn check_single_case(document: &Document, name: &str) -> Result<(), Diagnostic> 
         let is_used = |node: &&Node| node.as_table().is_none_or(|table| !table.is_empty());
         if let Some(node) = document.get(key).filter(is_used) {
             let problem = format!("`{name}` cannot be one side of a comparison: it has a `{key}` table");
-            return Err(Diagnostic::new(problem, node.span.clone(), "").with_help(help));
+            return Err(Diagnostic::at(problem, node.span.clone(), help));
         }
     }
     Ok(())
@@ -294,7 +297,7 @@ fn check_comparable(first: Option<&Case>, case: Case, document: &Document) -> Re
         case.label,
         names(&case).join(", "),
     );
-    Err(Diagnostic::new(problem, place, "").with_help(help).with_help(USE_ON).into())
+    Err(Diagnostic::at(problem, place, help).with_help(USE_ON).into())
 }
 
 /// The advice for scenarios that cannot be compared as they are.

@@ -3,7 +3,7 @@
 
 use indexmap::IndexSet;
 
-use crate::text::{Document, Node, quoted};
+use crate::text::{Document, quoted};
 
 /// Keys of `[namespace.NAME]` that belong to the system. All others belong to the workload.
 pub(crate) const SYSTEM_KEYS: [&str; 9] =
@@ -41,6 +41,5 @@ pub(crate) fn workload_paths(document: &Document, namespaces: &[String]) -> Inde
 
 /// The keys of the table at a path, quoted for paths.
 pub(crate) fn table_keys(document: &Document, path: &str) -> Vec<String> {
-    let entries = document.get(path).and_then(Node::as_table).into_iter().flatten();
-    entries.map(|entry| quoted(&entry.key)).collect()
+    document.entries(path).map(|entry| quoted(&entry.key)).collect()
 }

@@ -2,12 +2,10 @@
 
 use std::ops::Range;
 
-use toml::Spanned;
-
 use crate::resolve::locations::Locations;
 use crate::spec::sites::{CacheSpec, SiteSpec};
 use crate::text::Diagnostic;
-use edgelag_core::base::{Bytes, LocationIx};
+use edgelag_core::base::{Bytes, LocationIx, Spanned};
 use edgelag_core::case::Case;
 use edgelag_core::case::sites::Site;
 use edgelag_core::model::cache::{AdmissionSpec, Capacity, EvictionSpec, Limit};
@@ -34,7 +32,7 @@ impl CacheSpec {
     pub(crate) fn resolve(&self, place: Range<usize>, errors: &mut Vec<Diagnostic>) -> Option<Capacity> {
         let errors_before = errors.len();
         let mut report = |problem: String, place: Range<usize>, help: &str| {
-            errors.push(Diagnostic::new(problem, place, "").with_help(help));
+            errors.push(Diagnostic::at(problem, place, help))
         };
         let limit = match (&self.bytes, &self.entries) {
             (Some(bytes), None) => Some((Limit::Bytes(bytes.get_ref().as_u64()), bytes.span())),
@@ -111,7 +109,7 @@ pub(crate) fn check_capacities<'a>(
         if locations.iter().flat_map(tiers).all(|tier| tier.is_empty()) {
             let problem = "the capacity has no effect: no namespace is cached at these locations";
             let help = "add a cache to a namespace that is read there: cache.edge = { ttl = \"60s\" }";
-            errors.push(Diagnostic::new(problem, cache.span(), "").with_help(help));
+            errors.push(Diagnostic::at(problem, cache.span(), help));
         }
         for tier in locations.iter().flat_map(tiers) {
             let Some((first, rules)) = tier.first() else { continue };
@@ -124,7 +122,7 @@ pub(crate) fn check_capacities<'a>(
                 );
                 let help =
                     "set the same `sub_caches` for both; a sub-cache is one machine, used by all namespaces";
-                errors.push(Diagnostic::new(problem, cache.span(), "").with_help(help));
+                errors.push(Diagnostic::at(problem, cache.span(), help));
                 break;
             }
             let CacheSpec { bytes, entries, .. } = cache.get_ref();

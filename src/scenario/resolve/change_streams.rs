@@ -23,17 +23,13 @@ pub(crate) fn change_stream(
     };
     if original(file, at).is_none() {
         let problem = format!("the writes of `{name}` arrive from itself");
-        errors.push(
-            Diagnostic::new(problem, from.span(), "").with_help("name a namespace that clients write to"),
-        );
+        errors.push(Diagnostic::at(problem, from.span(), "name a namespace that clients write to"));
         return None;
     }
     for conflicts in [spec, &file.namespace[at]].into_iter().filter_map(|spec| spec.conflicts.as_ref()) {
         if conflicts.get_ref().merges() {
             let problem = "a stream of changes needs an order of all writes, but these replicas merge them";
-            errors.push(
-                Diagnostic::new(problem, conflicts.span(), "").with_help("remove `conflicts` or `source`"),
-            );
+            errors.push(Diagnostic::at(problem, conflicts.span(), "remove `conflicts` or `source`"));
         }
     }
     Some(ChangeStream {
@@ -80,14 +76,14 @@ pub(crate) fn check_change_streams(case: &Case, file: &ScenarioFile, errors: &mu
                 namespace.name, source.name
             );
             let help = format!("set keys.count = {needed}");
-            errors.push(Diagnostic::new(problem, spec.keys.span(), "").with_help(help));
+            errors.push(Diagnostic::at(problem, spec.keys.span(), help));
         }
         if namespace.catalogue.existing() != source.catalogue.existing()
             || ![0.0, 1.0].contains(&source.catalogue.existing().as_f64())
         {
             let problem = "a namespace and its source must start with the same values";
             let help = "set keys.existing to 0 or to 1 in both";
-            errors.push(Diagnostic::new(problem, spec.keys.span(), "").with_help(help));
+            errors.push(Diagnostic::at(problem, spec.keys.span(), help));
         }
         for (clients, spec) in case.populations.iter().zip(file.client.values()) {
             if *spec.namespace.get_ref() == namespace.name && clients.writes_per_second() > 0.0 {
@@ -96,7 +92,7 @@ pub(crate) fn check_change_streams(case: &Case, file: &ScenarioFile, errors: &mu
                     namespace.name, source.name
                 );
                 let help = format!("let them write to `{}`, or remove `source`", source.name);
-                errors.push(Diagnostic::new(problem, spec.namespace.span(), "").with_help(help));
+                errors.push(Diagnostic::at(problem, spec.namespace.span(), help));
             }
         }
     }
@@ -109,7 +105,7 @@ pub(crate) fn check_change_streams(case: &Case, file: &ScenarioFile, errors: &mu
             if named.is_some_and(|(_, spec)| spec.source.is_none()) {
                 let problem = format!("`{}` has no `source` whose changes could be paused", name.get_ref());
                 let help = "name a namespace with `source`";
-                errors.push(Diagnostic::new(problem, name.span(), "").with_help(help));
+                errors.push(Diagnostic::at(problem, name.span(), help));
             }
         }
     }

@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 
-use toml::Spanned;
-
 use crate::spec::clients::ClientKeysSpec;
 use crate::spec::file::ScenarioFile;
 use crate::text::Diagnostic;
-use edgelag_core::base::LocationIx;
+use edgelag_core::base::{LocationIx, Spanned};
 use edgelag_core::case::client_keys::OwnKeys;
 use edgelag_core::case::{Namespace, Population};
 use edgelag_core::model::workload::{HomeKeys, Popularity, PopularitySpec};
@@ -29,13 +27,12 @@ pub(crate) fn set_client_keys(
             let keys = keys.as_ref()?;
             if spec.trace.is_some() {
                 let problem = "`keys` and `trace` cannot be combined: the rows of a trace name their keys";
-                errors.push(Diagnostic::new(problem, keys.span(), "").with_help("remove the keys"));
+                errors.push(Diagnostic::at(problem, keys.span(), "remove the keys"));
                 return None;
             }
             let own = own_keys(*keys.get_ref(), name, default, &rates);
             own.map_err(|(problem, help)| {
-                let problem = Diagnostic::new(problem, keys.span(), "");
-                errors.push(if help.is_empty() { problem } else { problem.with_help(help) });
+                errors.push(Diagnostic::at(problem, keys.span(), help));
             })
             .ok()
             .map(Arc::new)

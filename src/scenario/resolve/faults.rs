@@ -1,7 +1,6 @@
 //! Resolves faults.
 
 use indexmap::IndexMap;
-use toml::Spanned;
 
 use crate::check::names::check_table_names;
 use crate::resolve::locations::Locations;
@@ -9,8 +8,8 @@ use crate::spec::faults::{
     ClockFaultSpec, FaultKindSpec, FaultSpec, PausedChangesSpec, SiteDownSpec, StoreSpec,
 };
 use crate::spec::location_names::LocationNames;
-use crate::text::{Diagnostic, nearest};
-use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
+use crate::text::Diagnostic;
+use edgelag_core::base::{LocationIx, NamespaceIx, Span, Spanned, Time};
 use edgelag_core::model::faults::{
     ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds, LinkImpairment, Schedule,
 };
@@ -79,16 +78,16 @@ fn check_unused_options(spec: &FaultSpec, kind: &'static str, errors: &mut Vec<D
     if let Some(after) = spec.noticed_after.as_ref().filter(|_| !is_noticed) {
         let problem =
             format!("`noticed_after` has no effect: nothing switches to another location after a `{kind}`");
-        errors.push(Diagnostic::new(problem, after.span(), "").with_help("remove it"));
+        errors.push(Diagnostic::at(problem, after.span(), "remove it"));
     }
     let Some(each) = spec.each.as_ref().filter(|each| *each.get_ref()) else { return };
     if spec.rate.is_none() {
         let problem = "`each` needs `rate`: with `at`, all locations fail at the same time";
-        errors.push(Diagnostic::new(problem, each.span(), "").with_help("set `rate`, or remove `each`"));
+        errors.push(Diagnostic::at(problem, each.span(), "set `rate`, or remove `each`"));
     }
     if !matches!(kind, "cut-off" | "site-down" | "site-slow" | "clock") {
         let problem = format!("`each` has no effect: a `{kind}` has no list of locations");
-        errors.push(Diagnostic::new(problem, each.span(), "").with_help("remove it"));
+        errors.push(Diagnostic::at(problem, each.span(), "remove it"));
     }
 }
 
@@ -110,7 +109,7 @@ fn check_failover_time(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
         Some(after) => (after.span(), "make `noticed_after` shorter than `for`, or remove `clients`"),
         None => (spec.what.span(), "set `noticed_after` to less than `for`, or remove `clients`"),
     };
-    errors.push(Diagnostic::new(problem, place, "").with_help(help));
+    errors.push(Diagnostic::at(problem, place, help));
 }
 
 impl FaultContext<'_, '_> {
@@ -199,7 +198,7 @@ impl FaultContext<'_, '_> {
                 ("changes-paused", DraftEffect::Other(FaultEffect::ChangeStreams(named, *replays)), problem)
             }
         };
-        errors.extend(problem.map(|(text, help)| Diagnostic::new(text, spec.span(), "").with_help(help)));
+        errors.extend(problem.map(|(text, help)| Diagnostic::at(text, spec.span(), help)));
         let is_valid = invalid.is_empty();
         errors.extend(invalid);
         (kind, is_valid.then_some(effect))
@@ -232,12 +231,7 @@ impl FaultContext<'_, '_> {
         let namespace = name.get_ref();
         let position = self.namespaces.iter().position(|known| known == namespace);
         if position.is_none() {
-            let problem = Diagnostic::new(format!("unknown namespace `{namespace}`"), name.span(), "");
-            let help = match nearest(namespace, &self.namespaces) {
-                Some(near) => format!("did you mean `{near}`?"),
-                None => format!("available namespaces: {}", self.namespaces.join(", ")),
-            };
-            errors.push(problem.with_help(help));
+            errors.push(super::unknown_namespace(namespace, name.span(), &self.namespaces));
         }
         position.map(NamespaceIx::from_position)
     }
@@ -262,7 +256,7 @@ impl FaultContext<'_, '_> {
                 let Some(lasting) = lasting.as_constant() else {
                     let problem = "a fault with `at` needs a fixed duration";
                     let help = "set one time, such as \"30s\"; or use `rate` instead of `at`";
-                    errors.push(Diagnostic::new(problem, spec.lasting.span(), "").with_help(help));
+                    errors.push(Diagnostic::at(problem, spec.lasting.span(), help));
                     return None;
                 };
                 Some(Schedule::At { from, until: from + lasting })
@@ -286,7 +280,7 @@ impl FaultContext<'_, '_> {
                     None => "the fault has neither `at` nor `rate`",
                 };
                 let help = "set `at` for a fixed time in all trials, or `rate` for random times";
-                errors.push(Diagnostic::new(problem, name.span(), "").with_help(help));
+                errors.push(Diagnostic::at(problem, name.span(), help));
                 None
             }
         }

@@ -1,13 +1,11 @@
 //! Flash crowds: additional reads of one key for a limited time.
 
-use toml::Spanned;
-
 use crate::resolve::locations::Locations;
 use crate::resolve::traffic::{Traffic, TrafficContext};
 use crate::spec::clients::FlashSpec;
 use crate::spec::file::ClientSpec;
 use crate::text::{Diagnostic, check_name};
-use edgelag_core::base::{KeyId, Time};
+use edgelag_core::base::{KeyId, Spanned, Time};
 use edgelag_core::case::traffic::{FlashCrowd, Stream};
 use edgelag_core::model::workload::{ArrivalProcess, ArrivalsSpec, Mix, OpKind, Pulses};
 
@@ -25,9 +23,7 @@ pub(crate) fn flash_crowd(
     }
     let FlashSpec { key, at, lasting, ramp, factor, extra, from } = flash.get_ref();
     let from = from.as_ref().map(|from| (places.names(from, errors), from.span()));
-    let mut report = |problem: String, help: &str| {
-        errors.push(Diagnostic::new(problem, flash.span(), "").with_help(help));
-    };
+    let mut report = |problem: String, help: &str| errors.push(Diagnostic::at(problem, flash.span(), help));
     let count = context.keys.count();
     if *key as usize >= count {
         let help = "keys are numbered from 0, the most popular first";

@@ -1,10 +1,9 @@
 //! Resolves clients that request several keys at once.
 
-use toml::Spanned;
-
 use crate::resolve::traffic::Traffic;
 use crate::spec::file::ClientSpec;
 use crate::text::Diagnostic;
+use edgelag_core::base::Spanned;
 use edgelag_core::model::workload::{ArrivalsSpec, OpKind};
 
 /// Allowed number of keys; the maximum is that of Workers KV.
@@ -14,9 +13,7 @@ const KEYS: std::ops::RangeInclusive<u16> = 1..=100;
 pub(crate) fn keys_per_read(spec: &ClientSpec, traffic: &mut Traffic, errors: &mut Vec<Diagnostic>) -> u16 {
     let Some(keys) = &spec.keys_per_read else { return 1 };
     let (count, place) = (*keys.get_ref(), keys.span());
-    let mut report = |problem: String, help: &str| {
-        errors.push(Diagnostic::new(problem, place.clone(), "").with_help(help));
-    };
+    let mut report = |problem: String, help: &str| errors.push(Diagnostic::at(problem, place.clone(), help));
     if !KEYS.contains(&count) {
         report(format!("`keys_per_read` is {count}; it must be from 1 to 100"), "Workers KV allows 100 keys");
         return 1;

@@ -4,15 +4,14 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use indexmap::IndexMap;
-use toml::Spanned;
 
 use crate::spec::edges::{EdgesSpec, LargestSpec};
 use crate::spec::file::{LocationsSpec, OwnLocation};
 use crate::spec::location_names::LocationNames;
 use crate::text::{Diagnostic, SimilarNames, check_name, nearest};
-use edgelag_core::base::LocationIx;
 use edgelag_core::base::geography::{Area, Coordinates};
 use edgelag_core::base::limits::LOCATIONS;
+use edgelag_core::base::{LocationIx, Spanned};
 use edgelag_core::model::network::PathEnd;
 use edgelag_core::model::topology;
 use edgelag_core::model::topology::{BuiltInLocation, Location};
@@ -100,8 +99,7 @@ impl<'a> Locations<'a> {
     pub(crate) fn set_clients<'c>(&mut self, clients: impl Iterator<Item = &'c Spanned<LocationNames>>) {
         for name in clients.flat_map(|names| names.get_ref().list(names.span())) {
             if !self.is_group(name.get_ref()) {
-                let place = name.span();
-                self.named_by_clients.entry(name.into_inner()).or_insert(place);
+                self.named_by_clients.entry(name.get_ref().clone()).or_insert(name.span());
             }
         }
     }
@@ -240,14 +238,8 @@ impl<'a> Locations<'a> {
         place: Range<usize>,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
-        let mut locations = Vec::new();
-        for name in names {
-            match self.one(name.as_ref(), place.clone()) {
-                Ok(location) => locations.push(location),
-                Err(error) => errors.push(error),
-            }
-        }
-        locations
+        let found = names.into_iter().map(|name| self.one(name.as_ref(), place.clone()));
+        found.filter_map(|found| found.map_err(|error| errors.push(error)).ok()).collect()
     }
 
     fn edges(&mut self, place: Range<usize>, errors: &mut Vec<Diagnostic>) -> Vec<LocationIx> {
@@ -304,7 +296,7 @@ impl<'a> Locations<'a> {
         if names.is_empty() && errors.len() == errors_before {
             let problem = format!("the scenario has no location in {}", area.name());
             let help = "`edgelag places` shows the region of each city";
-            errors.push(Diagnostic::new(problem, place.clone(), "").with_help(help));
+            errors.push(Diagnostic::at(problem, place.clone(), help));
         }
         self.all(names, place, errors)
     }
@@ -330,15 +322,13 @@ impl<'a> Locations<'a> {
 fn ambiguous(name: &str, locations: &[&BuiltInLocation], place: Range<usize>) -> Diagnostic {
     let each = locations.iter().map(|location| format!("`{}` ({})", location.name, location.country));
     let help = format!("use {}", each.collect::<Vec<_>>().join(" or "));
-    Diagnostic::new(format!("several cities are called `{name}`"), place, "").with_help(help)
+    Diagnostic::at(format!("several cities are called `{name}`"), place, help)
 }
 
 fn own_location(name: &str, place: OwnLocation) -> Result<Location, String> {
     let coordinates = match (place.latitude, place.longitude) {
         (None, None) => None,
-        (Some(latitude), Some(longitude)) => {
-            Some(Coordinates::new(latitude, longitude).map_err(|problem| problem.to_string())?)
-        }
+        (Some(latitude), Some(longitude)) => Some(Coordinates::new(latitude, longitude)?),
         _ => return Err(format!("`{name}` needs both `latitude` and `longitude`")),
     };
     Ok(Location { name: name.to_owned(), coordinates, region: None })

@@ -45,7 +45,7 @@ use crate::resolve::traces::Traces;
 use crate::resolve::traffic::{Traffic, TrafficContext, traffic};
 use crate::spec::file::{ClientSpec, NamespaceSpec, ScenarioFile};
 use crate::start::set_start;
-use crate::text::{Diagnostic, Diagnostics, Document, Files, nearest, quoted};
+use crate::text::{Diagnostic, Diagnostics, Document, Files, quoted, suggestion};
 use edgelag_core::base::limits::TRIALS;
 use edgelag_core::base::{NamespaceIx, Time};
 use edgelag_core::case::{Case, Futures, Namespace, Population};
@@ -182,7 +182,7 @@ fn check_times(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
     if *file.horizon.get_ref() <= file.warmup {
         let problem = "nothing is measured: `horizon` is not later than `warmup`";
         let help = "only operations that start between `warmup` and `horizon` are measured";
-        errors.push(Diagnostic::new(problem, file.horizon.span(), "").with_help(help));
+        errors.push(Diagnostic::at(problem, file.horizon.span(), help));
     }
     if !(1..=TRIALS).contains(file.trials.get_ref()) {
         let problem = format!("`trials` is {}; it must be from 1 to {TRIALS}", file.trials.get_ref());
@@ -198,7 +198,7 @@ fn check_names(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
         if names.is_empty() {
             let problem = format!("the scenario has no {kind}");
             let help = format!("add one: [{kind}.some-name]");
-            errors.push(Diagnostic::new(problem, 0..0, "").with_help(help));
+            errors.push(Diagnostic::at(problem, 0..0, help));
         }
         check_table_names(names.into_iter(), errors);
     }
@@ -263,11 +263,8 @@ const KEYS_PER_LIST: u16 = 10;
 
 /// The error for a namespace that a client names.
 fn unknown_namespace(name: &str, place: Range<usize>, known: &[&str]) -> Diagnostic {
-    let help = match nearest(name, known) {
-        Some(near) => format!("did you mean `{near}`?"),
-        None => format!("available namespaces: {}", known.join(", ")),
-    };
-    Diagnostic::new(format!("unknown namespace `{name}`"), place, "").with_help(help)
+    let help = suggestion(name, known, "namespaces");
+    Diagnostic::at(format!("unknown namespace `{name}`"), place, help)
 }
 
 /// Finds the place of a parameter of a replication policy, for errors.

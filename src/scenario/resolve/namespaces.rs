@@ -228,9 +228,7 @@ fn sort_by_distance(network: &Network, from: LocationIx, list: &[LocationIx]) ->
 }
 
 fn check_local(local: &LocalSpec, place: Range<usize>, has_edge: bool, errors: &mut Vec<Diagnostic>) {
-    let mut report = |problem: String, help: &str| {
-        errors.push(Diagnostic::new(problem, place.clone(), "").with_help(help));
-    };
+    let mut report = |problem: String, help: &str| errors.push(Diagnostic::at(problem, place.clone(), help));
     if !has_edge {
         let help = "for a single tier of caches, use cache.edge; it can have `sub_caches`, too";
         report("local caches need an edge tier behind them".to_owned(), help);

@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use indexmap::IndexMap;
-use toml::Spanned;
 
 use crate::resolve::locations::Locations;
 use crate::spec::file::{NetworkSpec, RttSpec};
 use crate::spec::location_names::LocationNames;
 use crate::text::{Diagnostic, Document, Files, Node};
 use edgelag_core::base::limits::LINKED_PAIRS;
-use edgelag_core::base::{LocationIx, Span};
+use edgelag_core::base::{LocationIx, Span, Spanned};
 use edgelag_core::dist::{Dist, DistSpec};
 use edgelag_core::model::network::{
     GeoSpec, HubDistances, HubGraph, Network, PathEnd, Profile, RoundTrips, Route,
@@ -72,7 +71,7 @@ fn network(
         Some(rtt) => rtt.clone(),
     };
     let span = rtt.span();
-    match rtt.into_inner() {
+    match rtt.get_ref().clone() {
         RttSpec::Constant(rtt) => {
             let between = |a, b| if a == b { Span::ZERO } else { rtt };
             Some(build(&places.used, between, spec.jitter.clone(), None, routes))
@@ -121,7 +120,7 @@ fn measured(
     if let Some((a, b)) = missing.first() {
         let problem = format!("{source} has no round-trip time between `{a}` and `{b}`");
         let help = format!("{} of the required pairs are missing", missing.len());
-        errors.push(Diagnostic::new(problem, span, "").with_help(help));
+        errors.push(Diagnostic::at(problem, span, help));
         return None;
     }
     let name = |location: LocationIx| places.used[location.index()].name.as_str();
@@ -133,7 +132,7 @@ fn measured(
     let mut routes: Vec<Route> = varying.take(VARYING_PAIRS + 1).collect();
     if routes.len() > VARYING_PAIRS {
         let problem = format!("{source} has percentiles for more than {VARYING_PAIRS} pairs of locations");
-        errors.push(Diagnostic::new(problem, span, "").with_help("keep only the medians"));
+        errors.push(Diagnostic::at(problem, span, "keep only the medians"));
         return None;
     }
     routes.extend(own_routes);
@@ -175,7 +174,7 @@ fn path_ends(
             format!("a geographic network needs the coordinates of `{}`", without_coordinates.join("`, `"));
         let help = "set { latitude = …, longitude = … } under [locations.own], or set the delays with \
                     network.rtt.constant, network.rtt.matrix or network.legs";
-        errors.push(Diagnostic::new(problem, span.clone(), "").with_help(help));
+        errors.push(Diagnostic::at(problem, span.clone(), help));
         return None;
     }
     Some(places.iter().filter_map(path_end).collect())
@@ -227,7 +226,7 @@ fn routes(spec: &NetworkSpec, places: &mut Locations, errors: &mut Vec<Diagnosti
             "the entries of `network.link` match {pairs} pairs of locations; the limit is {LINKED_PAIRS}"
         );
         let help = "restrict both ends of each entry: from = …, to = …";
-        errors.push(Diagnostic::new(problem, link.legs.span(), "").with_help(help));
+        errors.push(Diagnostic::at(problem, link.legs.span(), help));
         routes.clear();
     }
     routes

@@ -2,12 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use toml::Spanned;
-
 use crate::resolve::locations::Locations;
 use crate::spec::file::OutageSpec;
 use crate::text::Diagnostic;
-use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_core::base::{LocationIx, NamespaceIx, Span, Spanned, Time};
 use edgelag_core::model::faults::{Fault, FaultEffect, Schedule};
 
 /// The outage of one replica.

@@ -1,8 +1,7 @@
 //! Resolves the prices of a namespace.
 
-use toml::Spanned;
-
-use crate::text::{Diagnostic, nearest};
+use crate::text::{Diagnostic, suggestion};
+use edgelag_core::base::Spanned;
 use edgelag_core::model::price::{CostItem, Price, PriceSpec, price_lists};
 
 /// The prices of a namespace; `None` after an error. `has_lists`: whether clients list its keys.
@@ -17,12 +16,9 @@ pub(crate) fn price(
         Some(name) => {
             let Some(list) = lists.get(name.get_ref()) else {
                 let names: Vec<&str> = lists.keys().map(String::as_str).collect();
-                let help = match nearest(name.get_ref(), &names) {
-                    Some(near) => format!("did you mean `{near}`?"),
-                    None => format!("available price lists: {}", names.join(", ")),
-                };
+                let help = suggestion(name.get_ref(), &names, "price lists");
                 let problem = format!("unknown price list `{}`", name.get_ref().escape_debug());
-                errors.push(Diagnostic::new(problem, name.span(), "").with_help(help));
+                errors.push(Diagnostic::at(problem, name.span(), help));
                 return None;
             };
             Some(&list.price)
@@ -32,7 +28,7 @@ pub(crate) fn price(
     if price.parts.is_empty() {
         let help = "name a list, such as price.list = \"workers-kv-paid\" (`edgelag prices` shows all), or set \
                     figures, such as price.reads = { each_million = 0.50, included = 10_000_000 }";
-        errors.push(Diagnostic::new("`price` sets no prices", spec.span(), "").with_help(help));
+        errors.push(Diagnostic::at("`price` sets no prices", spec.span(), help));
         return None;
     }
     for (item, part) in &price.parts {
@@ -41,7 +37,7 @@ pub(crate) fn price(
         let wrong = (part.unit.is_some() && !has_units).then_some("unit");
         if let Some(key) = wrong.or((part.each_replica && is_transfer).then_some("each_replica")) {
             let problem = format!("`{key}` has no effect in `{}`", item.name());
-            errors.push(Diagnostic::new(problem, spec.span(), "").with_help("remove it"));
+            errors.push(Diagnostic::at(problem, spec.span(), "remove it"));
         }
     }
     price.parts.retain(|(part, _)| has_lists || *part != CostItem::Lists);

@@ -30,22 +30,17 @@ impl SessionsSpec {
         if route_change > Probability::ZERO && locations == 1 {
             let problem = "`route_change` has no effect: these clients have only one location";
             let help = "add locations to `at`, or remove `route_change`";
-            errors.push(Diagnostic::new(problem, self.route_change.span(), "").with_help(help));
+            errors.push(Diagnostic::at(problem, self.route_change.span(), help));
         }
         let read_back = self.read_back.as_ref().and_then(|read_back| {
             if mix.share(OpKind::Read) == 1.0 {
                 let problem = "`read_back` has no effect: these clients have no writes in their mix";
                 let help = "add writes to the mix, such as { read = 0.9, write = 0.1 }";
-                errors.push(Diagnostic::new(problem, read_back.span(), "").with_help(help));
+                errors.push(Diagnostic::at(problem, read_back.span(), help));
             }
             let ReadBackSpec { at, after } = read_back.get_ref();
-            match places.one(at.get_ref(), at.span()) {
-                Ok(at) => Some(ReadBack { at, after: after.clone() }),
-                Err(error) => {
-                    errors.push(error);
-                    None
-                }
-            }
+            let at = places.one(at.get_ref(), at.span()).map_err(|error| errors.push(error)).ok()?;
+            Some(ReadBack { at, after: after.clone() })
         });
         Sessions { users, route_change, sticky: self.sticky, read_back }
     }

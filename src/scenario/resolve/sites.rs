@@ -1,13 +1,12 @@
 //! Servers, links and cache capacity of locations: `[site.NAME]` tables, as written and resolved.
 
 use indexmap::IndexMap;
-use toml::Spanned;
 
 use crate::check::names::check_table_names;
 use crate::resolve::locations::Locations;
 use crate::spec::sites::SiteSpec;
 use crate::text::{Diagnostic, Document};
-use edgelag_core::base::{LocationIx, Span};
+use edgelag_core::base::{LocationIx, Span, Spanned};
 use edgelag_core::case::Case;
 use edgelag_core::case::sites::{ReplacedTable, Site};
 use edgelag_core::model::site::{Service, ServiceKind, StationSpec};
@@ -90,8 +89,9 @@ pub(crate) fn check_services(
         let anywhere = |occurs: &dyn Fn(LocationIx) -> bool| at.iter().any(|&at| occurs(at));
         for work in ServiceKind::ALL.into_iter().filter(|&work| service.get_ref().of(work).is_some()) {
             let (occurs, reason) = match work {
-                ServiceKind::Hit => (anywhere(&has_cache), "these locations have no cache"),
-                ServiceKind::Fill => (anywhere(&has_cache), "these locations have no cache"),
+                ServiceKind::Hit | ServiceKind::Fill => {
+                    (anywhere(&has_cache), "these locations have no cache")
+                }
                 ServiceKind::ReplicaRead | ServiceKind::ReplicaWrite => {
                     (anywhere(&has_replica), "these locations have no replica")
                 }
@@ -116,9 +116,7 @@ pub(crate) fn any_bounded_queue<'a>(
 }
 
 fn site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagnostic>) -> Site {
-    let mut report = |problem: String, place, help: &str| {
-        errors.push(Diagnostic::new(problem, place, "").with_help(help));
-    };
+    let mut report = |problem: String, place, help: &str| errors.push(Diagnostic::at(problem, place, help));
     if let Some(servers) = spec.servers.as_ref().filter(|n| !(1..=MAX_SERVERS).contains(n.get_ref())) {
         let problem = format!("`servers` is {}; it must be from 1 to {MAX_SERVERS}", servers.get_ref());
         report(problem, servers.span(), "remove `service` if requests take no time");

@@ -2,13 +2,11 @@
 
 use std::sync::Arc;
 
-use toml::Spanned;
-
 use crate::resolve::change_streams::original;
 use crate::resolve::checked_traces::{CheckedTrace, KnownTraces, Reading};
 use crate::spec::file::{ClientSpec, ScenarioFile};
 use crate::text::{Diagnostic, Files, escape, quoted};
-use edgelag_core::base::{LocationIx, NamespaceIx, Time};
+use edgelag_core::base::{LocationIx, NamespaceIx, Spanned, Time};
 use edgelag_core::case::trace::{Trace, TraceCounts};
 use edgelag_core::case::{Case, Population};
 use edgelag_core::model::topology::names_of;
@@ -64,11 +62,7 @@ impl<'a> Traces<'a> {
                 let reading = Reading { reader, horizon, skip_bad_rows };
                 self.known.check(files, reading, &mut self.keys[self.originals[at]])
             });
-        checked.map_err(|message| {
-            let mut parts = message.split("\nhelp: ");
-            let problem = Diagnostic::new(parts.next().unwrap_or_default(), spec.span(), "");
-            parts.fold(problem, Diagnostic::with_help)
-        })
+        checked.map_err(|message| Diagnostic::from_text(&message, spec.span(), ""))
     }
 
     /// Lets all traces of a namespace share their keys, and checks that the namespace has enough keys.
@@ -98,7 +92,7 @@ impl<'a> Traces<'a> {
                     "the traces of this namespace name {trace_keys} keys, but it has only {namespace_keys}"
                 );
                 let help = format!("set keys.count = {trace_keys} or more");
-                errors.push(Diagnostic::new(problem, spec.keys.span(), "").with_help(help));
+                errors.push(Diagnostic::at(problem, spec.keys.span(), help));
             }
         }
         for population in populations {

@@ -2,14 +2,12 @@
 
 use std::ops::Range;
 
-use toml::Spanned;
-
 use crate::resolve::locations::Locations;
 use crate::resolve::traces::Traces;
 use crate::resolve::weights;
 use crate::spec::file::ClientSpec;
 use crate::text::Diagnostic;
-use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
+use edgelag_core::base::{LocationIx, NamespaceIx, Span, Spanned, Time};
 use edgelag_core::case::trace::Trace;
 use edgelag_core::case::traffic::Stream;
 use edgelag_core::model::workload::{
@@ -57,7 +55,7 @@ pub(crate) fn traffic(
                 None => ("these clients have neither `arrivals` nor a `trace`", spec.at.span()),
             };
             let help = "set arrivals.poisson = \"10/s\", or replay a file: trace.file = \"trace.csv\"";
-            errors.push(Diagnostic::new(problem, place, "").with_help(help));
+            errors.push(Diagnostic::at(problem, place, help));
             Traffic { streams: Vec::new(), mix: Mix::default(), trace: None }
         }
     };
@@ -67,7 +65,7 @@ pub(crate) fn traffic(
         let problem = "YCSB workload D reads the newest keys, but the popularity of the keys is constant";
         let help =
             "set keys.popularity.latest = { zipf = 0.99, every = \"1s\" } in the namespace, or use mix B";
-        errors.push(Diagnostic::new(problem, spec.namespace.span(), "").with_help(help));
+        errors.push(Diagnostic::at(problem, spec.namespace.span(), help));
     }
     traffic
 }
@@ -105,9 +103,8 @@ fn trace_traffic(
     places: &Locations,
     errors: &mut Vec<Diagnostic>,
 ) -> Traffic {
-    let mut report = |problem: &str, place: Range<usize>, help: &str| {
-        errors.push(Diagnostic::new(problem, place, "").with_help(help));
-    };
+    let mut report =
+        |problem: &str, place: Range<usize>, help: &str| errors.push(Diagnostic::at(problem, place, help));
     if let Some(mix) = &spec.mix {
         let help = "remove `mix`; in a trace without a column of operations, all rows are reads";
         report(
@@ -178,10 +175,8 @@ fn process(
 }
 
 fn check_arrivals(spec: &ClientSpec, arrivals: &Spanned<ArrivalsSpec>, errors: &mut Vec<Diagnostic>) {
-    let mut report = |problem: String, help: &str| {
-        let problem = Diagnostic::new(problem, arrivals.span(), "");
-        errors.push(if help.is_empty() { problem } else { problem.with_help(help) });
-    };
+    let mut report =
+        |problem: String, help: &str| errors.push(Diagnostic::at(problem, arrivals.span(), help));
     match arrivals.get_ref() {
         ArrivalsSpec::Every(Span::ZERO) => {
             report("`every` must be longer than 0s".to_owned(), "");
@@ -207,7 +202,7 @@ fn check_arrivals(spec: &ClientSpec, arrivals: &Spanned<ArrivalsSpec>, errors: &
         if !matches!(arrivals.get_ref(), ArrivalsSpec::Poisson(_)) {
             let problem = "`day` varies a rate, but these arrivals have no rate";
             let help = "use arrivals.poisson, or remove `day`";
-            errors.push(Diagnostic::new(problem, day.span(), "").with_help(help));
+            errors.push(Diagnostic::at(problem, day.span(), help));
         }
     }
 }
@@ -228,7 +223,7 @@ fn daily_patterns(
     if !without_coordinates.is_empty() {
         let problem = format!("`day` needs the longitude of `{}`", without_coordinates.join("`, `"));
         let help = "set { latitude = …, longitude = … } under [locations.own], or remove `day`";
-        errors.push(Diagnostic::new(problem, day.span(), "").with_help(help));
+        errors.push(Diagnostic::at(problem, day.span(), help));
     }
     let longitude =
         |location| place(location).coordinates.map_or(0.0, |coordinates| coordinates.longitude_deg());
@@ -244,7 +239,7 @@ fn pulses(
     if let Some(first) = bursts.at.first().filter(|&&first| Time::ZERO + first >= horizon) {
         let problem = format!("the burst at {first} starts after the horizon");
         let help = "set an earlier `at`, or a longer horizon";
-        errors.push(Diagnostic::new(problem, arrivals.span(), "").with_help(help));
+        errors.push(Diagnostic::at(problem, arrivals.span(), help));
     }
     let pulses = Pulses::new(bursts.at.clone(), bursts.lasting, Span::ZERO, bursts.every);
     pulses.map_err(|problem| errors.push(Diagnostic::new(problem, arrivals.span(), ""))).ok()

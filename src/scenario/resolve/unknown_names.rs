@@ -1,16 +1,15 @@
 //! Finds unknown names in a scenario that cannot be resolved because of other errors, so that all are reported at once.
 
-use toml::Spanned;
-
 use crate::resolve::gates::{KnownNames, parse_gates};
 use crate::resolve::locations::Locations;
 use crate::resolve::unknown_namespace;
 use crate::spec::file::LocationsSpec;
-use crate::text::{Diagnostic, Diagnostics, Document, Entry, Node};
+use crate::text::{Diagnostic, Diagnostics, Document, Node};
+use edgelag_core::base::Spanned;
 
 /// Adds the errors in names of locations, namespaces and metrics to other errors of the scenario.
 pub(crate) fn with_unknown_names(errors: Diagnostics, document: &Document) -> Diagnostics {
-    let namespaces: Vec<&str> = entries(document, "namespace").map(|entry| entry.key.as_str()).collect();
+    let namespaces: Vec<&str> = document.entries("namespace").map(|entry| entry.key.as_str()).collect();
     let names = unknown_locations(document)
         .into_iter()
         .chain(unknown_namespaces(document, &namespaces))
@@ -18,14 +17,9 @@ pub(crate) fn with_unknown_names(errors: Diagnostics, document: &Document) -> Di
     Diagnostics::check(errors.into_iter().chain(names)).expect_err("there was at least one error")
 }
 
-/// The entries of a table at the top level.
-fn entries<'d>(document: &'d Document, table: &str) -> impl Iterator<Item = &'d Entry> + use<'d> {
-    document.get(table).and_then(Node::as_table).into_iter().flatten()
-}
-
 /// The values of a key in all tables of a kind, such as `at` of all clients.
 fn values<'d>(document: &'d Document, table: &str, key: &'d str) -> impl Iterator<Item = &'d Node> + use<'d> {
-    entries(document, table).filter_map(move |entry| entry.node.as_table()?.get(key))
+    document.entries(table).filter_map(move |entry| entry.node.as_table()?.get(key))
 }
 
 fn unknown_locations(document: &Document) -> Vec<Diagnostic> {

@@ -82,9 +82,8 @@ fn isolated_writes(spec: &VisibilitySpec, context: &VisibilityContext, errors: &
         return 0;
     };
     let count = *spec_count.get_ref();
-    let mut report = |problem: &str, help: &str| {
-        errors.push(Diagnostic::new(problem, spec_count.span(), "").with_help(help));
-    };
+    let mut report =
+        |problem: &str, help: &str| errors.push(Diagnostic::at(problem, spec_count.span(), help));
     if count > MAX_ISOLATED_WRITES {
         let problem = format!("`isolated_writes` is {count}; the limit is {MAX_ISOLATED_WRITES}");
         report(&problem, "increase `trials` instead; each trial draws its own isolated writes");

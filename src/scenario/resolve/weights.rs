@@ -2,13 +2,11 @@
 
 use std::ops::Range;
 
-use toml::Spanned;
-
 use crate::resolve::locations::Locations;
 use crate::spec::clients::WeightsSpec;
 use crate::spec::file::ClientSpec;
 use crate::text::{Diagnostic, Files, nearest};
-use edgelag_core::base::LocationIx;
+use edgelag_core::base::{LocationIx, Spanned};
 use edgelag_core::model::topology::metropolitan_area;
 use edgelag_core::model::workload::ArrivalsSpec;
 
@@ -25,7 +23,7 @@ pub(crate) fn shares(
     if matches!(arrivals, Some(ArrivalsSpec::Every(_) | ArrivalsSpec::Closed { .. })) {
         let problem = "`weights` distributes a rate, but these arrivals have no rate";
         let help = "use arrivals.poisson or arrivals.bursts, or remove `weights`";
-        errors.push(Diagnostic::new(problem, weights.span(), "").with_help(help));
+        errors.push(Diagnostic::at(problem, weights.span(), help));
     }
     let names: Vec<&str> = at.iter().map(|location| places.used[location.index()].name.as_str()).collect();
     let named_weights = match weights.get_ref() {
@@ -56,7 +54,7 @@ fn populations(names: &[&str], place: Range<usize>) -> Result<NamedWeights, Diag
         let Some(area) = metropolitan_area(name) else {
             let problem = format!("the population of `{name}` is unknown: it is no built-in edge city");
             let help = "set the weights: weights.each = { FRA = 3, SIN = 2 }";
-            return Err(Diagnostic::new(problem, place.clone(), "").with_help(help));
+            return Err(Diagnostic::at(problem, place.clone(), help));
         };
         let in_area = area.locations.iter().filter(|location| names.contains(&location.name)).count();
         Ok((name.to_owned(), f64::from(area.thousands) / in_area as f64, place.clone()))

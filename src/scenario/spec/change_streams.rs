@@ -2,9 +2,8 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use toml::Spanned;
 
-use edgelag_core::base::{Probability, Span};
+use edgelag_core::base::{Probability, Span, Spanned};
 use edgelag_core::dist::Dist;
 
 /// A stream of changes from another namespace. Each write that commits there is then written here, changes of a key in
@@ -13,7 +12,6 @@ use edgelag_core::dist::Dist;
 #[serde(deny_unknown_fields)]
 pub(crate) struct SourceSpec {
     /// The name of the other namespace. It has as many keys as this one.
-    #[schemars(with = "String")]
     pub(crate) namespace: Spanned<String>,
     /// Delay from a commit there until the change is sent here; 0s by default.
     pub(crate) lag: Option<Dist<Span>>,

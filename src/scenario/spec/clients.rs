@@ -3,10 +3,9 @@
 use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use toml::Spanned;
 
 use crate::spec::location_names::LocationNames;
-use edgelag_core::base::{Probability, Rate, Span};
+use edgelag_core::base::{Probability, Rate, Span, Spanned, defaults};
 use edgelag_core::dist::Dist;
 use edgelag_core::model::workload::PopularitySpec;
 
@@ -29,7 +28,6 @@ pub(crate) struct FlashSpec {
     /// Additional reads per second at the peak, at each location. Set either `factor` or `extra`.
     pub(crate) extra: Option<Rate>,
     /// Locations of the crowd; all locations of the clients by default.
-    #[schemars(with = "Option<LocationNames>")]
     pub(crate) from: Option<Spanned<LocationNames>>,
 }
 
@@ -55,28 +53,21 @@ pub(crate) struct ClientKeysSpec {
 pub(crate) struct SessionsSpec {
     /// Number of users at each location of the population, 1 to 10,000,000. Each operation belongs to a random one of
     /// them.
-    #[schemars(with = "u32")]
     pub(crate) users: Spanned<u32>,
     /// Probability that an operation enters at another location of the population than the user's current one, chosen
     /// at random; 0 by default.
     #[serde(default = "never")]
-    #[schemars(with = "Probability")]
     pub(crate) route_change: Spanned<Probability>,
     /// Whether the user stays at the new location until the next change. If false, only that one operation enters
     /// there. True by default.
-    #[serde(default = "yes")]
+    #[serde(default = "defaults::yes")]
     pub(crate) sticky: bool,
     /// An additional read after each write of a user, as from another device; none by default.
-    #[schemars(with = "Option<ReadBackSpec>")]
     pub(crate) read_back: Option<Spanned<ReadBackSpec>>,
 }
 
 fn never() -> Spanned<Probability> {
     Spanned::new(0..0, Probability::ZERO)
-}
-
-fn yes() -> bool {
-    true
 }
 
 /// A read of the same key after each write of a user, for example in another application in another city. It adds to
@@ -85,7 +76,6 @@ fn yes() -> bool {
 #[serde(deny_unknown_fields)]
 pub(crate) struct ReadBackSpec {
     /// Location where the read enters.
-    #[schemars(with = "String")]
     pub(crate) at: Spanned<String>,
     /// Delay between the answer to the write and the read.
     pub(crate) after: Dist<Span>,
@@ -96,7 +86,7 @@ pub(crate) struct ReadBackSpec {
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum WeightsSpec {
     /// Weight of each location, by name. Weights need not add up to 1.
-    Each(#[schemars(with = "IndexMap<String, f64>")] IndexMap<Spanned<String>, f64>),
+    Each(IndexMap<Spanned<String>, f64>),
     /// In proportion to the metropolitan population of each location, which must be a built-in edge city. Locations in
     /// the same area share its population.
     Population,

@@ -2,10 +2,9 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use toml::Spanned;
 
 use crate::spec::location_names::LocationNames;
-use edgelag_core::base::{Probability, Rate, Span};
+use edgelag_core::base::{Probability, Rate, Span, Spanned, defaults};
 use edgelag_core::dist::Dist;
 use edgelag_core::model::faults::{ClientsOfSite, Disk};
 
@@ -14,25 +13,20 @@ use edgelag_core::model::faults::{ClientsOfSite, Disk};
 #[serde(deny_unknown_fields)]
 pub(crate) struct FaultSpec {
     /// Kind of the fault.
-    #[schemars(with = "FaultKindSpec")]
     pub(crate) what: Spanned<FaultKindSpec>,
     /// Start, from the beginning of a trial, the same in all trials. Set either `at` or `rate`.
-    #[schemars(with = "Option<Span>")]
     pub(crate) at: Option<Spanned<Span>>,
     /// Rate of random occurrences while the fault is not active, such as `"2/h"`. The times between them are
     /// exponential and drawn anew in each trial. Set either `at` or `rate`.
-    #[schemars(with = "Option<Rate>")]
     pub(crate) rate: Option<Spanned<Rate>>,
     /// Duration; with `rate` also a distribution. Faults end at the horizon at the latest.
     #[serde(rename = "for")]
-    #[schemars(with = "Dist<Span>")]
     pub(crate) lasting: Spanned<Dist<Span>>,
     /// Each location fails independently instead of all together; only with `rate`. False by default.
     #[schemars(with = "bool")]
     #[serde(default)]
     pub(crate) each: Option<Spanned<bool>>,
     /// Delay until others notice the fault and use another location, if the policy allows that; 1s by default.
-    #[schemars(with = "Option<Span>")]
     pub(crate) noticed_after: Option<Spanned<Span>>,
 }
 
@@ -67,10 +61,8 @@ pub(crate) enum FaultKindSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct EndsSpec {
     /// One end; any location by default.
-    #[schemars(with = "Option<LocationNames>")]
     pub(crate) from: Option<Spanned<LocationNames>>,
     /// Other end; any location by default.
-    #[schemars(with = "Option<LocationNames>")]
     pub(crate) to: Option<Spanned<LocationNames>>,
     /// Affect only messages from `from` to `to`. By default both directions are affected.
     #[serde(default)]
@@ -82,10 +74,8 @@ pub(crate) struct EndsSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct SlowLinkSpec {
     /// One end; any location by default.
-    #[schemars(with = "Option<LocationNames>")]
     pub(crate) from: Option<Spanned<LocationNames>>,
     /// Other end; any location by default.
-    #[schemars(with = "Option<LocationNames>")]
     pub(crate) to: Option<Spanned<LocationNames>>,
     /// Affect only messages from `from` to `to`. By default both directions are affected.
     #[serde(default)]
@@ -101,10 +91,8 @@ pub(crate) struct SlowLinkSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct LossyLinkSpec {
     /// One end; any location by default.
-    #[schemars(with = "Option<LocationNames>")]
     pub(crate) from: Option<Spanned<LocationNames>>,
     /// Other end; any location by default.
-    #[schemars(with = "Option<LocationNames>")]
     pub(crate) to: Option<Spanned<LocationNames>>,
     /// Affect only messages from `from` to `to`. By default both directions are affected.
     #[serde(default)]
@@ -118,7 +106,6 @@ pub(crate) struct LossyLinkSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct PlacesSpec {
     /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as `"europe"`.
-    #[schemars(with = "LocationNames")]
     pub(crate) at: Spanned<LocationNames>,
 }
 
@@ -127,7 +114,6 @@ pub(crate) struct PlacesSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct SiteDownSpec {
     /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as `"europe"`.
-    #[schemars(with = "LocationNames")]
     pub(crate) at: Spanned<LocationNames>,
     /// What happens to the data of replicas there.
     #[serde(default)]
@@ -145,7 +131,6 @@ pub(crate) struct SiteDownSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct SlowSiteSpec {
     /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as `"europe"`.
-    #[schemars(with = "LocationNames")]
     pub(crate) at: Spanned<LocationNames>,
     /// Delay added to all messages that leave these locations, including answers to clients.
     pub(crate) added: Option<Span>,
@@ -158,7 +143,6 @@ pub(crate) struct SlowSiteSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct ClockFaultSpec {
     /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as `"europe"`.
-    #[schemars(with = "LocationNames")]
     pub(crate) at: Spanned<LocationNames>,
     /// Step forward: the clocks are immediately ahead by this time.
     pub(crate) ahead: Option<Span>,
@@ -174,15 +158,10 @@ pub(crate) struct ClockFaultSpec {
 pub(crate) struct PurgeLossSpec {
     /// Locations of the caches whose purges are lost, all by default: one, a list, or a group: `"edges"`, `"replicas"` or a
     /// region such as `"europe"`.
-    #[schemars(with = "Option<LocationNames>")]
     pub(crate) to: Option<Spanned<LocationNames>>,
     /// Share of the purges that is lost; all by default.
-    #[serde(default = "all")]
+    #[serde(default = "defaults::all")]
     pub(crate) share: Probability,
-}
-
-fn all() -> Probability {
-    Probability::ONE
 }
 
 /// Streams of changes that are paused.
@@ -190,7 +169,6 @@ fn all() -> Probability {
 #[serde(deny_unknown_fields)]
 pub(crate) struct PausedChangesSpec {
     /// The namespaces that receive them.
-    #[schemars(with = "Vec<String>")]
     pub(crate) namespaces: Vec<Spanned<String>>,
     /// Meanwhile, the changes of this time before the fault arrive again, in their order; none by default.
     #[serde(default)]
@@ -202,6 +180,5 @@ pub(crate) struct PausedChangesSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct StoreSpec {
     /// Their namespaces.
-    #[schemars(with = "Vec<String>")]
     pub(crate) namespaces: Vec<Spanned<String>>,
 }

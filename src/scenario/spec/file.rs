@@ -3,7 +3,6 @@
 use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use toml::Spanned;
 
 use crate::spec::change_streams::SourceSpec;
 use crate::spec::clients::{ClientKeysSpec, FlashSpec, SessionsSpec, WeightsSpec};
@@ -12,7 +11,7 @@ use crate::spec::faults::FaultSpec;
 use crate::spec::location_names::LocationNames;
 use crate::spec::run::{SolveSpec, StartSpec};
 use crate::spec::sites::SiteSpec;
-use edgelag_core::base::{Bytes, Probability, Span};
+use edgelag_core::base::{Bytes, Probability, Span, Spanned, defaults};
 use edgelag_core::case::{SystemLimits, Token};
 use edgelag_core::dist::Dist;
 use edgelag_core::model::cache::{LocalSpec, TierSpec};
@@ -32,12 +31,10 @@ pub(crate) struct ScenarioFile {
     #[serde(default)]
     pub(crate) title: String,
     /// Seed of all random draws; 1 by default. The same seed gives the same results.
-    #[serde(default = "default_seed")]
-    #[schemars(with = "u64")]
+    #[serde(default = "defaults::number::<u64, 1>")]
     pub(crate) seed: u64,
     /// Number of independent trials, 1 to 100,000; 10 by default. Confidence intervals need at least 2.
     #[serde(default = "default_trials")]
-    #[schemars(with = "u32")]
     pub(crate) trials: Spanned<u32>,
     /// Contents of the caches at the start of each trial. A fault that restarts a cache always empties it.
     #[serde(default)]
@@ -46,7 +43,6 @@ pub(crate) struct ScenarioFile {
     #[serde(default)]
     pub(crate) warmup: Span,
     /// End of each trial, such as `"10min"`. No operation starts at this time or later.
-    #[schemars(with = "Span")]
     pub(crate) horizon: Spanned<Span>,
     /// The group `edges`, and your own locations.
     #[serde(default)]
@@ -55,36 +51,26 @@ pub(crate) struct ScenarioFile {
     #[serde(default)]
     pub(crate) network: NetworkSpec,
     /// Namespaces, by name.
-    #[schemars(with = "IndexMap<String, NamespaceSpec>")]
     pub(crate) namespace: IndexMap<Spanned<String>, NamespaceSpec>,
     /// Client populations, by name.
-    #[schemars(with = "IndexMap<String, ClientSpec>")]
     pub(crate) client: IndexMap<Spanned<String>, ClientSpec>,
     /// Skip trace rows that cannot be replayed. By default they are errors.
-    #[schemars(with = "Option<bool>")]
     pub(crate) skip_bad_rows: Option<Spanned<bool>>,
     /// Faults, by name.
     #[serde(default)]
-    #[schemars(with = "IndexMap<String, FaultSpec>")]
     pub(crate) fault: IndexMap<Spanned<String>, FaultSpec>,
     /// Servers, links and cache capacity of locations. The tables can have any name.
     #[serde(default)]
-    #[schemars(with = "IndexMap<String, SiteSpec>")]
     pub(crate) site: IndexMap<Spanned<String>, SiteSpec>,
     /// Conditions that the results must meet: a metric of `summary.csv`, a comparison and a value, such as
     /// `latency{op="read"}.p99 < 50ms`.
     #[serde(default)]
-    #[schemars(with = "Vec<String>")]
     pub(crate) gates: Vec<Spanned<String>>,
     /// The metric that `edgelag solve` optimises among the points of the sweep that meet all gates.
     pub(crate) solve: Option<SolveSpec>,
     /// Limits on the size of a run.
     #[serde(default)]
     pub(crate) limits: LimitsSpec,
-}
-
-fn default_seed() -> u64 {
-    1
 }
 
 fn keys_of_traces() -> Spanned<Keys> {
@@ -101,11 +87,9 @@ fn default_trials() -> Spanned<u32> {
 pub(crate) struct LocationsSpec {
     /// Locations of the group `edges`, used as `at = "edges"`; `"all"` selects all built-in edge cities, a region such as
     /// `"europe"` those in it, and `{ top = 40 }` the 40 largest. By default the locations that clients name.
-    #[schemars(with = "Option<EdgesSpec>")]
     pub(crate) edges: Option<Spanned<EdgesSpec>>,
     /// Your own locations, by name.
     #[serde(default)]
-    #[schemars(with = "IndexMap<String, OwnLocation>")]
     pub(crate) own: IndexMap<Spanned<String>, OwnLocation>,
 }
 
@@ -125,7 +109,6 @@ pub(crate) struct OwnLocation {
 pub(crate) struct NetworkSpec {
     /// Round-trip time between two locations; each direction takes half. By default geographic over a backbone, or 0 if
     /// `legs` is set.
-    #[schemars(with = "Option<RttSpec>")]
     pub(crate) rtt: Option<Spanned<RttSpec>>,
     /// Random delay added to each message. By default log-normal with a median of 0.1 ms and sigma 0.9 if the
     /// round-trip time is geographic, otherwise none.
@@ -157,13 +140,10 @@ pub(crate) enum RttSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct LinkSpec {
     /// Locations that start the exchange (the requester, or the coordinator); all by default.
-    #[schemars(with = "Option<LocationNames>")]
     pub(crate) from: Option<Spanned<LocationNames>>,
     /// Locations that answer (the coordinator, or a replica); all by default.
-    #[schemars(with = "Option<LocationNames>")]
     pub(crate) to: Option<Spanned<LocationNames>>,
     /// Delays by leg.
-    #[schemars(with = "LegsSpec")]
     pub(crate) legs: Spanned<LegsSpec>,
 }
 
@@ -176,13 +156,10 @@ pub(crate) struct NamespaceSpec {
     #[schemars(with = "Option<Keys>")]
     pub(crate) keys: Spanned<Keys>,
     /// Locations of the replicas. The list can contain groups: `["aws:us-east-1", "edges"]` places one at each edge, too.
-    #[schemars(with = "Vec<String>")]
     pub(crate) replicas: Spanned<Vec<Spanned<String>>>,
     /// Replication policy: how writes reach the replicas, and how replicas answer reads.
-    #[schemars(with = "ReplicationSpec")]
     pub(crate) replication: Spanned<ReplicationSpec>,
     /// The namespace whose writes arrive here, over a stream of its changes. Clients then only read here.
-    #[schemars(with = "Option<SourceSpec>")]
     pub(crate) source: Option<Spanned<SourceSpec>>,
     /// Caches in front of the replicas; none by default.
     #[serde(default)]
@@ -192,27 +169,21 @@ pub(crate) struct NamespaceSpec {
     pub(crate) visibility: VisibilitySpec,
     /// Timeout of requests to the replicas, the upper tier, or another location. The default is 5s if a request can
     /// stay unanswered (outages, bounded queues, or faults that lose messages or stop sites or stores), otherwise none.
-    #[schemars(with = "Option<Span>")]
     pub(crate) timeout: Option<Spanned<Span>>,
     /// Outages of replicas at fixed times.
     #[serde(default)]
     pub(crate) outages: Vec<OutageSpec>,
     /// How replicas that were down catch up.
-    #[schemars(with = "Option<CatchUp>")]
     pub(crate) catch_up: Option<Spanned<CatchUp>>,
     /// Limit on accepted requests; none by default.
-    #[schemars(with = "Option<QuotaSpec>")]
     pub(crate) quota: Option<Spanned<QuotaSpec>>,
     /// Published limits of the system; none by default. edgelag warns if the scenario exceeds them.
     pub(crate) limits: Option<SystemLimits>,
     /// How conflicting writes of a key are resolved; the last one to arrive wins by default.
-    #[schemars(with = "Option<ConflictsSpec>")]
     pub(crate) conflicts: Option<Spanned<ConflictsSpec>>,
     /// How updates (get, change, put) are executed.
-    #[schemars(with = "Option<UpdatesSpec>")]
     pub(crate) updates: Option<Spanned<UpdatesSpec>>,
     /// Prices. If they are set, the metric `cost` reports the monthly cost.
-    #[schemars(with = "Option<PriceSpec>")]
     pub(crate) price: Option<Spanned<PriceSpec>>,
 }
 
@@ -221,24 +192,18 @@ pub(crate) struct NamespaceSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct OutageSpec {
     /// Locations of the replicas that are down, or groups such as `"europe"`.
-    #[schemars(with = "Vec<String>")]
     pub(crate) replicas: Spanned<Vec<Spanned<String>>>,
     /// Start, from the beginning of a trial.
-    #[schemars(with = "Span")]
     pub(crate) at: Spanned<Span>,
     /// Duration.
     #[serde(rename = "for")]
     pub(crate) lasting: Span,
     /// Delay until others notice the outage and use another replica, if the policy allows that; 1s by default.
-    #[serde(default = "one_second")]
+    #[serde(default = "defaults::seconds::<1>")]
     pub(crate) noticed_after: Span,
     /// What happens to their data; kept by default.
     #[serde(default)]
     pub(crate) disk: Disk,
-}
-
-fn one_second() -> Span {
-    Span::from_nanos(1_000_000_000)
 }
 
 /// Tiers of caches; none by default. A read passes them in the order of the keys.
@@ -246,13 +211,10 @@ fn one_second() -> Span {
 #[serde(deny_unknown_fields)]
 pub(crate) struct CacheSpec {
     /// Local caches: the hottest keys in the memory of each process, in front of the edge cache of its location.
-    #[schemars(with = "Option<LocalSpec>")]
     pub(crate) local: Option<Spanned<LocalSpec>>,
     /// Edge caches, at each location where clients read.
-    #[schemars(with = "Option<TierSpec>")]
     pub(crate) edge: Option<Spanned<TierSpec>>,
     /// Upper tier: caches between the edges and the replicas.
-    #[schemars(with = "Option<TierSpec>")]
     pub(crate) upper: Option<Spanned<TierSpec>>,
     /// Whether caches serve values that have expired (`expires` of clients) as long as they keep them. By default, they
     /// know when a value expires and then answer "not found", as in Workers KV.
@@ -268,16 +230,13 @@ pub(crate) struct CacheSpec {
 #[serde(deny_unknown_fields)]
 pub(crate) struct VisibilitySpec {
     /// Delays after a commit at which probes read the write; by default from 0 to twice the TTLs.
-    #[schemars(with = "Option<Vec<Span>>")]
     pub(crate) delays: Option<Spanned<Vec<Span>>>,
     /// Locations that send probes; by default up to 12 of the locations where clients read.
-    #[schemars(with = "Option<LocationNames>")]
     pub(crate) from: Option<Spanned<LocationNames>>,
     /// Share of the writes that are probed and followed. By default chosen so that the cost stays low.
     pub(crate) writes: Option<Probability>,
     /// Number of isolated writes per trial, each with one read from a probing location, drawn from the delays without
     /// other traffic. If set, `t_visibility` is estimated from them alone. 0 by default.
-    #[schemars(with = "Option<u64>")]
     pub(crate) isolated_writes: Option<Spanned<u64>>,
 }
 
@@ -287,52 +246,38 @@ pub(crate) struct VisibilitySpec {
 pub(crate) struct ClientSpec {
     /// Their locations: one, a list, or a group: `"edges"`, `"replicas"`, or a region such as `"europe"`, which selects
     /// the edges there.
-    #[schemars(with = "LocationNames")]
     pub(crate) at: Spanned<LocationNames>,
     /// The namespace that they use.
-    #[schemars(with = "String")]
     pub(crate) namespace: Spanned<String>,
     /// When operations start, at each location.
-    #[schemars(with = "Option<ArrivalsSpec>")]
     pub(crate) arrivals: Option<Spanned<ArrivalsSpec>>,
     /// A recorded trace to replay, instead of `arrivals`, `mix` and `day`. It also replaces those of an extended
     /// scenario.
-    #[schemars(with = "Option<TraceSpec>")]
     pub(crate) trace: Option<Spanned<TraceSpec>>,
     /// Share of the traffic at each location. If set, rates are totals over all locations; by default they apply to
     /// each location.
-    #[schemars(with = "Option<WeightsSpec>")]
     pub(crate) weights: Option<Spanned<WeightsSpec>>,
     /// Daily rate pattern in the local solar time of each location; constant by default.
-    #[schemars(with = "Option<DaySpec>")]
     pub(crate) day: Option<Spanned<DaySpec>>,
     /// Flash crowds, by name: additional reads of one key for a limited time.
     #[serde(default)]
-    #[schemars(with = "IndexMap<String, FlashSpec>")]
     pub(crate) flash: IndexMap<Spanned<String>, Spanned<FlashSpec>>,
     /// Mix of operations, by weight; only reads by default.
-    #[schemars(with = "Option<Mix>")]
     pub(crate) mix: Option<Spanned<Mix>>,
     /// The keys that these clients use; by default those that are popular in the namespace.
-    #[schemars(with = "Option<ClientKeysSpec>")]
     pub(crate) keys: Option<Spanned<ClientKeysSpec>>,
     /// The keys that these clients write, update and delete; by default as `keys`. With `shuffled = true`, the written
     /// keys are not the ones that are read most.
-    #[schemars(with = "Option<ClientKeysSpec>")]
     pub(crate) write_keys: Option<Spanned<ClientKeysSpec>>,
     /// Number of keys that each read requests at once, 1 to 100; 1 by default. The answer arrives with the last value.
-    #[schemars(with = "Option<u16>")]
     pub(crate) keys_per_read: Option<Spanned<u16>>,
     /// Number of keys with the same prefix, 1 to 1,000; 10 by default. A list (`mix.list`) returns all of them.
-    #[schemars(with = "Option<u16>")]
     pub(crate) keys_per_list: Option<Spanned<u16>>,
     /// Time between the get and the put of an update, such as the time in which a user edits a form; 0 by default. It
     /// is no part of the latency. `timeout` then applies to the get and to the put separately.
-    #[schemars(with = "Option<Dist<Span>>")]
     pub(crate) think: Option<Spanned<Dist<Span>>>,
     /// Time to live of the values that these clients write, such as `expirationTtl` of Workers KV. It starts when the
     /// coordinator accepts the write. After it, replicas answer "not found". By default values do not expire.
-    #[schemars(with = "Option<Dist<Span>>")]
     pub(crate) expires: Option<Spanned<Dist<Span>>>,
     /// One-way delay between a client and its location; 0 by default.
     pub(crate) access: Option<Dist<Span>>,
@@ -340,16 +285,12 @@ pub(crate) struct ClientSpec {
     pub(crate) sessions: Option<SessionsSpec>,
     /// Session token: the newest versions that a user has seen or written, so that later reads are not older. None by
     /// default.
-    #[schemars(with = "Option<Token>")]
     pub(crate) token: Option<Spanned<Token>>,
     /// Retries of operations that were rejected or timed out; none by default.
-    #[schemars(with = "Option<Retries>")]
     pub(crate) retries: Option<Spanned<Retries>>,
     /// Client timeout. The operation then fails or is retried, but its request continues. None by default.
-    #[schemars(with = "Option<Span>")]
     pub(crate) timeout: Option<Spanned<Span>>,
     /// Hedging: resend reads that are not answered yet. Off by default.
-    #[schemars(with = "Option<Hedge>")]
     pub(crate) hedge: Option<Spanned<Hedge>>,
 }
 

@@ -6,7 +6,8 @@ use std::ops::Range;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 use serde::de::{Deserializer, Error, SeqAccess, Visitor};
-use toml::Spanned;
+
+use edgelag_core::base::Spanned;
 
 /// One location or group, or a list of them.
 #[derive(Clone, Debug)]

@@ -2,7 +2,8 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use toml::Spanned;
+
+use edgelag_core::base::Spanned;
 
 /// Contents of the caches at the start of a trial.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
@@ -20,7 +21,7 @@ pub(crate) enum StartSpec {
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum SolveSpec {
     /// Minimise this metric, such as `latency{op="read"}.p99`.
-    Minimise(#[schemars(with = "String")] Spanned<String>),
+    Minimise(Spanned<String>),
     /// Maximise this metric, such as `operations{op="read"}`.
-    Maximise(#[schemars(with = "String")] Spanned<String>),
+    Maximise(Spanned<String>),
 }

@@ -2,10 +2,9 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use toml::Spanned;
 
 use crate::spec::location_names::LocationNames;
-use edgelag_core::base::{Bandwidth, Bytes};
+use edgelag_core::base::{Bandwidth, Bytes, Spanned};
 use edgelag_core::model::cache::{AdmissionSpec, EvictionSpec};
 use edgelag_core::model::site::Service;
 
@@ -14,23 +13,17 @@ use edgelag_core::model::site::Service;
 #[serde(deny_unknown_fields)]
 pub(crate) struct SiteSpec {
     /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as `"europe"`.
-    #[schemars(with = "LocationNames")]
     pub(crate) at: Spanned<LocationNames>,
     /// Number of requests served at the same time (threads or machines), 1 to 1,000,000; 1 by default.
-    #[schemars(with = "Option<u32>")]
     pub(crate) servers: Option<Spanned<u32>>,
     /// Service time of each kind of request. Kinds without a service time take no time and do not wait.
-    #[schemars(with = "Option<Service>")]
     pub(crate) service: Option<Spanned<Service>>,
     /// Maximum number of waiting requests, without those in service. Further requests are rejected. Unlimited by
     /// default.
-    #[schemars(with = "Option<u32>")]
     pub(crate) queue: Option<Spanned<u32>>,
     /// Bandwidth of the link for values sent to clients, such as `"1Gbit/s"`; unlimited by default.
-    #[schemars(with = "Option<Bandwidth>")]
     pub(crate) bandwidth: Option<Spanned<Bandwidth>>,
     /// Capacity of the caches; unlimited by default.
-    #[schemars(with = "Option<CacheSpec>")]
     pub(crate) cache: Option<Spanned<CacheSpec>>,
 }
 
@@ -41,15 +34,11 @@ pub(crate) struct SiteSpec {
 pub(crate) struct CacheSpec {
     /// Maximum total size of the cached values, such as `"1GiB"`. Value sizes follow `keys.size`; a cached "not found"
     /// counts as much as the value would.
-    #[schemars(with = "Option<Bytes>")]
     pub(crate) bytes: Option<Spanned<Bytes>>,
     /// Maximum number of entries.
-    #[schemars(with = "Option<u64>")]
     pub(crate) entries: Option<Spanned<u64>>,
     /// Eviction policy of a full cache; least recently used by default.
-    #[schemars(with = "Option<EvictionSpec>")]
     pub(crate) eviction: Option<Spanned<EvictionSpec>>,
     /// Which values are stored; all by default.
-    #[schemars(with = "Option<AdmissionSpec>")]
     pub(crate) admission: Option<Spanned<AdmissionSpec>>,
 }

@@ -1,6 +1,5 @@
 //! Errors in a scenario, with their places and help.
 
-use std::fmt;
 use std::ops::Range;
 
 /// A range of offsets in a [`SourceMap`](super::SourceMap).
@@ -47,8 +46,20 @@ impl Diagnostic {
 
     /// Adds a help line.
     pub fn with_help(mut self, help: impl Into<String>) -> Self {
-        self.help.push(help.into());
+        self.help.extend(Some(help.into()).filter(|help| !help.is_empty()));
         self
+    }
+
+    /// An error without a label at its place. `help` can be empty.
+    pub(crate) fn at(message: impl Into<String>, place: SourceRange, help: impl Into<String>) -> Self {
+        Self::new(message, place, "").with_help(help)
+    }
+
+    /// An error from a text in which each help follows `"\nhelp: "`.
+    pub(crate) fn from_text(text: &str, place: SourceRange, label: impl Into<String>) -> Self {
+        let mut parts = text.split("\nhelp: ");
+        let diagnostic = Self::new(parts.next().unwrap_or_default(), place, label);
+        parts.fold(diagnostic, Self::with_help)
     }
 }
 
@@ -104,19 +115,6 @@ impl IntoIterator for Diagnostics {
     }
 }
 
-impl fmt::Display for Diagnostics {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (i, diagnostic) in self.iter().enumerate() {
-            let line_end = if i == 0 { "" } else { "\n" };
-            let message = super::name::escape(&diagnostic.message);
-            write!(f, "{line_end}{message}")?;
-        }
-        Ok(())
-    }
-}
-
-impl std::error::Error for Diagnostics {}
-
 /// Longer names, in bytes, are not compared with others.
 const MAX_COMPARED_LENGTH: usize = 200;
 
@@ -142,4 +140,12 @@ pub fn nearest<'a, C: AsRef<str>>(name: &str, candidates: &'a [C]) -> Option<&'a
         .filter(|&(distance, candidate)| distance <= max_distance && distance < candidate.len())
         .min_by_key(|&(distance, _)| distance)
         .map(|(_, candidate)| candidate)
+}
+
+/// The help for an unknown name: the nearest known one, or else all known ones, which are `plural`.
+pub fn suggestion<C: AsRef<str>>(name: &str, known: &[C], plural: &str) -> String {
+    match nearest(name, known) {
+        Some(near) => format!("did you mean `{near}`?"),
+        None => format!("available {plural}: {}", known.iter().map(C::as_ref).collect::<Vec<_>>().join(", ")),
+    }
 }

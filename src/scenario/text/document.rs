@@ -31,7 +31,7 @@ impl Document {
         let root = parse_document(text).map_err(|list| Failure::in_text(name, text, list))?;
         if root.as_table().is_some_and(Table::is_empty) {
             let help = "run `edgelag new` to create one";
-            let empty = Diagnostic::new("the scenario is empty", 0..0, "").with_help(help);
+            let empty = Diagnostic::at("the scenario is empty", 0..0, help);
             return Err(Failure::in_text(name, text, empty));
         }
         let mut sources = SourceMap::default();
@@ -157,6 +157,11 @@ impl Document {
     /// The node at `path`.
     pub fn get(&self, path: &str) -> Option<&Node> {
         path::get(&self.root, &parse_path(path, 0).ok()?)
+    }
+
+    /// The entries of the table at a dotted path; none if there is no such table.
+    pub(crate) fn entries(&self, path: &str) -> impl Iterator<Item = &Entry> + use<'_> {
+        self.get(path).and_then(Node::as_table).into_iter().flatten()
     }
 
     /// Removes and returns the node at `path`.

@@ -43,7 +43,7 @@ fn segment(text: &str, range: Range<usize>, base: usize) -> Result<Segment, Diag
     let invalid_key = |message: &str| {
         let help =
             "separate keys by dots, and quote keys with other characters than letters, digits, `-` and `_`";
-        Err(Diagnostic::new(message, span.clone(), "").with_help(help))
+        Err(Diagnostic::at(message, span.clone(), help))
     };
     if key.is_empty() {
         return invalid_key("the path has an empty key");
@@ -56,7 +56,7 @@ fn segment(text: &str, range: Range<usize>, base: usize) -> Result<Segment, Diag
     }
     if key.contains('*') {
         let help = "write each key; to change several keys together, set them in a variant: [variant.NAME]";
-        return Err(Diagnostic::new("wildcards are not supported in keys", span, "").with_help(help));
+        return Err(Diagnostic::at("wildcards are not supported in keys", span, help));
     }
     if !key.chars().all(|c| c.is_alphanumeric() || matches!(c, '-' | '_')) {
         return invalid_key("the key needs quotes");

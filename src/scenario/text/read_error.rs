@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::de::{Error, Expected, Unexpected};
 
-use super::diagnostic::{Diagnostic, SourceRange, nearest};
+use super::diagnostic::{Diagnostic, SourceRange, nearest, suggestion};
 
 /// An error and the path to its node. Each deserialized type passes it on in many places, so it is a single pointer,
 /// and its methods are not inlined: otherwise the program would be much larger.
@@ -113,22 +113,19 @@ impl ReadError {
             format!("the value of {place_name}")
         };
         match &self.0.kind {
-            Kind::UnknownKey { name, known } => suggest(
-                Diagnostic::new(format!("unknown key `{name}`"), span, format!("not a key of {parent_name}")),
-                name,
-                known,
-                "keys",
-            ),
-            Kind::UnknownChoice { name, known } => suggest(
-                Diagnostic::new(
-                    format!("unknown choice `{name}`"),
-                    span,
-                    format!("not a choice for {place_name}"),
-                ),
-                name,
-                known,
-                "choices",
-            ),
+            Kind::UnknownKey { name, known } => {
+                Diagnostic::new(format!("unknown key `{name}`"), span, format!("not a key of {parent_name}"))
+                    .with_help(match known.is_empty() {
+                        true => "no keys are allowed here".to_owned(),
+                        false => suggestion(name, known, "keys"),
+                    })
+            }
+            Kind::UnknownChoice { name, known } => Diagnostic::new(
+                format!("unknown choice `{name}`"),
+                span,
+                format!("not a choice for {place_name}"),
+            )
+            .with_help(suggestion(name, known, "choices")),
             Kind::MissingKey(key) => Diagnostic::new(
                 format!("missing key `{key}`"),
                 span,
@@ -152,24 +149,9 @@ impl ReadError {
             }
             Kind::SeveralChoices(first) => Diagnostic::new("more than one choice", span, "a second choice")
                 .with_secondary(first.clone(), format!("already chosen for {place_name}")),
-            Kind::Other(text) => from_message(text, span, label),
+            Kind::Other(text) => Diagnostic::from_text(text, span, label),
         }
     }
-}
-
-fn suggest(diagnostic: Diagnostic, name: &str, known: &[&str], category: &str) -> Diagnostic {
-    match nearest(name, known) {
-        Some(near) => diagnostic.with_help(format!("did you mean `{near}`?")),
-        None if known.is_empty() => diagnostic.with_help(format!("no {category} are allowed here")),
-        None => diagnostic.with_help(format!("available {category}: {}", known.join(", "))),
-    }
-}
-
-fn from_message(text: &str, span: SourceRange, label: String) -> Diagnostic {
-    let mut parts = text.split("\nhelp: ");
-    let message = parts.next().unwrap_or_default();
-    let diagnostic = Diagnostic::new(message, span, label);
-    parts.fold(diagnostic, Diagnostic::with_help)
 }
 
 impl Error for ReadError {

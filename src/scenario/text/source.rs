@@ -52,8 +52,8 @@ impl SourceMap {
     pub fn locate(&self, place: &Range<usize>) -> Option<Located<'_>> {
         let index = self.sources.partition_point(|source| source.base <= place.start);
         let source = self.sources.get(index.checked_sub(1)?)?;
-        let start = floor_char_boundary(&source.text, place.start - source.base);
-        let end = floor_char_boundary(&source.text, place.end.saturating_sub(source.base));
+        let start = source.text.floor_char_boundary(place.start - source.base);
+        let end = source.text.floor_char_boundary(place.end.saturating_sub(source.base));
         Some(Located { name: &source.name, text: &source.text, range: start..end.max(start) })
     }
 
@@ -66,14 +66,6 @@ impl SourceMap {
     fn end(&self) -> usize {
         self.sources.last().map_or(0, |source| source.base + source.text.len() + 1)
     }
-}
-
-fn floor_char_boundary(text: &str, offset: usize) -> usize {
-    let mut offset = offset.min(text.len());
-    while !text.is_char_boundary(offset) {
-        offset -= 1;
-    }
-    offset
 }
 
 /// Decodes the bytes of a file as UTF-8, without the byte order mark. Rejects texts that are too long or contain
@@ -107,8 +99,11 @@ pub(crate) fn check_text(text: &str) -> Result<(), Diagnostic> {
     }
     for (at, c) in text.char_indices() {
         if c == '\r' && !text[at + 1..].starts_with('\n') {
-            return Err(Diagnostic::new("carriage return without line feed", at..at + 1, "")
-                .with_help("save the file with LF or CR LF line ends"));
+            return Err(Diagnostic::at(
+                "carriage return without line feed",
+                at..at + 1,
+                "save the file with LF or CR LF line ends",
+            ));
         }
         if c.is_control() && !matches!(c, '\t' | '\n' | '\r') {
             return Err(control_character(c, at..at + c.len_utf8()));

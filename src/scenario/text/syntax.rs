@@ -52,8 +52,7 @@ fn node(source: Spanned<DeValue<'_>>, diagnostics: &mut Vec<Diagnostic>) -> Node
             let parsed = i64::from_str_radix(number.as_str(), number.radix());
             let too_large = |_| {
                 let help = format!("integers range from {} to {}", i64::MIN, i64::MAX);
-                diagnostics
-                    .push(Diagnostic::new("the integer is too large", span.clone(), "").with_help(help));
+                diagnostics.push(Diagnostic::at("the integer is too large", span.clone(), help));
             };
             Value::Integer(parsed.map_err(too_large).unwrap_or(0))
         }
@@ -61,8 +60,7 @@ fn node(source: Spanned<DeValue<'_>>, diagnostics: &mut Vec<Diagnostic>) -> Node
             let parsed = number.as_str().parse().unwrap_or(f64::INFINITY);
             if parsed.is_infinite() && !number.as_str().contains("inf") {
                 let help = format!("the largest number is {:e}", f64::MAX);
-                diagnostics
-                    .push(Diagnostic::new("the number is too large", span.clone(), "").with_help(help));
+                diagnostics.push(Diagnostic::at("the number is too large", span.clone(), help));
             }
             Value::Float(parsed)
         }

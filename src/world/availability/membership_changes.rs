@@ -2,7 +2,7 @@
 
 use crate::World;
 use crate::event::MembershipChange;
-use crate::trace::ReplicaChange;
+use crate::trace::{ReplicaChange, StepKind};
 use edgelag_core::base::NamespaceIx;
 
 impl MembershipChange {
@@ -22,14 +22,17 @@ impl World<'_> {
     pub(crate) fn apply_membership_change(&mut self, namespace: NamespaceIx, change: MembershipChange) {
         let now = self.context.now();
         if let Some((replica, traced)) = change.traced_change() {
-            self.context.note_change(namespace, replica, traced);
+            self.context.note_for_all_keys(namespace, StepKind::Changed { replica, change: traced });
         }
         let state = &mut self.namespaces[namespace.index()];
         let Some(membership) = &mut state.membership else { return };
         match change {
             MembershipChange::Down(replica) => {
                 if membership.add_outage(replica) {
-                    self.context.note_change(namespace, replica, ReplicaChange::Down);
+                    self.context.note_for_all_keys(
+                        namespace,
+                        StepKind::Changed { replica, change: ReplicaChange::Down },
+                    );
                     state.elect_if_needed(&mut self.context);
                 }
             }
@@ -77,7 +80,7 @@ impl World<'_> {
 
     /// Returns a replica to service that is up again and has its data.
     fn return_to_service(&mut self, namespace: NamespaceIx, replica: u16) {
-        self.context.note_change(namespace, replica, ReplicaChange::Up);
+        self.context.note_for_all_keys(namespace, StepKind::Changed { replica, change: ReplicaChange::Up });
         let state = &mut self.namespaces[namespace.index()];
         if let Some(membership) = &mut state.membership {
             membership.detected[usize::from(replica)] = false;

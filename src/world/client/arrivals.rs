@@ -21,7 +21,7 @@ const _: () = assert!(size_of::<Arrival>() <= 24);
 
 /// Stops long loops of draws if the trial is cancelled. Checks this every [`EVENTS_BETWEEN_CHECKS`] calls; contains the
 /// number of calls.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct CancelCheck(u64);
 
 impl CancelCheck {
@@ -39,7 +39,6 @@ impl CancelCheck {
 
 /// The arrivals of a population or a flash crowd at one location, or those of a trace at all its locations. Operations
 /// are drawn in blocks, so that the data needed for drawing stays in the processor's cache.
-#[derive(Debug)]
 pub(crate) struct ArrivalStream {
     pub(crate) population: PopulationIx,
     pub(crate) location: LocationIx,
@@ -61,7 +60,6 @@ pub(crate) struct ArrivalStream {
 
 /// The arrival times of one period. The period before time zero has its own random numbers, so its length does not
 /// change what happens after zero.
-#[derive(Debug)]
 struct ArrivalTimes {
     rng_stream: RngStream,
     arrivals: Arrivals,
@@ -265,7 +263,6 @@ impl Head {
 }
 
 /// Merges the arrival streams in order of time. The heap contains one entry for each stream.
-#[derive(Debug)]
 pub(crate) struct ArrivalQueue {
     arrival_streams: Vec<ArrivalStream>,
     heap: BinaryHeap<Reverse<Head>>,

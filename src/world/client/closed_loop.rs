@@ -11,14 +11,13 @@ use edgelag_core::dist::standard_exponential;
 use edgelag_core::model::workload::ArrivalProcess;
 
 /// All clients in closed loops.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct ClosedLoops {
     clients: Vec<ClosedLoopClient>,
     /// The client of each operation in progress, by the random stream of the operation.
     waiting: FxHashMap<u64, ClosedLoopId>,
 }
 
-#[derive(Debug)]
 struct ClosedLoopClient {
     population: PopulationIx,
     location: LocationIx,

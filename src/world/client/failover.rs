@@ -72,8 +72,7 @@ impl Context<'_> {
     ) -> Option<LocationIx> {
         let case = self.trial.case;
         let has_edge = self.trial.case.namespaces[namespace.index()].edge.is_some();
-        let clients = case.populations.iter().filter(|clients| clients.namespace == namespace);
-        let others = clients.flat_map(|clients| clients.at.iter().copied());
+        let others = case.clients(namespace).flat_map(|clients| clients.at.iter().copied());
         let available = others.filter(|&other| faults.can_fail_over_to(home, other, has_edge));
         available.min_by_key(|&other| (case.network.base_round_trip(home, other), other))
     }

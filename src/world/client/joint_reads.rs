@@ -10,7 +10,7 @@ use crate::trial::streams::Purpose;
 use edgelag_core::base::RngStream;
 
 /// The requests for several keys that are in progress.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct JointReads {
     /// The request of each read without an answer, by the random stream of the read.
     request_streams: FxHashMap<u64, RngStream>,

@@ -23,7 +23,6 @@ use crate::requests::Operation;
 use edgelag_core::case::Case;
 
 /// All clients of a trial.
-#[derive(Debug)]
 pub(crate) struct Clients {
     /// The next operations of all clients that are not in a closed loop.
     pub(crate) arrivals: ArrivalQueue,

@@ -16,7 +16,6 @@ use edgelag_core::model::workload::{CompactReader, CompactRows, ReplayedRow, Row
 const CHANGED: &str = "it has changed since the scenario was loaded";
 
 /// A trace that is being replayed.
-#[derive(Debug)]
 pub(crate) struct Replay {
     population: PopulationIx,
     /// `None` after the end of the replay.
@@ -25,7 +24,6 @@ pub(crate) struct Replay {
 }
 
 /// Some rows of a trace.
-#[derive(Debug)]
 pub(crate) struct ChosenRows {
     pub(crate) rows: Arc<CompactRows>,
     /// Their numbers; `None` for all rows.
@@ -33,7 +31,6 @@ pub(crate) struct ChosenRows {
 }
 
 /// Where the rows of a replay come from.
-#[derive(Debug)]
 enum RowSource {
     Memory(Enumerate<CompactReader>),
     /// Only some rows, by their numbers.
@@ -46,7 +43,6 @@ enum RowSource {
 }
 
 /// The replay of a trace that is too long for the memory.
-#[derive(Debug)]
 struct FileReplay {
     rows: Rows,
     /// Counts of the rows replayed so far.

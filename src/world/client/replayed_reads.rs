@@ -8,7 +8,6 @@ use edgelag_core::base::{LocationIx, PopulationIx};
 use edgelag_core::model::workload::{CompactRows, OpKind};
 
 /// The reads of one population.
-#[derive(Debug)]
 pub(crate) struct ReplayedReads {
     rows: Arc<CompactRows>,
     /// For each location, the numbers of the rows that are read there, in order; empty if all locations are simulated

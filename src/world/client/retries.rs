@@ -15,7 +15,7 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::Source;
 
 /// Operations after their first attempt, by the random stream of the current attempt.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct RetriedOperations(FxHashMap<u64, EarlierAttempts>);
 
 /// The failed attempts of an operation.

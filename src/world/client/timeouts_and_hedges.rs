@@ -18,7 +18,7 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::{HedgeAfter, LatencyQuantiles};
 
 /// The timers of operations in progress, and the retry budgets.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct ClientTimers {
     /// Whether any population has a timeout, hedged reads or a retry budget.
     is_used: bool,

@@ -26,7 +26,7 @@ use edgelag_core::model::replication::Coupling;
 use edgelag_core::observe::Observations;
 
 /// What the direct execution has computed.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct Ahead {
     /// Reads of clients whose answers are known.
     computed: ComputedReads,

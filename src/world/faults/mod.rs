@@ -20,7 +20,6 @@ use connections::SilentConnections;
 pub(crate) use links::{Dropped, Transmission};
 
 /// The faults of a trial.
-#[derive(Debug)]
 pub(crate) struct Faults<'a> {
     pub(crate) all: &'a [Fault],
     /// All occurrences, sorted by fault, then by time.
@@ -252,24 +251,6 @@ impl Slowness {
 impl LocationHealth {
     const HEALTHY: LocationHealth =
         LocationHealth { label: 0, down: 0, caches_down: 0, detected: 0, slowness: Slowness::NONE };
-
-    /// Counts a fault that begins, or removes one that ends.
-    pub(crate) fn change(&mut self, effect: &FaultEffect, begins: bool) {
-        let count = |count: &mut u16| *count = if begins { *count + 1 } else { *count - 1 };
-        match effect {
-            FaultEffect::Site { caches_only: true, .. } => count(&mut self.caches_down),
-            FaultEffect::Site { .. } => count(&mut self.down),
-            _ => {}
-        }
-    }
-
-    /// Counts a fault that is detected, or removes a detected one that ends.
-    pub(crate) fn notice(&mut self, effect: &FaultEffect, is_detected: bool) {
-        let count = |count: &mut u16| *count = if is_detected { *count + 1 } else { *count - 1 };
-        if let FaultEffect::Site { .. } = effect {
-            count(&mut self.detected);
-        }
-    }
 }
 
 /// The offsets and drifts of all clock faults of a case. Their locations and start times are placeholders.
@@ -297,15 +278,16 @@ impl<'a> Faults<'a> {
             (_, None) => {}
         }
         match &fault.effect {
-            FaultEffect::Site { at, .. } => {
+            FaultEffect::Site { at, caches_only, .. } => {
                 for at in at {
                     let site = &mut self.sites[at.index()];
+                    let down = if *caches_only { &mut site.caches_down } else { &mut site.down };
                     match phase {
-                        FaultPhase::Detected => site.notice(&fault.effect, true),
-                        _ => site.change(&fault.effect, phase == FaultPhase::Begins),
-                    }
-                    if phase == FaultPhase::Ends && was_noticed {
-                        site.notice(&fault.effect, false);
+                        FaultPhase::Begins => *down += 1,
+                        FaultPhase::Detected => site.detected += 1,
+                        FaultPhase::Ends => {
+                            (*down, site.detected) = (*down - 1, site.detected - u16::from(was_noticed))
+                        }
                     }
                 }
             }

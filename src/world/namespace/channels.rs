@@ -15,7 +15,7 @@ enum Endpoint {
 }
 
 /// The latest message times of each connection.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct Channels {
     /// The arrival time of the last message.
     last_arrival: FxHashMap<(Endpoint, Endpoint), Time>,

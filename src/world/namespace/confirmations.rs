@@ -34,7 +34,7 @@ struct Confirmation {
 }
 
 /// The confirmations in progress, at most one for each entry.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct Confirmations(FxHashMap<Entry, Confirmation>);
 
 impl Confirmations {

@@ -5,7 +5,7 @@ use rustc_hash::FxHashMap;
 use edgelag_core::base::{KeyId, Version};
 
 /// For each key, the versions in progress. The replica that orders writes may not have stored them yet.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct InFlightWrites(FxHashMap<KeyId, Vec<Version>>);
 
 impl InFlightWrites {

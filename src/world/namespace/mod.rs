@@ -41,7 +41,6 @@ use edgelag_core::stats::LatencyQuantiles;
 use edgelag_core::truth::{CausalLedger, CommitHistory, CommitReader, Ledger, Updates};
 
 /// A namespace's replicas, caches, commits and measurements.
-#[derive(Debug)]
 pub(crate) struct NamespaceState<'a> {
     pub(crate) index: NamespaceIx,
     pub(crate) spec: &'a Namespace,
@@ -104,7 +103,6 @@ pub(crate) struct NamespaceState<'a> {
 }
 
 /// The committed writes, against which reads are judged.
-#[derive(Debug)]
 pub(crate) enum Truth {
     /// The commits so far.
     Live(Ledger),
@@ -157,7 +155,7 @@ impl<'a> NamespaceState<'a> {
         let case = trial.case;
         let namespace = &case.namespaces[index.index()];
         let subs = namespace.upper.as_ref().map_or(0, |u| u.at.len() * usize::from(u.rules.sub_caches));
-        let clients = case.populations.iter().filter(|population| population.namespace == index);
+        let clients = case.clients(index);
         let updates = clients.clone().any(|population| population.mix.share(OpKind::Update) > 0.0);
         let compares = !matches!(namespace.updates, UpdatesSpec::ReadThenWrite);
         let clock = trial.rng_stream.named("clock");

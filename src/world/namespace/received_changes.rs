@@ -6,7 +6,6 @@ use edgelag_core::base::{KeyId, Time, Version};
 use edgelag_core::case::ChangeStream;
 
 /// The changes that have been stored in a namespace.
-#[derive(Debug)]
 pub(crate) struct ReceivedChanges {
     /// Whether older changes replace newer ones.
     overwrites: bool,

@@ -15,7 +15,6 @@ pub(crate) struct Waiter<T> {
 }
 
 /// All waiting exchanges, by key.
-#[derive(Debug)]
 pub(crate) struct VersionWaiters<T>(FxHashMap<KeyId, Vec<Waiter<T>>>);
 
 impl<T> Default for VersionWaiters<T> {

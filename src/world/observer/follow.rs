@@ -15,7 +15,7 @@ use edgelag_core::case::Visibility;
 use edgelag_core::model::replication::{Applied, Exchange};
 
 /// The followed writes of a namespace.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct FollowedWrites {
     writes: Slab<FollowedWrite>,
     /// For each key, the writes that a change of the key can affect.
@@ -50,7 +50,7 @@ pub(crate) struct StartedWrite {
 }
 
 /// A sampled write that is followed.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct FollowedWrite {
     pub(super) write: StartedWrite,
     /// The commit time; [`Time::NEVER`] if pending.

@@ -30,7 +30,7 @@ use crate::{World, priority};
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Probability, Time};
 use edgelag_core::case::{Case, Visibility};
 use edgelag_core::model::replication::Effects;
-use edgelag_core::observe::{NamespaceTally, Observations};
+use edgelag_core::observe::{Merge, NamespaceTally, Observations};
 use follow::FollowedWrites;
 use own_writes::MissedWrites;
 use probe::ProbedWrite;
@@ -41,7 +41,7 @@ pub(crate) use follow::{FollowedWrite, ServedSince};
 pub use what_if::{HypotheticalRead, Question, ask};
 
 /// The state and the counts of all observers of a trial.
-#[derive(Debug)]
+#[derive(Default)]
 pub(crate) struct Observers {
     probes: Vec<ProbedWrite>,
     /// The followed writes of each namespace.
@@ -71,7 +71,7 @@ pub(crate) struct Observers {
 }
 
 /// The writes that observers recorded while only writes were simulated. The simulation of reads continues from them.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct ObservedWrites {
     probes: Vec<ProbedWrite>,
     /// The followed writes of each namespace.
@@ -113,20 +113,11 @@ impl Observers {
     fn idle(case: &Case) -> Observers {
         let tally = || NamespaceTally::new(case.locations.len(), [].into_iter(), case.horizon);
         Observers {
-            probes: Vec::new(),
             followed_writes: case.namespaces.iter().map(|_| FollowedWrites::default()).collect(),
             missed_writes: case.namespaces.iter().map(|_| MissedWrites::default()).collect(),
-            question: None,
-            answers: Vec::new(),
-            reads: ObserverReads::default(),
-            steps: Slab::new(),
-            fetch_waiters: FxHashMap::default(),
             version_waiters: case.namespaces.iter().map(|_| VersionWaiters::default()).collect(),
-            parked: Vec::new(),
-            effects: Effects::new(),
             tallies: case.namespaces.iter().map(|_| tally()).collect(),
-            messages: 0,
-            new_events: Vec::new(),
+            ..Observers::default()
         }
     }
 

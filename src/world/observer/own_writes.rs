@@ -14,7 +14,6 @@ use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Time};
 pub(super) type MissedWrites = FxHashMap<KeyId, MissedKey>;
 
 /// The missed writes of one key.
-#[derive(Debug)]
 pub(super) struct MissedKey {
     writes: Vec<MissedWrite>,
     /// Time of the check that is scheduled for the next expiry of a cache entry.

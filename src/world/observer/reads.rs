@@ -19,7 +19,6 @@ pub(super) enum ReadKind {
 }
 
 /// A read in progress.
-#[derive(Debug)]
 pub(super) struct ObserverRead {
     pub(super) kind: ReadKind,
     pub(super) namespace: NamespaceIx,
@@ -42,7 +41,7 @@ pub(super) struct ReadId {
 }
 
 /// Reads in progress, each with its sequence number.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct ObserverReads {
     slots: Slab<(u32, ObserverRead)>,
     next_number: u32,

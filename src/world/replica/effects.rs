@@ -6,7 +6,7 @@ use crate::namespace::NamespaceState;
 use crate::namespace::version_waiters::Waiter;
 use crate::network::OutgoingMessage;
 use crate::requests::{CommittedWrite, SentValue};
-use crate::trace::{Payload, RequestTrace, StepKind};
+use crate::trace::{Payload, StepKind};
 use crate::trial::streams::Purpose;
 use crate::trial::{MemberMessage, Part};
 use crate::{World, priority};
@@ -223,8 +223,7 @@ impl World<'_> {
         state.send_purges(&mut self.context, write);
         let is_received = state.received.is_some();
         let record = self.recorder.as_mut().and_then(|recorder| recorder.committed(rng_stream, now));
-        self.context
-            .note(namespace, key, || StepKind::Committed { trace_id: RequestTrace::of(rng_stream), version });
+        self.context.note(namespace, key, || StepKind::Committed { version });
         if !is_received {
             self.notify_observers(|observers, world| {
                 observers.committed(world, namespace, (key, version), from, rng_stream);

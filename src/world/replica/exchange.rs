@@ -298,7 +298,6 @@ impl World<'_> {
         let state = &self.namespaces[running.namespace.index()];
         let coordinator = running.exchange.coordinator;
         if !state.responds_to(at, message, coordinator, self.context.now()) {
-            self.note_ignored(id, at, message);
             self.end_exchange(id);
         } else if message == Message::CaughtUp && running.token_requirement.is_some() {
             // The replica now has the version that the session token requires, so the read can start.
@@ -315,18 +314,6 @@ impl World<'_> {
         match running.is_answered {
             true => self.end_exchange(id),
             false => self.return_to_requester(id),
-        }
-    }
-
-    /// Records in the trace that a participant did not respond to a message, usually because it was down.
-    #[cold]
-    pub(crate) fn note_ignored(&mut self, id: ExchangeId, node: Node, message: Message) {
-        let running = &self.exchanges[id];
-        let (namespace, key, rng_stream) = running.subject();
-        let at = self.namespaces[namespace.index()].location_of(node, running.exchange.coordinator);
-        if !matches!(message, Message::Timer(_) | Message::CaughtUp) {
-            self.context
-                .note(namespace, key, || StepKind::Ignored { trace_id: RequestTrace::of(rng_stream), at });
         }
     }
 

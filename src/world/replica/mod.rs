@@ -17,7 +17,7 @@ use crate::replica::exchange::RunningExchange;
 use edgelag_core::model::replication::Effects;
 
 /// The exchanges in progress. An exchange is one read or write at the replicas.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct Exchanges {
     /// Number of requests so far.
     pub(crate) requests: u32,

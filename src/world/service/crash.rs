@@ -36,7 +36,6 @@ impl World<'_> {
                     self.end_exchange(exchange);
                 }
                 Job::Member(exchange, node, message) => {
-                    self.note_ignored(exchange, node, message);
                     self.exchanges[exchange].arrives(node, message);
                     self.end_exchange(exchange);
                 }

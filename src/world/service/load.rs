@@ -9,7 +9,6 @@ const INTERVAL_BITS: u32 = 23;
 const AHEAD: usize = 1 << 11;
 
 /// The services of one location in the near future.
-#[derive(Debug)]
 pub(crate) struct Load {
     servers: u32,
     /// For each interval its number and its services. Intervals share a place with those much earlier and later.

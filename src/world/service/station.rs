@@ -21,7 +21,7 @@ use edgelag_core::observe::SiteTally;
 pub(crate) type Service = (LocationIx, Time, Time);
 
 /// The servers, queues and links of all locations; empty if the scenario defines none.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct Stations<'a> {
     stations: Vec<Option<Box<Station<'a>>>>,
     /// Number of waiting requests at all locations together.
@@ -33,7 +33,6 @@ pub(crate) struct Stations<'a> {
 }
 
 /// The servers, the queue and the link of one location.
-#[derive(Debug)]
 pub(crate) struct Station<'a> {
     pub(crate) spec: &'a Site,
     /// Waiting requests in order of arrival.

@@ -13,7 +13,6 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::{Cause, Client, Verdict};
 
 /// Assigns each operation to a client and records its result.
-#[derive(Debug)]
 pub(crate) struct Recorder {
     /// The scope for each population.
     scopes: Vec<RecordingScope>,

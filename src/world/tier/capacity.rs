@@ -13,7 +13,6 @@ use edgelag_core::case::{CacheGroup, Case, LimitedCaches};
 use edgelag_core::model::cache::{BoundedCache, Cache, Object};
 
 /// All caches whose capacity is limited.
-#[derive(Debug)]
 pub(crate) struct BoundedCaches {
     /// For the edge tier and the upper tier: the sub-caches of each location. Empty for locations without a limit.
     tiers: [Vec<Vec<BoundedCache>>; 2],

@@ -3,7 +3,7 @@
 use crate::World;
 use crate::event::{Event, FetchId, NO_WAITER, OpId};
 use crate::requests::{Fetch, Operation};
-use crate::trace::Tier;
+use crate::trace::{StepKind, Tier};
 use edgelag_core::base::{Failure, LocationIx, NamespaceIx};
 use edgelag_core::model::cache::Snapshot;
 
@@ -23,7 +23,7 @@ impl World<'_> {
             let state = &mut self.namespaces[namespace.index()];
             state.clear_caches_at(site);
             self.tiers.lists.clear_at(namespace, site);
-            self.context.note_emptied(namespace, site);
+            self.context.note_for_all_keys(namespace, StepKind::Emptied { at: site });
             let upper = state.spec.upper.as_ref();
             let is_affected = |reader: LocationIx| {
                 let serving = upper.map(|upper| upper.at[usize::from(upper.serving[reader.index()])]);

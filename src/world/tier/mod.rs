@@ -25,7 +25,7 @@ use crate::tier::ttl_overrides::TtlOverrides;
 
 /// The state of the cache tiers that all namespaces share. The entries are in
 /// [`NamespaceState`](crate::namespace::NamespaceState).
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct Tiers {
     /// Fetches in progress.
     pub(crate) fetches: IdSlab<FetchId, Fetch>,

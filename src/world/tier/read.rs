@@ -221,18 +221,6 @@ impl World<'_> {
                 is_counted,
             );
         }
-        if let LookupResult::Serve(snapshot, _) | LookupResult::ServeAndRefresh(snapshot, _) = found
-            && self.context.tracer.is_some()
-            && let Some(at) = self.context.upper_location(edge.namespace, edge.location)
-        {
-            let trace_id = RequestTrace::of(edge.rng_stream);
-            self.context.note(edge.namespace, edge.key, || StepKind::UpperHit {
-                trace_id,
-                at,
-                sub,
-                snapshot,
-            });
-        }
         match found {
             LookupResult::Serve(snapshot, source) => self.relay_hit(fetch, relayed(snapshot, now, source)),
             LookupResult::ServeAndRefresh(snapshot, source) => {

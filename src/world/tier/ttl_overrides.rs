@@ -10,7 +10,7 @@ use edgelag_core::case::Case;
 use edgelag_core::model::cache::{Cache, Snapshot, TierSpec};
 
 /// The TTLs of operations, fetches and written values.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct TtlOverrides {
     /// For operations in progress, by their random stream. Failed operations remain: their messages may still arrive.
     operations: FxHashMap<u64, RowTtls>,

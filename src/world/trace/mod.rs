@@ -10,7 +10,6 @@ pub(crate) use step::{Subject, tier_of};
 use edgelag_core::base::{KeyId, NamespaceIx};
 
 /// Records the steps of one key.
-#[derive(Debug)]
 pub(crate) struct Tracer {
     pub(crate) namespace: NamespaceIx,
     pub(crate) key: KeyId,
@@ -18,7 +17,6 @@ pub(crate) struct Tracer {
 }
 
 /// The data that a tracer records.
-#[derive(Debug)]
 pub(crate) enum Recording {
     /// All steps so far.
     Steps(Vec<Step>),

@@ -144,17 +144,6 @@ pub enum StepKind {
         /// When the entry expires.
         expires: Time,
     },
-    /// A cache of the upper tier responds with its entry.
-    UpperHit {
-        /// The request.
-        trace_id: RequestTrace,
-        /// The location of the cache.
-        at: LocationIx,
-        /// The index of the sub-cache.
-        sub: u16,
-        /// The entry.
-        snapshot: Snapshot,
-    },
     /// A cache receives a value, and stores it if its rules allow that.
     Filled {
         /// The request that caused the fetch; `None` if the value comes from a write that passes the cache.
@@ -211,13 +200,6 @@ pub enum StepKind {
         /// The content.
         payload: Payload,
     },
-    /// A message reaches a replica or coordinator that does not respond, usually because it is down.
-    Ignored {
-        /// The request that caused the message.
-        trace_id: RequestTrace,
-        /// The location of the receiver.
-        at: LocationIx,
-    },
     /// A fault drops a message.
     Lost {
         /// The request that caused the message.
@@ -238,8 +220,6 @@ pub enum StepKind {
     },
     /// A write commits.
     Committed {
-        /// The write.
-        trace_id: RequestTrace,
         /// The version.
         version: Version,
     },

@@ -25,11 +25,10 @@ const LOCAL_TIER: u16 = 2;
 const LIST_TIER: u16 = 3;
 
 /// Reads per second, by namespace.
-#[derive(Debug)]
 pub(crate) struct ReadRates(Vec<NamespaceRates>);
 
 /// Reads per second at each location.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 struct NamespaceRates {
     /// Those that follow the popularity of the namespace.
     common: Vec<f64>,

@@ -115,7 +115,6 @@ impl Purpose {
 }
 
 /// The random streams of populations, and the labels of locations.
-#[derive(Debug)]
 pub(crate) struct Streams {
     locations: Vec<u64>,
     populations: Vec<RngStream>,

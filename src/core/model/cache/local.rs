@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use super::capacity::{BoundedCache, Capacity, Limit};
 use super::eviction::{EvictionSpec, Object};
-use crate::base::{Bytes, KeyId, NamespaceIx, Span, Time};
+use crate::base::{Bytes, KeyId, NamespaceIx, Span, Time, defaults};
 
 /// Local caches: each process at a location keeps the hottest keys in its memory, in front of the edge cache. Hits take
 /// no time at the location, not even on its servers.
@@ -16,15 +16,11 @@ pub struct LocalSpec {
     /// Time to live of an entry, "not found" included, from when it is stored. Writes and purges do not remove entries.
     pub ttl: Span,
     /// Number of processes at each location, 1 to 1,000; default 1. Each request reaches a random one.
-    #[serde(default = "one")]
+    #[serde(default = "defaults::number::<u16, 1>")]
     pub sub_caches: u16,
     /// Maximum number of entries in each process, 1 or more; a full cache evicts the least recently used one. Unlimited
     /// by default.
     pub entries: Option<u32>,
-}
-
-fn one() -> u16 {
-    1
 }
 
 /// The local cache of one process. `V` is what it stores for a key.

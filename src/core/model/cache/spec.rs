@@ -2,10 +2,9 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use toml::Spanned;
 
 use super::snapshot::Snapshot;
-use crate::base::{KeyId, Probability, RngStream, Span, Time, Version};
+use crate::base::{KeyId, Probability, RngStream, Span, Spanned, Time, Version, defaults};
 use crate::dist::Dist;
 
 /// One cache tier: edge caches at every location, or upper caches at selected locations.
@@ -20,13 +19,13 @@ pub struct TierSpec {
     #[serde(default)]
     pub ttl_from: TtlFrom,
     /// Whether "not found" results are cached; default true.
-    #[serde(default = "yes")]
+    #[serde(default = "defaults::yes")]
     pub negative: bool,
     /// TTL of cached "not found" results; default `ttl`.
     pub negative_ttl: Option<Span>,
     /// Request coalescing: whether a miss waits for a fetch of the same key that is in progress; default true. If the
     /// answer cannot be stored, the requests that wait are fetched one after another.
-    #[serde(default = "yes")]
+    #[serde(default = "defaults::yes")]
     pub coalesce: bool,
     /// Refresh ahead: a hit within this time before expiry fetches the key again in the background; default 0s, no
     /// refresh.
@@ -39,7 +38,7 @@ pub struct TierSpec {
     #[serde(default)]
     pub stale_if_error: Span,
     /// Number of independent caches at each location, 1 to 1,000; default 1. Each request uses a random one.
-    #[serde(default = "one")]
+    #[serde(default = "defaults::number::<u16, 1>")]
     pub sub_caches: u16,
     /// Edge caches only: probability that a write stores its value in the edge cache it passes; default 0.
     #[serde(default)]
@@ -51,7 +50,6 @@ pub struct TierSpec {
     #[serde(default)]
     pub refresh_with_edge: bool,
     /// Upper caches only: locations of this tier, or groups such as `"edges"`. Each edge cache uses the nearest one.
-    #[schemars(with = "Option<Vec<String>>")]
     pub at: Option<Spanned<Vec<Spanned<String>>>>,
 }
 
@@ -101,14 +99,6 @@ pub enum TtlFrom {
     Fill,
     /// When the value was read from a replica, as an HTTP `Age` header reports.
     Origin,
-}
-
-fn yes() -> bool {
-    true
-}
-
-fn one() -> u16 {
-    1
 }
 
 impl TierSpec {

@@ -63,7 +63,6 @@ impl TryFrom<f64> for DriftPpm {
 /// The clocks of all locations in one trial. Time stamps are whole ticks, long enough that all stamps of a trial fit
 /// into 30 bits: one microsecond for trials up to a quarter of an hour, longer for longer trials. Slow clients or
 /// messages can cause writes long after the horizon: see `ticks_beyond`.
-#[derive(Debug)]
 pub struct Clocks {
     stamp_clock: StampClock,
     is_hybrid: bool,

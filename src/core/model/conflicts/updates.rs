@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::{Probability, Span};
+use crate::base::{Probability, Span, defaults};
 
 /// How clients perform an update (get, change, put).
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
@@ -23,7 +23,7 @@ pub enum UpdatesSpec {
 #[serde(deny_unknown_fields)]
 pub struct Retries {
     /// Maximum number of retries after the first attempt; 0 to 100, default 3.
-    #[serde(default = "three")]
+    #[serde(default = "defaults::number::<u8, 3>")]
     pub retries: u8,
     /// Wait before the first retry; default 0s.
     #[serde(default)]
@@ -32,11 +32,11 @@ pub struct Retries {
     #[serde(default)]
     pub growth: Growth,
     /// Maximum wait; default 20 s, as in the AWS SDKs.
-    #[serde(default = "twenty_seconds")]
+    #[serde(default = "defaults::seconds::<20>")]
     pub longest: Span,
     /// Whether each wait is random, uniform between 0 and twice as long; default true. Without jitter, operations that
     /// fail together are also repeated together.
-    #[serde(default = "yes")]
+    #[serde(default = "defaults::yes")]
     pub jitter: bool,
     /// No retry begins later than this after the first attempt; default unlimited.
     pub give_up_after: Option<Span>,
@@ -56,16 +56,4 @@ pub enum Growth {
     /// Each wait is twice as long as the one before.
     #[default]
     Exponential,
-}
-
-fn yes() -> bool {
-    true
-}
-
-fn twenty_seconds() -> Span {
-    Span::from_nanos(20_000_000_000)
-}
-
-fn three() -> u8 {
-    3
 }

@@ -49,14 +49,12 @@ fn area_near(coordinates: Coordinates) -> Area {
 }
 
 /// Cities where long-distance cables meet, and the shortest path between any two of them.
-#[derive(Debug)]
 pub struct HubGraph {
     hubs: Vec<Hub>,
     /// The shortest path lengths in kilometres, by index in `hubs`.
     km: Vec<Vec<f64>>,
 }
 
-#[derive(Debug)]
 struct Hub {
     code: &'static str,
     coordinates: Coordinates,

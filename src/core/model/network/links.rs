@@ -157,7 +157,6 @@ impl Network {
 }
 
 /// The network in one trial, with the detours drawn for it.
-#[derive(Debug)]
 pub struct TrialNetwork<'a> {
     network: &'a Network,
     one_way: Vec<Span>,
@@ -223,11 +222,6 @@ impl LinkDelay<'_> {
     /// The minimum travel time.
     pub fn base(&self) -> Span {
         self.base
-    }
-
-    /// Whether all messages arrive immediately.
-    pub fn is_none(&self) -> bool {
-        self.base == Span::ZERO && self.random.is_none()
     }
 
     /// Draws the travel times of several messages, in nanoseconds.

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::geo::Profile;
-use crate::base::Span;
+use crate::base::{Span, defaults};
 use crate::dist::Dist;
 
 /// The role of a message. Each role can have its own delay distribution.
@@ -43,12 +43,8 @@ pub struct GeoSpec {
     pub profile: Profile,
     /// Whether each pair of locations draws a random detour in each trial; default true. The detours vary as much as
     /// the residual error of the model.
-    #[serde(default = "yes")]
+    #[serde(default = "defaults::yes")]
     pub detour: bool,
-}
-
-fn yes() -> bool {
-    true
 }
 
 /// Delay distributions for individual steps of an exchange, drawn for each message. Steps without a value use the

@@ -2,11 +2,10 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use toml::Spanned;
 
 use super::tariff::{GIGABYTE, Part, PriceStep, Tariff};
 use super::{CostItem, Price};
-use crate::base::Bytes;
+use crate::base::{Bytes, Spanned};
 
 /// Prices of a namespace in US dollars: a public price list, individual prices, or a list with some prices replaced.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -14,7 +13,6 @@ use crate::base::Bytes;
 pub struct PriceSpec {
     /// Name of a built-in price list; `edgelag prices` shows them. Other keys in this table replace the corresponding
     /// prices of the list.
-    #[schemars(with = "Option<String>")]
     pub list: Option<Spanned<String>>,
     /// Successful client reads and the reads of updates, whether or not a cache answered.
     pub reads: Option<Requests>,

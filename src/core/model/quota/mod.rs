@@ -4,7 +4,7 @@ use rustc_hash::FxHashMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::{KeyId, Probability, Rate, Span, Time};
+use crate::base::{KeyId, Probability, Rate, Span, Time, defaults};
 
 /// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429. Bursts may contain the
 /// requests of one second, and at least one.
@@ -20,20 +20,12 @@ pub struct QuotaSpec {
     /// Maximum rate of writes to each partition; default unlimited.
     pub writes: Option<Rate>,
     /// Number of partitions, to which successive keys belong in turn; default 1.
-    #[serde(default = "one")]
+    #[serde(default = "defaults::number::<u32, 1>")]
     pub partitions: u32,
     /// Probability that an excess request is rejected; default 1. Use less for quotas that are enforced on a
     /// best-effort basis.
-    #[serde(default = "always")]
+    #[serde(default = "defaults::all")]
     pub enforced: Probability,
-}
-
-fn always() -> Probability {
-    Probability::ONE
-}
-
-const fn one() -> u32 {
-    1
 }
 
 impl QuotaSpec {

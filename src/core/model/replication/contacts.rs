@@ -8,7 +8,7 @@ use serde::Deserialize;
 use super::exchange::Exchange;
 use super::homes::Homes;
 use super::replicas::ConfigError;
-use crate::base::{Rng, RngStream, Span, Time};
+use crate::base::{Rng, RngStream, Span, Time, defaults};
 use crate::dist::poisson;
 
 /// Periodic contacts between replicas.
@@ -18,7 +18,7 @@ pub struct ContactsSpec {
     /// Interval between the contacts that a replica starts; above 0s.
     pub every: Span,
     /// Number of random other replicas per contact, from 1; default 1.
-    #[serde(default = "one")]
+    #[serde(default = "defaults::number::<u16, 1>")]
     pub fan_out: u16,
     /// Direction of the data: `push`, `pull` or `both` (default).
     #[serde(default)]
@@ -34,10 +34,6 @@ pub struct ContactsSpec {
     /// gives the old value back to those that have forgotten the delete, as in Cassandra (`gc_grace_seconds`). Replicas
     /// that merge never forget deletes.
     pub tombstones: Option<Span>,
-}
-
-fn one() -> u16 {
-    1
 }
 
 /// Direction of the data at a contact.
@@ -89,7 +85,7 @@ impl ContactsSpec {
     /// The error in the settings for this number of replicas, if any.
     pub(super) fn problem(&self, replicas: u16) -> Option<ConfigError> {
         if self.every == Span::ZERO {
-            return Some(ConfigError::new("every", "`every` must be longer than 0s".to_owned()));
+            return Some(ConfigError::new("every", "`every` must be longer than 0s"));
         }
         let others = replicas - 1;
         let problem = match (others, self.fan_out) {

@@ -20,6 +20,27 @@ pub(super) fn schedule_contact(
     schedule_next(spec, homes, context);
 }
 
+/// Handles the messages and the timer of contacts, and ignores all others.
+pub(super) fn receive(
+    (spec, homes): (&ContactsSpec, Homes),
+    at: Node,
+    message: Message,
+    exchange: &Exchange,
+    context: &mut PolicyContext,
+) {
+    match (at, message) {
+        (Node::Replica(replica), Message::Spread) if !context.holds(replica, exchange) => {
+            context.apply(replica, exchange.key, exchange.version);
+        }
+        (Node::Replica(replica), Message::Revive(old)) => revive(replica, old, exchange, context),
+        (Node::Replica(replica), Message::Pull { by }) if context.holds(replica, exchange) => {
+            context.effects.push(spread_message(at, Node::Replica(by), spec.scan));
+        }
+        (_, Message::Timer(Timer::Contact)) => run_contacts(spec, homes, exchange, context),
+        _ => {}
+    }
+}
+
 fn schedule_next(spec: &ContactsSpec, homes: Homes, context: &mut PolicyContext) {
     let next = context.contacts.next(spec, homes, context.now, context.rng_stream);
     let after = next.since(context.now);
@@ -28,12 +49,7 @@ fn schedule_next(spec: &ContactsSpec, homes: Homes, context: &mut PolicyContext)
 
 /// Carries out the contacts of this instant. They end if no home replica has the version and none can still receive it,
 /// for example after the loss of the only disk that stored it.
-pub(super) fn run_contacts(
-    spec: &ContactsSpec,
-    homes: Homes,
-    exchange: &Exchange,
-    context: &mut PolicyContext,
-) {
+fn run_contacts(spec: &ContactsSpec, homes: Homes, exchange: &Exchange, context: &mut PolicyContext) {
     if spec.has_expired(exchange, context.now) {
         return revive_old_values(spec, homes, exchange, context);
     }
@@ -81,31 +97,11 @@ fn revive_old_values(spec: &ContactsSpec, homes: Homes, exchange: &Exchange, con
 }
 
 /// Stores an old value again at a replica that has forgotten the delete.
-pub(super) fn revive(replica: u16, old: Version, exchange: &Exchange, context: &mut PolicyContext) {
+fn revive(replica: u16, old: Version, exchange: &Exchange, context: &mut PolicyContext) {
     if context.replicas.version_at(replica, exchange.key, context.now) == exchange.version {
         context.replicas.revert(replica, exchange.key, old, context.now);
         let held = context.replicas.version_at(replica, exchange.key, context.now);
         context.effects.push(Effect::Applied { replica, key: exchange.key, held });
-    }
-}
-
-/// Handles the request of another replica for the version.
-pub(super) fn answer_pull(
-    spec: &ContactsSpec,
-    replica: u16,
-    by: u16,
-    exchange: &Exchange,
-    context: &mut PolicyContext,
-) {
-    if context.holds(replica, exchange) {
-        context.effects.push(spread_message(Node::Replica(replica), Node::Replica(by), spec.scan));
-    }
-}
-
-/// Handles a version received through a contact. Most replicas already have it.
-pub(super) fn receive_spread(replica: u16, exchange: &Exchange, context: &mut PolicyContext) {
-    if !context.holds(replica, exchange) {
-        context.apply(replica, exchange.key, exchange.version);
     }
 }
 

@@ -43,26 +43,19 @@ impl FanOut {
         matches!(self, FanOut::Log | FanOut::Tree(_))
     }
 
-    /// The error in the setting, if any.
-    pub(super) fn problem(self) -> Option<&'static str> {
-        match self {
-            FanOut::Snapshot(Span::ZERO) => Some("the snapshot interval must be longer than 0s"),
-            FanOut::Pull(Span::ZERO) => Some("the pull interval must be longer than 0s"),
-            FanOut::Tree(0) => Some("`tree` is 0; it must be 1 or more"),
-            _ => None,
-        }
-    }
-
-    /// Rejects a `lag` for modes in which writes travel together.
-    pub(super) fn check_lag(self, lag: Option<&Dist<Span>>) -> Result<(), ConfigError> {
-        match (self, lag) {
-            (FanOut::Snapshot(_) | FanOut::Pull(_), Some(_)) => {
-                let problem =
-                    "`lag` has no effect with this `fan_out`, because writes travel together; remove `lag`";
-                Err(ConfigError::new("lag", problem.to_owned()))
-            }
-            _ => Ok(()),
-        }
+    /// Checks its values, and that `lag` has an effect.
+    pub(super) fn check(self, lag: Option<&Dist<Span>>) -> Result<(), ConfigError> {
+        let (field, problem) = match self {
+            FanOut::Snapshot(Span::ZERO) => ("fan_out", "the snapshot interval must be longer than 0s"),
+            FanOut::Pull(Span::ZERO) => ("fan_out", "the pull interval must be longer than 0s"),
+            FanOut::Tree(0) => ("fan_out", "`tree` is 0; it must be 1 or more"),
+            FanOut::Snapshot(_) | FanOut::Pull(_) if lag.is_some() => (
+                "lag",
+                "`lag` has no effect with this `fan_out`, because writes travel together; remove `lag`",
+            ),
+            _ => return Ok(()),
+        };
+        Err(ConfigError::new(field, problem))
     }
 
     /// Sends the exchange's version from the coordinator's replica to its followers.

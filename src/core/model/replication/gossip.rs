@@ -7,7 +7,7 @@ use serde::Deserialize;
 use super::capabilities::{Capabilities, ReadPath};
 use super::contacts::ContactsSpec;
 use super::context::PolicyContext;
-use super::effect::{Message, Node, Timer};
+use super::effect::{Message, Node};
 use super::epidemic;
 use super::exchange::{Exchange, ExchangeKind};
 use super::homes::Homes;
@@ -32,11 +32,7 @@ pub struct Gossip(ContactsSpec);
 
 impl Gossip {
     pub(super) fn new(spec: &GossipSpec, placement: &Placement, _: &Names) -> Result<Gossip, ConfigError> {
-        let GossipSpec(contacts) = spec;
-        match contacts.problem(placement.count()) {
-            Some(error) => Err(error),
-            None => Ok(Gossip(contacts.clone())),
-        }
+        spec.0.problem(placement.count()).map_or_else(|| Ok(Gossip(spec.0.clone())), Err)
     }
 
     pub(super) fn coordinator(
@@ -64,19 +60,7 @@ impl Gossip {
         exchange: &mut Exchange,
         context: &mut PolicyContext,
     ) {
-        match (at, message) {
-            (Node::Replica(replica), Message::Spread) => epidemic::receive_spread(replica, exchange, context),
-            (Node::Replica(replica), Message::Revive(old)) => {
-                epidemic::revive(replica, old, exchange, context)
-            }
-            (Node::Replica(replica), Message::Pull { by }) => {
-                epidemic::answer_pull(&self.0, replica, by, exchange, context);
-            }
-            (_, Message::Timer(Timer::Contact)) => {
-                epidemic::run_contacts(&self.0, Homes::all(context.placement.count()), exchange, context);
-            }
-            _ => {}
-        }
+        epidemic::receive((&self.0, Homes::all(context.placement.count())), at, message, exchange, context);
     }
 
     pub(super) const fn contacts(&self) -> &ContactsSpec {

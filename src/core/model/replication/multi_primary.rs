@@ -32,11 +32,7 @@ impl MultiPrimarySpec {
 }
 
 /// A checked multi-primary policy.
-#[derive(Clone, Debug)]
-pub struct MultiPrimary {
-    fan_out: FanOut,
-    lag: Option<Dist<Span>>,
-}
+pub type MultiPrimary = MultiPrimarySpec;
 
 impl MultiPrimary {
     pub(super) fn new(
@@ -44,21 +40,11 @@ impl MultiPrimary {
         _: &Placement,
         _: &Names,
     ) -> Result<MultiPrimary, ConfigError> {
-        match spec.fan_out {
-            FanOut::Tree(_) => {
-                let problem =
-                    "`fan_out.tree` needs a single source, but every replica accepts writes; use another `fan_out`"
-                        .to_owned();
-                Err(ConfigError::new("fan_out", problem))
-            }
-            fan_out => match fan_out.problem() {
-                Some(problem) => Err(ConfigError::new("fan_out", problem.to_owned())),
-                None => {
-                    fan_out.check_lag(spec.lag.as_ref())?;
-                    Ok(MultiPrimary { fan_out, lag: spec.lag.clone() })
-                }
-            },
+        if let FanOut::Tree(_) = spec.fan_out {
+            let problem = "`fan_out.tree` needs a single source, but every replica accepts writes; use another `fan_out`";
+            return Err(ConfigError::new("fan_out", problem));
         }
+        spec.fan_out.check(spec.lag.as_ref()).map(|()| spec.clone())
     }
 
     pub(super) fn coordinator(

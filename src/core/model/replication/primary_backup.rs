@@ -125,17 +125,13 @@ impl PrimaryBackup {
             }
             BackupMode::Synchronous => Needed::Exactly(backups),
         };
-        if let Some(problem) = spec.fan_out.problem() {
-            return Err(ConfigError::new("fan_out", problem.to_owned()));
-        }
-        spec.fan_out.check_lag(spec.lag.as_ref())?;
+        spec.fan_out.check(spec.lag.as_ref())?;
         let bounds = spec.bounds;
         if let Some(problem) = bounds.and_then(Bounds::problem) {
-            return Err(ConfigError::new("bounds", problem.to_owned()));
+            return Err(ConfigError::new("bounds", problem));
         }
         if let (Some(_), ReadFrom::Primary) = (bounds, spec.read_from) {
-            let problem =
-                "`bounds` has no effect with `read_from = \"primary\"`; remove one of them".to_owned();
+            let problem = "`bounds` has no effect with `read_from = \"primary\"`; remove one of them";
             return Err(ConfigError::new("bounds", problem));
         }
         let (read_from, fan_out, lag) = (spec.read_from, spec.fan_out, spec.lag.clone());

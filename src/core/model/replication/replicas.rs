@@ -62,8 +62,8 @@ pub struct ConfigError {
 }
 
 impl ConfigError {
-    pub(super) fn new(field: &'static str, problem: String) -> ConfigError {
-        ConfigError { field, problem }
+    pub(super) fn new(field: &'static str, problem: impl Into<String>) -> ConfigError {
+        ConfigError { field, problem: problem.into() }
     }
 }
 

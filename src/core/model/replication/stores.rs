@@ -13,7 +13,7 @@ use super::exchange::{Exchange, ExchangeKind, bit};
 use super::isolated::{IsolatedWrite, RoundTrip};
 use super::names::Names;
 use super::replicas::{ConfigError, Placement};
-use crate::base::{LocationIx, Probability, RngStream, Span, Time};
+use crate::base::{LocationIx, Probability, RngStream, Span, Time, defaults};
 use crate::dist::Dist;
 
 /// Central stores; the namespace's replicas are the stores.
@@ -30,12 +30,8 @@ pub struct StoresSpec {
     /// Whether a store that was down or unreachable receives the writes that it missed as soon as it is back, from the
     /// nearest other store; default true. Otherwise it keeps the old value of a key until the next write, or until a
     /// read repairs it.
-    #[serde(default = "yes")]
+    #[serde(default = "defaults::yes")]
     pub catch_up: bool,
-}
-
-fn yes() -> bool {
-    true
 }
 
 impl StoresSpec {
@@ -235,7 +231,7 @@ fn check(repair: &Repair, read: StoreRead, stores: u16) -> Result<(), ConfigErro
         _ if repair.by_reads && stores > 64 => "`by_reads` supports at most 64 stores",
         _ => return Ok(()),
     };
-    Err(ConfigError::new("repair", problem.to_owned()))
+    Err(ConfigError::new("repair", problem))
 }
 
 /// Sends the newest version found by a read to the stores that returned older ones.

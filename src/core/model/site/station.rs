@@ -6,32 +6,18 @@ use serde::Deserialize;
 use crate::base::Span;
 use crate::dist::Dist;
 
-/// The kinds of work that servers do.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum ServiceKind {
-    /// Answer a client's request from the edge cache.
-    Hit,
-    /// Store a fetched value in a cache and forward it.
-    Fill,
-    /// Read from a replica.
-    ReplicaRead,
-    /// Store a write at a replica.
-    ReplicaWrite,
-}
-
-impl ServiceKind {
-    /// All kinds.
-    pub const ALL: [ServiceKind; 4] =
-        [ServiceKind::Hit, ServiceKind::Fill, ServiceKind::ReplicaRead, ServiceKind::ReplicaWrite];
-
-    /// The name in scenarios.
-    pub const fn name(self) -> &'static str {
-        match self {
-            ServiceKind::Hit => "hit",
-            ServiceKind::Fill => "fill",
-            ServiceKind::ReplicaRead => "replica_read",
-            ServiceKind::ReplicaWrite => "replica_write",
-        }
+crate::named! {
+    /// The kinds of work that servers do.
+    #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+    pub enum ServiceKind {
+        /// Answer a client's request from the edge cache.
+        Hit = "hit",
+        /// Store a fetched value in a cache and forward it.
+        Fill = "fill",
+        /// Read from a replica.
+        ReplicaRead = "replica_read",
+        /// Store a write at a replica.
+        ReplicaWrite = "replica_write",
     }
 }
 

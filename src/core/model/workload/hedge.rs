@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::base::defaults;
 use crate::stats::HedgeAfter;
 
 /// Hedged reads: a read without a response is sent again to another location, and the first response counts (hedged
@@ -13,10 +14,6 @@ pub struct Hedge {
     /// Time without a response after which the client sends the read again, and between further copies.
     pub after: HedgeAfter,
     /// Maximum number of additional copies of a read, 1 to 10; default 1.
-    #[serde(default = "once")]
+    #[serde(default = "defaults::number::<u8, 1>")]
     pub most: u8,
-}
-
-fn once() -> u8 {
-    1
 }

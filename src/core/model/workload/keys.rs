@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::popularity::{Popularity, PopularitySpec};
-use crate::base::{Bytes, KeyId, Probability, RngStream, Time};
+use crate::base::{Bytes, KeyId, Probability, RngStream, Time, defaults};
 use crate::dist::Dist;
 
 /// Keys of a namespace.
@@ -23,16 +23,12 @@ pub struct KeysSpec {
     pub size: Dist<Bytes>,
     /// Share of the keys that exist at the start of a trial; default 1. Reads of other keys return "not found" until
     /// the first write.
-    #[serde(default = "all")]
+    #[serde(default = "defaults::all")]
     pub existing: Probability,
 }
 
 fn one_kilobyte() -> Dist<Bytes> {
     Dist::constant(Bytes::new(1_000))
-}
-
-fn all() -> Probability {
-    Probability::ONE
 }
 
 /// The checked keys of a namespace.
@@ -90,7 +86,7 @@ impl Default for Keys {
             count: None,
             popularity: PopularitySpec::Uniform,
             size: one_kilobyte(),
-            existing: all(),
+            existing: Probability::ONE,
         };
         Keys::try_from(spec).expect("the defaults are valid")
     }

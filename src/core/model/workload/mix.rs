@@ -6,39 +6,25 @@ use serde::Deserialize;
 
 use crate::base::Rng;
 
-/// The type of an operation.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub enum OpKind {
-    /// Reads a value.
-    Read,
-    /// Writes a value.
-    Write,
-    /// Reads a value, changes it and writes it back immediately.
-    Update,
-    /// Deletes a value.
-    Delete,
-    /// Lists the keys with a common prefix.
-    List,
-}
-
-impl OpKind {
-    /// All types, in the order of tables.
-    pub const ALL: [OpKind; 5] = [OpKind::Read, OpKind::Write, OpKind::Update, OpKind::Delete, OpKind::List];
-
-    /// The name in scenarios and tables.
-    pub const fn name(self) -> &'static str {
-        match self {
-            OpKind::Read => "read",
-            OpKind::Write => "write",
-            OpKind::Update => "update",
-            OpKind::Delete => "delete",
-            OpKind::List => "list",
-        }
+crate::named! {
+    /// The type of an operation.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
+    pub enum OpKind {
+        /// Reads a value.
+        Read = "read",
+        /// Writes a value.
+        Write = "write",
+        /// Reads a value, changes it and writes it back immediately.
+        Update = "update",
+        /// Deletes a value.
+        Delete = "delete",
+        /// Lists the keys with a common prefix.
+        List = "list",
     }
 }
 
 /// Relative weights of the operation types; they need not sum to 1.
-#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct MixSpec {
     /// Weight of reads; default 0.
@@ -53,12 +39,6 @@ pub struct MixSpec {
     pub list: f64,
     /// Mix of a YCSB workload, A to D or F, instead of weights.
     pub ycsb: Option<Ycsb>,
-}
-
-impl Default for MixSpec {
-    fn default() -> MixSpec {
-        MixSpec { read: 0.0, write: 0.0, update: 0.0, delete: 0.0, list: 0.0, ycsb: None }
-    }
 }
 
 /// A workload of the Yahoo! Cloud Serving Benchmark (Cooper, Silberstein, Tam, Ramakrishnan, Sears: Benchmarking cloud

@@ -111,13 +111,13 @@ pub(crate) fn values(
     let mut end = |key: &str| {
         let Some(node) = table.get(key) else {
             let problem = format!("the range of `{path}` has no `{key}`");
-            errors.push(Diagnostic::new(problem, node.span.clone(), "").with_help(EXAMPLE));
+            errors.push(Diagnostic::at(problem, node.span.clone(), EXAMPLE));
             return None;
         };
         let range_end = Quantity::read(node);
         if range_end.is_none() {
             let problem = format!("`{key}` must be a number, or a quoted number with a unit");
-            errors.push(Diagnostic::new(problem, node.span.clone(), "").with_help(EXAMPLE));
+            errors.push(Diagnostic::at(problem, node.span.clone(), EXAMPLE));
         }
         range_end
     };
@@ -131,9 +131,7 @@ pub(crate) fn values(
     if let Some(key) = KEYS.into_iter().find(|key| table.get(key).is_some_and(is_huge)) {
         let problem =
             format!("`{key}` is larger than 2^53, so not every whole number near it can be represented");
-        return Err(vec![
-            Diagnostic::new(problem, place(key), "").with_help("list the values instead: [1, 2, 3]"),
-        ]);
+        return Err(vec![Diagnostic::at(problem, place(key), "list the values instead: [1, 2, 3]")]);
     }
     let Some(to) = to
         .in_unit_of(&from)
@@ -158,7 +156,7 @@ pub(crate) fn values(
     }
     let Some(numbers) = numbers(from.number, to.number, steps, is_log, form == NumberFormat::Integer) else {
         let problem = format!("the range has fewer than {steps} whole numbers");
-        return Err(vec![Diagnostic::new(problem, place("steps"), "").with_help("use fewer steps")]);
+        return Err(vec![Diagnostic::at(problem, place("steps"), "use fewer steps")]);
     };
     let span = node.span.clone();
     let nodes = numbers.into_iter().map(|number| Node { span: span.clone(), value: template.at(number) });
@@ -191,13 +189,13 @@ fn check_even_steps(from: &Quantity, to: &Quantity, steps: usize, place: SourceR
         to.number,
         fewer + 1
     );
-    Some(Diagnostic::new(problem, place, "").with_help(help))
+    Some(Diagnostic::at(problem, place, help))
 }
 
 fn steps(path: &str, node: &Node, table: &Table, limit: u64) -> Result<usize, Diagnostic> {
     let Some(steps) = table.get("steps") else {
         let problem = format!("the range of `{path}` has no `steps`");
-        return Err(Diagnostic::new(problem, node.span.clone(), "").with_help(EXAMPLE));
+        return Err(Diagnostic::at(problem, node.span.clone(), EXAMPLE));
     };
     match steps.value {
         Value::Integer(count) if count >= 2 && count as u64 <= limit => Ok(count as usize),
@@ -207,8 +205,11 @@ fn steps(path: &str, node: &Node, table: &Table, limit: u64) -> Result<usize, Di
             Err(problem
                 .with_help("use fewer steps; for a sweep, you can also raise the limit: [limits] cases = …"))
         }
-        _ => Err(Diagnostic::new("`steps` must be a whole number of 2 or more", steps.span.clone(), "")
-            .with_help("both ends count: 3 steps are the ends and one value between them")),
+        _ => Err(Diagnostic::at(
+            "`steps` must be a whole number of 2 or more",
+            steps.span.clone(),
+            "both ends count: 3 steps are the ends and one value between them",
+        )),
     }
 }
 

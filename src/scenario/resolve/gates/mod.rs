@@ -10,9 +10,8 @@ mod table_names;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use toml::Spanned;
-
 use crate::text::{Diagnostic, Diagnostics, Document};
+use edgelag_core::base::Spanned;
 use edgelag_core::case::Case;
 use edgelag_core::case::gates::Gate;
 use parse::gate;
@@ -23,7 +22,6 @@ pub(crate) use parse::KnownNames;
 pub use precision::precision;
 
 /// An error in a text, at a range of its bytes.
-#[derive(Debug)]
 struct TextError {
     at: Range<usize>,
     message: String,

@@ -6,7 +6,7 @@ use crate::resolve::gates::TextError;
 use crate::resolve::gates::bound::bound;
 use crate::resolve::gates::syntax::{Label, Part, Reader, normalise_spaces};
 use crate::resolve::gates::table_names::in_gate_syntax;
-use crate::text::nearest;
+use crate::text::{nearest, suggestion};
 use edgelag_core::case::Case;
 use edgelag_core::case::gates::{Comparison, EACH_LOCATION, Gate, Selection};
 use edgelag_core::case::metrics::Metric;
@@ -14,7 +14,6 @@ use edgelag_core::case::metrics::table::METRICS;
 use edgelag_core::model::topology::locations_named;
 
 /// The names that a gate may use.
-#[derive(Debug)]
 pub(crate) struct KnownNames<'c> {
     namespaces: Vec<&'c str>,
     /// `None` if they are not resolved yet: all names are accepted.
@@ -225,10 +224,7 @@ fn find_op(name: &str, at: Range<usize>, metric: &Metric) -> Result<&'static str
     let ops = metric.ops;
     ops.iter().copied().find(|op| *op == name).ok_or_else(|| {
         let problem = format!("`{}` is not reported for the operation `{name}`", metric.name);
-        let help = match nearest(name, ops) {
-            Some(near) => format!("did you mean `{near}`?"),
-            None => format!("available operations: {}", ops.join(", ")),
-        };
+        let help = suggestion(name, ops, "operations");
         TextError::new(at, problem).help(help)
     })
 }

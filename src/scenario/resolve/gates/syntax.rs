@@ -8,7 +8,6 @@ use crate::resolve::gates::TextError;
 pub(crate) type Part<'t> = (&'t str, Range<usize>);
 
 /// A label with its value, without the quotes.
-#[derive(Debug)]
 pub(crate) struct Label<'t> {
     pub(crate) key: Part<'t>,
     pub(crate) name: String,

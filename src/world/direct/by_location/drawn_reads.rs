@@ -12,7 +12,7 @@ use edgelag_core::base::{KeyId, Rng, RngStream, Time};
 use edgelag_core::model::workload::{Mix, OpKind};
 
 /// The reads of a group, and buffers for drawing and sorting them. Their memory is reused for the next group.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct DrawnReads {
     pub(crate) reads: Vec<DrawnRead>,
     buffer: Vec<DrawnRead>,
@@ -23,7 +23,7 @@ pub(crate) struct DrawnReads {
 const BLOCK: usize = 64;
 
 /// Reads that are drawn together, as one list for each property.
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct Block {
     times: Vec<Time>,
     rng_streams: Vec<RngStream>,

@@ -58,7 +58,6 @@ fn into_log(world: World) -> (Observations, TrialLog) {
 }
 
 /// The log of all writes of a trial.
-#[derive(Debug)]
 pub(crate) struct TrialLog {
     /// The log of each namespace.
     pub(crate) namespaces: Vec<NamespaceLog>,

@@ -2,9 +2,8 @@
 //! removals, and selects the next victim. It knows neither times nor values.
 
 mod arena;
-mod fifo;
 mod lfu;
-mod lru;
+mod queue;
 mod s3_fifo;
 mod sieve;
 
@@ -37,8 +36,8 @@ impl EvictionSpec {
     /// Creates the state for a cache with this weight limit.
     pub(super) fn policy(self, limit: u64) -> Box<dyn Policy> {
         match self {
-            EvictionSpec::Fifo => Box::new(fifo::Fifo::new()),
-            EvictionSpec::Lru => Box::new(lru::Lru::new()),
+            EvictionSpec::Fifo => Box::new(queue::Queue::new(false)),
+            EvictionSpec::Lru => Box::new(queue::Queue::new(true)),
             EvictionSpec::Lfu => Box::new(lfu::Lfu::new()),
             EvictionSpec::Sieve => Box::new(sieve::Sieve::new()),
             EvictionSpec::S3Fifo => Box::new(s3_fifo::S3Fifo::new(limit)),

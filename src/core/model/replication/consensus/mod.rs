@@ -23,15 +23,10 @@ use crate::base::{LocationIx, Span};
 #[derive(Clone, Debug)]
 pub struct Consensus {
     leader: u16,
-    reads: ConsensusRead,
     /// Bit sets of replicas.
     witnesses: u64,
     voters: u64,
-    election_timeout: Span,
-    lease: Span,
-    commit_notice: Span,
-    commit_wait: Span,
-    pub(super) bounds: Option<Bounds>,
+    spec: ConsensusSpec,
 }
 
 impl Consensus {
@@ -84,7 +79,7 @@ impl Consensus {
             return Err(ConfigError::new("lease", problem));
         }
         if spec.election_timeout == Span::ZERO {
-            let problem = "`election_timeout` must be longer than 0s".to_owned();
+            let problem = "`election_timeout` must be longer than 0s";
             return Err(ConfigError::new("election_timeout", problem));
         }
         let problem = match spec.bounds {
@@ -93,25 +88,10 @@ impl Consensus {
             bounds => bounds.and_then(Bounds::problem),
         };
         if let Some(problem) = problem {
-            return Err(ConfigError::new("bounds", problem.to_owned()));
+            return Err(ConfigError::new("bounds", problem));
         }
         let all_replicas = u64::MAX >> (64 - count);
-        let (reads, election_timeout) = (spec.reads, spec.election_timeout);
-        let lease = spec.lease.unwrap_or(election_timeout);
-        let (commit_notice, commit_wait) = (spec.commit_notice, spec.commit_wait);
-        let voters = all_replicas & !learners;
-        let consensus = Consensus {
-            leader,
-            reads,
-            witnesses,
-            voters,
-            election_timeout,
-            lease,
-            commit_notice,
-            commit_wait,
-            bounds: spec.bounds,
-        };
-        Ok(consensus)
+        Ok(Consensus { leader, witnesses, voters: all_replicas & !learners, spec: spec.clone() })
     }
 
     pub(super) fn coordinator(
@@ -120,7 +100,7 @@ impl Consensus {
         location: LocationIx,
         placement: &Placement,
     ) -> LocationIx {
-        let replica = match (kind, self.reads) {
+        let replica = match (kind, self.spec.reads) {
             (ExchangeKind::Read, ConsensusRead::Follower | ConsensusRead::Local | ConsensusRead::Past(_)) => {
                 self.nearest_reader(location, placement)
             }
@@ -137,9 +117,9 @@ impl Consensus {
             }
             ExchangeKind::Read => self.reader(exchange, context.placement),
         };
-        match self.reads {
+        match self.spec.reads {
             ConsensusRead::Lease | ConsensusRead::Local => {
-                bounds::read(self.bounds, (replica, self.leader(context.placement)), exchange, context);
+                bounds::read(self.spec.bounds, (replica, self.leader(context.placement)), exchange, context);
             }
             ConsensusRead::Past(age) => self.read_past(replica, age, exchange, context),
             ConsensusRead::ReadIndex => {
@@ -200,7 +180,7 @@ impl Consensus {
                 context.effects.push(reply(Message::Stored { by: replica }, Delivery::InOrder));
             }
             Message::Apply => context.apply(replica, exchange.key, exchange.version),
-            Message::ConfirmLeader if self.reads == ConsensusRead::Log => {
+            Message::ConfirmLeader if self.spec.reads == ConsensusRead::Log => {
                 context.effects.push(reply(Message::LeaderConfirmed, Delivery::InOrder));
             }
             Message::ConfirmLeader => {
@@ -212,7 +192,7 @@ impl Consensus {
                 let version = context.replicas.version_at(replica, exchange.key, context.now);
                 context.effects.push(reply(Message::ReadIndexReply(version), Delivery::Independent));
             }
-            Message::CaughtUp => match self.reads {
+            Message::CaughtUp => match self.spec.reads {
                 ConsensusRead::Past(age) => self.read_past(replica, age, exchange, context),
                 _ => context.reply_stored(replica, exchange.key),
             },
@@ -237,7 +217,7 @@ impl Consensus {
         if exchange.responses != self.majority() {
             return;
         }
-        match self.commit_wait {
+        match self.spec.commit_wait {
             Span::ZERO => self.commit(exchange, context),
             after => {
                 context.effects.push(Effect::StartTimer {
@@ -259,7 +239,7 @@ impl Consensus {
             from: Node::Coordinator,
             to: Node::Replica(replica),
             message: Message::Apply,
-            extra_delay: self.commit_notice,
+            extra_delay: self.spec.commit_notice,
             delivery: Delivery::InOrder,
         }));
     }
@@ -304,7 +284,7 @@ impl Consensus {
 
     /// The replica that answers a read at this coordinator.
     fn reader(&self, exchange: &Exchange, placement: &Placement) -> u16 {
-        match self.reads {
+        match self.spec.reads {
             ConsensusRead::Lease | ConsensusRead::ReadIndex | ConsensusRead::Log => self.leader(placement),
             _ => self.nearest_reader(exchange.coordinator, placement),
         }
@@ -312,31 +292,33 @@ impl Consensus {
 
     pub(super) fn capabilities(&self) -> Capabilities {
         Capabilities {
-            reads: match self.reads {
+            reads: match self.spec.reads {
                 ConsensusRead::Lease | ConsensusRead::Local => ReadPath::Local,
                 ConsensusRead::ReadIndex | ConsensusRead::Log => ReadPath::AfterStep,
                 ConsensusRead::Follower | ConsensusRead::Past(_) => ReadPath::OtherVersion,
             },
-            coupled: match self.reads {
+            coupled: match self.spec.reads {
                 ConsensusRead::Follower => Some(Coupling::Waits),
                 ConsensusRead::Past(_) => Some(Coupling::Past),
                 ConsensusRead::Log => Some(Coupling::Ordered),
                 ConsensusRead::ReadIndex => Some(Coupling::SharedConfirmations),
-                ConsensusRead::Lease | ConsensusRead::Local => self.bounds.map(|_| Coupling::Waits),
+                ConsensusRead::Lease | ConsensusRead::Local => self.spec.bounds.map(|_| Coupling::Waits),
             },
-            keeps_history: matches!(self.reads, ConsensusRead::Past(_))
-                || self.bounds.is_some_and(Bounds::needs_history),
-            counts_versions: self.bounds.is_some_and(|bounds| bounds.versions.is_some()),
+            keeps_history: matches!(self.spec.reads, ConsensusRead::Past(_))
+                || self.spec.bounds.is_some_and(Bounds::needs_history),
+            counts_versions: self.spec.bounds.is_some_and(|bounds| bounds.versions.is_some()),
             keeps_message_order: true,
             orders_writes: true,
             leader: Some(self.leader),
             resends_missed: true,
             election: Some(Election {
-                timeout: self.election_timeout,
+                timeout: self.spec.election_timeout,
                 voters: self.voters,
                 electable: self.voters & !self.witnesses,
-                lease: match self.reads {
-                    ConsensusRead::Lease | ConsensusRead::Follower => Some(self.lease),
+                lease: match self.spec.reads {
+                    ConsensusRead::Lease | ConsensusRead::Follower => {
+                        Some(self.spec.lease.unwrap_or(self.spec.election_timeout))
+                    }
                     _ => None,
                 },
             }),

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::Span;
+use crate::base::{Span, defaults};
 use crate::model::replication::bounds::Bounds;
 
 /// A replicated log with a leader and majority consensus, as in Raft.
@@ -23,7 +23,7 @@ pub struct ConsensusSpec {
     pub learners: Vec<String>,
     /// Election timeout; default 1s. A replica starts an election after one to two times this time without contact to
     /// the leader.
-    #[serde(default = "one_second")]
+    #[serde(default = "defaults::seconds::<1>")]
     pub election_timeout: Span,
     /// Leader lease: how long the leader may answer reads alone after its last contact with a majority. At most, and by
     /// default, `election_timeout`, so that two leaders never serve reads at once. Relevant only if faults isolate the
@@ -38,10 +38,6 @@ pub struct ConsensusSpec {
     pub commit_wait: Span,
     /// Maximum staleness of reads at followers; needs `reads = "local"`. Default unlimited.
     pub bounds: Option<Bounds>,
-}
-
-fn one_second() -> Span {
-    Span::from_nanos(1_000_000_000)
 }
 
 impl ConsensusSpec {

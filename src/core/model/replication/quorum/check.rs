@@ -24,7 +24,7 @@ pub(super) fn copies(spec: &QuorumSpec, placement: &Placement) -> Result<u16, Co
 
 /// Checks for contradictory parameters. `readable` is the smallest number of replicas that a read can ask.
 pub(super) fn check(spec: &QuorumSpec, n: u16, all: u16, readable: u16) -> Result<(), ConfigError> {
-    let invalid = |field, problem: &str| Err(ConfigError::new(field, problem.to_owned()));
+    let invalid = |field, problem: &str| Err(ConfigError::new(field, problem));
     let repairs = spec.read_repair != ReadRepair::None;
     let uses_bit_sets = repairs || spec.sloppy || spec.hints.is_some() || spec.hedge.is_some();
     if all > 64 && (uses_bit_sets || spec.scope != Scope::All) {

@@ -4,7 +4,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::{Rate, Span, Time};
+use crate::base::{Rate, Span, Time, defaults};
 use crate::model::replication::context::PolicyContext;
 use crate::model::replication::effect::{Delivery, Effect, Message, Node, Timer};
 use crate::model::replication::exchange::{Exchange, bit};
@@ -15,7 +15,7 @@ use crate::model::replication::replicas::Placement;
 #[serde(deny_unknown_fields)]
 pub struct HintsSpec {
     /// Timeout after which a replica without acknowledgement has missed a write; default 2s.
-    #[serde(default = "two_seconds")]
+    #[serde(default = "defaults::seconds::<2>")]
     pub after: Span,
     /// No hints are stored for a replica that the coordinator has known to be down for longer than this, as
     /// `max_hint_window` in Cassandra; default unlimited.
@@ -24,18 +24,10 @@ pub struct HintsSpec {
     pub expire_after: Option<Span>,
     /// Interval between delivery attempts; default 10s. An attempt is skipped while an earlier one is still in transit
     /// or queued at the replica, as in Cassandra, whose hint dispatcher waits for the acknowledgement.
-    #[serde(default = "ten_seconds")]
+    #[serde(default = "defaults::seconds::<10>")]
     pub retry: Span,
     /// Maximum rate at which one node delivers hints to a replica; default unlimited.
     pub rate: Option<Rate>,
-}
-
-fn two_seconds() -> Span {
-    Span::from_nanos(2_000_000_000)
-}
-
-fn ten_seconds() -> Span {
-    Span::from_nanos(10_000_000_000)
 }
 
 impl HintsSpec {

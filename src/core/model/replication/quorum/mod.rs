@@ -165,19 +165,13 @@ impl Quorum {
         context: &mut PolicyContext,
     ) {
         match (at, message) {
-            (_, Message::Timer(Timer::Contact)) => {
+            (
+                _,
+                Message::Timer(Timer::Contact) | Message::Spread | Message::Revive(_) | Message::Pull { .. },
+            ) => {
                 if let Some(contacts) = &self.anti_entropy {
                     let homes = self.homes(exchange.key, context.placement);
-                    epidemic::run_contacts(contacts, homes, exchange, context);
-                }
-            }
-            (Node::Replica(replica), Message::Spread) => epidemic::receive_spread(replica, exchange, context),
-            (Node::Replica(replica), Message::Revive(old)) => {
-                epidemic::revive(replica, old, exchange, context)
-            }
-            (Node::Replica(replica), Message::Pull { by }) => {
-                if let Some(contacts) = &self.anti_entropy {
-                    epidemic::answer_pull(contacts, replica, by, exchange, context);
+                    epidemic::receive((contacts, homes), at, message, exchange, context);
                 }
             }
             (holder, Message::Timer(Timer::HandOff(home))) => {

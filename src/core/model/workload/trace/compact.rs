@@ -147,7 +147,6 @@ impl CompactRows {
 }
 
 /// Iterates over compact rows.
-#[derive(Debug)]
 pub struct CompactReader {
     rows: Arc<CompactRows>,
     next: usize,

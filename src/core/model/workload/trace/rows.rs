@@ -1,6 +1,6 @@
 //! Iterates over the rows of a trace.
 
-use std::{fmt, io};
+use std::io;
 
 use super::header::Columns;
 use super::lines::{Line, Lines, fields};
@@ -202,10 +202,4 @@ fn seconds(ttl: &[u8]) -> Result<Option<Span>, String> {
     let seconds = std::str::from_utf8(ttl).ok().and_then(|ttl| ttl.trim().parse::<f64>().ok());
     let is_positive = seconds.is_some_and(|seconds| seconds > 0.0);
     Ok(is_positive.then(|| Span::from_nanos(nanos.max(1))))
-}
-
-impl fmt::Debug for Rows {
-    fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        formatter.debug_struct("Rows").field("columns", &self.columns).finish_non_exhaustive()
-    }
 }

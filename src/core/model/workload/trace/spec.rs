@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::column::Column;
-use crate::base::Span;
+use crate::base::{Span, defaults};
 
 /// A trace to replay instead of `arrivals` and `mix`.
 #[derive(Clone, PartialEq, Debug, Deserialize, JsonSchema)]
@@ -13,7 +13,7 @@ pub struct TraceSpec {
     /// CSV file, sorted by time, plain or compressed with gzip. The path is relative to the scenario.
     pub file: String,
     /// Whether the first line contains column names; default true. Without them, `columns` must give column numbers.
-    #[serde(default = "yes")]
+    #[serde(default = "defaults::yes")]
     pub header: bool,
     /// Columns by name or number. Required only for columns whose names differ from the defaults.
     #[serde(default)]
@@ -29,16 +29,8 @@ pub struct TraceSpec {
     /// distorts staleness of less than a second.
     pub resolution: Option<Span>,
     /// Factor on the times between rows; default 1. With 0.1, the replay is ten times as fast.
-    #[serde(default = "one")]
+    #[serde(default = "defaults::number::<f64, 1>")]
     pub time_scale: f64,
-}
-
-fn one() -> f64 {
-    1.0
-}
-
-fn yes() -> bool {
-    true
 }
 
 /// Columns by name in the first line, or by number from 1.
