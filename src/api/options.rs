@@ -29,8 +29,8 @@ pub struct Options<'a> {
     contents: BTreeMap<String, Vec<u8>>,
     read: Option<Arc<ReadFile<'a>>>,
     progress: Option<Arc<OnProgress<'a>>>,
-    png: bool,
     pub(super) policies: CustomPolicies,
+    pub(super) png: bool,
 }
 
 impl<'a> Options<'a> {
@@ -110,10 +110,6 @@ impl<'a> Options<'a> {
 
     pub(super) fn scenario_name(&self) -> &str {
         self.name.as_deref().unwrap_or("scenario")
-    }
-
-    pub(super) fn with_png(&self) -> bool {
-        self.png
     }
 
     pub(super) fn thread_count(&self) -> usize {

@@ -88,7 +88,7 @@ impl Results {
         Results {
             name,
             command,
-            png: options.with_png(),
+            png: options.png,
             scenario,
             findings,
             partial,

@@ -8,6 +8,7 @@ use std::path::Path;
 use super::escape::{escape_all_but_highlights, escape_hidden, escape_json};
 use super::failure::CliError;
 use super::terminal;
+pub use edgelag_core::base::words::pluralize;
 use edgelag_core::case::Case;
 use edgelag_scenario::text::escape;
 
@@ -82,10 +83,4 @@ pub(super) fn format_range<T: PartialOrd + Display>(values: impl Iterator<Item =
 pub(super) fn count_locations<'c>(cases: impl Iterator<Item = &'c Case>) -> String {
     let count = format_range(cases.map(|case| case.locations.len()));
     format!("{count} location{}", if count == "1" { "" } else { "s" })
-}
-
-/// A count with its noun: `1 trial`, `2 trials`.
-pub fn pluralize(count: usize, noun: &str) -> String {
-    let plural = if count == 1 { "" } else { "s" };
-    format!("{count} {noun}{plural}")
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use edgelag_core::base::Span;
+use edgelag_core::base::words::quoted;
 use edgelag_core::model::topology::{find, locations_named};
 
 use crate::popularity::zipf;
@@ -44,7 +45,7 @@ pub fn fragment(files: &[(String, Measured)], places: &Places) -> String {
     named.retain(|name| find(name).is_none());
     if !named.is_empty() {
         text += "\n[locations]    # in a geographic network, they need { latitude = …, longitude = … }\n";
-        named.iter().for_each(|name| text += &format!("own.{} = {{}}\n", key(name)));
+        named.iter().for_each(|name| text += &format!("own.{} = {{}}\n", quoted(name)));
     }
     text + &network + &keys(files) + &service + &clients
 }
@@ -72,14 +73,8 @@ pub(crate) fn time(nanos: f64) -> String {
 }
 
 /// A text in TOML.
-fn quoted(text: &str) -> String {
+fn string(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
-}
-
-/// A key in TOML.
-fn key(name: &str) -> String {
-    let is_bare = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_') && !name.is_empty();
-    if is_bare { name.to_owned() } else { quoted(name) }
 }
 
 /// The table of round trips, and the locations in it.
@@ -106,7 +101,7 @@ fn network(round_trips: &[(&str, &Times)], places: &Places) -> (String, BTreeSet
             }
             text += "\n";
         }
-        let pair = format!("{}.{}", key(&from), key(&to));
+        let pair = format!("{}.{}", quoted(&from), quoted(&to));
         text.extend(values.assignment(&pair, time).map(|line| line + "\n"));
     }
     (text, named)
@@ -163,7 +158,7 @@ fn service(all: &[(&str, &Times)], places: &Places, named: &mut BTreeSet<String>
         if !lines.lines().any(|line| line.starts_with("service.")) {
             return format!("\n{lines}");
         }
-        let head = format!("\n[site.{}]\nat = {}\n", key(name), quoted(at));
+        let head = format!("\n[site.{}]\nat = {}\n", quoted(name), string(at));
         let servers = "servers = 1_000    # so requests do not wait; set the real number to see queues\n";
         head + servers + &lines
     };
@@ -200,7 +195,7 @@ fn clients(files: &[(String, Measured)], places: &Places, named: &mut BTreeSet<S
     for (place, Traffic { counts: [reads, writes, others], seconds, hours, .. }) in traffic(files, places) {
         let count = reads + writes + others;
         let (name, at) = if place.is_empty() { ("users", "edges") } else { (&place[..], &place[..]) };
-        text += &format!("\n[client.{}]\nat = {}\nnamespace = \"store\"\n", key(name), quoted(at));
+        text += &format!("\n[client.{}]\nat = {}\nnamespace = \"store\"\n", quoted(name), string(at));
         let rate = rounded(count / seconds);
         let _ = writeln!(text, "arrivals.poisson = \"{rate}/s\"    # {count:.0} requests in {seconds:.0} s");
         if place.is_empty() {

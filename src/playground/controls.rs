@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use super::edit::switched_off;
+use edgelag_core::base::words::{quoted, trimmed};
 use edgelag_core::base::{Rate, Span};
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::{Document, Node, Table};
@@ -104,8 +105,7 @@ fn own_faults(text: &str) -> Vec<String> {
 
 /// A dotted key with one more part, in quotes if necessary.
 fn join(path: &str, name: &str) -> String {
-    let is_bare = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
-    if is_bare { format!("{path}.{name}") } else { format!("{path}.{}", serde_json::json!(name)) }
+    format!("{path}.{}", quoted(name))
 }
 
 fn fault(name: &str, at: usize) -> Control {
@@ -158,9 +158,7 @@ impl Part<'_> {
     /// A number of replicas.
     fn count(&self, path: &str, label: &'static str) -> Option<Control> {
         let replicas = self.get("replicas")?.as_array()?.len();
-        let present: f64 = self.get(path)?.deserialize().ok()?;
-        let others = (1..=replicas).map(|count| Choice::number(count as f64));
-        Some(self.control(path, label, Choice::number(present), others))
+        self.number(path, label, &Vec::from_iter((1..=replicas).map(|count| count as f64)))
     }
 
     /// The first replicas, all, or more.
@@ -236,6 +234,5 @@ impl Choice {
 
 /// A number without rounding errors.
 fn short(number: f64) -> String {
-    let text = format!("{number:.6}");
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+    trimmed(number, 6)
 }

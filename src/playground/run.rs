@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::ScenarioText;
 use edgelag_api as api;
 use edgelag_api::{Estimate, Gate, Options};
+use edgelag_experiment::EVERYWHERE;
 
 /// What to run.
 #[derive(Debug, Deserialize)]
@@ -27,8 +28,6 @@ pub(super) struct Answer {
     gates: Vec<Gate>,
     files: BTreeMap<String, String>,
 }
-
-const EVERYWHERE: &str = "*";
 
 pub(super) fn run(order: &Order, is_wanted: impl Fn() -> bool + Sync) -> Result<Answer, String> {
     let options = Options::new().name(&order.scenario.name);

@@ -77,7 +77,7 @@ pub fn trace_trial(
 ) -> Result<TracedTrial, TrialError> {
     let (observations, history, tracer) = run_recorded(case, trial, Some(Tracer::of_steps(namespace, key)))?;
     let steps = tracer.map_or_else(Vec::new, Tracer::into_steps);
-    Ok(TracedTrial { observations, history, trace: Trace { namespace, key, steps } })
+    Ok(TracedTrial { observations, history, trace: Trace { steps } })
 }
 
 /// Does the same as [`replay`](crate::replay), but simulates all keys.

@@ -53,9 +53,8 @@ impl Context<'_> {
         (from, to): (LocationIx, LocationIx),
         rng_stream: RngStream,
     ) -> Result<Option<Span>, Dropped> {
-        let (Some(delay), Some(faults)) = (self.trial.hop(leg, from, to, rng_stream), &self.faults) else {
-            return Ok(self.trial.hop(leg, from, to, rng_stream));
-        };
+        let delay = self.trial.hop(leg, from, to, rng_stream);
+        let (Some(delay), Some(faults)) = (delay, &self.faults) else { return Ok(delay) };
         let patience = patience(&self.trial.case.namespaces[namespace.index()]);
         let sent = Transmission { from, to, at: self.now(), delay, rng_stream, patience };
         Ok(Some(delay + faults.link_delay(sent)?))

@@ -85,22 +85,19 @@ pub(crate) fn draw_sub_cache(namespace: &Namespace, rng: &mut Rng) -> u16 {
 
 /// Draws the process that handles a read at its location, and so its local cache.
 pub(crate) fn local_sub_cache(namespace: &Namespace, rng_stream: RngStream) -> u16 {
-    match &namespace.local {
-        Some(rules) if rules.sub_caches > 1 => {
-            Purpose::LocalSub.of(rng_stream).rng().random_range(0..rules.sub_caches)
-        }
-        _ => 0,
-    }
+    one_of(namespace.local.as_ref().map(|rules| rules.sub_caches), Purpose::LocalSub, rng_stream)
 }
 
 /// Draws the sub-cache of the upper tier for a read.
 pub(crate) fn upper_sub_cache(namespace: &Namespace, rng_stream: RngStream) -> u16 {
-    match &namespace.upper {
-        Some(UpperTier { rules, .. }) if rules.sub_caches > 1 => {
-            Purpose::UpperSub.of(rng_stream).rng().random_range(0..rules.sub_caches)
-        }
-        _ => 0,
-    }
+    one_of(namespace.upper.as_ref().map(|upper| upper.rules.sub_caches), Purpose::UpperSub, rng_stream)
+}
+
+#[inline]
+fn one_of(caches: Option<u16>, purpose: Purpose, rng_stream: RngStream) -> u16 {
+    caches
+        .filter(|&caches| caches > 1)
+        .map_or(0, |caches| purpose.of(rng_stream).rng().random_range(0..caches))
 }
 
 /// The first phase of an operation.
@@ -199,9 +196,7 @@ impl Fetch {
     pub(crate) fn measured_at(&self) -> (LocationIx, bool) {
         (self.location, self.is_measured)
     }
-}
 
-impl Fetch {
     /// The cache that stores the result.
     pub(crate) fn cache_id(&self) -> CacheId {
         let &Fetch { namespace, tier, location, sub, .. } = self;

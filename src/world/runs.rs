@@ -112,7 +112,7 @@ impl TracedKey {
         let mut history = world.take_history();
         history.records.retain(|record| (record.namespace, record.key) == (namespace, key));
         let faults = world.context.faults.map_or_else(Vec::new, |faults| faults.occurrences());
-        TracedKey { history, trace: Trace { namespace, key, steps }, faults }
+        TracedKey { history, trace: Trace { steps }, faults }
     }
 }
 

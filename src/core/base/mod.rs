@@ -17,6 +17,7 @@ mod rng_stream;
 mod source_file;
 mod spanned;
 mod time;
+pub mod words;
 
 pub use failure::Failure;
 pub use id::{KeyId, LocationIx, NamespaceIx, PopulationIx, Version};

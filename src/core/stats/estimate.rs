@@ -21,6 +21,11 @@ pub struct Estimate {
 }
 
 impl Estimate {
+    /// An estimate for which no interval is known, such as a maximum.
+    pub const fn without_interval(value: f64, trials: usize, n: u64) -> Estimate {
+        Estimate { value, interval: None, trials: trials as u32, n }
+    }
+
     /// The same estimate in a unit of this size.
     pub fn in_unit(self, size: f64) -> Estimate {
         let interval = self.interval.map(|(lo, hi)| (lo / size, hi / size));
@@ -182,12 +187,7 @@ pub fn sampled_quantiles(trials: &[&Distribution], shares: &[f64]) -> Vec<Sample
             Some(mean) if trials.iter().all(|trial| has_enough_values(trial, share)) => {
                 SampledEstimate { estimate: Estimate { n, ..mean.estimate }, ..mean }
             }
-            _ => SampledEstimate::of_all(Estimate {
-                value: pooled_values[index],
-                interval: None,
-                trials: trials.len() as u32,
-                n,
-            }),
+            _ => SampledEstimate::of_all(Estimate::without_interval(pooled_values[index], trials.len(), n)),
         }
     };
     shares.iter().enumerate().map(estimate).collect()

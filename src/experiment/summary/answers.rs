@@ -30,9 +30,7 @@ impl Table<'_> {
         let lost: Vec<(u64, u64)> = tallies.iter().map(|tally| (tally.lost_writes, tally.commits)).collect();
         self.share(OpKind::Write.name(), "lost_writes", &lost);
     }
-}
 
-impl Table<'_> {
     /// Adds the requests to the replicas in the busiest slice of the timeline after the warm-up.
     pub(super) fn origin_peak(&mut self, tallies: &[&NamespaceTally]) {
         let Some(width) = tallies.first().map(|tally| tally.timeline.width().as_secs_f64()) else { return };

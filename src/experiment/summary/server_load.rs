@@ -86,12 +86,7 @@ impl Table<'_> {
             self.waits(tallies);
             self.add("queue_length", "mean", "1", sampled_ratio(&queued));
             let longest = tallies.iter().map(|tally| tally.most_queued).max().unwrap_or(0);
-            let estimate = Estimate {
-                value: longest as f64,
-                interval: None,
-                trials: tallies.len() as u32,
-                n: tallies.len() as u64,
-            };
+            let estimate = Estimate::without_interval(longest as f64, tallies.len(), tallies.len() as u64);
             self.add("queue_length", "max", "1", Some(SampledEstimate::of_all(estimate)));
             if station.queue.is_some() {
                 let refused: Vec<(u64, u64)> = tallies

@@ -38,12 +38,10 @@ impl Table<'_> {
             let several: Vec<(u64, u64)> =
                 siblings().map(|siblings| (siblings.several, siblings.reads)).collect();
             self.share(op.name(), "siblings", &several);
-            let most = siblings().map(|siblings| siblings.most).max().map(|most| Estimate {
-                value: f64::from(most),
-                interval: None,
-                trials: tallies.len() as u32,
-                n,
-            });
+            let most = siblings()
+                .map(|siblings| siblings.most)
+                .max()
+                .map(|most| Estimate::without_interval(f64::from(most), tallies.len(), n));
             self.add(op, "siblings", "max", "1", most.map(SampledEstimate::of_all));
         }
     }

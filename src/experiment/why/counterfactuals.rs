@@ -114,8 +114,8 @@ struct ChangeTester<'a> {
 
 impl ChangeTester<'_> {
     /// Tests a change; empty if the changed scenario is invalid.
-    fn test(&self, candidate: &Candidate) -> Vec<TestedChange> {
-        let tested = match candidate {
+    fn test(&self, candidate: &Candidate) -> Option<TestedChange> {
+        match candidate {
             Candidate::Single(change, settings) => {
                 let result = self.test_settings(settings, change.behind_edge());
                 result.map(|result| TestedChange::Single(*change, result))
@@ -128,8 +128,7 @@ impl ChangeTester<'_> {
                 (!tested.is_empty()).then_some(TestedChange::Duration(*setting, tested))
             }
             Candidate::OtherLocations => Some(self.other_locations()),
-        };
-        tested.into_iter().collect()
+        }
     }
 
     fn test_settings(&self, settings: &[String], behind_edge: Option<BehindEdge>) -> Option<ChangeResult> {

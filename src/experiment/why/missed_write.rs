@@ -1,5 +1,7 @@
 //! The write that a stale read missed, or the expiry of the value that it returned.
 
+use std::collections::BTreeSet;
+
 use edgelag_core::base::{LocationIx, Time};
 use edgelag_core::model::replication::{Ack, Message, ReplicationSpec, Scope};
 use edgelag_world::{History, Outcome, Payload, Record, RequestTrace, Step, StepKind, Tier};
@@ -52,12 +54,8 @@ impl RequiredReplies {
 /// Keeps the first item of each replica, up to `needed` replicas. Simultaneous items are in the order of sending.
 pub(super) fn keep_first<T>(items: &mut Vec<T>, replica: impl Fn(&T) -> u16, needed: Option<u16>) {
     let Some(needed) = needed else { return };
-    let mut seen: Vec<u16> = Vec::new();
-    items.retain(|item| {
-        let is_first = !seen.contains(&replica(item));
-        seen.push(replica(item));
-        is_first
-    });
+    let mut seen = BTreeSet::new();
+    items.retain(|item| seen.insert(replica(item)));
     items.truncate(usize::from(needed));
 }
 

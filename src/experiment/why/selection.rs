@@ -76,13 +76,12 @@ impl ReadSelector {
 
     /// Whether a finished read meets all criteria but its time.
     pub fn covers(&self, record: &Record) -> bool {
-        let holds = |criterion: Option<bool>| criterion.unwrap_or(true);
         matches!(record.outcome, Outcome::Read { .. })
             && record.ended != Time::NEVER
             && record.measured
-            && holds(self.namespace.map(|namespace| namespace == record.namespace))
-            && holds(self.location.map(|location| location == record.location))
-            && holds(self.key.map(|key| key == record.key))
+            && self.namespace.is_none_or(|namespace| namespace == record.namespace)
+            && self.location.is_none_or(|location| location == record.location)
+            && self.key.is_none_or(|key| key == record.key)
     }
 }
 

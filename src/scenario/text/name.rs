@@ -1,5 +1,6 @@
 //! Valid names in a scenario, and escaping of text from outside.
 
+pub use edgelag_core::base::words::quoted;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
@@ -86,12 +87,6 @@ pub fn escape(text: &str) -> String {
         }
         escaped
     })
-}
-
-/// A key, quoted if necessary, as a part of a dotted path.
-pub fn quoted(key: &str) -> String {
-    let bare = !key.is_empty() && key.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_');
-    if bare { key.to_owned() } else { format!("\"{}\"", key.replace('\\', "\\\\").replace('"', "\\\"")) }
 }
 
 #[cfg(test)]

@@ -119,9 +119,7 @@ impl NamespaceState<'_> {
             Event::Membership(self.index, MembershipChange::CaughtUp(replica)),
         );
     }
-}
 
-impl NamespaceState<'_> {
     /// Lets a new write wait if its replica has not caught up and applies writes in order. Returns whether it waits.
     pub(crate) fn hold_back(&mut self, id: ExchangeId, at: Node, message: Message) -> bool {
         let (Some(membership), Node::Replica(replica)) = (&mut self.membership, at) else { return false };

@@ -49,11 +49,7 @@ impl<'a> NamespaceState<'a> {
         for (tier, rules) in [(Tier::Edge, self.spec.edge.as_ref()), (Tier::Upper, upper)] {
             for sub in 0..rules.filter(|rules| rules.ttl.is_random()).map_or(0, |rules| rules.sub_caches) {
                 let id = CacheId { namespace: self.index, tier, location, sub };
-                let cache = match tier {
-                    Tier::Upper => self.upper_cache(location, sub),
-                    Tier::Edge => self.edge_cache(location, sub),
-                };
-                if let Some((cache, _)) = cache {
+                if let Some((cache, _)) = self.cache_mut(tier, location, sub) {
                     cache.rng_stream = trial.cache_stream(id, Purpose::Ttl);
                 }
             }
@@ -99,12 +95,17 @@ impl<'a> NamespaceState<'a> {
         Some((&mut self.local[slot * usize::from(rules.sub_caches) + usize::from(sub)], rules))
     }
 
-    /// An upper cache that serves a location, and its rules; `None` without an upper tier.
-    pub(crate) fn upper_cache(
+    /// As [`Self::cache`], to change it.
+    #[inline]
+    pub(crate) fn cache_mut(
         &mut self,
+        tier: Tier,
         location: LocationIx,
         sub: u16,
     ) -> Option<(&mut Cache<FetchId>, &'a TierSpec)> {
+        if tier == Tier::Edge {
+            return self.edge_cache(location, sub);
+        }
         let upper = self.spec.upper.as_ref()?;
         let serving = usize::from(upper.serving[location.index()]);
         let at = serving * usize::from(upper.rules.sub_caches) + usize::from(sub);

@@ -217,9 +217,7 @@ impl NamespaceState<'_> {
         let new = coordinator_for(from);
         (new != coordinator && coordinator_for(coordinator) != coordinator).then_some(new)
     }
-}
 
-impl NamespaceState<'_> {
     /// Whether a read is at a leader whose lease has expired. Such a leader may not answer reads alone.
     pub(crate) fn lease_expired(&self, exchange: &Exchange, now: Time) -> bool {
         let leader = self.spec.policy.leader(&self.placement);

@@ -116,36 +116,28 @@ impl World<'_> {
 
     /// Sends a request to its current coordinator.
     pub(crate) fn send_to_coordinator(&mut self, id: ExchangeId) {
-        let running = &mut self.exchanges[id];
-        let RunningExchange { namespace, from, rng_stream, .. } = *running;
-        let kind = running.exchange.kind;
+        let RunningExchange { namespace, from, rng_stream, exchange: Exchange { kind, .. }, .. } =
+            self.exchanges[id];
         let state = &self.namespaces[namespace.index()];
         let coordinator = state.spec.policy.coordinator(kind, from, &state.placement);
-        running.exchange.coordinator = coordinator;
-        let key = running.exchange.key;
+        self.send_request(id, (from, coordinator), rng_stream);
+    }
+
+    /// Sends a request, with the value of a write, to the location that coordinates it from now on.
+    #[inline]
+    pub(super) fn send_request(&mut self, id: ExchangeId, ends: (LocationIx, LocationIx), stream: RngStream) {
+        let running = &mut self.exchanges[id];
+        running.exchange.coordinator = ends.1;
+        let (subject @ (namespace, key, _), kind) = (running.subject(), running.exchange.kind);
         let value = SentValue { namespace, key, is_absent: running.put.absent };
-        let stream = Purpose::CoordinatorUp.of(rng_stream);
-        let mut delay = self.context.message_delay(namespace, Leg::Request, (from, coordinator), stream);
+        let stream = Purpose::CoordinatorUp.of(stream);
+        let mut delay = self.context.message_delay(namespace, Leg::Request, ends, stream);
         if kind == ExchangeKind::Write {
-            delay = delay.and_then(|delay| {
-                self.stations.add_transfer(
-                    (&self.context, &self.namespaces),
-                    (from, coordinator),
-                    delay,
-                    value,
-                )
-            });
+            delay = self.stations.add_transfer((&self.context, &self.namespaces), ends, delay, value);
         }
-        let Ok(delay) = delay else {
-            return self.drop_request(id, (namespace, key, rng_stream), (from, coordinator));
-        };
+        let Ok(delay) = delay else { return self.drop_request(id, subject, ends) };
         self.exchanges[id].pending += 1;
-        self.context.note_sent(
-            (namespace, key, rng_stream),
-            (from, coordinator),
-            delay,
-            Payload::ToCoordinator,
-        );
+        self.context.note_sent(subject, ends, delay, Payload::ToCoordinator);
         self.after(delay, priority::of(kind), Event::RequestAtCoordinator(id));
     }
 
@@ -199,7 +191,8 @@ impl World<'_> {
             return self.park(namespace, id);
         }
         if let Some(new_coordinator) = state.forwards_to(running) {
-            return self.forward(id, new_coordinator);
+            let (ends, stream) = ((running.exchange.coordinator, new_coordinator), running.rng_stream);
+            return self.send_request(id, ends, Purpose::Rerouted.of(stream));
         }
         if !running.is_accepted {
             if let Some(failure) = state.rejection(now, running) {
@@ -260,14 +253,12 @@ impl World<'_> {
         let mut delay = self.context.message_delay(subject.0, Leg::Response, (coordinator, from), stream);
         if is_read && returns_value {
             let value = SentValue::new(subject.0, subject.1, snapshot.version);
-            delay = delay.and_then(|delay| {
-                self.stations.add_transfer(
-                    (&self.context, &self.namespaces),
-                    (coordinator, from),
-                    delay,
-                    value,
-                )
-            });
+            delay = self.stations.add_transfer(
+                (&self.context, &self.namespaces),
+                (coordinator, from),
+                delay,
+                value,
+            );
         }
         let Ok(delay) = delay else {
             return self.drop_request(id, subject, (coordinator, from));
@@ -353,15 +344,10 @@ impl NewValue {
     const NONE: NewValue = NewValue { by: PopulationIx(0), absent: false, base: None };
 
     pub(crate) fn of(requester: Requester, ops: &IdSlab<OpId, Operation>) -> NewValue {
-        let default = NewValue::NONE;
-        let Requester::Operation(op) = requester else { return default };
+        let Requester::Operation(op) = requester else { return NewValue::NONE };
         let Operation { client: Client { kind, population: by, .. }, snapshot, .. } = ops[op];
-        match kind {
-            OpKind::Delete => NewValue { by, absent: true, ..default },
-            OpKind::Update => NewValue { by, base: Some(snapshot.version), ..default },
-            // Lists return names, not values.
-            OpKind::List => NewValue { by, absent: true, ..default },
-            _ => NewValue { by, ..default },
-        }
+        // Lists return names, not values.
+        let absent = matches!(kind, OpKind::Delete | OpKind::List);
+        NewValue { by, absent, base: (kind == OpKind::Update).then_some(snapshot.version) }
     }
 }

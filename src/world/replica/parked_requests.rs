@@ -37,28 +37,6 @@ impl World<'_> {
         }
     }
 
-    /// Forwards a request from its former coordinator to the new one.
-    pub(crate) fn forward(&mut self, id: ExchangeId, to: LocationIx) {
-        let running = &mut self.exchanges[id];
-        let RunningExchange { exchange: Exchange { coordinator, kind, .. }, rng_stream, .. } = *running;
-        running.exchange.coordinator = to;
-        let subject = (running.namespace, running.exchange.key, rng_stream);
-        let stream = Purpose::CoordinatorUp.of(Purpose::Rerouted.of(rng_stream));
-        let value = SentValue { namespace: subject.0, key: subject.1, is_absent: running.put.absent };
-        let mut delay = self.context.message_delay(subject.0, Leg::Request, (coordinator, to), stream);
-        if kind == ExchangeKind::Write {
-            delay = delay.and_then(|delay| {
-                self.stations.add_transfer((&self.context, &self.namespaces), (coordinator, to), delay, value)
-            });
-        }
-        let Ok(delay) = delay else {
-            return self.drop_request(id, subject, (coordinator, to));
-        };
-        self.exchanges[id].pending += 1;
-        self.context.note_sent(subject, (coordinator, to), delay, Payload::ToCoordinator);
-        self.after(delay, priority::of(kind), Event::RequestAtCoordinator(id));
-    }
-
     /// Fails all operations that wait at a site for a response of the replicas.
     pub(crate) fn fail_waiting(&mut self, namespace: NamespaceIx, site: LocationIx) {
         let waits = |(id, running): (ExchangeId, &RunningExchange)| {

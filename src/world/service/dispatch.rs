@@ -71,13 +71,10 @@ impl World<'_> {
 
     /// The result of a fetch reaches its cache. Storing it may take service time.
     pub(crate) fn fill(&mut self, id: FetchId) {
-        let Fetch { namespace, location, rng_stream, tier, is_forgotten, snapshot, .. } =
-            self.tiers.fetches[id];
+        let fetch @ &Fetch { location, rng_stream, tier, is_forgotten, snapshot, .. } =
+            &self.tiers.fetches[id];
         if self.stations.are_any() && !is_forgotten && snapshot.failure.is_none() {
-            let at = match tier {
-                Tier::Edge => location,
-                Tier::Upper => self.context.upper_location(namespace, location).unwrap_or(location),
-            };
+            let at = self.context.location_of_cache(fetch).unwrap_or(location);
             let rng_stream = Purpose::Service.nth(rng_stream, ServiceKind::Fill as u16 + 10 * tier as u16);
             let task =
                 Task { work: ServiceKind::Fill, rng_stream, turn: priority::READ_ANSWER, job: Job::Fill(id) };
@@ -221,9 +218,7 @@ impl World<'_> {
         let delay = to_coordinator + to_requester.unwrap_or_default();
         self.context.after(delay, priority::READ_ANSWER, Event::ReplyAtRequester(id));
     }
-}
 
-impl World<'_> {
     /// A server has finished a task: carries out its job.
     pub(crate) fn finish_service(&mut self, at: LocationIx, job: JobId) {
         match self.stations.end_service(&mut self.context, at, job) {

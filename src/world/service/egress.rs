@@ -32,10 +32,10 @@ impl Stations<'_> {
         &mut self,
         (context, namespaces): (&Context, &[NamespaceState]),
         ends: (LocationIx, LocationIx),
-        delay: Option<Span>,
+        delay: Result<Option<Span>, Dropped>,
         value: SentValue,
     ) -> Result<Option<Span>, Dropped> {
-        delay.map(|delay| Ok(delay + self.send_value((context, namespaces), ends, value)?)).transpose()
+        delay?.map(|delay| Ok(delay + self.send_value((context, namespaces), ends, value)?)).transpose()
     }
 
     /// Sends a value to another location or to a client. Returns the time until the link has sent it. If the location

@@ -121,7 +121,7 @@ impl<'a> Stations<'a> {
 
     /// Counts all services at a location from now on, because some are computed ahead.
     pub(crate) fn count_load(&mut self, at: LocationIx) {
-        if let Some(station) = self.stations.get_mut(at.index()).and_then(Option::as_mut) {
+        if let Some(station) = self.at(at) {
             station.load = station.spec.station.as_ref().map(|spec| Load::new(spec.servers));
         }
     }

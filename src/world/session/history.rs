@@ -100,13 +100,8 @@ impl Record {
             Status::Unknown => Time::NEVER,
             Status::Failed => return None,
         };
-        Some(SessionOp { client, writes: self.writes(), key, rank: rank(self.version), begun, ended })
+        Some(SessionOp { client, writes: self.writes(), key, rank: self.version.number(), begun, ended })
     }
-}
-
-/// The position of a version in the key's order of writes.
-fn rank(version: Version) -> u32 {
-    version.number()
 }
 
 impl History {

@@ -12,6 +12,9 @@ use edgelag_core::case::{Case, Population, Sessions};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::{Cause, Client, Verdict};
 
+const UNCOMMITTED: Outcome = Outcome::Write { committed: Time::NEVER };
+const UNJUDGED: Outcome = Outcome::Read { behind: 0, first_missed: Time::NEVER };
+
 /// Assigns each operation to a client and records its result.
 pub(crate) struct Recorder {
     /// The scope for each population.
@@ -186,10 +189,7 @@ impl Recorder {
             (OpKind::Update, Phase::Writing) => OpKind::Write,
             (kind, _) => kind,
         };
-        let outcome = match kind {
-            OpKind::Read => Outcome::Read { behind: 0, first_missed: Time::NEVER },
-            _ => Outcome::Write { committed: Time::NEVER },
-        };
+        let outcome = if kind == OpKind::Read { UNJUDGED } else { UNCOMMITTED };
         self.add(
             rng_stream,
             Record {
@@ -217,9 +217,11 @@ impl Recorder {
     /// Adds a record for the put of an update, which begins after the answer to its get.
     pub(crate) fn put(&mut self, get: RngStream, put: RngStream, now: Time) {
         let Some(&place) = self.open.get(&get.bits()) else { return };
-        let outcome = Outcome::Write { committed: Time::NEVER };
         let record = self.records[place as usize];
-        self.add(put, Record { kind: OpKind::Write, begun: now, cause: None, outcome, ..record });
+        self.add(
+            put,
+            Record { kind: OpKind::Write, begun: now, cause: None, outcome: UNCOMMITTED, ..record },
+        );
     }
 
     /// Records a failed attempt, and adds a record for its retry.
@@ -237,8 +239,8 @@ impl Recorder {
         }
         self.failed(failed, now, failure);
         let (kind, outcome) = match phase {
-            Phase::Reading => (OpKind::Read, Outcome::Read { behind: 0, first_missed: Time::NEVER }),
-            Phase::Writing => (record.kind, Outcome::Write { committed: Time::NEVER }),
+            Phase::Reading => (OpKind::Read, UNJUDGED),
+            Phase::Writing => (record.kind, UNCOMMITTED),
         };
         let (version, begun) = (Version::new(0, true), begins);
         self.add(next, Record { kind, outcome, version, begun, ..record });
@@ -288,7 +290,7 @@ impl Recorder {
         let Some(&place) = self.open.get(&rng_stream.bits()) else { return };
         let record = &mut self.records[place as usize];
         (record.ended, record.failure) = (now, Some(failure));
-        if record.outcome != (Outcome::Write { committed: Time::NEVER }) {
+        if record.outcome != UNCOMMITTED {
             self.open.remove(&rng_stream.bits());
         }
     }
@@ -300,7 +302,7 @@ impl Recorder {
         (record.ended, record.version) = (now, version);
         let (client, outcome) = (record.client, record.outcome);
         self.update_token(place);
-        if outcome != (Outcome::Write { committed: Time::NEVER }) {
+        if outcome != UNCOMMITTED {
             self.open.remove(&rng_stream.bits());
         }
         Some(client)

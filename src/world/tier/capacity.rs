@@ -125,14 +125,9 @@ impl World<'_> {
     /// Applies the capacity limit after a fetch has stored its result. `was_live`: the cache could still serve the
     /// previous entry.
     pub(crate) fn admit_fill(&mut self, fetch: &Fetch, was_live: bool) {
-        let &Fetch { namespace, location, key, sub, rng_stream, .. } = fetch;
-        let place = match fetch.tier {
-            Tier::Edge => CachePlace { tier: Tier::Edge, at: location, sub },
-            Tier::Upper => {
-                let at = self.context.upper_location(namespace, location).expect("it was asked");
-                CachePlace { tier: Tier::Upper, at, sub }
-            }
-        };
+        let &Fetch { namespace, tier, key, sub, rng_stream, .. } = fetch;
+        let place =
+            CachePlace { tier, at: self.context.location_of_cache(fetch).expect("it was asked"), sub };
         self.admit(place, StoredEntry { namespace, key, was_live, is_use: false, rng_stream });
     }
 

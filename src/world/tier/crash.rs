@@ -44,7 +44,9 @@ impl World<'_> {
             .tiers
             .fetches
             .iter()
-            .filter(|(_, fetch)| is_in_namespace(fetch) && self.location_of_cache(fetch) == Some(site))
+            .filter(|(_, fetch)| {
+                is_in_namespace(fetch) && self.context.location_of_cache(fetch) == Some(site)
+            })
             .map(|(id, _)| id)
             .collect();
         // Ids depend on the execution. The order decides which operations may still retry within their budget.
@@ -77,14 +79,6 @@ impl World<'_> {
                     self.time_out_fetch(edge);
                 }
             }
-        }
-    }
-
-    /// The location of the cache that a fetch fills.
-    fn location_of_cache(&self, fetch: &Fetch) -> Option<LocationIx> {
-        match fetch.tier {
-            Tier::Edge => Some(fetch.location),
-            Tier::Upper => self.context.upper_location(fetch.namespace, fetch.location),
         }
     }
 

@@ -1,11 +1,12 @@
 //! The requests of caches to the replicas, and expired entries that are served if these fail (stale-if-error).
 
 use crate::World;
+use crate::context::Context;
 use crate::event::{FetchId, NO_WAITER, Requester};
 use crate::requests::{Fetch, Request};
 use crate::tier::read::relayed;
 use crate::trace::{RequestTrace, StepKind, Tier};
-use edgelag_core::base::Failure;
+use edgelag_core::base::{Failure, LocationIx};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::ExchangeKind;
 use edgelag_core::truth::Source;
@@ -57,8 +58,23 @@ impl World<'_> {
 
     /// The request that a fetch sends to the replicas.
     pub(crate) fn request_of_fetch(&self, fetch: FetchId) -> Request {
-        let Fetch { tier, namespace, location, key, rng_stream, .. } = self.tiers.fetches[fetch];
-        let upper = if tier == Tier::Upper { self.context.upper_location(namespace, location) } else { None };
-        Request { namespace, from: upper.unwrap_or(location), key, rng_stream }
+        let fetch @ &Fetch { namespace, location, key, rng_stream, .. } = &self.tiers.fetches[fetch];
+        Request {
+            namespace,
+            from: self.context.location_of_cache(fetch).unwrap_or(location),
+            key,
+            rng_stream,
+        }
+    }
+}
+
+impl Context<'_> {
+    /// The location of the cache that sends a fetch.
+    #[inline]
+    pub(crate) fn location_of_cache(&self, fetch: &Fetch) -> Option<LocationIx> {
+        match fetch.tier {
+            Tier::Edge => Some(fetch.location),
+            Tier::Upper => self.upper_location(fetch.namespace, fetch.location),
+        }
     }
 }

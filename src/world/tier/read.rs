@@ -199,8 +199,9 @@ impl World<'_> {
         }
         let state = &mut self.namespaces[edge.namespace.index()];
         let sub = upper_sub_cache(state.spec, edge.rng_stream);
-        let (cache, rules) =
-            state.upper_cache(edge.location, sub).expect("only a namespace with an upper tier asks it");
+        let (cache, rules) = state
+            .cache_mut(Tier::Upper, edge.location, sub)
+            .expect("only a namespace with an upper tier asks it");
         let lookup = match cache.look_up(edge.key, now, rules) {
             lookup if rules.refresh_with_edge && !lookup.is_newer_than(edge.newer_than()) => Lookup::Miss,
             lookup => lookup,
@@ -264,7 +265,7 @@ impl World<'_> {
         let fetch = Fetch { tier, sub, rng_stream, waiting, next, is_forgotten, ..edge };
         let fetch = self.tiers.fetches.insert(fetch);
         let state = &mut self.namespaces[namespace.index()];
-        let (cache, _) = state.upper_cache(location, sub).expect("it was asked");
+        let (cache, _) = state.cache_mut(Tier::Upper, location, sub).expect("it was asked");
         cache.begin_fetch(key, fetch, open);
         fetch
     }
@@ -278,9 +279,12 @@ impl World<'_> {
         let mut delay = self.context.message_delay(namespace, Leg::Response, (upper, location), stream);
         if snapshot.failure.is_none() {
             let value = SentValue::new(namespace, key, snapshot.version);
-            delay = delay.and_then(|delay| {
-                self.stations.add_transfer((&self.context, &self.namespaces), (upper, location), delay, value)
-            });
+            delay = self.stations.add_transfer(
+                (&self.context, &self.namespaces),
+                (upper, location),
+                delay,
+                value,
+            );
         }
         let Ok(delay) = delay else {
             self.context.note_lost((namespace, key, rng_stream), (upper, location));
@@ -302,11 +306,7 @@ impl World<'_> {
         let required = self.requirement_of_fetch(&fetch).map(|required| required.version);
         let mut is_shared = true;
         let state = &mut self.namespaces[fetch.namespace.index()];
-        let cache = match fetch.tier {
-            Tier::Edge => state.edge_cache(fetch.location, fetch.sub),
-            Tier::Upper => state.upper_cache(fetch.location, fetch.sub),
-        };
-        if let Some((cache, rules)) = cache {
+        if let Some((cache, rules)) = state.cache_mut(fetch.tier, fetch.location, fetch.sub) {
             let was_live =
                 self.tiers.bounded_caches.is_some() && cache.look_up(fetch.key, now, rules) != Lookup::Miss;
             let is_stored = cache.end_fetch(fetch.key, id, fetch.snapshot, now, rules);

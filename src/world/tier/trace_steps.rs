@@ -13,11 +13,8 @@ impl NamespaceState<'_> {
             return;
         }
         let &Fetch { namespace, location, key, sub, snapshot, rng_stream, tier, .. } = fetch;
-        let (at, cache) = match tier {
-            Tier::Edge => (Some(location), self.edge_cache(location, sub)),
-            Tier::Upper => (context.upper_location(namespace, location), self.upper_cache(location, sub)),
-        };
-        let entry = cache.and_then(|(cache, _)| cache.entry(key));
+        let at = context.location_of_cache(fetch);
+        let entry = self.cache_mut(tier, location, sub).and_then(|(cache, _)| cache.entry(key));
         let expires = entry.filter(|entry| entry.snapshot == snapshot).map(|entry| entry.expires);
         if let Some(at) = at {
             let trace_id = Some(RequestTrace::of(rng_stream));

@@ -89,20 +89,8 @@ impl TtlOverrides {
         }
     }
 
-    /// Sets the TTL of a value that a write has stored in an edge cache.
-    pub(crate) fn passed<F: Copy + PartialEq>(
-        &self,
-        key: (NamespaceIx, KeyId),
-        snapshot: Snapshot,
-        cache: &mut Cache<F>,
-        now: Time,
-        rules: &TierSpec,
-    ) {
-        self.apply(key, snapshot, None, cache, now, rules);
-    }
-
     /// Sets the TTL of a stored value: `ttl` if given, otherwise the TTL of the write, if any.
-    fn apply<F: Copy + PartialEq>(
+    pub(crate) fn apply<F: Copy + PartialEq>(
         &self,
         key: (NamespaceIx, KeyId),
         snapshot: Snapshot,

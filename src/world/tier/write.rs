@@ -52,7 +52,7 @@ impl World<'_> {
                 self.tiers.bounded_caches.is_some() && cache.look_up(write.key, now, rules) != Lookup::Miss;
             cache.write_through(write.key, write.snapshot, now, rules);
             if let Some(ttl_overrides) = &self.tiers.ttl_overrides {
-                ttl_overrides.passed((write.namespace, write.key), write.snapshot, cache, now, rules);
+                ttl_overrides.apply((write.namespace, write.key), write.snapshot, None, cache, now, rules);
             }
             if self.tiers.bounded_caches.is_some() {
                 self.admit_write_through(&write, was_live);

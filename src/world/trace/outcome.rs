@@ -7,10 +7,6 @@ use edgelag_core::truth::Verdict;
 /// Everything that happened to one key in a trial.
 #[derive(Clone, Debug)]
 pub struct Trace {
-    /// The namespace of the key.
-    pub namespace: NamespaceIx,
-    /// The key.
-    pub key: KeyId,
     /// The steps in order of time.
     pub steps: Vec<Step>,
 }

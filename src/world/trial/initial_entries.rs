@@ -87,14 +87,24 @@ impl Trial<'_> {
         if now >= Time::ZERO {
             return expires;
         }
+        let reads = self.reads_of_key(namespace, key)(location.index()) / f64::from(rules.sub_caches);
+        self.early_expiry((namespace, location, sub), (LOCAL_TIER, key), (rules.ttl, reads), now)
+    }
+
+    /// When an entry of a local cache or a list expires that is stored before time zero. `rate`: its requests per second.
+    fn early_expiry(
+        &self,
+        (namespace, location, sub): (NamespaceIx, LocationIx, u16),
+        (tier, key): (u16, KeyId),
+        (ttl, rate): (Span, f64),
+        now: Time,
+    ) -> Time {
         let spec = &self.case.namespaces[namespace.index()];
-        let reads = self.reads_of_key(namespace, key)(location.index());
-        let rng_stream = Purpose::InitialExpiry.nth(self.stream(spec), LOCAL_TIER);
+        let rng_stream = Purpose::InitialExpiry.nth(self.stream(spec), tier);
         let rng_stream = rng_stream.substream(self.streams.location(location)).substream(u64::from(sub));
-        let rng_stream = rng_stream.substream(u64::from(key.0));
-        match remaining_lifetime(rules.ttl, reads / f64::from(rules.sub_caches), rng_stream) {
-            Some(remaining) if now < spec.begins + remaining => expires.min(spec.begins + remaining),
-            _ => expires,
+        match remaining_lifetime(ttl, rate, rng_stream.substream(u64::from(key.0))) {
+            Some(remaining) if now < spec.begins + remaining => (now + ttl).min(spec.begins + remaining),
+            _ => now + ttl,
         }
     }
 
@@ -116,13 +126,7 @@ impl Trial<'_> {
         }
         let sub_caches = spec.edge.as_ref().map_or(1, |edge| edge.sub_caches);
         let lists = self.lists_per_second(namespace, location, keys) / f64::from(sub_caches);
-        let rng_stream = Purpose::InitialExpiry.nth(self.stream(spec), LIST_TIER);
-        let rng_stream = rng_stream.substream(self.streams.location(location)).substream(u64::from(sub));
-        let rng_stream = rng_stream.substream(u64::from(first.0));
-        match remaining_lifetime(ttl, lists, rng_stream) {
-            Some(remaining) if now < spec.begins + remaining => expires.min(spec.begins + remaining),
-            _ => expires,
-        }
+        self.early_expiry((namespace, location, sub), (LIST_TIER, first), (ttl, lists), now)
     }
 
     /// The mean number of lists per second at a location whose requested key is one of `keys`.

@@ -43,7 +43,7 @@ impl TraceKeys {
     #[inline]
     pub(super) fn number_hashed(&mut self, name: &[u8], hash: u32, size: Option<Bytes>) -> KeyId {
         if self.count() * 4 >= self.slots.len() * 3 {
-            self.grow();
+            self.rehash((self.slots.len() * 2).max(MIN_SLOTS));
         }
         let at = self.find_slot(name, hash);
         if self.slots[at].number == NO_KEY {
@@ -101,11 +101,6 @@ impl TraceKeys {
         let at = number as usize;
         let from = if at == 0 { 0 } else { self.name_ends[at - 1] };
         &self.names[from as usize..self.name_ends[at] as usize]
-    }
-
-    #[cold]
-    fn grow(&mut self) {
-        self.rehash((self.slots.len() * 2).max(MIN_SLOTS));
     }
 
     fn rehash(&mut self, len: usize) {
