@@ -3,7 +3,7 @@
 use super::Report;
 use super::figures::city;
 use super::format::{percent, seconds, short};
-use super::grid::{Cell, Grid};
+use super::grid::Grid;
 use super::overview::{by_location, short_label};
 use super::tradeoff::ANSWERED;
 use super::verdict::list;
@@ -35,25 +35,23 @@ pub(super) fn fault_phases_table(report: &Report) -> Option<Grid> {
         [_] => format!("{phase} faults"),
         _ => format!("{}, {phase} faults", short_label(report, curves)),
     };
-    let row = |(curves, map): (&Curves, &Map)| -> Vec<Vec<Cell>> {
+    let row = |(curves, map): (&Curves, &Map)| -> Vec<[String; 6]> {
         let cells = |phase: &FaultPhase| {
             let format = |estimate: Option<Estimate>, write: fn(f64) -> String| {
                 estimate.map_or_else(|| "–".to_owned(), |estimate| write(estimate.value))
             };
-            let cells = [
+            [
                 name(curves, phase.name),
                 format(phase.reads_answered, percent),
                 format(phase.writes_answered, percent),
                 format(phase.stale, percent),
                 format(phase.read_latency, seconds),
                 format(phase.throughput, short),
-            ];
-            cells.map(Cell::from).to_vec()
+            ]
         };
         map.phases.iter().map(cells).collect()
     };
     let header = ["", "reads answered", "writes answered", "stale reads", "mean read", "answers/s"];
-    let rows: Vec<Vec<Cell>> = report.curves.iter().zip(report.maps).flat_map(row).collect();
-    let fits = !rows.is_empty() && report.curves.len() <= MAX_GROUPS;
-    fits.then(|| Grid::new(std::iter::once(header.map(Cell::from).to_vec()).chain(rows).collect()))
+    Grid::of(header, report.curves.iter().zip(report.maps).flat_map(row))
+        .filter(|_| report.curves.len() <= MAX_GROUPS)
 }

@@ -1,6 +1,7 @@
 //! Number formats for tables and text.
 
 use edgelag_core::base::math::{log10, power_of_ten};
+use edgelag_core::base::words::trimmed;
 use edgelag_core::stats::Estimate;
 
 /// For CSV: nine significant digits, `.` as decimal point, no exponent, independent of the locale.
@@ -16,6 +17,17 @@ pub(super) fn csv_number_short(value: f64) -> String {
 /// For CSV: the ends of an interval; empty cells without one.
 pub(super) fn csv_interval(interval: Option<(f64, f64)>, format_value: fn(f64) -> String) -> [String; 2] {
     interval.map_or_else(Default::default, |(lo, hi)| [lo, hi].map(format_value))
+}
+
+/// For CSV: the value of an estimate, its unit, its interval, and the numbers of trials and items behind it.
+pub(super) fn csv_estimate(
+    estimate: &Estimate,
+    unit: Option<&str>,
+    format: fn(f64) -> String,
+) -> Vec<String> {
+    let mut cells = vec![format(estimate.value)];
+    cells.extend(unit.map(str::to_owned).into_iter().chain(csv_interval(estimate.interval, format)));
+    [cells, vec![estimate.trials.to_string(), estimate.n.to_string()]].concat()
 }
 
 /// Seconds with nanosecond precision, for exact bounds of cumulative counts.
@@ -176,12 +188,6 @@ fn join_with_common_unit(a: &str, b: &str, join: fn(&str, &str) -> String) -> St
 
 fn three_digits(value: f64) -> String {
     trimmed(value, (2 - log10(value.abs().max(1e-9)).floor() as i32).clamp(0, 6) as usize)
-}
-
-/// Formats with at most `decimals` decimals.
-fn trimmed(value: f64, decimals: usize) -> String {
-    let text = format!("{value:.decimals$}");
-    if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.').to_owned() } else { text }
 }
 
 /// An estimate with its interval, in the unit that fits, for people.

@@ -2,7 +2,7 @@
 
 use super::Report;
 use super::format::{formatter, percent};
-use super::grid::{Cell, Grid};
+use super::grid::Grid;
 use super::key_metrics::{KEY_METRICS, KeyMetric, format_metric};
 use super::overview::{MAX_ROWS, short_label};
 use edgelag_experiment::{Curves, InFutures, Point, Regret, Row, SearchResult};
@@ -23,13 +23,13 @@ pub(super) fn futures_table(report: &Report) -> Option<Grid> {
         let range = format!("{} – {}", format_value(*low), format_value(*high));
         let share: f64 = inputs.iter().map(|(_, share)| share).sum();
         let share = (share * 1e3).round() / 1e3;
-        Some([name, range, percent(share), escape(most)].map(Cell::from).to_vec())
+        Some([name, range, percent(share), escape(most)])
     };
     let rows = report.curves.iter().flat_map(|curves| {
         let is_own = |it: &&InFutures| (&it.row.case, &it.row.namespace) == (&curves.case, &curves.namespace);
         report.summary.futures.iter().filter(is_own).filter_map(move |it| cells(curves, it))
     });
-    grid(["", "in 8 of 10 futures", "due to inputs", "most to"], rows)
+    Grid::of(["", "in 8 of 10 futures", "due to inputs", "most to"], rows.take(MAX_ROWS))
 }
 
 /// How each point of `solve` does if the forecast is wrong, the safest first; `None` if all inputs are certain.
@@ -38,10 +38,12 @@ pub(super) fn regret_table(solved: &SearchResult) -> Option<Grid> {
         // Without this, a choice that is only good where it meets the gates looks safe.
         let otherwise = if regret.meets_gates < 1.0 { ", else fails" } else { "" };
         let mean = format!("{}{otherwise}", formatter(row.unit, row.stat)(regret.mean));
-        let cells = [escape(&point.case), percent(regret.meets_gates), percent(regret.is_best), mean];
-        cells.map(Cell::from).to_vec()
+        [escape(&point.case), percent(regret.meets_gates), percent(regret.is_best), mean]
     };
-    grid(["", "meets all gates", "is the best", "mean regret"], by_safety(solved).into_iter().map(row))
+    Grid::of(
+        ["", "meets all gates", "is the best", "mean regret"],
+        by_safety(solved).into_iter().map(row).take(MAX_ROWS),
+    )
 }
 
 /// The point that is good in most futures, with its regret in words; `None` if all inputs are certain.
@@ -65,10 +67,4 @@ fn by_safety(solved: &SearchResult) -> Vec<(&Point, &Row, Regret)> {
         b.meets_gates.total_cmp(&a.meets_gates).then_with(|| a.mean.total_cmp(&b.mean))
     });
     points
-}
-
-fn grid<const N: usize>(header: [&str; N], rows: impl Iterator<Item = Vec<Cell>>) -> Option<Grid> {
-    let rows: Vec<Vec<Cell>> = rows.take(MAX_ROWS).collect();
-    let header = header.map(Cell::from).to_vec();
-    (!rows.is_empty()).then(|| Grid::new(std::iter::once(header).chain(rows).collect()))
 }

@@ -4,51 +4,36 @@ use std::cmp::Ordering;
 
 use indexmap::IndexMap;
 
-use super::Report;
 use super::csv_table::csv;
-use super::format::{csv_number, csv_text, format_estimate, formatter};
+use super::format::{csv_interval, csv_number, csv_text, format_estimate, formatter};
+use super::{Report, ResultFile};
 use edgelag_core::base::limits::TRIALS;
 use edgelag_core::case::Comparison;
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{EVERYWHERE, GateResult, GateVerdict, Row};
 
 /// `gates.csv`.
-pub(super) fn table(report: &Report) -> Vec<u8> {
+pub(super) fn table(report: &Report) -> ResultFile {
     let rows = report.gates.iter().map(|gate_result| {
         let GateResult { case, gate, row, trials, verdict, more_trials } = gate_result;
-        let optional_name = |name: &Option<String>| name.as_deref().map_or_else(String::new, csv_text);
-        let (namespace, location, op) = match row {
-            Some(row) => (csv_text(&row.namespace), csv_text(&row.location), row.op.to_owned()),
+        let rows = &gate.rows;
+        let [namespace, location, op] = match row {
+            Some(row) => [&*row.namespace, &row.location, row.op],
             None => {
-                let rows = &gate.rows;
-                (
-                    optional_name(&rows.namespace),
-                    optional_name(&rows.location),
-                    rows.op.unwrap_or_default().to_owned(),
-                )
+                [rows.namespace.as_deref(), rows.location.as_deref(), rows.op].map(Option::unwrap_or_default)
             }
         };
         let estimate = row.as_ref().map(|row| row.estimate);
-        let interval = estimate.and_then(|estimate| estimate.interval);
-        let cell = |number: Option<f64>| number.map_or_else(String::new, csv_number);
-        vec![
-            csv_text(report.scenario),
-            csv_text(case),
-            csv_text(&gate.text),
-            namespace,
-            location,
-            op,
-            gate.rows.metric.name.to_owned(),
-            gate.rows.stat.to_owned(),
-            cell(estimate.map(|estimate| estimate.value)),
-            gate.rows.metric.unit.to_owned(),
-            cell(interval.map(|(lo, _)| lo)),
-            cell(interval.map(|(_, hi)| hi)),
-            csv_number(gate.bound),
-            verdict.name().to_owned(),
-            trials.to_string(),
-            more_trials.map_or_else(String::new, |more| more.to_string()),
-        ]
+        let mut line = [report.scenario, case, &gate.text, namespace, location].map(csv_text).to_vec();
+        line.extend([op, rows.metric.name, rows.stat].map(str::to_owned));
+        line.extend([
+            estimate.map_or_else(String::new, |it| csv_number(it.value)),
+            rows.metric.unit.to_owned(),
+        ]);
+        line.extend(csv_interval(estimate.and_then(|estimate| estimate.interval), csv_number));
+        line.extend([csv_number(gate.bound), verdict.name().to_owned(), trials.to_string()]);
+        line.push(more_trials.map_or_else(String::new, |more| more.to_string()));
+        line
     });
     csv("gates.csv", rows)
 }

@@ -58,29 +58,28 @@ impl From<&str> for Cell {
 
 /// A table. The first row is the header; the first column names the rows.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[serde(from = "Vec<Vec<Cell>>", into = "Vec<Vec<Cell>>")]
+#[serde(transparent)]
 pub(super) struct Grid {
     pub(super) rows: Vec<Vec<Cell>>,
     /// The number of rows above the line.
+    #[serde(skip, default = "edgelag_core::base::defaults::number::<_, 1>")]
     heading_rows: usize,
-}
-
-impl From<Vec<Vec<Cell>>> for Grid {
-    fn from(rows: Vec<Vec<Cell>>) -> Grid {
-        Grid::new(rows)
-    }
-}
-
-impl From<Grid> for Vec<Vec<Cell>> {
-    fn from(grid: Grid) -> Vec<Vec<Cell>> {
-        grid.rows
-    }
 }
 
 impl Grid {
     /// A table with rows of equal length.
     pub(super) fn new(rows: Vec<Vec<Cell>>) -> Grid {
         Grid { rows, heading_rows: 1 }
+    }
+
+    /// A table of texts below a header; `None` without rows.
+    pub(super) fn of<const N: usize>(
+        header: [&str; N],
+        rows: impl Iterator<Item = [String; N]>,
+    ) -> Option<Grid> {
+        let rows = std::iter::once(header.map(str::to_owned)).chain(rows);
+        Some(Grid::new(rows.map(|row| row.map(Cell::from).to_vec()).collect()))
+            .filter(|grid| grid.rows.len() > 1)
     }
 
     /// The table with rows as columns.

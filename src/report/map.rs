@@ -1,26 +1,24 @@
 //! The tables of locations, links, faults and recoveries.
 
 use super::csv_table::csv;
-use super::format::{csv_interval, csv_number, csv_text};
+use super::format::{csv_estimate, csv_number, csv_text};
 use super::{Report, ResultFile};
 use edgelag_core::base::geography::Coordinates;
-use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Location, Map};
 
 /// The tables of locations and links; with faults also those of faults and recoveries.
 pub(super) fn tables(report: &Report) -> Vec<ResultFile> {
-    let mut files =
-        vec![("locations.csv".to_owned(), locations(report)), ("links.csv".to_owned(), links(report))];
+    let mut files = vec![locations(report), links(report)];
     if report.maps.iter().any(|map| !map.faults.is_empty()) {
-        files.push(("faults.csv".to_owned(), faults(report)));
+        files.push(faults(report));
     }
     if report.maps.iter().any(|map| !map.recoveries.is_empty()) {
-        files.push(("recovery.csv".to_owned(), recoveries(report)));
+        files.push(recoveries(report));
     }
     files
 }
 
-fn locations(report: &Report) -> Vec<u8> {
+fn locations(report: &Report) -> ResultFile {
     let row = |location: &Location| {
         let degrees = |coordinate: fn(Coordinates) -> f64| {
             location.coordinates.map_or_else(String::new, |coordinates| csv_number(coordinate(coordinates)))
@@ -37,7 +35,7 @@ fn locations(report: &Report) -> Vec<u8> {
     table(report, "locations.csv", |map| map.locations.iter().map(row).collect())
 }
 
-fn links(report: &Report) -> Vec<u8> {
+fn links(report: &Report) -> ResultFile {
     table(report, "links.csv", |map| {
         let links = map.links.iter().map(|link| {
             let usage = link.usage.name().to_owned();
@@ -47,46 +45,30 @@ fn links(report: &Report) -> Vec<u8> {
     })
 }
 
-fn faults(report: &Report) -> Vec<u8> {
+fn faults(report: &Report) -> ResultFile {
     table(report, "faults.csv", |map| {
         let rows = map.faults.iter().map(|fault| {
             let trial = fault.trial.map_or_else(|| "*".to_owned(), |trial| trial.to_string());
-            vec![
-                trial,
-                csv_text(&fault.location),
-                fault.kind.to_owned(),
-                csv_number(fault.from),
-                csv_number(fault.to),
-            ]
+            let [from, to] = [fault.from, fault.to].map(csv_number);
+            vec![trial, csv_text(&fault.location), fault.kind.to_owned(), from, to]
         });
         rows.collect()
     })
 }
 
-fn recoveries(report: &Report) -> Vec<u8> {
+fn recoveries(report: &Report) -> ResultFile {
     table(report, "recovery.csv", |map| {
         let rows = map.recoveries.iter().map(|recovery| {
-            let Estimate { value, interval, trials, n } = recovery.estimate;
-            let [lo, hi] = csv_interval(interval, csv_number);
-            vec![
-                csv_text(&recovery.fault),
-                recovery.kind.to_owned(),
-                recovery.metric.to_owned(),
-                recovery.stat.to_owned(),
-                csv_number(value),
-                recovery.unit.to_owned(),
-                lo,
-                hi,
-                trials.to_string(),
-                n.to_string(),
-            ]
+            let mut row = vec![csv_text(&recovery.fault)];
+            row.extend([recovery.kind, recovery.metric, recovery.stat].map(str::to_owned));
+            [row, csv_estimate(&recovery.estimate, Some(recovery.unit), csv_number)].concat()
         });
         rows.collect()
     })
 }
 
 /// The rows of all maps, each preceded by scenario, case and namespace.
-fn table(report: &Report, name: &str, rows: impl Fn(&Map) -> Vec<Vec<String>>) -> Vec<u8> {
+fn table(report: &Report, name: &str, rows: impl Fn(&Map) -> Vec<Vec<String>>) -> ResultFile {
     let map_rows = |map: &Map| {
         let key = [report.scenario, &map.case, &map.namespace].map(csv_text).to_vec();
         rows(map).into_iter().map(move |row| [key.clone(), row].concat()).collect::<Vec<_>>()

@@ -8,7 +8,7 @@ use super::futures::safest;
 use super::gates::by_badness;
 use super::grid::{Cell, Grid};
 use super::key_metrics::name_of;
-use super::sweep::positions;
+use super::sweep::first_cells;
 use super::{Report, ResultFile};
 use edgelag_core::case::Axis;
 use edgelag_experiment::{
@@ -17,13 +17,12 @@ use edgelag_experiment::{
 };
 use edgelag_scenario::text::escape;
 
+use indexmap::IndexMap;
+
 /// `solve.csv`: one row for each point, with a column for each axis as in `sweep.csv`.
 pub(super) fn table(report: &Report, solved: &SearchResult) -> ResultFile {
     let rows = solved.points.iter().enumerate().map(|(case, point)| {
-        let mut line = vec![csv_text(report.scenario), csv_text(&point.case)];
-        line.extend(positions(report.axes, case).iter().zip(report.axes).map(|(&at, axis)| {
-            axis.numbers.get(at).map_or_else(|| csv_text(&axis.values[at]), |&number| csv_number(number))
-        }));
+        let mut line = first_cells(report, &point.case, case);
         let rows = &solved.objective.rows;
         let estimate = point.objective.as_ref().map(|row| row.estimate);
         let interval = estimate.and_then(|estimate| estimate.interval);
@@ -37,7 +36,7 @@ pub(super) fn table(report: &Report, solved: &SearchResult) -> ResultFile {
         line.extend([csv_number(solved.analyses.adjusted_confidence()), solved.objective.sense().to_owned()]);
         line
     });
-    ("solve.csv".to_owned(), csv_by_axes("solve.csv", report.axes, rows))
+    csv_by_axes("solve.csv", report.axes, rows)
 }
 
 /// The reason for the status of a point: the failed or inconclusive gates, or the better point.
@@ -120,17 +119,11 @@ fn short_status(status: PointStatus) -> &'static str {
 
 /// The texts of all gates, those that most points fail first.
 fn gates_by_failures(solved: &SearchResult) -> Vec<&str> {
-    let mut gates: Vec<(&str, usize)> = Vec::new();
+    let mut failures: IndexMap<&str, usize> = IndexMap::new();
     for result in solved.points.iter().flat_map(|point| &point.gates) {
-        let text = result.gate.text.as_str();
-        let at = gates.iter().position(|(gate, _)| *gate == text).unwrap_or_else(|| {
-            gates.push((text, 0));
-            gates.len() - 1
-        });
-        gates[at].1 += usize::from(result.verdict == GateVerdict::Fail);
+        *failures.entry(&result.gate.text).or_default() += usize::from(result.verdict == GateVerdict::Fail);
     }
-    gates.sort_by_key(|(_, failures)| std::cmp::Reverse(*failures));
-    gates.into_iter().map(|(gate, _)| gate).collect()
+    failures.sorted_by(|_, a, _, b| b.cmp(a)).map(|(gate, _)| gate).collect()
 }
 
 /// The value found for a gate: ✓ if it passes, ✗ if it fails, ? if it is inconclusive. A gate for several estimates

@@ -2,7 +2,7 @@
 
 use super::comparison::verdict_cell;
 use super::csv_table::csv;
-use super::format::{csv_interval, csv_number, csv_number_short, csv_text, instant};
+use super::format::{csv_estimate, csv_interval, csv_number, csv_number_short, csv_text, instant};
 use super::gates::table as gates;
 use super::{Report, ResultFile, map, solve, sweep, theory};
 use edgelag_core::stats::Estimate;
@@ -10,28 +10,18 @@ use edgelag_experiment::{Comparison, Curves, EVERY_NAMESPACE, EVERYWHERE};
 
 /// All tables.
 pub(super) fn tables(report: &Report) -> Vec<ResultFile> {
-    let comparison = report.comparison.map(|rows| ("comparison.csv".to_owned(), comparison(rows)));
-    let named = |name: &str, table: fn(&Report) -> Vec<u8>| (name.to_owned(), table(report));
-    let run_tables = [
-        named("summary.csv", summary),
-        named("latency_cdf.csv", latency_cdf),
-        named("staleness_cdf.csv", staleness_cdf),
-        named("visibility.csv", visibility),
-        named("propagation.csv", propagation),
-        named("causes.csv", causes),
-        named("timeline.csv", timeline),
-        named("spread.csv", spread),
-    ];
-    let gates = (!report.gates.is_empty()).then(|| named("gates.csv", gates));
-    let theory = (!report.theory.is_empty()).then(|| named(theory::THEORY, theory::table));
-    let sweep = (!report.axes.is_empty()).then(|| named("sweep.csv", sweep::table));
+    let comparison = report.comparison.map(comparison);
     let solved = report.solved.map(|solved| solve::table(report, solved));
-    let trials = (!report.summary.trials.is_empty()).then(|| named("trials.csv", trials));
+    let trials = (!report.summary.trials.is_empty()).then(|| trials(report));
+    let gates = (!report.gates.is_empty()).then(|| gates(report));
+    let sweep = (!report.axes.is_empty()).then(|| sweep::table(report));
+    let theory = (!report.theory.is_empty()).then(|| theory::table(report));
+    let of_run = [summary, latency_cdf, staleness_cdf, visibility, propagation, causes, timeline, spread];
     let first = [comparison, solved, gates, sweep, trials].into_iter().flatten();
-    first.chain(run_tables).chain(theory).chain(map::tables(report)).collect()
+    first.chain(of_run.map(|table| table(report))).chain(theory).chain(map::tables(report)).collect()
 }
 
-fn comparison(Comparison { rows }: &Comparison) -> Vec<u8> {
+fn comparison(Comparison { rows }: &Comparison) -> ResultFile {
     let rows = rows.iter().map(|row| {
         let (a, b, difference) = (&row.a, &row.b, &row.difference);
         let mut line = vec![csv_text(&a.namespace), csv_text(&a.location)];
@@ -46,7 +36,7 @@ fn comparison(Comparison { rows }: &Comparison) -> Vec<u8> {
     csv("comparison.csv", rows)
 }
 
-fn summary(report: &Report) -> Vec<u8> {
+fn summary(report: &Report) -> ResultFile {
     let rows = report.summary.rows.iter().map(|row| {
         let metric_cells = [row.op, row.metric, row.stat].map(str::to_owned);
         let key = [vec![csv_text(&row.location)], metric_cells.to_vec()].concat();
@@ -55,7 +45,7 @@ fn summary(report: &Report) -> Vec<u8> {
     csv("summary.csv", rows)
 }
 
-fn trials(report: &Report) -> Vec<u8> {
+fn trials(report: &Report) -> ResultFile {
     let rows = report.summary.trials.iter().map(|(trial, row)| {
         let mut line = [report.scenario, &row.case, &row.namespace, &row.location].map(csv_text).to_vec();
         line.extend([row.op, row.metric, row.stat].map(str::to_owned));
@@ -66,7 +56,7 @@ fn trials(report: &Report) -> Vec<u8> {
     csv("trials.csv", rows)
 }
 
-fn latency_cdf(report: &Report) -> Vec<u8> {
+fn latency_cdf(report: &Report) -> ResultFile {
     let rows = all_curves(report).flat_map(|curves| {
         curves.latency.iter().flat_map(move |(op, points)| {
             points.iter().map(move |point| {
@@ -78,7 +68,7 @@ fn latency_cdf(report: &Report) -> Vec<u8> {
     csv("latency_cdf.csv", rows)
 }
 
-fn staleness_cdf(report: &Report) -> Vec<u8> {
+fn staleness_cdf(report: &Report) -> ResultFile {
     let rows = all_curves(report).flat_map(|curves| {
         let measures = [("overdue_s", &curves.overdue), ("behind", &curves.behind)];
         measures.into_iter().flat_map(move |(measure, points)| {
@@ -91,7 +81,7 @@ fn staleness_cdf(report: &Report) -> Vec<u8> {
     csv("staleness_cdf.csv", rows)
 }
 
-fn visibility(report: &Report) -> Vec<u8> {
+fn visibility(report: &Report) -> ResultFile {
     let rows = all_curves(report).flat_map(|curves| {
         curves.visibility.iter().map(move |point| {
             let key = vec![point.source.to_owned(), point.from.to_owned(), instant(point.at)];
@@ -101,7 +91,7 @@ fn visibility(report: &Report) -> Vec<u8> {
     csv("visibility.csv", rows)
 }
 
-fn propagation(report: &Report) -> Vec<u8> {
+fn propagation(report: &Report) -> ResultFile {
     let rows = all_curves(report).flat_map(|curves| {
         let points = curves.propagation.iter();
         points.map(move |point| curve_line(report, curves, vec![instant(point.at)], &point.estimate, None))
@@ -109,7 +99,7 @@ fn propagation(report: &Report) -> Vec<u8> {
     csv("propagation.csv", rows)
 }
 
-fn causes(report: &Report) -> Vec<u8> {
+fn causes(report: &Report) -> ResultFile {
     let rows = all_curves(report).flat_map(|curves| {
         curves.causes.iter().map(move |point| {
             let of_stale = point.of_stale.map_or_else(String::new, |estimate| csv_number(estimate.value));
@@ -120,7 +110,7 @@ fn causes(report: &Report) -> Vec<u8> {
     csv("causes.csv", rows)
 }
 
-fn timeline(report: &Report) -> Vec<u8> {
+fn timeline(report: &Report) -> ResultFile {
     let rows = all_curves(report).flat_map(|curves| {
         curves.timeline.iter().map(move |point| {
             let key = vec![csv_number(point.from), csv_number(point.to), point.metric.to_owned()];
@@ -133,36 +123,22 @@ fn timeline(report: &Report) -> Vec<u8> {
 fn timelines_of_sites(report: &Report) -> impl Iterator<Item = Vec<String>> {
     report.summary.sites.iter().flat_map(|site| {
         site.points.iter().map(|point| {
-            let key = [
-                csv_text(&site.location),
-                csv_number(point.from),
-                csv_number(point.to),
-                point.metric.to_owned(),
-            ];
+            let [from, to] = [point.from, point.to].map(csv_number);
+            let key = vec![csv_text(&site.location), from, to, point.metric.to_owned()];
             let group = (&*site.case, EVERY_NAMESPACE);
-            line(report, group, key.to_vec(), &point.estimate, Some(point.unit), csv_number_short)
+            line(report, group, key, &point.estimate, Some(point.unit), csv_number_short)
         })
     })
 }
 
-fn spread(report: &Report) -> Vec<u8> {
+fn spread(report: &Report) -> ResultFile {
     let rows = report.curves.iter().flat_map(|curves| {
         curves.spread.iter().map(move |point| {
             let mut row = [report.scenario, &curves.case, &curves.namespace].map(csv_text).to_vec();
-            let (pick, from) = (point.pick.to_owned(), csv_text(&point.from));
-            row.extend([
-                pick,
-                point.trial.to_string(),
-                csv_text(&point.key),
-                point.version.to_string(),
-                from,
-            ]);
-            row.extend([
-                csv_number(point.began),
-                csv_number(point.committed),
-                csv_text(&point.location),
-                csv_number(point.after),
-            ]);
+            let (pick, key, from) = (point.pick.to_owned(), csv_text(&point.key), csv_text(&point.from));
+            row.extend([pick, point.trial.to_string(), key, point.version.to_string(), from]);
+            row.extend([point.began, point.committed].map(csv_number));
+            row.extend([csv_text(&point.location), csv_number(point.after)]);
             row
         })
     });
@@ -195,11 +171,6 @@ fn line(
     unit: Option<&str>,
     format_value: fn(f64) -> String,
 ) -> Vec<String> {
-    let mut line = vec![csv_text(report.scenario), csv_text(case), csv_text(namespace)];
-    line.extend(key);
-    line.push(format_value(estimate.value));
-    line.extend(unit.map(str::to_owned));
-    let [lo, hi] = csv_interval(estimate.interval, format_value);
-    line.extend([lo, hi, estimate.trials.to_string(), estimate.n.to_string()]);
-    line
+    let names = [report.scenario, case, namespace].map(csv_text).to_vec();
+    [names, key, csv_estimate(estimate, unit, format_value)].concat()
 }

@@ -1,24 +1,20 @@
 //! Estimates beside the values that formulas give, where a formula is known.
 
-use super::Report;
 use super::cost::namespace_label;
 use super::csv_table::csv;
 use super::format::{csv_number, csv_text, format_estimate, formatter};
-use super::grid::{Cell, Grid};
-use super::key_metrics::KEY_METRICS;
+use super::grid::Grid;
+use super::key_metrics::name_of;
+use super::{Report, ResultFile};
 use edgelag_core::case::name_in_tables;
 use edgelag_experiment::{EVERYWHERE, Formula, Row};
 
-/// The file name of the table.
-pub(super) const THEORY: &str = "theory.csv";
-/// The heading of the last column.
-const DEVIATION: &str = "deviation";
 /// How to read the deviations.
 pub const NOTE: &str = "Deviation: simulation minus formula, in standard errors. By chance, one in twenty is beyond ±2; \
      with few trials, more are.";
 
 /// The table as CSV.
-pub(super) fn table(report: &Report) -> Vec<u8> {
+pub(super) fn table(report: &Report) -> ResultFile {
     let rows = report.theory.iter().map(|row| {
         let simulated = &row.simulated;
         let names = [report.scenario, &simulated.case, &simulated.namespace, &simulated.location];
@@ -31,23 +27,21 @@ pub(super) fn table(report: &Report) -> Vec<u8> {
         line.extend([row.formula.expression, row.formula.symbols, row.formula.source].map(str::to_owned));
         line
     });
-    csv(THEORY, rows)
+    csv("theory.csv", rows)
 }
 
 /// The estimates beside the values of their formulas; `None` if no formula is known.
 pub(super) fn grid(report: &Report) -> Option<Grid> {
-    let header = ["", "simulated", "formula", DEVIATION].map(Cell::from).to_vec();
     let rows = report.theory.iter().map(|row| {
         let format_value = formatter(row.simulated.unit, row.simulated.stat);
-        let values = [
+        [
             label(&row.simulated),
             format_estimate(&row.simulated.estimate, format_value),
             format_value(row.theory),
             deviation(row.deviation),
-        ];
-        values.map(Cell::from).to_vec()
+        ]
     });
-    (!report.theory.is_empty()).then(|| Grid::new(std::iter::once(header).chain(rows).collect()))
+    Grid::of(["", "simulated", "formula", "deviation"], rows)
 }
 
 /// The formulas with their symbols and sources. Says so if none is known.
@@ -74,9 +68,7 @@ pub(super) fn deviation(deviation: Option<f64>) -> String {
 
 /// The metric, with the name that other tables give it.
 fn metric(row: &Row) -> String {
-    let key = [row.op, row.metric, row.stat];
-    let known = KEY_METRICS.iter().find(|known| known.key == key);
-    known.map_or_else(|| name_in_tables(&key), |known| known.name.to_owned())
+    name_of(row).map_or_else(|| name_in_tables(&[row.op, row.metric, row.stat]), str::to_owned)
 }
 
 /// The metric with its case, namespace and location, as far as there are several.

@@ -7,7 +7,7 @@ use crate::trace::Tier;
 use crate::trial::initial_entries::CacheId;
 use crate::trial::streams::Purpose;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, RngStream, Span, Time, Version};
-use edgelag_core::case::{Namespace, UpperTier};
+use edgelag_core::case::Namespace;
 use edgelag_core::engine::Priority;
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::conflicts::UpdatesSpec;

@@ -81,10 +81,7 @@ pub(super) fn nines_of(share: f64) -> f64 {
 }
 
 fn min_max(values: impl Iterator<Item = f64>) -> Option<(f64, f64)> {
-    values.fold(None, |range, v| match range {
-        None => Some((v, v)),
-        Some((low, high)) => Some((v.min(low), v.max(high))),
-    })
+    values.map(|v| (v, v)).reduce(|(low, high), (v, _)| (v.min(low), v.max(high)))
 }
 
 fn linear(unit: Unit, ends: Ends, values: &[f64]) -> (f64, f64) {
@@ -100,13 +97,12 @@ fn linear(unit: Unit, ends: Ends, values: &[f64]) -> (f64, f64) {
     } else if low > 0.0 && low < 0.7 * high {
         low = 0.0;
     }
+    let step = linear_step(unit, (high - low) / DIVISIONS);
     if ends == Ends::Tight {
-        let step = linear_step(unit, (high - low) / DIVISIONS);
         let tick = (high / step).ceil() * step;
         let is_near_tick = tick - high < 0.03 * (high - low);
         return (low, if is_near_tick { tick } else { high });
     }
-    let step = linear_step(unit, (high - low) / DIVISIONS);
     let floor = (low / step + 1e-9).floor() * step;
     let ceiling = (high / step - 1e-9).ceil() * step;
     match unit {

@@ -3,6 +3,7 @@
 use super::figure::Unit;
 use crate::format::{amount, percent, seconds};
 use edgelag_core::base::math::{log10, power_of_ten};
+use edgelag_core::base::words::trimmed;
 
 pub(super) const TIMES: [(f64, &str); 7] =
     [(86_400.0, "d"), (3_600.0, "h"), (60.0, "min"), (1.0, "s"), (1e-3, "ms"), (1e-6, "µs"), (1e-9, "ns")];
@@ -84,12 +85,7 @@ fn digits(number: f64) -> String {
     }
     let magnitude = log10(number.abs()).floor();
     let text = if (-7.0..12.0).contains(&magnitude) {
-        let decimals = (11.0 - magnitude) as usize;
-        let fixed = format!("{number:.decimals$}");
-        match fixed.contains('.') {
-            true => fixed.trim_end_matches('0').trim_end_matches('.').to_owned(),
-            false => fixed,
-        }
+        trimmed(number, (11.0 - magnitude) as usize)
     } else {
         let rounded: f64 = format!("{number:.3e}").parse().unwrap_or(number);
         format!("{rounded:e}")

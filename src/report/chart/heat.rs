@@ -100,11 +100,9 @@ fn draw_cell(scene: &mut Scene, cell: &HeatCell, rect: &Rect) {
 }
 
 /// Fills a rectangle except for a thin margin.
-fn fill(scene: &mut Scene, Rect { left, top, right, bottom }: &Rect, colour: Colour) {
-    let corners = [(left, top), (right, top), (right, bottom), (left, bottom)];
-    let inwards = |edge: f64, from: f64| if edge == from { edge + 0.7 } else { edge - 0.7 };
-    let points = corners.map(|(&x, &y)| point(inwards(x, *left), inwards(y, *top)));
-    scene.area(points.to_vec(), colour, 1.0);
+fn fill(scene: &mut Scene, &Rect { left, top, right, bottom }: &Rect, colour: Colour) {
+    let inner = Rect { left: left + 0.7, top: top + 0.7, right: right - 0.7, bottom: bottom - 0.7 };
+    scene.area(inner.corners(), colour, 1.0);
 }
 
 /// Draws the shades from the darkest to the lightest, with the meaning of both.

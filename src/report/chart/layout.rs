@@ -6,6 +6,7 @@ use super::palette::{self, GREY, INK};
 use super::scene::{Anchor, Rect, Scene, point};
 use super::text::{Face, OTHER_FONTS, bold, clean, regular};
 use super::{axes, dots, heat, lines, scatter, world};
+use edgelag_core::base::words::pluralize;
 
 const WIDTH: f64 = 960.0;
 /// The width of a figure with a table.
@@ -80,12 +81,7 @@ fn legend(figure: &Figure) -> Vec<Entry> {
     let (others, mut own): (Vec<Entry>, Vec<Entry>) =
         entries.into_iter().partition(|entry| entry.colour == grey);
     let count = others.len();
-    own.extend(
-        others.into_iter().next().map(|other| Entry {
-            name: format!("{count} other{}", if count == 1 { "" } else { "s" }),
-            ..other
-        }),
-    );
+    own.extend(others.into_iter().next().map(|other| Entry { name: pluralize(count, "other"), ..other }));
     own
 }
 
@@ -163,10 +159,7 @@ fn as_lines(panel: &Panel) -> Option<&Lines> {
 }
 
 fn shares_x(a: &Panel, b: &Panel) -> bool {
-    match (as_lines(a), as_lines(b)) {
-        (Some(a), Some(b)) => a.x == b.x,
-        _ => false,
-    }
+    matches!((a, b), (Panel::Lines(a), Panel::Lines(b)) if a.x == b.x)
 }
 
 /// The footnote, with the numbers of omitted rows and columns.
@@ -181,11 +174,10 @@ fn note(figure: &Figure, layouts: &[PanelLayout]) -> String {
         _ => 0,
     });
     let mut note = clean(&figure.note);
-    for (omitted, kind) in [(omitted_rows, "row"), (omitted_columns, "column")] {
+    for (omitted, kind) in [(omitted_rows, "more row"), (omitted_columns, "more column")] {
         if omitted > 0 {
             let full_stop = if note.is_empty() || note.ends_with('.') { "" } else { "." };
-            let plural = if omitted == 1 { "" } else { "s" };
-            note = format!("{note}{full_stop} {omitted} more {kind}{plural} left out.");
+            note = format!("{note}{full_stop} {} left out.", pluralize(omitted, kind));
         }
     }
     note

@@ -47,7 +47,8 @@ pub use figure::{
 
 /// Renders a figure as an SVG document.
 pub fn svg(figure: &Figure) -> String {
-    vector::document(&layout::compose(figure), figure)
+    let description = format!("{} {}", figure.subtitle, figure.note);
+    vector::render(&layout::compose(figure), &figure.title, description.trim())
 }
 
 /// Renders a space-time diagram as an SVG document.

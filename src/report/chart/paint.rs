@@ -75,11 +75,9 @@ fn dashes(points: &[Point], dash: &[f64]) -> Vec<Vec<Point>> {
         let mut done = 0.0;
         while length - done > remaining {
             done += remaining;
+            piece.push(along(done));
             if drawing {
-                piece.push(along(done));
                 pieces.push(std::mem::take(&mut piece));
-            } else {
-                piece.push(along(done));
             }
             drawing = !drawing;
             remaining = next();

@@ -146,13 +146,8 @@ impl Occupied {
             match mark {
                 Mark::Text { at, anchor, face, text, .. } => {
                     let width = face.width(text);
-                    let shift = match anchor {
-                        Anchor::Start => 0.0,
-                        Anchor::Middle => width / 2.0,
-                        Anchor::End => width,
-                    };
                     let (top, bottom) = (at.y - 0.8 * face.size, at.y + 0.25 * face.size);
-                    let left = at.x - shift;
+                    let left = anchor.left(at.x, width);
                     occupied.texts.push(Rect { left, top, right: left + width, bottom });
                 }
                 Mark::Disc { centre, radius, .. } => occupied.points.push((*centre, *radius)),

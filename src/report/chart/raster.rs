@@ -45,14 +45,10 @@ impl Canvas for Bitmap<'_> {
 
     fn write(&mut self, text: &str, at: Point, anchor: Anchor, face: Face, colour: BackendColor) {
         let size = face.size * Self::SCALE * LINE_PER_EM;
-        let shift = match anchor {
-            Anchor::Start => 0.0,
-            Anchor::Middle => face.width(text) / 2.0,
-            Anchor::End => face.width(text),
-        };
+        let left = anchor.left(at.x, face.width(text));
         let style = TextStyle { font: font(face, size), color: colour, pos: Pos::default() };
         let top = (at.y * Self::SCALE - size / 2.0).round() as i32;
-        self.draw_text(text, &style, (pixels(at.x - shift), top)).expect("the font is registered");
+        self.draw_text(text, &style, (pixels(left), top)).expect("the font is registered");
     }
 }
 

@@ -38,6 +38,12 @@ impl Rect {
         self.bottom - self.top
     }
 
+    /// The corners, clockwise from the top left.
+    pub(super) fn corners(&self) -> Vec<Point> {
+        let Rect { left, top, right, bottom } = *self;
+        vec![point(left, top), point(right, top), point(right, bottom), point(left, bottom)]
+    }
+
     pub(super) fn overlaps(&self, other: &Rect) -> bool {
         self.left < other.right
             && other.left < self.right
@@ -62,6 +68,17 @@ pub(super) enum Anchor {
     Start,
     Middle,
     End,
+}
+
+impl Anchor {
+    /// The left end of a text of this width that is anchored at `x`.
+    pub(super) fn left(self, x: f64, width: f64) -> f64 {
+        match self {
+            Anchor::Start => x,
+            Anchor::Middle => x - width / 2.0,
+            Anchor::End => x - width,
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq)]

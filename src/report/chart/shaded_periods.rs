@@ -29,8 +29,7 @@ pub(super) fn draw(
             Shade::WarmUp => (AXIS, 0.11),
             Shade::Fault(depth) => (INK, 0.13 * depth),
         };
-        let corners = [(left, frame.top), (right, frame.top), (right, frame.bottom), (left, frame.bottom)];
-        scene.area(corners.map(|(x, y)| point(x, y)).to_vec(), colour, opacity);
+        scene.area(Rect { left, right, ..*frame }.corners(), colour, opacity);
         let name = clean(&period.name);
         let end = left + PAD + FACE.width(&name);
         if named && !name.is_empty() && left >= free_from && end <= frame.right {

@@ -2,7 +2,7 @@
 
 use super::figure::*;
 use super::fitted_axis::{Ends, FittedAxis};
-use super::scene::{Anchor, Mark, Rect, Scene};
+use super::scene::{Mark, Rect, Scene};
 use super::ticks::{LabelSpace, ticks};
 use super::{layout, png, svg, text};
 use crate::HAS_PNG;
@@ -250,11 +250,7 @@ pub(super) fn assert_no_overlapping_texts(index: usize, scene: &Scene) {
             continue;
         };
         let width = face.width(text);
-        let left = match anchor {
-            Anchor::Start => at.x,
-            Anchor::Middle => at.x - width / 2.0,
-            Anchor::End => at.x - width,
-        };
+        let left = anchor.left(at.x, width);
         let (top, bottom) = (at.y - 0.75 * face.size, at.y + 0.2 * face.size);
         let rect = Rect { left, top, right: left + width, bottom };
         assert!(page.encloses(&rect), "{index}: {text} leaves the page: {rect:?}");

@@ -1,6 +1,5 @@
 //! A scene as SVG. plotters rounds to whole units, so one unit is a tenth of a logical pixel.
 
-use super::figure::Figure;
 use super::paint::{Canvas, NO_IO, paint};
 use super::scene::{Anchor, Mark, Point, Scene};
 use super::text::{FAMILY, Face, clean};
@@ -15,10 +14,6 @@ use std::convert::Infallible;
 /// plotters divides font sizes by `SHRINK` and places the baseline `ASCENT` ems below the top.
 const SHRINK: f64 = 1.24;
 const ASCENT: f64 = 0.76;
-
-pub(super) fn document(scene: &Scene, figure: &Figure) -> String {
-    render(scene, &figure.title, format!("{} {}", figure.subtitle, figure.note).trim())
-}
 
 /// Renders a scene with a title and a description. plotters writes neither these nor texts for the pointer.
 pub(super) fn render(scene: &Scene, title: &str, description: &str) -> String {

@@ -1,6 +1,6 @@
 //! The objective against each gated metric, with the Pareto front.
 
-use super::sweep::metric_of;
+use super::sweep::{distinct_gates, metric_of};
 use super::{axis, figure};
 use crate::Report;
 use crate::chart::{Axis, Figure, Lines, Panel, PointName, ReferenceLine, Scale, Series, Shape, Tint, Unit};
@@ -21,14 +21,9 @@ const MAX_PANELS: usize = 4;
 
 pub(super) fn pareto(report: &Report, colours: &Colours) -> Option<Figure> {
     let solved = report.solved?;
-    let mut distinct: Vec<&GateResult> = Vec::new();
     // The objective against itself shows nothing.
     let is_drawn = |result: &&GateResult| result.row.is_some() && result.gate.rows != solved.objective.rows;
-    for gate_result in solved.points.iter().flat_map(|point| &point.gates).filter(is_drawn) {
-        if distinct.iter().all(|other| other.gate.text != gate_result.gate.text) {
-            distinct.push(gate_result);
-        }
-    }
+    let distinct = distinct_gates(solved.points.iter().flat_map(|point| &point.gates).filter(is_drawn));
     let panels: Vec<Panel> = distinct
         .into_iter()
         .take(MAX_PANELS)

@@ -1,16 +1,19 @@
 //! Key figures against the swept parameter, with the gates' bounds.
 
+use std::collections::BTreeSet;
+
 use indexmap::IndexMap;
 
-use super::{axis, figure, lines};
+use super::{axis, curve, figure, lines};
 use crate::Report;
 use crate::chart::{Figure, Lines, Panel, ReferenceLine, Scale, Series, Shape, Tint, Unit};
 use crate::colours::Colours;
 use crate::gates::by_badness;
 use crate::key_metrics::{KEY_METRICS, KeyMetric, Quantity, capitalised, title_of};
+use crate::overview::is_of;
 use crate::sweep::{cases, positions};
 use edgelag_core::case::Axis;
-use edgelag_experiment::{EVERYWHERE, GateResult, Row, is_selected};
+use edgelag_experiment::{GateResult, Row, is_selected};
 
 /// The most panels that fit a page. Gated metrics come first.
 const MAX_PANELS: usize = 4;
@@ -47,12 +50,7 @@ pub(super) fn sweep(report: &Report, _: &Colours) -> Option<Figure> {
 /// The gated metrics with their bounds, then the default metrics.
 fn panel_specs<'r>(report: &'r Report) -> Vec<PanelSpec<'r>> {
     let mut specs: Vec<PanelSpec> = Vec::new();
-    let mut gates: Vec<&GateResult> = Vec::new();
-    for gate_result in report.gates {
-        if gates.iter().all(|other| other.gate.text != gate_result.gate.text) {
-            gates.push(gate_result);
-        }
-    }
+    let gates = distinct_gates(report.gates.iter());
     for GateResult { gate, row, .. } in &gates {
         let reference_line = ReferenceLine { at: gate.bound, name: gate.text.clone() };
         let mut same_gate = report.gates.iter().filter(|other| other.gate.text == gate.text);
@@ -74,16 +72,12 @@ fn panel_specs<'r>(report: &'r Report) -> Vec<PanelSpec<'r>> {
         }
     }
     let is_gated = |key: [&str; 3]| {
-        let mut rows = report.summary.rows.iter().filter(|row| row.location == EVERYWHERE);
-        rows.any(|row| {
-            [row.op, row.metric, row.stat] == key
-                && gates.iter().any(|gate_result| is_selected(&gate_result.gate.rows, row))
-        })
+        let mut rows = report.summary.rows.iter().filter(|row| is_of(row, key));
+        rows.any(|row| gates.iter().any(|gate_result| is_selected(&gate_result.gate.rows, row)))
     };
     let key_metrics =
         DEFAULTS.iter().filter_map(|key| KEY_METRICS.iter().find(|key_metric| key_metric.key == *key));
     let key_metrics = key_metrics.filter(|key_metric| !is_gated(key_metric.key));
-    let is_of = |row: &&Row, key| row.location == EVERYWHERE && [row.op, row.metric, row.stat] == key;
     specs.extend(key_metrics.map(|key_metric: &KeyMetric| PanelSpec {
         title: match key_metric.quantity {
             Quantity::Dollars => format!("{}, USD", capitalised(key_metric.name)),
@@ -110,6 +104,12 @@ fn worst_rows<'r>(report: &'r Report, gate: &str) -> Vec<&'r Row> {
         }
     }
     worst.into_values().filter_map(|result| result.row.as_ref()).collect()
+}
+
+/// The first result of each gate.
+pub(super) fn distinct_gates<'r>(results: impl Iterator<Item = &'r GateResult>) -> Vec<&'r GateResult> {
+    let mut seen = BTreeSet::new();
+    results.filter(|result| seen.insert(&result.gate.text)).collect()
 }
 
 /// A gate's text without the comparison, such as `stale_rate` for `stale_rate < 1%`.
@@ -157,20 +157,13 @@ fn panel(report: &Report, x_axis: usize, spec: PanelSpec) -> Option<Panel> {
             continue;
         }
         let band = row.estimate.interval.filter(|(_, hi)| hi.is_finite()).map(|(lo, hi)| (x, lo, hi));
-        let count = series.len();
-        match series.iter_mut().find(|series| series.name == name) {
-            Some(series) => {
-                series.points.push((x, row.estimate.value));
-                series.band.extend(band);
-            }
-            None => series.push(Series {
-                name,
-                points: vec![(x, row.estimate.value)],
-                band: band.into_iter().collect(),
-                shape: Shape::Line,
-                tint: if count < Tint::SYSTEMS { Tint::System(count) } else { Tint::Other },
-            }),
+        let at = series.iter().position(|series| series.name == name).unwrap_or(series.len());
+        if at == series.len() {
+            let tint = if at < Tint::SYSTEMS { Tint::System(at) } else { Tint::Other };
+            series.push(curve(name, tint, &[], Shape::Line));
         }
+        series[at].points.push((x, row.estimate.value));
+        series[at].band.extend(band);
     }
     for series in &mut series {
         series.points.sort_by(|a, b| a.0.total_cmp(&b.0));

@@ -3,7 +3,7 @@
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::LessonFigure;
-use crate::page::{csp_hash, head};
+use crate::page::{csp_hash, head, with_code};
 use edgelag_scenario::{Lesson, Prediction};
 
 const STYLE: &str = include_str!("slides.css");
@@ -91,11 +91,7 @@ fn result(figure: &LessonFigure) -> Markup {
 fn paragraphs(text: &str) -> Markup {
     html! {
         @for paragraph in text.trim().split("\n\n") {
-            p {
-                @for (at, part) in paragraph.split('`').enumerate() {
-                    @if at % 2 == 1 { code { (part) } } @else { (part) }
-                }
-            }
+            p { (with_code(paragraph)) }
         }
     }
 }

@@ -206,7 +206,7 @@ fn table(Grid { rows, .. }: &Grid) -> Markup {
 }
 
 /// A text whose parts in backticks are code.
-fn with_code(text: &str) -> Markup {
+pub(crate) fn with_code(text: &str) -> Markup {
     html! {
         @for (at, part) in text.split('`').enumerate() {
             @if at % 2 == 1 { code { (part) } } @else { (part) }

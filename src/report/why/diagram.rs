@@ -2,11 +2,12 @@
 
 use super::read_context::{ReadContext, format_duration, format_time, join_with_and};
 use crate::chart::{Arrow, Bar, Event, EventShape, Freshness, LocationLine, SpaceTime};
+use crate::overview::distinct;
 use edgelag_core::base::{LocationIx, Time, Version};
 use edgelag_core::model::replication::Message;
 use edgelag_core::truth::Source;
 use edgelag_experiment::why::{CacheEntry, MissedWrite, ReadHistory, RedirectionReason, local_entry};
-use edgelag_world::{Payload, RequestTrace, Step, StepKind, Tier};
+use edgelag_world::{Payload, Step, StepKind, Tier};
 
 /// The most locations in a diagram.
 const MAX_ROWS: usize = 8;
@@ -53,35 +54,16 @@ fn rows(context: &ReadContext) -> Vec<LocationIx> {
         .chain(value_path.replied.map(|(at, _)| at))
         .chain(answering_replicas)
         .chain(replicas.iter().map(|holder| holder.at));
-    let mut rows: Vec<LocationIx> = Vec::new();
-    for location in candidates {
-        if !rows.contains(&location)
-            && !required.contains(&location)
-            && rows.len() < MAX_ROWS - required.len()
-        {
-            rows.push(location);
-        }
-    }
-    for location in required {
-        if !rows.contains(&location) {
-            rows.push(location);
-        }
-    }
+    let others = distinct(candidates.filter(|location| !required.contains(location)));
+    let mut rows = distinct(others.into_iter().take(MAX_ROWS - required.len()).chain(required));
     // The reader stays at the top even if it is also the writer or the coordinator.
-    if let Some(at) = rows.iter().position(|&location| location == read.location) {
-        let reader = rows.remove(at);
-        rows.insert(0, reader);
-    }
+    rows.sort_by_key(|&location| location != read.location);
     rows
 }
 
 struct DiagramBuilder<'a> {
     context: &'a ReadContext<'a>,
     rows: Vec<LocationIx>,
-}
-
-fn secs(at: Time) -> f64 {
-    at.as_secs_f64()
 }
 
 impl DiagramBuilder<'_> {
@@ -121,7 +103,7 @@ impl DiagramBuilder<'_> {
         text: String,
     ) -> Option<(Time, Event)> {
         let row = self.row_index(location)?;
-        Some((at, Event { row, at: secs(at), text, shape }))
+        Some((at, Event { row, at: at.as_secs_f64(), text, shape }))
     }
 
     fn events(&self) -> Vec<(Time, Event)> {
@@ -229,18 +211,8 @@ impl DiagramBuilder<'_> {
     /// The messages of the write to the replicas and of the value to the read.
     fn arrows(&self) -> Vec<Arrow> {
         let ReadHistory { served, value_path, missed, steps, .. } = self.facts();
-        let mut value_traces: Vec<RequestTrace> = vec![served.trace_id];
-        let other_traces = [
-            value_path.joined,
-            value_path.origin,
-            value_path.edge.and_then(|it| it.by),
-            value_path.upper.and_then(|it| it.by),
-        ];
-        for trace_id in other_traces.into_iter().flatten() {
-            if !value_traces.contains(&trace_id) {
-                value_traces.push(trace_id);
-            }
-        }
+        let [edge, upper] = [value_path.edge, value_path.upper].map(|entry| entry?.by);
+        let value_traces = [Some(served.trace_id), value_path.joined, value_path.origin, edge, upper];
         let mut arrows = self.detours();
         for step in steps {
             let StepKind::Sent { trace_id, from, to, arrives: Some(arrives), payload } = step.what else {
@@ -251,14 +223,20 @@ impl DiagramBuilder<'_> {
             }
             let age = match trace_id == missed.trace_id {
                 true => self.write_message_age(payload, to, arrives),
-                false if value_traces.contains(&trace_id) => self.value_message_age(payload),
+                false if value_traces.contains(&Some(trace_id)) => self.value_message_age(payload),
                 false => self.first_delivery(payload, to, arrives),
             };
             let (Some(age), Some(from), Some(to)) = (age, self.row_index(from), self.row_index(to)) else {
                 continue;
             };
             if from != to {
-                arrows.push(Arrow { from, to, sent: secs(step.at), arrives: secs(arrives), age });
+                arrows.push(Arrow {
+                    from,
+                    to,
+                    sent: step.at.as_secs_f64(),
+                    arrives: arrives.as_secs_f64(),
+                    age,
+                });
             }
         }
         arrows
@@ -270,9 +248,9 @@ impl DiagramBuilder<'_> {
         let outbound = served.detours.iter().map(|it| ((it.from, it.to), (it.sent, it.arrived), None));
         let answer = ((served.at, read.location), (served.left, read.ended), Some(self.age(read.version)));
         let paths = outbound.chain(std::iter::once(answer)).filter(|((from, to), ..)| from != to);
-        let arrow = |((from, to), (sent, arrives), age): ((_, _), (_, _), _)| {
+        let arrow = |((from, to), (sent, arrives), age): ((_, _), (Time, Time), _)| {
             let (from, to) = (self.row_index(from)?, self.row_index(to)?);
-            Some(Arrow { from, to, sent: secs(sent), arrives: secs(arrives), age })
+            Some(Arrow { from, to, sent: sent.as_secs_f64(), arrives: arrives.as_secs_f64(), age })
         };
         paths.filter_map(arrow).collect()
     }
@@ -340,7 +318,7 @@ impl DiagramBuilder<'_> {
         for holder in holders {
             let Some(row) = self.row_index(holder.at) else { continue };
             let changed = if missed.is_expiry { Some(missed.committed) } else { holder.since };
-            let since = changed.map_or(last, secs).clamp(first, last);
+            let since = changed.map_or(last, Time::as_secs_f64).clamp(first, last);
             let old_version = held_before(steps, holder.replica, changed.unwrap_or(Time::NEVER));
             let mut add = |from, to, label: String, age| {
                 if to > from {
@@ -362,9 +340,10 @@ impl DiagramBuilder<'_> {
             let Some(row) = self.row_index(at) else { continue };
             let mut lane = usize::from(holders.iter().any(|holder| holder.at == at));
             lane += bars.iter().filter(|bar| bar.row == row && bar.lane >= lane).count();
-            let until = if secs(end) > last { format!(" until {}", format_time(end)) } else { String::new() };
+            let until =
+                if end.as_secs_f64() > last { format!(" until {}", format_time(end)) } else { String::new() };
             let label = format!("v{} {name}{until}", self.context.number(read.version));
-            let (from, to, age) = (secs(since), secs(end).min(last), self.age(read.version));
+            let (from, to, age) = (since.as_secs_f64(), end.as_secs_f64().min(last), self.age(read.version));
             bars.push(Bar { row, lane, from, to, label, age });
         }
         bars

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::read_context::ReadContext;
 use super::table::pick_name;
 use super::{LineKind, Why};
-use edgelag_core::base::{LocationIx, Span, Time};
+use edgelag_core::base::{Span, Time};
 use edgelag_experiment::why::{
     CacheEntry, Change, ChangeResult, DurationSetting, Explanation, ReadHistory, ReadOutcome, Redirection,
     RedirectionReason, RepeatedFetch, TestedChange,
@@ -119,15 +119,11 @@ fn counterfactual(context: &ReadContext, tested_change: &TestedChange) -> Value 
             .map(|read| {
                 let behind = read.result.map(|answer| answer.verdict.behind);
                 let version = read.result.map(|answer| answer.version.number());
-                json!({ "location": location_name(context, read.location), "behind": behind, "version": version })
+                json!({ "location": context.location_name(read.location), "behind": behind, "version": version })
             })
             .collect(),
     };
     json!({ "what": tested_change_name(tested_change), "sentence": sentence, "trials": trials })
-}
-
-fn location_name(context: &ReadContext, location: LocationIx) -> String {
-    context.location_name(location).to_owned()
 }
 
 fn tested_change_name(tested_change: &TestedChange) -> &'static str {

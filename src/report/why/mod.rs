@@ -30,31 +30,20 @@ pub struct Why<'a> {
     pub reads: &'a [Explanation],
 }
 
-/// The purpose of a line.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum LineKind {
-    /// Says which changes would have made the read fresh.
-    Verdict,
-    /// Identifies the read.
-    Heading,
-    /// Describes an event.
-    Sentence,
-    /// Reports the outcome of a changed setting.
-    Counterfactual,
-    /// Says what a customer of the service can do.
-    Advice,
-}
-
-impl LineKind {
-    /// The name in tables.
-    pub const fn name(self) -> &'static str {
-        match self {
-            LineKind::Verdict => "verdict",
-            LineKind::Heading => "heading",
-            LineKind::Sentence => "sentence",
-            LineKind::Counterfactual => "counterfactual",
-            LineKind::Advice => "advice",
-        }
+edgelag_core::named! {
+    /// The purpose of a line.
+    #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+    pub enum LineKind {
+        /// Says which changes would have made the read fresh.
+        Verdict = "verdict",
+        /// Identifies the read.
+        Heading = "heading",
+        /// Describes an event.
+        Sentence = "sentence",
+        /// Reports the outcome of a changed setting.
+        Counterfactual = "counterfactual",
+        /// Says what a customer of the service can do.
+        Advice = "advice",
     }
 }
 
@@ -71,25 +60,16 @@ pub struct Line {
     pub settings: String,
 }
 
-/// The outcome of a counterfactual.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum CounterfactualOutcome {
-    /// The read returned the missed version or a newer one.
-    Fresh,
-    /// The read was still stale.
-    Stale,
-    /// Undecided: the outcome varies, the read failed or did not occur, or the missed write had not committed.
-    Open,
-}
-
-impl CounterfactualOutcome {
-    /// The name in tables.
-    pub const fn name(self) -> &'static str {
-        match self {
-            CounterfactualOutcome::Fresh => "fresh",
-            CounterfactualOutcome::Stale => "stale",
-            CounterfactualOutcome::Open => "open",
-        }
+edgelag_core::named! {
+    /// The outcome of a counterfactual.
+    #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+    pub enum CounterfactualOutcome {
+        /// The read returned the missed version or a newer one.
+        Fresh = "fresh",
+        /// The read was still stale.
+        Stale = "stale",
+        /// Undecided: the outcome varies, the read failed or did not occur, or the missed write had not committed.
+        Open = "open",
     }
 }
 
@@ -127,7 +107,7 @@ impl Why<'_> {
 
     /// The table and one diagram per read.
     pub fn files(&self) -> Vec<ResultFile> {
-        let mut files = vec![(TABLE.to_owned(), table::table(self))];
+        let mut files = vec![table::table(self)];
         for (at, read) in self.reads.iter().enumerate() {
             let context = read_context::ReadContext::of(self.trial_context.case, &read.facts);
             let diagram = diagram::diagram(&context, &heading::heading(&context, read));

@@ -148,10 +148,3 @@ pub(super) fn join_with_and(items: &[String]) -> String {
 pub(super) fn format_version_count(count: u32) -> String {
     if count == 1 { "1 version".to_owned() } else { format!("{count} versions") }
 }
-
-pub(super) fn capitalise(text: &mut String) {
-    if let Some(first) = text.get(..1) {
-        let upper = first.to_uppercase();
-        text.replace_range(..1, &upper);
-    }
-}

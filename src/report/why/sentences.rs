@@ -3,9 +3,8 @@
 use super::detour::{cache_location, detours};
 use super::evicted::eviction_sentence;
 use super::local::local_entry_sentence;
-use super::read_context::{
-    ReadContext, capitalise, format_duration, format_time, format_version_count, join_with_and,
-};
+use super::read_context::{ReadContext, format_duration, format_time, format_version_count, join_with_and};
+use crate::key_metrics::capitalised;
 use crate::overview::distinct;
 use edgelag_core::base::{Failure, LocationIx, Time, Version};
 use edgelag_core::model::replication::Message;
@@ -129,14 +128,13 @@ fn outages(context: &ReadContext) -> Vec<String> {
 /// The paths on which faults dropped messages of the write.
 fn dropped_messages(context: &ReadContext) -> Option<String> {
     let ReadHistory { steps, missed, .. } = context.facts;
-    let mut paths: Vec<String> = Vec::new();
-    for step in steps {
-        let StepKind::Lost { trace_id, from, to } = step.what else { continue };
-        let path = format!("{} to {}", context.location_name(from), context.location_name(to));
-        if trace_id == missed.trace_id && !paths.contains(&path) {
-            paths.push(path);
+    let name = |location| context.location_name(location);
+    let paths = distinct(steps.iter().filter_map(|step| match step.what {
+        StepKind::Lost { trace_id, from, to } if trace_id == missed.trace_id => {
+            Some(format!("{} to {}", name(from), name(to)))
         }
-    }
+        _ => None,
+    }));
     let paths = (!paths.is_empty()).then_some(paths)?;
     let more = paths.len().saturating_sub(MAX_NAMED);
     let listed = join_with_and(&paths[..paths.len() - more]);
@@ -233,7 +231,7 @@ fn replica_answers(context: &ReadContext) -> Vec<String> {
             join_with_and(several)
         ),
     }];
-    capitalise(&mut sentences[0]);
+    sentences[0] = capitalised(&sentences[0]);
     let late = value_path.answers.iter().filter(|answer| answer.read_at >= missed.committed);
     sentences.extend(late.filter_map(|answer| late_sentence((answer.at, answer.read_at))));
     sentences

@@ -1,12 +1,13 @@
 //! `why.csv`: the sentences as a table.
 
 use super::{CounterfactualOutcome, Why};
+use crate::ResultFile;
 use crate::csv_table::csv;
 use crate::format::csv_text;
 use edgelag_experiment::why::{Explanation, Reason};
 
 /// The table, with one sentence per row.
-pub(super) fn table(why: &Why) -> Vec<u8> {
+pub(super) fn table(why: &Why) -> ResultFile {
     let case = why.trial_context.case;
     let rows = why.reads.iter().enumerate().flat_map(|(at, read)| {
         let namespace = &case.namespaces[read.facts.read.namespace.index()].name;

@@ -1,16 +1,11 @@
 //! Requests whose coordinator is down or has been replaced.
 
-use crate::event::{Event, ExchangeId, Requester};
+use crate::World;
+use crate::event::{ExchangeId, Requester};
 use crate::namespace::NamespaceState;
 use crate::replica::exchange::RunningExchange;
-use crate::requests::SentValue;
-use crate::trace::Payload;
-use crate::trial::streams::Purpose;
-use crate::{World, priority};
 use edgelag_core::base::{Failure, LocationIx, NamespaceIx};
 use edgelag_core::model::cache::Snapshot;
-use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{Exchange, ExchangeKind};
 
 impl World<'_> {
     /// Parks a request whose coordinator is down, or is a leader whose lease has expired.

@@ -6,7 +6,6 @@ use crate::faults::{Dropped, Transmission};
 use crate::replica::exchange::RunningExchange;
 use crate::requests::{Fetch, Operation};
 use crate::service::station::{Job, Submission, Task};
-use crate::trace::Tier;
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
 use edgelag_core::base::{Failure, LocationIx, Span};

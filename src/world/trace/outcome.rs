@@ -1,7 +1,7 @@
 //! The trace of a key, and the result of a single operation.
 
 use crate::trace::{RequestTrace, Step, StepKind};
-use edgelag_core::base::{Failure, KeyId, NamespaceIx, Time, Version};
+use edgelag_core::base::{Failure, Time, Version};
 use edgelag_core::truth::Verdict;
 
 /// Everything that happened to one key in a trial.

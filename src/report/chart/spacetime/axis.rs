@@ -114,14 +114,7 @@ fn threshold(diagram: &SpaceTime, times: &[f64]) -> f64 {
 }
 
 fn groups(times: &[f64], threshold: f64) -> Vec<Vec<f64>> {
-    let mut groups: Vec<Vec<f64>> = Vec::new();
-    for &time in times {
-        match groups.last_mut() {
-            Some(group) if time - group[group.len() - 1] <= threshold => group.push(time),
-            _ => groups.push(vec![time]),
-        }
-    }
-    groups
+    times.chunk_by(|a, b| b - a <= threshold).map(<[f64]>::to_vec).collect()
 }
 
 /// Positions between `low` and `high` that are at least `pitch` apart and as close as possible to the preferred ones

@@ -5,7 +5,7 @@ use super::{Arrow, Bar, EventShape, Freshness, SpaceTime};
 use crate::chart::format::format_rounded_time;
 use crate::chart::palette;
 use crate::chart::palette::{AXIS, Colour, FAINT, GREY, INK, WHITE};
-use crate::chart::scene::{Anchor, Point, Scene, point};
+use crate::chart::scene::{Anchor, Point, Rect, Scene, point};
 use crate::chart::text::{Face, OTHER_FONTS, bold, clean, regular};
 use edgelag_core::base::math::hypot;
 
@@ -30,11 +30,8 @@ const RADIUS: f64 = 8.5;
 /// The dashes of messages that carry an old value.
 const OLD_VALUE: &[f64] = &[6.0, 3.0];
 
-const fn colour_index(age: Freshness) -> usize {
-    match age {
-        Freshness::New => 0,
-        Freshness::Old => 1,
-    }
+fn colour(age: Freshness) -> Colour {
+    palette::system(usize::from(age == Freshness::Old))
 }
 
 /// The positions of all parts.
@@ -89,9 +86,7 @@ fn layout(diagram: &SpaceTime, top: f64) -> DiagramLayout {
 /// Draws the cuts in the background, each with its omitted time.
 fn draw_cuts(scene: &mut Scene, layout: &DiagramLayout) {
     for (left, right, seconds) in layout.axis.cuts() {
-        let corners =
-            [(left, layout.top), (right, layout.top), (right, layout.bottom), (left, layout.bottom)];
-        scene.area(corners.map(|(x, y)| point(x, y)).into(), FAINT, 1.0);
+        scene.area(Rect { left, top: layout.top, right, bottom: layout.bottom }.corners(), FAINT, 1.0);
         let at = point((left + right) / 2.0, layout.top - 5.0);
         scene.text(at, Anchor::Middle, TINY, GREY, &omitted_time(seconds));
     }
@@ -123,17 +118,16 @@ fn bar_extent(layout: &DiagramLayout, bar: &Bar) -> (f64, f64, f64) {
 
 fn fill(age: Freshness) -> Colour {
     match age {
-        Freshness::New => palette::system(colour_index(age)),
-        Freshness::Old => palette::system(colour_index(age)).mix(WHITE, 0.84),
+        Freshness::New => colour(age),
+        Freshness::Old => colour(age).mix(WHITE, 0.84),
     }
 }
 
 fn draw_swatch(scene: &mut Scene, [left, right]: [f64; 2], [top, bottom]: [f64; 2], age: Freshness) {
-    let corners = [(left, top), (right, top), (right, bottom), (left, bottom)];
-    let outline: Vec<Point> = corners.map(|(x, y)| point(x, y)).into();
+    let outline = Rect { left, top, right, bottom }.corners();
     scene.area(outline.clone(), fill(age), 1.0);
     if age == Freshness::Old {
-        scene.stroke([outline.clone(), vec![outline[0]]].concat(), palette::system(colour_index(age)), 1.4);
+        scene.stroke([outline.clone(), vec![outline[0]]].concat(), colour(age), 1.4);
     }
 }
 
@@ -143,24 +137,20 @@ fn draw_bar_label(scene: &mut Scene, layout: &DiagramLayout, bar: &Bar) {
     let label = clean(&bar.label);
     let parts = layout.axis.segments.iter().map(|segment| (segment.left.max(left), segment.right.min(right)));
     let Some((from, to)) = parts.max_by(|a, b| (a.1 - a.0).total_cmp(&(b.1 - b.0))) else { return };
-    let label = if SMALL.width(&label) + 10.0 <= to - from { label } else { first_word(&label) };
-    let width = SMALL.width(&label);
+    let first_word = label.split(' ').next().unwrap_or_default();
+    let label = if SMALL.width(&label) + 10.0 <= to - from { &label } else { first_word };
+    let width = SMALL.width(label);
     if width + 8.0 > to - from {
         return;
     }
     let ink = match bar.age {
         Freshness::New => WHITE,
-        Freshness::Old => palette::system(colour_index(bar.age)).for_text().mix(INK, 0.4),
+        Freshness::Old => colour(bar.age).for_text().mix(INK, 0.4),
     };
-    let (x, inner) = (from + 5.0, [top + 2.0, top + BAR_HEIGHT - 2.0]);
-    let corners =
-        [(x - 2.0, inner[0]), (x + width + 2.0, inner[0]), (x + width + 2.0, inner[1]), (x - 2.0, inner[1])];
-    scene.area(corners.map(|(x, y)| point(x, y)).into(), fill(bar.age), 1.0);
-    scene.text(point(x, top + 12.0), Anchor::Start, SMALL, ink, &label);
-}
-
-fn first_word(label: &str) -> String {
-    label.split(' ').next().unwrap_or_default().to_owned()
+    let (x, bottom) = (from + 5.0, top + BAR_HEIGHT - 2.0);
+    let behind = Rect { left: x - 2.0, top: top + 2.0, right: x + width + 2.0, bottom };
+    scene.area(behind.corners(), fill(bar.age), 1.0);
+    scene.text(point(x, top + 12.0), Anchor::Start, SMALL, ink, label);
 }
 
 /// Draws the zigzag lines that interrupt bars and lines at a cut.
@@ -183,7 +173,7 @@ fn draw_zigzags(scene: &mut Scene, layout: &DiagramLayout) {
 fn draw_arrow(scene: &mut Scene, layout: &DiagramLayout, arrow: &Arrow) {
     let from = point(layout.axis.x(arrow.sent), layout.lines[arrow.from]);
     let to = point(layout.axis.x(arrow.arrives), layout.lines[arrow.to]);
-    let ink = arrow.age.map_or(GREY, |age| palette::system(colour_index(age)));
+    let ink = arrow.age.map_or(GREY, colour);
     let width = if arrow.age.is_some() { 1.8 } else { 1.0 };
     let dash = if arrow.age == Some(Freshness::Old) { OLD_VALUE } else { &[] };
     scene.dashed(vec![from, to], dash, ink, width);
@@ -223,11 +213,11 @@ fn draw_events(scene: &mut Scene, diagram: &SpaceTime, layout: &DiagramLayout) {
 fn draw_mark(scene: &mut Scene, at: Point, shape: EventShape) {
     match shape {
         EventShape::Dot => scene.disc(at, 3.5, INK),
-        EventShape::Ring(age) => scene.dot(at, 5.0, palette::system(colour_index(age)), true),
+        EventShape::Ring(age) => scene.dot(at, 5.0, colour(age), true),
         EventShape::Diamond => {
             let corners = [(0.0, -6.5), (6.5, 0.0), (0.0, 6.5), (-6.5, 0.0)];
             let corners = corners.map(|(dx, dy)| point(at.x + dx, at.y + dy));
-            scene.area(corners.into(), palette::system(colour_index(Freshness::New)), 1.0);
+            scene.area(corners.into(), colour(Freshness::New), 1.0);
         }
     }
 }
@@ -279,7 +269,7 @@ fn draw_legend(scene: &mut Scene, diagram: &SpaceTime, y: f64) -> f64 {
     scene.text(point(x + 32.0, y), Anchor::Start, SMALL, INK, text);
     x += 32.0 + SMALL.width(text) + 22.0;
     let (from, to) = (point(x, y - 4.0), point(x + 26.0, y - 4.0));
-    let ink = palette::system(colour_index(Freshness::Old));
+    let ink = colour(Freshness::Old);
     scene.dashed(vec![from, to], OLD_VALUE, ink, 1.8);
     draw_arrow_head(scene, from, to, ink);
     scene.text(point(x + 32.0, y), Anchor::Start, SMALL, INK, "old value sent");
