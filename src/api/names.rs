@@ -19,7 +19,6 @@ macro_rules! names {
         }
     };
 }
-pub(super) use names;
 
 names! {
     /// A statistic of a metric.

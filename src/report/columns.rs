@@ -9,8 +9,17 @@ pub struct TableFile {
     pub name: &'static str,
     /// The content of a row and the condition for writing the file, as sentences.
     pub about: &'static str,
+    groups: &'static [Columns],
+}
+
+/// Columns that stand beside each other.
+type Columns = &'static [Column];
+
+impl TableFile {
     /// Its columns, in order.
-    pub columns: &'static [Column],
+    pub fn columns(&self) -> impl Iterator<Item = &'static Column> {
+        self.groups.iter().copied().flatten()
+    }
 }
 
 /// A column of a table.
@@ -22,171 +31,132 @@ pub struct Column {
     pub meaning: &'static str,
 }
 
-const fn column(name: &'static str, meaning: &'static str) -> Column {
-    Column { name, meaning }
+const fn column(name: &'static str, meaning: &'static str) -> [Column; 1] {
+    [Column { name, meaning }]
 }
 
 /// Stands for one column for each key that a sweep varies.
-const AXES: Column = column("KEY", "The value of each key that the sweep varies: one column per key");
+const AXES: Columns = &column("KEY", "The value of each key that the sweep varies: one column per key");
 
-const SCENARIO: Column = column("scenario", "Name of the scenario");
-const CASE: Column = column("case", "Case of a sweep or variant of a comparison; empty if there is only one");
-const NAMESPACE: Column = column("namespace", "Namespace; `*` for all namespaces together");
-const LOCATION: Column = column("location", "Location; `*` for all locations together");
-const OP: Column =
-    column("op", "Operation: `read`, `write`, `update` or `delete`; of a cost its part; `*` for all");
-const METRIC: Column = column("metric", "Metric, see [Metrics](metrics.md)");
-const STAT: Column = column("stat", "Statistic: `rate`, `mean`, `p50`, `p99`, `max`, …");
-const VALUE: Column = column("value", "Estimate over all trials");
-const TRIAL: Column = column("trial", "Trial, counted from 0");
-const OF_TRIAL: Column = column("value", "Value in this trial");
-const UNIT: Column = column("unit", "Unit of the value: `1`, `s`, `1/s`, `B`, `B/s` or `USD`");
-const CI_LO: Column = column("ci_lo", "Lower end of the 95 % confidence interval; empty if there is none");
-const CI_HI: Column = column("ci_hi", "Upper end of the 95 % confidence interval; empty if there is none");
-const TRIALS: Column = column("trials", "Number of trials behind the estimate");
-const N: Column = column("n", "Number of operations, writes or other items behind the estimate");
-const KIND_OF_FAULT: Column = column("kind", "Kind of the fault, such as `site-down`");
-const TRIALS_NEEDED: Column =
-    column("trials_needed", "About how many more trials a verdict needs; empty if unknown or none");
+const SCENARIO: Columns = &column("scenario", "Name of the scenario");
+const CASE: Columns =
+    &column("case", "Case of a sweep or variant of a comparison; empty if there is only one");
+const NAMESPACE: Columns = &column("namespace", "Namespace; `*` for all namespaces together");
+const LOCATION: Columns = &column("location", "Location; `*` for all locations together");
+const OP: Columns =
+    &column("op", "Operation: `read`, `write`, `update` or `delete`; of a cost its part; `*` for all");
+const METRIC: Columns = &column("metric", "Metric, see [Metrics](metrics.md)");
+const STAT: Columns = &column("stat", "Statistic: `rate`, `mean`, `p50`, `p99`, `max`, …");
+const VALUE: Columns = &column("value", "Estimate over all trials");
+const TRIAL: Columns = &column("trial", "Trial, counted from 0");
+const OF_TRIAL: Columns = &column("value", "Value in this trial");
+const UNIT: Columns = &column("unit", "Unit of the value: `1`, `s`, `1/s`, `B`, `B/s` or `USD`");
+const CI_LO: Columns = &column("ci_lo", "Lower end of the 95 % confidence interval; empty if there is none");
+const CI_HI: Columns = &column("ci_hi", "Upper end of the 95 % confidence interval; empty if there is none");
+const TRIALS: Columns = &column("trials", "Number of trials behind the estimate");
+const N: Columns = &column("n", "Number of operations, writes or other items behind the estimate");
+const KIND_OF_FAULT: Columns = &column("kind", "Kind of the fault, such as `site-down`");
+const TRIALS_NEEDED: Columns =
+    &column("trials_needed", "About how many more trials a verdict needs; empty if unknown or none");
+const SCOPE: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0]];
+const PLACE: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0], LOCATION[0]];
+const FIGURE: Columns = &[METRIC[0], STAT[0], VALUE[0], UNIT[0]];
+const SAMPLE: Columns = &[CI_LO[0], CI_HI[0], TRIALS[0], N[0]];
 
 /// All tables, in the order of the guide.
 pub static TABLES: &[TableFile] = &[
-    TableFile {
-        name: "summary.csv",
-        about: "One row per estimate.",
-        columns: &[
-            SCENARIO, CASE, NAMESPACE, LOCATION, OP, METRIC, STAT, VALUE, UNIT, CI_LO, CI_HI, TRIALS, N,
-        ],
-    },
+    TableFile { name: "summary.csv", about: "One row per estimate.", groups: &[PLACE, OP, FIGURE, SAMPLE] },
     TableFile {
         name: "trials.csv",
         about: "One row per metric and trial, as measured: without a control variate. Only with `--each-trial`.",
-        columns: &[SCENARIO, CASE, NAMESPACE, LOCATION, OP, METRIC, STAT, TRIAL, OF_TRIAL, UNIT, N],
+        groups: &[PLACE, OP, METRIC, STAT, TRIAL, OF_TRIAL, UNIT, N],
     },
     TableFile {
         name: "latency_cdf.csv",
         about: "Cumulative distribution of latency.",
-        columns: &[
-            SCENARIO,
-            CASE,
-            NAMESPACE,
-            LOCATION,
+        groups: &[
+            PLACE,
             OP,
-            column("share", "Share of the answered operations, 0 to 1"),
-            column("latency_s", "Latency in seconds within which that share is answered"),
-            CI_LO,
-            CI_HI,
-            TRIALS,
-            N,
+            &column("share", "Share of the answered operations, 0 to 1"),
+            &column("latency_s", "Latency in seconds within which that share is answered"),
+            SAMPLE,
         ],
     },
     TableFile {
         name: "staleness_cdf.csv",
         about: "Cumulative distribution of staleness.",
-        columns: &[
-            SCENARIO,
-            CASE,
-            NAMESPACE,
-            LOCATION,
-            column("measure", "`overdue_s` (age of staleness in seconds) or `behind` (versions behind)"),
-            column("at_most", "Value of the measure"),
-            column("share_of_reads", "Share of reads with at most that value, 0 to 1"),
-            CI_LO,
-            CI_HI,
-            TRIALS,
-            N,
+        groups: &[
+            PLACE,
+            &column("measure", "`overdue_s` (age of staleness in seconds) or `behind` (versions behind)"),
+            &column("at_most", "Value of the measure"),
+            &column("share_of_reads", "Share of reads with at most that value, 0 to 1"),
+            SAMPLE,
         ],
     },
     TableFile {
         name: "visibility.csv",
         about: "Probability that a read is fresh, by the time since the commit (t-visibility).",
-        columns: &[
-            SCENARIO,
-            CASE,
-            NAMESPACE,
-            LOCATION,
-            column("source", "Source of the estimate: `threshold`, `probe` or `reads`"),
-            column("from", "Where the read begins: `own` (location of the write), `elsewhere` or `*`"),
-            column("t_s", "Seconds since the commit"),
-            column("p_fresh", "Probability that the read returns that version or a newer one"),
-            CI_LO,
-            CI_HI,
-            TRIALS,
-            N,
+        groups: &[
+            PLACE,
+            &column("source", "Source of the estimate: `threshold`, `probe` or `reads`"),
+            &column("from", "Where the read begins: `own` (location of the write), `elsewhere` or `*`"),
+            &column("t_s", "Seconds since the commit"),
+            &column("p_fresh", "Probability that the read returns that version or a newer one"),
+            SAMPLE,
         ],
     },
     TableFile {
         name: "propagation.csv",
         about: "Share of locations that serve a write, by the time since its commit.",
-        columns: &[
-            SCENARIO,
-            CASE,
-            NAMESPACE,
-            LOCATION,
-            column("t_s", "Seconds since the commit"),
-            column(
+        groups: &[
+            PLACE,
+            &column("t_s", "Seconds since the commit"),
+            &column(
                 "share_of_locations",
                 "Share of locations that serve the write; at one location: share of writes",
             ),
-            CI_LO,
-            CI_HI,
-            TRIALS,
-            N,
+            SAMPLE,
         ],
     },
     TableFile {
         name: "causes.csv",
         about: "Stale reads by cause.",
-        columns: &[
-            SCENARIO,
-            CASE,
-            NAMESPACE,
-            LOCATION,
-            column("cause", "Cause, such as `edge_cache` or `replica_behind`"),
-            column("stale_reads", "Number of stale reads with this cause, in all trials together"),
-            column("share_of_stale", "Their share of all stale reads, 0 to 1"),
-            column("share_of_reads", "Their share of all reads, 0 to 1"),
-            CI_LO,
-            CI_HI,
-            TRIALS,
-            N,
+        groups: &[
+            PLACE,
+            &column("cause", "Cause, such as `edge_cache` or `replica_behind`"),
+            &column("stale_reads", "Number of stale reads with this cause, in all trials together"),
+            &column("share_of_stale", "Their share of all stale reads, 0 to 1"),
+            &column("share_of_reads", "Their share of all reads, 0 to 1"),
+            SAMPLE,
         ],
     },
     TableFile {
         name: "timeline.csv",
         about: "Metrics by slice of simulated time.",
-        columns: &[
-            SCENARIO,
-            CASE,
-            NAMESPACE,
-            LOCATION,
-            column("from_s", "Start of the slice, in seconds since the start of the trial"),
-            column("to_s", "End of the slice"),
+        groups: &[
+            PLACE,
+            &column("from_s", "Start of the slice, in seconds since the start of the trial"),
+            &column("to_s", "End of the slice"),
             METRIC,
             VALUE,
             UNIT,
-            CI_LO,
-            CI_HI,
-            TRIALS,
-            N,
+            SAMPLE,
         ],
     },
     TableFile {
         name: "spread.csv",
         about: "How two single writes reach the locations: a typical write and the slowest one in a sample.",
-        columns: &[
-            SCENARIO,
-            CASE,
-            NAMESPACE,
-            column("pick", "`typical` or `slowest`"),
+        groups: &[
+            SCOPE,
+            &column("pick", "`typical` or `slowest`"),
             TRIAL,
-            column("key", "Name of the key in its trace, or its number, counted from 0"),
-            column("version", "Number of the version"),
-            column("from", "Location of the write"),
-            column("began_s", "When its client started it, in seconds since the start of the trial"),
-            column("committed_s", "When it committed"),
-            column("location", "Location that serves it"),
-            column(
+            &column("key", "Name of the key in its trace, or its number, counted from 0"),
+            &column("version", "Number of the version"),
+            &column("from", "Location of the write"),
+            &column("began_s", "When its client started it, in seconds since the start of the trial"),
+            &column("committed_s", "When it committed"),
+            &column("location", "Location that serves it"),
+            &column(
                 "serves_after_s",
                 "Seconds from the commit until the location serves this version or a newer one",
             ),
@@ -195,82 +165,59 @@ pub static TABLES: &[TableFile] = &[
     TableFile {
         name: "locations.csv",
         about: "Locations and their roles.",
-        columns: &[
-            SCENARIO,
-            CASE,
-            NAMESPACE,
-            column("location", "Location"),
-            column("latitude", "Latitude in degrees; empty if unknown"),
-            column("longitude", "Longitude in degrees; empty if unknown"),
-            column("kind", "`region` or `edge`"),
-            column("role", "`primary`, `replica` and `upper` (upper cache), separated by a space"),
-            column("upper", "Location whose upper cache serves its reads"),
+        groups: &[
+            SCOPE,
+            &column("location", "Location"),
+            &column("latitude", "Latitude in degrees; empty if unknown"),
+            &column("longitude", "Longitude in degrees; empty if unknown"),
+            &column("kind", "`region` or `edge`"),
+            &column("role", "`primary`, `replica` and `upper` (upper cache), separated by a space"),
+            &column("upper", "Location whose upper cache serves its reads"),
         ],
     },
     TableFile {
         name: "links.csv",
         about: "Pairs of locations that exchange messages.",
-        columns: &[
-            SCENARIO,
-            CASE,
-            NAMESPACE,
-            column("from", "Location that sends requests"),
-            column("to", "Location that answers them"),
-            column("use", "`read`, `write`, `upper` (reads from the upper cache) or `replication`"),
-            column("rtt_s", "Median round trip in seconds, without jitter"),
+        groups: &[
+            SCOPE,
+            &column("from", "Location that sends requests"),
+            &column("to", "Location that answers them"),
+            &column("use", "`read`, `write`, `upper` (reads from the upper cache) or `replication`"),
+            &column("rtt_s", "Median round trip in seconds, without jitter"),
         ],
     },
     TableFile {
         name: "faults.csv",
         about: "Faults and outages. Written if there are any.",
-        columns: &[
-            SCENARIO,
-            CASE,
-            NAMESPACE,
-            column("trial", "Trial, counted from 0; `*` for all trials"),
-            column("location", "Location"),
+        groups: &[
+            SCOPE,
+            &column("trial", "Trial, counted from 0; `*` for all trials"),
+            &column("location", "Location"),
             KIND_OF_FAULT,
-            column("from_s", "Start, in seconds since the start of the trial"),
-            column("to_s", "End"),
+            &column("from_s", "Start, in seconds since the start of the trial"),
+            &column("to_s", "End"),
         ],
     },
     TableFile {
         name: "recovery.csv",
         about: "Effects of each fault after its end. Written for scenarios with `[fault.NAME]` tables.",
-        columns: &[
-            SCENARIO,
-            CASE,
-            NAMESPACE,
-            column("fault", "Name of the fault"),
-            KIND_OF_FAULT,
-            METRIC,
-            STAT,
-            VALUE,
-            UNIT,
-            CI_LO,
-            CI_HI,
-            TRIALS,
-            N,
-        ],
+        groups: &[SCOPE, &column("fault", "Name of the fault"), KIND_OF_FAULT, FIGURE, SAMPLE],
     },
     TableFile {
         name: "gates.csv",
         about: "Gates and their verdicts. Written for scenarios with `gates`.",
-        columns: &[
+        groups: &[
             SCENARIO,
             CASE,
-            column("gate", "The gate as written in the scenario"),
+            &column("gate", "The gate as written in the scenario"),
             NAMESPACE,
             LOCATION,
             OP,
-            METRIC,
-            STAT,
-            VALUE,
-            UNIT,
+            FIGURE,
             CI_LO,
             CI_HI,
-            column("bound", "Value that the gate compares with, in the unit of the metric"),
-            column("verdict", "`pass`, `fail` or `inconclusive`"),
+            &column("bound", "Value that the gate compares with, in the unit of the metric"),
+            &column("verdict", "`pass`, `fail` or `inconclusive`"),
             TRIALS,
             TRIALS_NEEDED,
         ],
@@ -278,41 +225,35 @@ pub static TABLES: &[TableFile] = &[
     TableFile {
         name: "theory.csv",
         about: "Estimates for which a formula is known. Written if there are any.",
-        columns: &[
-            SCENARIO,
-            CASE,
-            NAMESPACE,
-            LOCATION,
+        groups: &[
+            PLACE,
             OP,
-            METRIC,
-            STAT,
-            VALUE,
-            UNIT,
-            column("theory", "Value of the formula"),
-            column("deviation", "`value` minus `theory` in standard errors; empty if the error is unknown"),
-            column("formula", "The formula"),
-            column("symbols", "Meaning of its symbols"),
-            column("source", "Source of the formula"),
+            FIGURE,
+            &column("theory", "Value of the formula"),
+            &column("deviation", "`value` minus `theory` in standard errors; empty if the error is unknown"),
+            &column("formula", "The formula"),
+            &column("symbols", "Meaning of its symbols"),
+            &column("source", "Source of the formula"),
         ],
     },
     TableFile {
         name: "comparison.csv",
         about: "Differences between variants. Written by `edgelag compare`.",
-        columns: &[
+        groups: &[
             NAMESPACE,
             LOCATION,
             OP,
             METRIC,
             STAT,
             UNIT,
-            column("a", "First variant"),
-            column("b", "Other variant"),
-            column("value_a", "Estimate for `a`"),
-            column("value_b", "Estimate for `b`"),
-            column("difference", "`b` minus `a`, paired by trial"),
+            &column("a", "First variant"),
+            &column("b", "Other variant"),
+            &column("value_a", "Estimate for `a`"),
+            &column("value_b", "Estimate for `b`"),
+            &column("difference", "`b` minus `a`, paired by trial"),
             CI_LO,
             CI_HI,
-            column(
+            &column(
                 "verdict",
                 "Which variant is better, or whether the difference is significant; after `; `, which variant leaves \
                  too many operations unanswered for a verdict",
@@ -323,67 +264,62 @@ pub static TABLES: &[TableFile] = &[
     TableFile {
         name: "sweep.csv",
         about: "Key figures by the values of the sweep. Written by `edgelag sweep` and `edgelag solve`.",
-        columns: &[
-            SCENARIO, CASE, AXES, NAMESPACE, LOCATION, OP, METRIC, STAT, VALUE, UNIT, CI_LO, CI_HI, TRIALS, N,
-        ],
+        groups: &[SCENARIO, CASE, AXES, NAMESPACE, LOCATION, OP, FIGURE, SAMPLE],
     },
     TableFile {
         name: "solve.csv",
         about: "One row per point of the sweep. Written by `edgelag solve`.",
-        columns: &[
+        groups: &[
             SCENARIO,
             CASE,
             AXES,
-            column("status", "`best`, `feasible`, `worse`, `infeasible` or `inconclusive`"),
-            column("reason", "The gates that the point misses, or the better point"),
-            column("on_front", "Whether the point is on the Pareto front: `yes` or `no`"),
-            METRIC,
-            STAT,
-            VALUE,
-            UNIT,
+            &column("status", "`best`, `feasible`, `worse`, `infeasible` or `inconclusive`"),
+            &column("reason", "The gates that the point misses, or the better point"),
+            &column("on_front", "Whether the point is on the Pareto front: `yes` or `no`"),
+            FIGURE,
             CI_LO,
             CI_HI,
             TRIALS,
-            column("interim_analyses", "Number of interim analyses"),
-            column("confidence", "Confidence level of each interim analysis, 0 to 1"),
-            column("sense", "`minimise` or `maximise`"),
+            &column("interim_analyses", "Number of interim analyses"),
+            &column("confidence", "Confidence level of each interim analysis, 0 to 1"),
+            &column("sense", "`minimise` or `maximise`"),
         ],
     },
     TableFile {
         name: "why.csv",
         about: "Explanations of stale reads, one row per sentence. Runs explain one read, `edgelag why` more.",
-        columns: &[
+        groups: &[
             CASE,
             NAMESPACE,
-            column(
+            &column(
                 "pick",
                 "Why this read was selected: `worst`, `typical`, `chosen`, `nearest` or its cause",
             ),
-            column("number", "Number of the read, counted from 1; its diagram is `why-NUMBER.svg`"),
-            column("kind", "`verdict`, `heading`, `sentence`, `counterfactual` or `advice`"),
-            column("sentence", "The sentence"),
-            column(
+            &column("number", "Number of the read, counted from 1; its diagram is `why-NUMBER.svg`"),
+            &column("kind", "`verdict`, `heading`, `sentence`, `counterfactual` or `advice`"),
+            &column("sentence", "The sentence"),
+            &column(
                 "outcome",
                 "Read after the change: `fresh`, `stale` or `open`; empty if nothing was changed",
             ),
-            column("settings", "The change, as options for the command line"),
+            &column("settings", "The change, as options for the command line"),
         ],
     },
     TableFile {
         name: "history.csv",
         about: "Operations in order of their start: of one trial (`edgelag export history`) or of a real store (`edgelag probe`).",
-        columns: &[
-            column("client", "Client: `POPULATION/LOCATION/USER`; at a real store `LOCATION`"),
-            column("op", "`read`, `write` or `delete`; an update is a read and a write"),
-            column("key", "Key"),
-            column("value", "Value; empty if nothing was found"),
-            column("start_ns", "Start, in nanoseconds"),
-            column("end_ns", "End, in nanoseconds"),
-            column("ok", "`ok`, `fail` or `info` (unknown)"),
-            column("version", "Position in the key's order of writes"),
-            column("behind", "Versions behind; only with `--judged`, like the next columns"),
-            column("overdue_ns", "Age of staleness, in nanoseconds"),
-            column("broken", "Session guarantees that the operation violates"),
+        groups: &[
+            &column("client", "Client: `POPULATION/LOCATION/USER`; at a real store `LOCATION`"),
+            &column("op", "`read`, `write` or `delete`; an update is a read and a write"),
+            &column("key", "Key"),
+            &column("value", "Value; empty if nothing was found"),
+            &column("start_ns", "Start, in nanoseconds"),
+            &column("end_ns", "End, in nanoseconds"),
+            &column("ok", "`ok`, `fail` or `info` (unknown)"),
+            &column("version", "Position in the key's order of writes"),
+            &column("behind", "Versions behind; only with `--judged`, like the next columns"),
+            &column("overdue_ns", "Age of staleness, in nanoseconds"),
+            &column("broken", "Session guarantees that the operation violates"),
         ],
     },
 ];
@@ -391,10 +327,10 @@ pub static TABLES: &[TableFile] = &[
 /// The header of a table.
 pub(super) fn header(name: &str, axes: &[Axis]) -> Vec<String> {
     let table = TABLES.iter().find(|table| table.name == name);
-    let columns = table.map_or(&[][..], |table| table.columns);
-    let names = columns.iter().flat_map(|column| match column.name == AXES.name {
-        true => axes.iter().map(|axis| super::format::csv_text(&axis.path)).collect(),
-        false => vec![column.name.to_owned()],
-    });
+    let names =
+        table.into_iter().flat_map(TableFile::columns).flat_map(|column| match column.name == AXES[0].name {
+            true => axes.iter().map(|axis| super::format::csv_text(&axis.path)).collect(),
+            false => vec![column.name.to_owned()],
+        });
     names.collect()
 }

@@ -1,4 +1,4 @@
-//! The reference of the guide and the list of metrics in the library, both made from the program.
+//! The reference of the guide, made from the program.
 
 /// Pages about exit codes, files and metrics.
 mod pages;
@@ -20,7 +20,6 @@ fn generated_files_are_up_to_date() {
         ("docs/src/reference/metrics.md", pages::metrics()),
         ("docs/src/reference/files.md", pages::files()),
         ("docs/src/reference/exit-codes.md", pages::exit_codes()),
-        ("src/api/metric.rs", pages::metric_enum()),
         #[cfg(feature = "schema")]
         ("scenarios/scenario.schema.json", json(&edgelag_scenario::schema())),
         #[cfg(feature = "schema")]

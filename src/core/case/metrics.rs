@@ -4,7 +4,7 @@
 pub mod key_metrics;
 pub mod table;
 
-pub use table::METRICS;
+pub use table::{METRICS, MetricName};
 
 /// Which direction is better.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

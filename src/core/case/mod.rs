@@ -33,7 +33,7 @@ pub use client_keys::OwnKeys;
 pub use futures::{Futures, UncertainInput};
 pub use gates::{Comparison, EACH_LOCATION, Gate, Objective, Precision, Selection};
 pub use metrics::key_metrics::{KEY_METRICS, KeyMetric, Quantity};
-pub use metrics::{Better, IgnoredFailures, Independent, METRICS, Metric, name_in_tables};
+pub use metrics::{Better, IgnoredFailures, Independent, METRICS, Metric, MetricName, name_in_tables};
 pub use population::Population;
 pub use sessions::{ReadBack, Sessions};
 pub use sites::{LimitedCaches, ReplacedTable, Site};

@@ -56,7 +56,7 @@ pub(super) fn files() -> String {
     page += "| `run.json` | Scenario, seed, version and command of the run, to repeat it. |\n";
     for table in TABLES {
         let _ = write!(page, "\n## `{}`\n\n{}\n\n| Column | Content |\n|---|---|\n", table.name, table.about);
-        for column in table.columns {
+        for column in table.columns() {
             let _ = writeln!(page, "| `{}` | {} |", column.name, cell(column.meaning));
         }
     }
@@ -107,29 +107,4 @@ fn stats(metric: &Metric) -> String {
 pub(super) fn anchor(heading: &str) -> String {
     let kept = heading.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_' | ' '));
     kept.collect::<String>().to_lowercase().replace(' ', "-")
-}
-
-/// `src/api/metric.rs`: a variant for each metric.
-pub(super) fn metric_enum() -> String {
-    let mut text = "//! All metrics. Generated from the table of metrics, see tests/it/reference.rs.\n\n\
-                    super::names::names! {\n    /// A metric. `edgelag metrics` prints the same list.\n    Metric {\n"
-        .to_owned();
-    for metric in METRICS {
-        let mut line = String::new();
-        let doc = format!("{} ({}).", metric.meaning, metric.range());
-        for word in doc.split(' ') {
-            if line.len() + word.len() > 100 {
-                let _ = writeln!(text, "        ///{line}");
-                line.clear();
-            }
-            line = format!("{line} {word}");
-        }
-        let parts = metric.name.split('_').map(|part| part[..1].to_uppercase() + &part[1..]);
-        let variant = parts.reduce(|name, part| {
-            let apart = name.ends_with(char::is_numeric) && part.starts_with(char::is_numeric);
-            name + if apart { "_" } else { "" } + &part
-        });
-        let _ = writeln!(text, "        ///{line}\n        {} = \"{}\",", variant.unwrap(), metric.name);
-    }
-    text + "    }\n}\n"
 }
