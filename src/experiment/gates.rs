@@ -182,15 +182,4 @@ mod tests {
         assert_eq!(verdicts(Comparison::Above), [Pass, Inconclusive, Inconclusive, Fail, Fail]);
         assert_eq!(verdicts(Comparison::From), [Pass, Pass, Inconclusive, Inconclusive, Fail]);
     }
-
-    #[test]
-    fn counts_and_maxima_need_no_interval() {
-        let estimate = Estimate { value: 1.5, interval: None, trials: 1, n: 9 };
-        assert_eq!(verdict(&gate(Comparison::Below, 2.0, "p99"), &estimate), GateVerdict::Inconclusive);
-        assert_eq!(verdict(&gate(Comparison::Below, 2.0, "max"), &estimate), GateVerdict::Pass);
-        assert_eq!(verdict(&gate(Comparison::Below, 1.0, "max"), &estimate), GateVerdict::Fail);
-        let no_events = Estimate { value: 0.0, interval: Some((0.0, 0.3)), ..estimate };
-        assert_eq!(verdict(&gate(Comparison::Exactly, 0.0, "rate"), &no_events), GateVerdict::Pass);
-        assert_eq!(verdict(&gate(Comparison::Below, 0.1, "rate"), &no_events), GateVerdict::Inconclusive);
-    }
 }

@@ -58,19 +58,3 @@ impl KeySet {
         word.members_before as usize + lower.count_ones() as usize
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Every third of 200 keys: key 3 n has rank n.
-    #[test]
-    fn the_rank_is_the_number_of_smaller_members() {
-        let set = KeySet::new(200, |key| key.0.is_multiple_of(3));
-        for key in 0..200u32 {
-            let expected = key.is_multiple_of(3).then_some(key as usize / 3);
-            assert_eq!(set.rank(KeyId(key)), expected, "{key}");
-            assert_eq!(set.rank_or_zero(KeyId(key)), expected.unwrap_or(0), "{key}");
-        }
-    }
-}

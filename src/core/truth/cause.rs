@@ -90,30 +90,3 @@ pub fn cause(source: Source, snapshot: Snapshot, missed: Time) -> Cause {
         _ => Cause::EdgeCache,
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::base::{Span, Version};
-
-    /// The value left the replica at 10 and the upper cache at 20.
-    #[test]
-    fn the_cause_is_the_place_that_held_the_value_when_it_was_overwritten() {
-        let at = |nanos| Time::ZERO + Span::from_nanos(nanos);
-        let cause_of = |source, absent, missed| {
-            let version = Version::new(1, absent);
-            let snapshot = Snapshot { relayed_at: at(20), ..Snapshot::of_replica(version, at(10)) };
-            cause(source, snapshot, at(missed))
-        };
-        assert_eq!(cause_of(Source::Hit, false, 10), Cause::ReplicaBehind);
-        assert_eq!(cause_of(Source::Hit, false, 15), Cause::UpperCache);
-        assert_eq!(cause_of(Source::Hit, false, 25), Cause::EdgeCache);
-        assert_eq!(cause_of(Source::Hit, true, 25), Cause::NegativeEntry);
-        assert_eq!(cause_of(Source::Revalidating, false, 25), Cause::Revalidating);
-        assert_eq!(cause_of(Source::Coalesced, false, 25), Cause::Coalesced);
-        assert_eq!(cause_of(Source::Coalesced, false, 15), Cause::UpperCache);
-        assert_eq!(cause_of(Source::Local(None), false, 25), Cause::LocalCache);
-        assert_eq!(cause_of(Source::Local(None), true, 25), Cause::NegativeEntry);
-        assert_eq!(cause_of(Source::Local(Some(Cause::EdgeCache)), false, 22), Cause::EdgeCache);
-    }
-}

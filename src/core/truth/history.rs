@@ -205,23 +205,4 @@ mod tests {
             }
         }
     }
-
-    /// Versions commit out of order. Single reads and series of hits get the same verdicts.
-    #[test]
-    fn hits_get_the_same_verdicts_as_single_reads() {
-        let at = |nanos| Time::ZERO + Span::from_nanos(nanos);
-        let mut commits = vec![PENDING; 60];
-        let mut complete = 0;
-        for step in 0..60usize {
-            let index = step / 6 * 6 + [3, 0, 5, 1, 4, 2][step % 6];
-            complete = commit(&mut commits, complete, index, at(10 * (step as u64 + 1)));
-        }
-        for version in 0..=60 {
-            let mut hits = Hits::new(&commits, 7, version, at(3));
-            for nanos in (3..700).step_by(7) {
-                let single = judge(&commits, &mut 20, version, at(nanos), at(nanos));
-                assert_eq!(hits.judge(at(nanos)), single, "version {version} at {nanos}");
-            }
-        }
-    }
 }

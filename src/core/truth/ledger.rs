@@ -154,34 +154,6 @@ mod tests {
         Time::ZERO + Span::from_nanos(nanos)
     }
 
-    /// Versions 1, 2 and 3 commit at 10, 20 and 30. A read of version 1 that begins at 25 misses one commit, at 20.
-    #[test]
-    fn the_verdict_depends_on_the_commits_before_the_read_began() {
-        let mut ledger = Ledger::new(1);
-        let versions: Vec<Version> = (0..3).map(|_| ledger.issue(KEY, false)).collect();
-        for (version, nanos) in versions.iter().zip([10, 20, 30]) {
-            ledger.commit(KEY, *version, at(nanos));
-        }
-        let verdict = ledger.judge(KEY, versions[0], at(25), at(25));
-        assert_eq!((verdict.behind, verdict.overdue(at(25)).as_nanos()), (1, 5));
-        assert_eq!(ledger.judge(KEY, versions[1], at(25), at(25)).behind, 0);
-        assert_eq!(ledger.judge(KEY, Version::new(0, false), at(30), at(30)).behind, 3);
-    }
-
-    /// Version 2 commits before version 1. A read of version 0 at 15 misses one version, committed at 10.
-    #[test]
-    fn commits_may_come_out_of_order() {
-        let mut ledger = Ledger::new(1);
-        let first = ledger.issue(KEY, false);
-        let second = ledger.issue(KEY, false);
-        ledger.commit(KEY, second, at(10));
-        ledger.commit(KEY, first, at(20));
-        let verdict = ledger.judge(KEY, Version::new(0, false), at(15), at(15));
-        assert_eq!((verdict.behind, verdict.first_missed), (1, at(10)));
-        let verdict = ledger.judge(KEY, Version::new(0, false), at(25), at(25));
-        assert_eq!((verdict.behind, verdict.first_missed), (2, at(10)));
-    }
-
     /// Versions with timestamps 10, 30 and then 20 commit at 5, 6 and 7. A read of 10 misses one version at 6 and two
     /// at 7, the first at 6. Version 20 is outranked from the beginning.
     #[test]

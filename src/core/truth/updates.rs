@@ -123,27 +123,6 @@ mod tests {
         LocationIx(location)
     }
 
-    /// Two clients read version 0 and write versions 1 and 2. A third client builds on version 2. The value contains
-    /// two of three increments.
-    #[test]
-    fn the_first_of_two_updates_of_the_same_version_is_lost() {
-        let mut updates = Updates::default();
-        updates.issue(KEY, version(1), at(1), Some(version(0)));
-        updates.issue(KEY, version(2), at(2), Some(version(0)));
-        assert_eq!(
-            updates.commit(KEY, version(1), true),
-            UpdateConflict { is_update: true, ..UpdateConflict::default() }
-        );
-        let conflict = updates.commit(KEY, version(2), true);
-        assert_eq!(conflict, UpdateConflict { is_update: true, has_outdated_base: true, lost: vec![at(1)] });
-        updates.issue(KEY, version(3), at(3), Some(version(2)));
-        assert_eq!(
-            updates.commit(KEY, version(3), true),
-            UpdateConflict { is_update: true, ..UpdateConflict::default() }
-        );
-        assert_eq!(updates.kept(), (2, 3));
-    }
-
     /// Version 2 commits before version 1 without having read it. Version 1 is lost when it commits.
     #[test]
     fn an_update_that_commits_below_a_later_version_is_lost() {

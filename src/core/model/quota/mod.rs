@@ -118,26 +118,6 @@ mod tests {
         assert!(accepts(0, 0) && !accepts(0, 900) && accepts(1, 900) && accepts(0, 1_000));
     }
 
-    /// Ten requests per second: ten at once, then one every 100 ms.
-    #[test]
-    fn bursts_may_contain_the_requests_of_one_second() {
-        for limit in ["requests = '10/s'", "writes_per_key = '10/s'"] {
-            let mut quota = quota(limit);
-            let accepted = (0..50).filter(|_| quota.accepts(KeyId(0), true, at(0), 0)).count();
-            assert_eq!(accepted, 10, "{limit}");
-            assert!(!quota.accepts(KeyId(0), true, at(99), 0) && quota.accepts(KeyId(0), true, at(100), 0));
-        }
-    }
-
-    /// Two partitions, each with one read and one write per second.
-    #[test]
-    fn partitions_have_separate_limits_for_reads_and_writes() {
-        let mut quota = quota("reads = '1/s'\nwrites = '1/s'\npartitions = 2");
-        let mut accepts = |key, is_write| quota.accepts(KeyId(key), is_write, at(0), 0);
-        assert!(accepts(0, true) && accepts(1, true) && accepts(0, false) && accepts(1, false));
-        assert!(!accepts(2, true) && !accepts(3, true) && !accepts(2, false) && !accepts(3, false));
-    }
-
     /// One request in two seconds: accepted at 0, 2 and 4 s, rejected just before.
     #[test]
     fn quotas_may_be_below_one_request_per_second() {

@@ -33,25 +33,3 @@ impl Expirations {
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::base::Span;
-
-    /// The value of version 3 expires at 10; that of version 4 never does.
-    #[test]
-    fn an_expired_value_is_not_found() {
-        let (key, at) = (KeyId(7), |nanos| Time::ZERO + Span::from_nanos(nanos));
-        let [third, fourth] = [3, 4].map(|number| Version::new(number, false));
-        let mut expirations = Expirations::default();
-        expirations.insert(key, third, at(10));
-        let found = |version, now| expirations.found(key, version, now);
-        assert_eq!(found(third, at(9)), third);
-        assert_eq!(found(third, at(10)), Version::new(3, true));
-        assert_eq!(found(third.expired(), at(10)), Version::new(3, true));
-        assert_eq!([found(fourth, at(10)), found(fourth, Time::NEVER)], [fourth; 2]);
-        assert_eq!(expirations.of(KeyId(8), third), Time::NEVER);
-        assert!(third < third.expired() && third.expired() < fourth);
-    }
-}

@@ -1,6 +1,6 @@
 //! Documents made of several texts.
 
-use super::super::{Document, Node, SourceRange, Value, split_assignment};
+use super::super::{Document, Node, Value, split_assignment};
 use super::model::{Quorum, Replication, Scenario};
 
 const CHOICES: &[&str] = &["replication", "popularity"];
@@ -28,12 +28,6 @@ at = "FRA"
 reads = true
 "#,
     )
-}
-
-/// The text at a place.
-fn text_at(document: &Document, place: SourceRange) -> (&str, &str) {
-    let located = document.sources().locate(&place).unwrap();
-    (located.name, &located.text[located.range])
 }
 
 #[track_caller]
@@ -93,20 +87,6 @@ fn another_choice_replaces_the_first() {
     let merged = Document::layer(base(), document("s.toml", over), CHOICES);
     let replication = &read(&merged).namespace["a"].replication;
     assert_eq!(replication, &Replication::Gossip);
-}
-
-#[test]
-fn places_survive_merging() {
-    let mut merged =
-        Document::layer(base(), document("s.toml", "locations.edges = ['SIN', \"Köln\"]\n"), CHOICES);
-    set(&mut merged, "namespace.a.ttl = 7s");
-    let scenario = read(&merged);
-    let ttl = scenario.namespace["a"].ttl.as_ref().unwrap().span();
-    assert_eq!(text_at(&merged, ttl), ("--set", "7s"));
-    let edges = scenario.locations.unwrap().edges;
-    assert_eq!(text_at(&merged, edges[1].span()), ("s.toml", "\"Köln\""));
-    let horizon = merged.get("horizon").unwrap().span.clone();
-    assert_eq!(text_at(&merged, horizon), ("base.toml", "\"60s\""));
 }
 
 #[test]

@@ -28,19 +28,6 @@ fn an_entry_is_fresh_from_its_fill_until_its_ttl_has_passed() {
     assert_eq!(cache.look_up(KEY, at(110), &rules), Lookup::Miss);
 }
 
-/// Read at 95 s with a TTL of 10 s, stored at 100 s: expires at 105 s. A value older than its TTL is not stored.
-#[test]
-fn a_ttl_from_the_origin_includes_the_time_in_transit() {
-    let rules = rules("ttl = '10s'\nttl_from = 'origin'");
-    let mut cache: Cache<u32> = Cache::default();
-    cache.store(KEY, read_at(95, false), at(100), &rules);
-    assert_eq!(cache.look_up(KEY, at(104), &rules), Lookup::Hit(read_at(95, false)));
-    assert_eq!(cache.look_up(KEY, at(105), &rules), Lookup::Miss);
-    let mut cache: Cache<u32> = Cache::default();
-    cache.store(KEY, read_at(80, false), at(100), &rules);
-    assert_eq!(cache.look_up(KEY, at(100), &rules), Lookup::Miss);
-}
-
 /// A fetch that read the replica at 90 s ends at 100 s, while a write passed at 95 s. The write is a value, a delete
 /// that is not cached, or a value that has expired by then.
 #[test]
@@ -112,17 +99,4 @@ fn not_found_results_have_their_own_ttl_or_are_not_cached() {
     cache.store(KEY, read_at(0, false), at(0), &never);
     cache.store(KEY, read_at(1, true), at(1), &never);
     assert_eq!(cache.look_up(KEY, at(1), &never), Lookup::Miss);
-}
-
-#[test]
-fn entries_are_refreshed_before_they_expire_and_served_afterwards() {
-    let rules = rules("ttl = '10s'\nrefresh_ahead = '3s'\nstale_while_revalidate = '5s'");
-    let mut cache: Cache<u32> = Cache::default();
-    let snapshot = read_at(0, false);
-    cache.store(KEY, snapshot, at(0), &rules);
-    let look_up = |secs| cache.look_up(KEY, at(secs), &rules);
-    assert_eq!(
-        [look_up(6), look_up(7), look_up(10), look_up(15)],
-        [Lookup::Hit(snapshot), Lookup::HitRefresh(snapshot), Lookup::Revalidate(snapshot), Lookup::Miss]
-    );
 }

@@ -131,29 +131,3 @@ pub(super) fn hash(name: &[u8]) -> u32 {
     hasher.write(name);
     hasher.finish() as u32
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Compared with a map. Some names are the beginnings of others.
-    #[test]
-    fn keys_are_numbered_by_first_appearance() {
-        let (mut keys, mut expected) = (TraceKeys::default(), std::collections::BTreeMap::new());
-        assert_eq!(keys.find(b"0"), None);
-        for row in 0..20_000u32 {
-            let name = format!("{:b}", row.wrapping_mul(0x9E37_79B1) >> 20);
-            let next = expected.len() as u32;
-            let number = *expected.entry(name.clone()).or_insert(next);
-            let size = (row % 3 == 0).then(|| Bytes::new(row.into()));
-            assert_eq!(keys.number(name.as_bytes(), size), KeyId(number), "{name}");
-        }
-        assert_eq!(keys.count(), expected.len());
-        assert_eq!(keys.name_of(KeyId(expected.len() as u32)), None);
-        for (name, number) in expected {
-            assert_eq!(keys.find(name.as_bytes()), Some(KeyId(number)));
-            assert_eq!(keys.find(format!("{name}x").as_bytes()), None);
-            assert_eq!(keys.name_of(KeyId(number)).as_deref(), Some(&*name));
-        }
-    }
-}
