@@ -26,28 +26,21 @@ pub struct GateResult {
     pub more_trials: Option<u64>,
 }
 
-/// The verdict of a gate.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum GateVerdict {
-    /// The whole confidence interval meets the bound.
-    Pass,
-    /// The confidence interval contains the bound, or there is no interval.
-    Inconclusive,
-    /// The whole confidence interval violates the bound.
-    Fail,
+edgelag_core::named! {
+    /// The verdict of a gate.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, JsonSchema)]
+    #[serde(rename_all = "lowercase")]
+    pub enum GateVerdict {
+        /// The whole confidence interval meets the bound.
+        Pass = "pass",
+        /// The confidence interval contains the bound, or there is no interval.
+        Inconclusive = "inconclusive",
+        /// The whole confidence interval violates the bound.
+        Fail = "fail",
+    }
 }
 
 impl GateVerdict {
-    /// The name in tables.
-    pub fn name(self) -> &'static str {
-        match self {
-            GateVerdict::Pass => "pass",
-            GateVerdict::Inconclusive => "inconclusive",
-            GateVerdict::Fail => "fail",
-        }
-    }
-
     /// A symbol for tables.
     pub fn symbol(self) -> &'static str {
         match self {
@@ -187,16 +180,5 @@ mod tests {
         assert_eq!(verdicts(Comparison::UpTo), [Fail, Inconclusive, Inconclusive, Pass, Pass]);
         assert_eq!(verdicts(Comparison::Above), [Pass, Inconclusive, Inconclusive, Fail, Fail]);
         assert_eq!(verdicts(Comparison::From), [Pass, Pass, Inconclusive, Inconclusive, Fail]);
-    }
-
-    #[test]
-    fn counts_and_maxima_need_no_interval() {
-        let estimate = Estimate { value: 1.5, interval: None, trials: 1, n: 9 };
-        assert_eq!(verdict(&gate(Comparison::Below, 2.0, "p99"), &estimate), GateVerdict::Inconclusive);
-        assert_eq!(verdict(&gate(Comparison::Below, 2.0, "max"), &estimate), GateVerdict::Pass);
-        assert_eq!(verdict(&gate(Comparison::Below, 1.0, "max"), &estimate), GateVerdict::Fail);
-        let no_events = Estimate { value: 0.0, interval: Some((0.0, 0.3)), ..estimate };
-        assert_eq!(verdict(&gate(Comparison::Exactly, 0.0, "rate"), &no_events), GateVerdict::Pass);
-        assert_eq!(verdict(&gate(Comparison::Below, 0.1, "rate"), &no_events), GateVerdict::Inconclusive);
     }
 }

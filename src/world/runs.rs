@@ -59,7 +59,6 @@ pub fn record_trial(case: &Case, trial: u32) -> Result<(Observations, History), 
 }
 
 /// Everything that happens to one key in a trial.
-#[derive(Debug)]
 pub struct TracedKey {
     /// All operations on the key.
     pub history: History,
@@ -113,7 +112,7 @@ impl TracedKey {
         let mut history = world.take_history();
         history.records.retain(|record| (record.namespace, record.key) == (namespace, key));
         let faults = world.context.faults.map_or_else(Vec::new, |faults| faults.occurrences());
-        TracedKey { history, trace: Trace { namespace, key, steps }, faults }
+        TracedKey { history, trace: Trace { steps }, faults }
     }
 }
 

@@ -60,7 +60,6 @@ const MAX_STEPS: u64 = 100;
 const SIXTIETHS: [u64; 8] = [1, 5, 10, 15, 20, 30, 40, 50];
 
 /// The changes to test for one read.
-#[derive(Debug)]
 pub struct ChangePlan {
     candidates: Vec<Candidate>,
     /// The approximate number of trials that the tests run.
@@ -115,8 +114,8 @@ struct ChangeTester<'a> {
 
 impl ChangeTester<'_> {
     /// Tests a change; empty if the changed scenario is invalid.
-    fn test(&self, candidate: &Candidate) -> Vec<TestedChange> {
-        let tested = match candidate {
+    fn test(&self, candidate: &Candidate) -> Option<TestedChange> {
+        match candidate {
             Candidate::Single(change, settings) => {
                 let result = self.test_settings(settings, change.behind_edge());
                 result.map(|result| TestedChange::Single(*change, result))
@@ -129,8 +128,7 @@ impl ChangeTester<'_> {
                 (!tested.is_empty()).then_some(TestedChange::Duration(*setting, tested))
             }
             Candidate::OtherLocations => Some(self.other_locations()),
-        };
-        tested.into_iter().collect()
+        }
     }
 
     fn test_settings(&self, settings: &[String], behind_edge: Option<BehindEdge>) -> Option<ChangeResult> {

@@ -2,13 +2,13 @@
 //! and faults. Each system defines replicas, replication, caches, service times, limits and prices.
 
 use serde::Deserialize;
-use toml::Spanned;
 
 use crate::load::system_parts::{LEGS, only_system};
 use crate::load::variants::{Draft, VARIANTS, side_by_side};
 use crate::load::workloads::{SYSTEM_KEYS, paths};
 use crate::load::{Scenario, apply, failure, keys_not_merged, read_base, with_help};
 use crate::text::{Diagnostic, Diagnostics, Document, Failure, Files, Node, Value, check_name};
+use edgelag_core::base::Spanned;
 use edgelag_core::model::replication::CustomPolicies;
 
 /// The table that lists the systems.
@@ -75,15 +75,12 @@ pub(crate) fn drafts<'f>(
             settings.iter().find_map(|(_, setting)| other_policy(&document, setting, &name))
         {
             let help = "to replace it, set the whole policy: replication={ … }";
-            return Err(to_failure(Diagnostic::new(problem, system.span(), "").with_help(help).into()));
+            return Err(to_failure(Diagnostic::at(problem, system.span(), help).into()));
         }
         apply(&mut document, settings.to_vec())?;
         drafts.push(Draft { name, document, files });
     }
-    let has_price = |document: &Document| {
-        paths(document, "namespace", &["price"]).iter().any(|path| document.get(path).is_some())
-    };
-    if drafts.iter().any(|draft| has_price(&draft.document)) {
+    if drafts.iter().any(|draft| namespace_has(&draft.document, "price")) {
         notes.extend(changed_load_note(settings));
     }
     Ok(drafts)

@@ -3,7 +3,7 @@
 use crate::World;
 use crate::event::{Event, FetchId, NO_WAITER, OpId};
 use crate::requests::{Fetch, Operation};
-use crate::trace::Tier;
+use crate::trace::{StepKind, Tier};
 use edgelag_core::base::{Failure, LocationIx, NamespaceIx};
 use edgelag_core::model::cache::Snapshot;
 
@@ -23,7 +23,7 @@ impl World<'_> {
             let state = &mut self.namespaces[namespace.index()];
             state.clear_caches_at(site);
             self.tiers.lists.clear_at(namespace, site);
-            self.context.note_emptied(namespace, site);
+            self.context.note_for_all_keys(namespace, StepKind::Emptied { at: site });
             let upper = state.spec.upper.as_ref();
             let is_affected = |reader: LocationIx| {
                 let serving = upper.map(|upper| upper.at[usize::from(upper.serving[reader.index()])]);
@@ -44,7 +44,9 @@ impl World<'_> {
             .tiers
             .fetches
             .iter()
-            .filter(|(_, fetch)| is_in_namespace(fetch) && self.location_of_cache(fetch) == Some(site))
+            .filter(|(_, fetch)| {
+                is_in_namespace(fetch) && self.context.location_of_cache(fetch) == Some(site)
+            })
             .map(|(id, _)| id)
             .collect();
         // Ids depend on the execution. The order decides which operations may still retry within their budget.
@@ -77,14 +79,6 @@ impl World<'_> {
                     self.time_out_fetch(edge);
                 }
             }
-        }
-    }
-
-    /// The location of the cache that a fetch fills.
-    fn location_of_cache(&self, fetch: &Fetch) -> Option<LocationIx> {
-        match fetch.tier {
-            Tier::Edge => Some(fetch.location),
-            Tier::Upper => self.context.upper_location(fetch.namespace, fetch.location),
         }
     }
 
