@@ -23,10 +23,13 @@ fn holds_by(command: &str, scenario: &str) {
         .unwrap_or_else(|error| panic!("{}: {error}", published.display()))
         .map(|entry| entry.unwrap().file_name().to_string_lossy().into_owned())
         .collect();
-    names.retain(|name| name != "report.html");
+    // The page and the largest tables are not kept.
+    let ignored = fs::read_to_string(root.join(".gitignore")).unwrap();
+    let is_kept =
+        |name: &String| name != "report.html" && !ignored.contains(&format!("/{scenario}/{name}\n"));
+    names.retain(is_kept);
     names.sort();
-    // The page is generated from the other files by `edgelag report results/NAME`.
-    let written: Vec<String> = folder.names("out").into_iter().filter(|name| name != "report.html").collect();
+    let written: Vec<String> = folder.names("out").into_iter().filter(is_kept).collect();
     assert_eq!(written, names, "{scenario}");
     for name in names {
         let (now, then) = (folder.bytes(&format!("out/{name}")), fs::read(published.join(&name)).unwrap());

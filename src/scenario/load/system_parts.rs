@@ -14,9 +14,7 @@ pub(crate) fn only_system(
     workload: &Document,
     notes: &mut Vec<String>,
 ) -> Result<Document, Failure> {
-    if base.get("fault").is_some()
-        || !paths(&base, "namespace", &["outages"]).iter().all(|path| base.get(path).is_none())
-    {
+    if base.get("fault").is_some() || namespace_has(&base, "outages") {
         notes.push(format!("`{name}` runs without its own faults: the scenario defines them"));
     }
     let parts = system_parts(&mut base).map_err(|error| failure(&base, error))?;
@@ -102,4 +100,9 @@ fn clients_with_token(workload: &Document, token: &Node) -> Entry {
         table_entry(&client.key, Table::from_iter([token]), &client.key_span)
     });
     table_entry("client", with_token.collect(), &token.span)
+}
+
+/// Whether any namespace has this key.
+pub(super) fn namespace_has(document: &Document, key: &str) -> bool {
+    paths(document, "namespace", &[key]).iter().any(|path| document.get(path).is_some())
 }

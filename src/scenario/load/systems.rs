@@ -3,7 +3,7 @@
 
 use serde::Deserialize;
 
-use crate::load::system_parts::{LEGS, only_system};
+use crate::load::system_parts::{LEGS, namespace_has, only_system};
 use crate::load::variants::{Draft, VARIANTS, side_by_side};
 use crate::load::workloads::{SYSTEM_KEYS, paths};
 use crate::load::{Scenario, apply, failure, keys_not_merged, read_base, with_help};

@@ -289,5 +289,5 @@ fn quorum_n_r_w() {
 fn policies_side_by_side() {
     let some = ["alibaba-esa", "tao", "turso-embedded", "corrosion", "cosmos-session"];
     let settings = ["warmup=190s", "horizon=255s"];
-    assert_explanations_hold(&text("policies-side-by-side"), &settings, 10, &|case| some.contains(&case));
+    assert_explanations_hold(&text("policies-side-by-side"), &settings, 11, &|case| some.contains(&case));
 }
