@@ -1,28 +1,10 @@
-//! Enums whose variants have a name in tables.
+//! The statistics of metrics.
 
-/// Declares an enum with its names.
-macro_rules! names {
-    ($(#[$about:meta])* $Name:ident { $($(#[$doc:meta])* $variant:ident = $name:literal,)* }) => {
-        $(#[$about])*
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-        #[non_exhaustive]
-        pub enum $Name { $($(#[$doc])* $variant,)* }
-
-        impl $Name {
-            /// All of them.
-            pub const ALL: &[$Name] = &[$($Name::$variant,)*];
-
-            /// The name in tables.
-            pub const fn name(self) -> &'static str {
-                match self { $($Name::$variant => $name,)* }
-            }
-        }
-    };
-}
-
-names! {
+edgelag_core::named! {
     /// A statistic of a metric.
-    Stat {
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+    #[non_exhaustive]
+    pub enum Stat {
         /// A share, or a number per second.
         Rate = "rate",
         /// The mean.

@@ -28,7 +28,9 @@ impl Hosts {
         let name =
             host.rsplit_once(':').filter(|(_, port)| !port.contains(']')).map_or(&*host, |(name, _)| name);
         let mut names = self.allow_host.iter().map(String::as_str).chain(OWN_NAMES);
-        if name.trim_matches(['[', ']']).parse::<IpAddr>().is_err()
+        // Browsers do not say where a request for other spellings of this machine's address comes from.
+        let is_plain = |address: IpAddr| !address.is_unspecified() && address == address.to_canonical();
+        if !name.trim_matches(['[', ']']).parse().is_ok_and(is_plain)
             && !names.any(|it| it.eq_ignore_ascii_case(name))
         {
             return Err(format!(

@@ -5,14 +5,14 @@ use std::path::Path;
 use serde_json::{Value, json};
 
 use super::log::LogEntry;
-use super::session::{OUTSIDE, ReplayScenario};
+use super::session::{OUTSIDE, ReplayScenario, find_file};
 use edgelag_command::failure::CliError;
 use edgelag_command::folder::ResultsFolder;
 use edgelag_command::rerun;
 use edgelag_command::{cores, on_threads};
 use edgelag_core::base::SourceFile;
 use edgelag_experiment::why;
-use edgelag_experiment::why::{ChangePlan, Explanation, Reason, SelectedRead, TrialContext};
+use edgelag_experiment::why::{ChangePlan, Explanation, ReadHistory, Reason, SelectedRead, TrialContext};
 use edgelag_experiment::{self as experiment, Order};
 use edgelag_report::why::{LineKind, Why};
 use edgelag_report::{Bundle, InputContent, PAGE, ResultFile, ScenarioInput};
@@ -35,13 +35,11 @@ pub(super) fn explain(replay: &ReplayScenario, read: &LogEntry) -> Result<Value,
     let record = history.records.iter().position(is_wanted);
     let record = record.ok_or_else(|| CliError::user("the session was too long to explain this read"))?;
     let pick = SelectedRead { record, reason: Reason::Chosen, among: 1, is_part: true };
-    let open = |wanted: &str| -> Result<SourceFile, String> {
-        let found = replay.files.iter().find(|(name, _)| name == wanted);
-        found.map(|(_, file)| file.clone()).ok_or_else(|| "it was not read before".to_owned())
-    };
+    let open = |name: &str| find_file(&replay.files, name);
     let single_case = scenario.single_case(0, 0);
     let trial_context = TrialContext { case, single_case: &single_case, trial: 0, files: &open };
-    let facts = why::facts(&trial_context, &history, pick);
+    // The trace has another name for the key.
+    let facts = ReadHistory { key_name: read.key.clone(), ..why::facts(&trial_context, &history, pick) };
     let max_trials = match case.keys_are_independent() {
         true => u64::MAX,
         false => (MAX_EVENTS / observations.events.max(1)).max(MIN_TRIALS),
@@ -51,11 +49,8 @@ pub(super) fn explain(replay: &ReplayScenario, read: &LogEntry) -> Result<Value,
     let explanation = Explanation { pick, facts, tried: tried.unwrap_or_default() };
     let why = Why { scenario: "session", trial_context, reads: std::slice::from_ref(&explanation) };
     let lines = why.lines(&explanation);
-    // The simulation knows only the number of the key.
-    let number = format!("key {}", history.records[record].key.0);
-    let texts = |kind| -> Vec<String> {
-        let lines = lines.iter().filter(|line| line.kind == kind);
-        lines.map(|line| line.text.replace(&number, &format!("key {}", read.key))).collect()
+    let texts = |kind| -> Vec<&str> {
+        lines.iter().filter(|line| line.kind == kind).map(|line| &*line.text).collect()
     };
     let diagram = why.files().into_iter().find(|(name, _)| name.ends_with(".svg"));
     Ok(json!({

@@ -8,9 +8,9 @@ use hyper::{Method, Request, StatusCode};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::kv_limits::{BULK_GET_KEYS, LIST_KEYS, METADATA_BYTES, VALUE_BYTES, reject_if};
+use super::kv_limits::{BULK_GET_KEYS, LIST_KEYS, METADATA_BYTES, VALUE_BYTES};
 use super::miniflare;
-use super::rejection::Rejection;
+use super::rejection::{Rejection, reject_if};
 use super::request::{Query, segments};
 use super::server::{Answered, Server, Target, json, ok};
 use super::store_client::{Action, Answer, Expiration, ListQuery, ListedKey, NewValue, StoreRequest};
@@ -165,20 +165,9 @@ pub(super) fn metadata_value(metadata: Option<&String>) -> Value {
 
 async fn list(target: &Target<'_>, query: &Query) -> Result<Answered, Rejection> {
     let (keys, cursor) = list_page(target, query, true).await?;
-    let listed = keys.into_iter().map(|key| {
-        // Here, metadata is JSON text inside a string.
-        let fields = [
-            ("name", Some(key.name.into())),
-            ("expiration", key.expiration.map(Value::from)),
-            ("metadata", key.metadata.map(Value::from)),
-        ];
-        let present = fields.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?)));
-        Value::Object(present.collect())
-    });
-    let listed: Vec<Value> = listed.collect();
     Ok(json(&match cursor {
-        Some(cursor) => json!({ "keys": listed, "list_complete": false, "cursor": cursor }),
-        None => json!({ "keys": listed, "list_complete": true }),
+        Some(cursor) => json!({ "keys": keys, "list_complete": false, "cursor": cursor }),
+        None => json!({ "keys": keys, "list_complete": true }),
     }))
 }
 

@@ -2,24 +2,24 @@
 
 use std::path::Path;
 
-use hyper::body::Bytes;
 use hyper::header::HeaderValue;
 use hyper::{Method, Request, StatusCode, header};
 use serde_json::json;
 
 use super::analysis::{SessionResults, explain};
-use super::kv_limits::reject_if;
 use super::log::LogEntry;
 use super::recording::{RESULTS, Recording};
-use super::rejection::Rejection;
+use super::rejection::{Rejection, reject_if};
 use super::request::Query;
-use super::server::{Answered, Server, json, ok, path_after, session_name};
+use super::server::{Answered, Server, json, path_after, session_name, typed};
 use super::session::Session;
 use super::store_client::{ClockState, StoreClient, StoreRequest};
 use crate::args::Pace;
 use edgelag_command::failure::CliError;
 use edgelag_core::base::Span;
 use edgelag_report::GLOBE_SCRIPT;
+
+const HTML: &str = "text/html; charset=utf-8";
 
 /// Answers a request to the session itself.
 pub(super) async fn answer<B>(server: &Server, request: &Request<B>) -> Result<Answered, Rejection> {
@@ -66,7 +66,7 @@ pub(super) async fn answer<B>(server: &Server, request: &Request<B>) -> Result<A
             server
                 .analyse(&store()?, StoreRequest::Recording, results)
                 .await
-                .map(|results| html(results.page()))
+                .map(|results| typed(HTML, results.page()))
         }
         (&Method::POST, "results") => write_results(server, request).await,
         (&Method::POST, "reset") => {
@@ -78,12 +78,7 @@ pub(super) async fn answer<B>(server: &Server, request: &Request<B>) -> Result<A
             Ok(json(&json!({})))
         }
         (&Method::GET, "") => Ok(page()),
-        (&Method::GET, "globe.js") => {
-            let mut script = ok(GLOBE_SCRIPT);
-            let script_type = HeaderValue::from_static("text/javascript; charset=utf-8");
-            script.headers_mut().insert(header::CONTENT_TYPE, script_type);
-            Ok(script)
-        }
+        (&Method::GET, "globe.js") => Ok(typed("text/javascript; charset=utf-8", GLOBE_SCRIPT)),
         _ => {
             let message = "Available: GET clock, POST clock?pace=10x, POST advance?seconds=30, GET log?since=0, \
                            GET why?id=0, GET map?key=k, GET report, POST results, POST reset";
@@ -118,18 +113,11 @@ fn first_namespace(server: &Server) -> Option<&str> {
 
 /// The page that shows the session. It can only contact this server.
 fn page() -> Answered {
-    let mut page = html(include_str!("page.html"));
+    let mut page = typed(HTML, include_str!("page.html"));
     let policy = "default-src 'none'; connect-src 'self'; img-src data:; script-src 'self' 'unsafe-inline'; \
                   style-src 'unsafe-inline'; frame-ancestors 'none'";
     page.headers_mut().insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
     page
-}
-
-fn html(page: impl Into<Bytes>) -> Answered {
-    let mut answer = ok(page);
-    let html = HeaderValue::from_static("text/html; charset=utf-8");
-    answer.headers_mut().insert(header::CONTENT_TYPE, html);
-    answer
 }
 
 async fn advance(store: &StoreClient, span: Span) -> Result<Answered, Rejection> {

@@ -2,7 +2,7 @@
 //! scenario sets the limit of writes per key, `quota.writes_per_key`, and can set others in `limits`. The texts of
 //! errors are those that miniflare 4.20260426 has for the platform.
 
-use super::rejection::Rejection;
+use super::rejection::{Rejection, reject_if};
 use super::store_client::{Action, Expiration, NewValue};
 use edgelag_core::base::Span;
 use edgelag_core::case::SystemLimits;
@@ -68,9 +68,4 @@ pub(super) fn check_limits(
         }
         Action::Get { cache_ttl: None } | Action::Delete => Ok(()),
     }
-}
-
-/// Rejects an invalid request with a message.
-pub(super) fn reject_if(is_invalid: bool, message: impl FnOnce() -> String) -> Result<(), Rejection> {
-    if is_invalid { Err(Rejection::bad_request(message())) } else { Ok(()) }
 }

@@ -119,7 +119,9 @@ fn bind(args: &ServeArgs, offset: u16) -> Result<TcpListener, CliError> {
 /// Prints the address. With a port for each location, the output is a configuration for workerd.
 fn announce(args: &ServeArgs, session: &Session, entrances: &[Entrance]) -> Result<(), CliError> {
     if !args.address.ip().is_loopback() {
-        print_message("warning: other machines can reach this server, which has no authentication");
+        print_message(
+            "warning: other machines and pages in their browsers can reach this server, which has no authentication",
+        );
     }
     let address = |(listener, _): &Entrance| listener.local_addr().unwrap_or(args.address);
     let listening = format!("listening on http://{}\n", address(&entrances[0]));

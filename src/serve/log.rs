@@ -35,7 +35,8 @@ pub(super) struct LogEntry {
     /// Why it failed, if it did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) failure: Option<&'static str>,
-    /// The version that it returned or wrote, from 1; 0 if the key had never been written.
+    /// The version that it returned or wrote, from 1; 0 if the key had never been written. A key that takes over
+    /// the number of a former one continues its versions.
     pub(super) version: u32,
     /// The judgement of a successful get.
     #[serde(flatten)]
@@ -60,7 +61,7 @@ pub(super) struct Judgement {
 }
 
 /// The last operations of a session in memory, and all of them in a file on request.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Log {
     session: String,
     entries: VecDeque<LogEntry>,
@@ -82,14 +83,7 @@ impl Log {
     /// Creates the log of the main session, and its file.
     pub(super) fn create(path: Option<&Path>, page: String) -> Result<Log, CliError> {
         let file = path.map(new_file).transpose()?.map(Arc::new);
-        Ok(Log {
-            session: String::new(),
-            entries: VecDeque::new(),
-            next_id: 0,
-            file,
-            page,
-            named: BTreeSet::new(),
-        })
+        Ok(Log { file, page, ..Log::default() })
     }
 
     /// The same log for another session.

@@ -1,6 +1,6 @@
 //! The locations and namespaces of a session, by the names in requests.
 
-use super::rejection::Rejection;
+use super::rejection::{Rejection, check_name};
 use edgelag_core::base::{LocationIx, NamespaceIx};
 use edgelag_core::case::Case;
 use edgelag_core::model::topology::locations_named;
@@ -41,7 +41,8 @@ impl Places {
         let position = |name: &str| self.locations.iter().position(|other| other == name);
         let found = position(name).or_else(|| locations_named(name).iter().find_map(|it| position(it.name)));
         found.map(LocationIx::from_position).ok_or_else(|| {
-            let known = self.locations.join(", ");
+            let more = if self.locations.len() > 30 { ", …" } else { "" };
+            let known = self.locations[..self.locations.len().min(30)].join(", ") + more;
             Rejection::bad_request(format!("unknown location {name}; the scenario has {known}"))
         })
     }
@@ -49,6 +50,7 @@ impl Places {
     /// The first replica of the namespace with this name, where requests of the REST API enter. If the scenario has only one
     /// namespace, any name or identifier stands for a store like it.
     pub(super) fn central(&self, name: Option<&str>) -> Result<Place, Rejection> {
+        check_name(name.unwrap_or_default())?;
         let found = match &self.namespaces[..] {
             [_] => Some(0),
             several => several.iter().position(|other| Some(other.as_str()) == name),

@@ -59,3 +59,13 @@ pub(super) fn check_key(key: &str) -> Result<(), Rejection> {
         _ => Ok(()),
     }
 }
+
+/// Checks the name of a namespace or a session.
+pub(super) fn check_name(name: &str) -> Result<(), Rejection> {
+    reject_if(name.len() > 256, || "The name of a namespace or a session can have 256 bytes".to_owned())
+}
+
+/// Rejects an invalid request with a message.
+pub(super) fn reject_if(is_invalid: bool, message: impl FnOnce() -> String) -> Result<(), Rejection> {
+    if is_invalid { Err(Rejection::bad_request(message())) } else { Ok(()) }
+}

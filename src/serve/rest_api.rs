@@ -5,7 +5,7 @@ use base64::prelude::BASE64_STANDARD;
 use hyper::body::{Bytes, Incoming};
 use hyper::{Method, Request, StatusCode, header};
 use serde::Deserialize;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use super::binding::{SeveralKeys, check_metadata, expiration, list_page, metadata_value, values};
 use super::kv_limits::{BULK_BYTES, BULK_KEYS, METADATA_BYTES, VALUE_BYTES};
@@ -100,18 +100,11 @@ async fn namespaces(server: &Server, request: Request<Incoming>) -> Result<Answe
 
 async fn list(target: &Target<'_>, request: &Request<Incoming>) -> Result<Answered, Rejection> {
     let (keys, cursor) = list_page(target, &Query::of(request.uri())?, false).await?;
-    let describe = |key: ListedKey| {
-        let fields = [
-            ("name", Some(key.name.into())),
-            ("expiration", key.expiration.map(Value::from)),
-            ("metadata", key.metadata.as_ref().map(|text| metadata_value(Some(text)))),
-        ];
-        let present = fields.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?)));
-        Value::Object(present.collect::<Map<_, _>>())
+    let describe = |ListedKey { name, expiration, metadata }| {
+        json!(ListedKey { name, expiration, metadata: metadata.map(|text| metadata_value(Some(&text))) })
     };
-    let count = keys.len();
-    let keys: Vec<Value> = keys.into_iter().map(describe).collect();
-    Ok(with_info(keys.into(), json!({ "count": count, "cursor": cursor.unwrap_or_default() })))
+    let info = json!({ "count": keys.len(), "cursor": cursor.unwrap_or_default() });
+    Ok(with_info(keys.into_iter().map(describe).collect(), info))
 }
 
 /// The value of a put: the whole body, or the parts of a form with metadata.

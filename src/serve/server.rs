@@ -177,21 +177,22 @@ pub(super) fn ok(body: impl Into<Bytes>) -> Answered {
     Response::new(Full::new(body.into()))
 }
 
+/// A successful answer of a media type.
+pub(super) fn typed(media_type: &'static str, body: impl Into<Bytes>) -> Answered {
+    let mut answer = ok(body);
+    answer.headers_mut().insert(header::CONTENT_TYPE, header::HeaderValue::from_static(media_type));
+    answer
+}
+
 /// A successful answer in JSON.
 pub(super) fn json(value: &impl serde::Serialize) -> Answered {
-    let mut answer = ok(serde_json::to_vec(value).expect("all keys are strings"));
-    let json = header::HeaderValue::from_static("application/json");
-    answer.headers_mut().insert(header::CONTENT_TYPE, json);
-    answer
+    typed("application/json", serde_json::to_vec(value).expect("all keys are strings"))
 }
 
 /// A failure as text. Workers see only the reason phrase, so it contains the message, too.
 pub(super) fn failed(rejection: &Rejection) -> Answered {
-    let mut answer = ok(rejection.message.clone() + "\n");
+    let mut answer = typed("text/plain; charset=utf-8", rejection.message.clone() + "\n");
     *answer.status_mut() = rejection.status;
-    answer
-        .headers_mut()
-        .insert(header::CONTENT_TYPE, header::HeaderValue::from_static("text/plain; charset=utf-8"));
     if let Ok(reason) = ReasonPhrase::try_from(rejection.message.as_bytes()) {
         answer.extensions_mut().insert(reason);
     }

@@ -78,11 +78,13 @@ pub(super) fn load_text(
     files: &[(String, SourceFile)],
 ) -> Result<Scenario, CliError> {
     let settings: Vec<_> = settings.iter().map(|setting| ("serve".to_owned(), setting.clone())).collect();
-    let open = |wanted: &str| {
-        let found = files.iter().find(|(name, _)| name == wanted);
-        found.map(|(_, file)| file.clone()).ok_or_else(|| "it was not read before".to_owned())
-    };
-    load("session", text.as_bytes(), &settings, &open).map_err(CliError::user)
+    load("session", text.as_bytes(), &settings, &|name| find_file(files, name)).map_err(CliError::user)
+}
+
+/// One of the files that were read with the scenario.
+pub(super) fn find_file(files: &[(String, SourceFile)], wanted: &str) -> Result<SourceFile, String> {
+    let found = files.iter().find(|(name, _)| name == wanted);
+    found.map(|(_, file)| file.clone()).ok_or_else(|| "it was not read before".to_owned())
 }
 
 /// The name of the clients of a namespace whose operations come from outside.

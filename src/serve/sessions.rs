@@ -8,18 +8,17 @@ use indexmap::IndexMap;
 
 use super::log::Log;
 use super::recording::Recorder;
-use super::rejection::Rejection;
+use super::rejection::{Rejection, check_name};
 use super::session::Session;
 use super::store::Store;
 use super::store_client::StoreClient;
 use crate::args::Pace;
 use edgelag_command::failure::CliError;
+use edgelag_command::output::print_message;
 use edgelag_world::live;
 
 /// Maximum number of named sessions. A further one ends the session that was not used for the longest time.
 const MAX_SESSIONS: usize = 256;
-/// Maximum size of a session's name in bytes.
-const NAME_BYTES: usize = 256;
 
 /// The way to a session, and its thread, which ends when all ways to it have been dropped.
 type Running = (StoreClient, JoinHandle<Result<Recorder, CliError>>);
@@ -63,9 +62,7 @@ impl Sessions {
 
     /// The session with this name, which starts if there is none.
     pub(super) fn get(&self, name: &str) -> Result<StoreClient, Rejection> {
-        if name.len() > NAME_BYTES {
-            return Err(Rejection::bad_request(format!("The name of a session can have {NAME_BYTES} bytes")));
-        }
+        check_name(name)?;
         let mut running = self.lock();
         let failed =
             |error| Rejection::new(StatusCode::SERVICE_UNAVAILABLE, format!("No new session: {error}"));
@@ -75,7 +72,11 @@ impl Sessions {
         running.insert(name.to_owned(), session);
         if running.len() > 1 + MAX_SESSIONS {
             let oldest = running.keys().position(|name| !name.is_empty());
-            running.shift_remove_index(oldest.unwrap_or_default());
+            let name = running.shift_remove_index(oldest.unwrap_or_default()).map(|(name, _)| name);
+            print_message(&format!(
+                "note: session {:?} ends, because there are too many",
+                name.unwrap_or_default()
+            ));
         }
         Ok(client)
     }

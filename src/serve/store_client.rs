@@ -100,13 +100,15 @@ pub(super) struct Page {
     pub(super) is_last: bool,
 }
 
-#[derive(Clone, Debug)]
-pub(super) struct ListedKey {
+/// A key in a list. Workers get its metadata as JSON text inside a string.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct ListedKey<Metadata = String> {
     pub(super) name: String,
     /// Seconds since 1970.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) expiration: Option<u64>,
-    /// JSON text.
-    pub(super) metadata: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) metadata: Option<Metadata>,
 }
 
 /// What a location would return for a key now.

@@ -1,6 +1,6 @@
 //! Keys and values of a namespace. The simulation knows only their numbers and versions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -39,8 +39,8 @@ pub(super) struct Values {
     /// Numbers that can be used again, and those that caches may still know as "not found".
     free: [Vec<KeyId>; 2],
     bytes: usize,
-    /// The longest time for which caches keep a value by their own rules, and the longest that a read has asked for.
-    cached: [Span; 2],
+    /// The longest time for which a value can be on its way or in caches, by their own rules.
+    cached: Span,
     last_release: Time,
 }
 
@@ -48,39 +48,35 @@ pub(super) struct Values {
 struct Key {
     /// The values with the numbers of their versions.
     written: Vec<(u32, Arc<Content>)>,
-    /// The oldest version with a value that a replica had, or could still get, at the last release.
+    /// The oldest version with a value that a replica had, or could still get, at the time `checked`.
     oldest: u32,
+    checked: Time,
     last_use: Time,
+    /// The longest time in caches that a read has asked for.
+    cache_ttl: Span,
 }
 
 impl Values {
     pub(super) fn new(namespace: &Namespace) -> Values {
         let tiers = namespace.edge.iter().chain(namespace.upper.iter().map(|upper| &upper.rules));
         let local = namespace.local.map_or(Span::ZERO, |local| local.ttl);
-        let cached = tiers.fold(local, |sum, tier| sum + tier.longest_use() + tier.stale_if_error);
-        Values { max_keys: namespace.catalogue.count(), cached: [cached, Span::ZERO], ..Values::default() }
+        let cached =
+            tiers.fold(IN_TRANSIT + local, |sum, tier| sum + tier.longest_use() + tier.stale_if_error);
+        Values { max_keys: namespace.catalogue.count(), cached, ..Values::default() }
     }
 
-    /// The number of a key that is used now. New keys get the next number, or else a free one.
-    pub(super) fn number(&mut self, name: KeyName, now: Time) -> Result<KeyId, Rejection> {
-        let key = match self.find(&name) {
-            Some(key) => key,
-            None if self.keys.len() < self.max_keys => {
-                self.keys.push(Key::default());
-                KeyId(self.keys.len() as u32 - 1)
+    /// The number of a key that is used now, after [`Values::check_room`]. New keys get the next number, or else a free one.
+    pub(super) fn number(&mut self, name: KeyName, now: Time, cache_ttl: Option<Span>) -> KeyId {
+        let number = *self.numbers.entry(name).or_insert_with(|| {
+            if self.keys.len() == self.max_keys {
+                return self.free[0].pop().expect("there is room");
             }
-            None => self.free[0].pop().ok_or_else(|| {
-                let message = format!(
-                    "the scenario has only {} keys, and deleted or missing keys count until no cache knows them; \
-                     increase keys.count, or start without simulated clients: --no-traffic",
-                    self.max_keys
-                );
-                Rejection::new(StatusCode::INSUFFICIENT_STORAGE, message)
-            })?,
-        };
-        self.numbers.insert(name, key);
-        self.keys[key.index()].last_use = now;
-        Ok(key)
+            self.keys.push(Key::default());
+            KeyId(self.keys.len() as u32 - 1)
+        });
+        let key = &mut self.keys[number.index()];
+        (key.last_use, key.cache_ttl) = (now, key.cache_ttl.max(cache_ttl.unwrap_or_default()));
+        number
     }
 
     /// The number of a known key.
@@ -88,19 +84,21 @@ impl Values {
         self.numbers.get(name).copied()
     }
 
-    /// Checks that further values fit into the memory.
-    pub(super) fn check_room(&self, bytes: usize) -> Result<(), Rejection> {
-        if self.bytes + bytes > MAX_BYTES {
-            let message =
-                format!("the values that replicas and caches may have exceed {} MiB", MAX_BYTES >> 20);
-            return Err(Rejection::new(StatusCode::INSUFFICIENT_STORAGE, message));
-        }
-        Ok(())
-    }
-
-    /// A read lets caches keep its value for this time.
-    pub(super) fn allow_for(&mut self, cache_ttl: Span) {
-        self.cached[1] = self.cached[1].max(cache_ttl);
+    /// Checks that there is room for further bytes, and for those keys that are new.
+    pub(super) fn check_room(&self, bytes: usize, keys: BTreeSet<KeyName>) -> Result<(), Rejection> {
+        let new = keys.iter().filter(|key| self.find(key).is_none()).count();
+        let message = if self.bytes + bytes > MAX_BYTES {
+            format!("the values that replicas and caches may have exceed {} MiB", MAX_BYTES >> 20)
+        } else if new > self.max_keys - self.keys.len() + self.free[0].len() {
+            format!(
+                "the scenario has only {} keys, and deleted or missing keys count until no cache knows them; \
+                 increase keys.count, or start without simulated clients: --no-traffic",
+                self.max_keys
+            )
+        } else {
+            return Ok(());
+        };
+        Err(Rejection::new(StatusCode::INSUFFICIENT_STORAGE, message))
     }
 
     /// Stores the value of a version.
@@ -121,19 +119,27 @@ impl Values {
     /// If all caches have been renewed since the last release: drops the values that no replica had then, and frees the
     /// numbers of unused keys without values. Returns these keys. `held` gives the versions of a key at all replicas.
     pub(super) fn release(&mut self, now: Time, held: impl Fn(KeyId) -> Vec<Version>) -> Vec<KeyId> {
-        // Both tiers follow the time that a read asks for.
-        if now.since(self.last_release) < self.cached[0] + self.cached[1] + self.cached[1] + IN_TRANSIT {
+        if now.since(self.last_release) < self.cached {
             return Vec::new();
         }
-        let (last, mut unused) = (std::mem::replace(&mut self.last_release, now), Vec::new());
+        self.last_release = now;
+        let mut unused = Vec::new();
         self.numbers.retain(|_, &mut number| {
             let key = &mut self.keys[number.index()];
+            // Both tiers follow the time that a read asks for.
+            if now.since(key.checked) < self.cached + key.cache_ttl + key.cache_ttl {
+                return true;
+            }
+            let last = std::mem::replace(&mut key.checked, now);
             let dropped = key.written.extract_if(.., |(version, _)| *version < key.oldest);
             self.bytes -= dropped.map(|(_, content)| content.bytes.len()).sum::<usize>();
             let versions = held(number).into_iter();
             key.oldest = versions.map(|it| it.number() + u32::from(it.is_absent())).min().unwrap_or(0);
             let is_unused = key.written.is_empty() && key.last_use <= last;
-            unused.extend(is_unused.then_some(number));
+            if is_unused {
+                key.cache_ttl = Span::ZERO;
+                unused.push(number);
+            }
             !is_unused
         });
         let unknown = std::mem::replace(&mut self.free[1], unused.clone());

@@ -236,6 +236,10 @@ fn cache_changes(
         path: format!("{cache}.local.ttl"),
         current: local.ttl,
     }));
+    // A TTL in a row of a trace replaces that of the scenario, so a test of the latter would change nothing.
+    let clients = context.case.trace_clients().filter(|clients| clients.namespace == facts.read.namespace);
+    let reads_set_ttls =
+        clients.filter_map(|clients| clients.trace.as_ref()).any(|trace| trace.counts.with_ttl > 0);
     for &(name, rules) in &tiers {
         let (ttl, negative) = match name {
             "edge" => (DurationSetting::EdgeTtl, Some(DurationSetting::EdgeNegativeTtl)),
@@ -245,7 +249,7 @@ fn cache_changes(
             let path = format!("{cache}.{name}.{key}");
             all.push(Candidate::Duration { setting, path, current });
         };
-        if ttl == DurationSetting::EdgeTtl || facts.value_path.upper.is_some() {
+        if !reads_set_ttls && (ttl == DurationSetting::EdgeTtl || facts.value_path.upper.is_some()) {
             add_duration(ttl, "ttl", rules.ttl.mean);
         }
         let is_negative = facts.cause == Cause::NegativeEntry;

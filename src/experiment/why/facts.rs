@@ -16,6 +16,8 @@ use edgelag_world::{History, Outcome, Payload, Record, RequestTrace, Step, StepK
 pub struct ReadHistory {
     /// The read, or the get of an update.
     pub read: Record,
+    /// The name of its key.
+    pub key_name: String,
     /// The trace id of the read.
     pub trace_id: RequestTrace,
     /// The serving location.
@@ -159,6 +161,7 @@ impl ReadHistory {
             since: held_since(steps, replica, missed.record.version),
         });
         ReadHistory {
+            key_name: case.key_name(read.namespace, read.key),
             trace_id,
             served,
             source,

@@ -16,7 +16,7 @@ pub(super) fn advice(case: &Case, Explanation { facts, tried, .. }: &Explanation
         }
     };
     vec![
-        "After a put, use the value that you have just written instead of reading it again.".to_owned(),
+        "After a put or a delete, use what you have just written instead of reading it again.".to_owned(),
         "Keep sessions and other data that must be current in a strongly consistent store, such as a Durable Object."
             .to_owned(),
         key.to_owned(),

@@ -42,7 +42,7 @@ fn read_entry(why: &Why, read: &Explanation) -> Value {
         "among": read.pick.among,
         "namespace": context.namespace().name,
         "key": record.key.0,
-        "key_name": context.case.key_name(record.namespace, record.key),
+        "key_name": read.facts.key_name,
         "location": context.client_location(),
         "served_at": context.location_name(served.at),
         "detours": served.detours.iter().map(|it| detour_entry(&context, it)).collect::<Vec<_>>(),

@@ -29,10 +29,10 @@ impl<'a> ReadContext<'a> {
 
     /// The name of the key, shortened if it is long.
     pub(super) fn key_name(&self) -> String {
-        let name = self.case.key_name(self.facts.read.namespace, self.facts.read.key);
+        let name = &self.facts.key_name;
         match name.char_indices().nth(MAX_KEY_CHARS) {
             Some((end, _)) => format!("{}…", escape(&name[..end])),
-            None => escape(&name),
+            None => escape(name),
         }
     }
 

@@ -31,9 +31,7 @@ pub(super) fn verdict(
         (Some(fresh), Some(stale)) => {
             Some(format!("{read} would have been fresh {fresh}; still stale {stale}."))
         }
-        (None, Some(stale)) => {
-            Some(format!("{read} would have been stale with every tested change: {stale}."))
-        }
+        (None, Some(stale)) => Some(format!("{read} would still have been stale {stale}.")),
     }
 }
 

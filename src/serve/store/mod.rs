@@ -135,6 +135,11 @@ impl<'s> Store<'s> {
                 break;
             }
         }
+        if self.live.now() >= self.horizon() {
+            // Time stops here, so operations in progress would never end.
+            let mut records = self.in_progress.iter().flat_map(|group| &group.operations);
+            records.try_for_each(|(record, ..)| self.live.finish(*record)).map_err(CliError::user)?;
+        }
         let now = self.live.now();
         if requested.is_some() {
             self.clock.skip_to(now);

@@ -58,21 +58,19 @@ impl Store<'_> {
         if now >= self.horizon() {
             return Err(beyond_horizon());
         }
-        let number = |Operation { place, key, action }: &Operation| {
-            let at = place.namespace.index();
+        let Some(first) = operations.first() else { return Ok(Vec::new()) };
+        // The operations of a request have one place.
+        let at = first.place.namespace.index();
+        for Operation { action, .. } in operations {
             check_limits(action, self.session.case.namespaces[at].limits.as_ref(), unix_seconds())?;
-            let values = &mut self.values[at];
-            match action {
-                Action::Put(value) => {
-                    bytes += value.bytes.len();
-                    values.check_room(bytes)?;
-                }
-                Action::Get { cache_ttl: Some(ttl) } => values.allow_for(*ttl),
-                _ => {}
-            }
-            values.number((place.name.clone(), key.clone()), now)
-        };
-        operations.iter().map(number).collect()
+            bytes += if let Action::Put(value) = action { value.bytes.len() } else { 0 };
+        }
+        let (values, name) = (&mut self.values[at], |it: &Operation| (it.place.name.clone(), it.key.clone()));
+        // A key of a rejected request must get no number: a replay numbers only those that it meets.
+        values.check_room(bytes, operations.iter().map(name).collect())?;
+        let cache_ttl =
+            |it: &Operation| if let Action::Get { cache_ttl } = it.action { cache_ttl } else { None };
+        Ok(operations.iter().map(|it| values.number(name(it), now, cache_ttl(it))).collect())
     }
 
     /// Begins an operation. Returns the number of its record.

@@ -65,3 +65,24 @@ fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
     let own = json(&session_with_a_stale_read("").request("GET", "/edgelag/why?id=3").send().unwrap());
     assert!(own["changes"].to_string().contains("purge") && own["advice"] == serde_json::json!([]), "{own}");
 }
+
+/// The rejected request must leave no number of a key behind, which the replay would not have; with two copies on three
+/// replicas, the number decides where a key is. The trace has the key encoded, and no TTL of the scenario has an effect on it.
+#[test]
+fn a_read_is_explained_with_its_own_key_and_without_useless_tests() {
+    let scenario =
+        super::SCENARIO.replace("[\"CDG\"]", "[\"CDG\", \"IAD\", \"SIN\"]").replace("r = 1", "n = 2, r = 1");
+    let server = Server::of(&scenario, "--clock manual --no-traffic");
+    let bulk = server.request("PUT", "/client/v4/accounts/a/storage/kv/namespaces/kv/bulk");
+    let body = r#"[{"key":"a","value":"1"},{"key":"b","value":"1","expiration_ttl":1}]"#;
+    assert_eq!(bulk.with_body(body).send().unwrap().status_code, 400);
+    server.put("CDG", "user:1", "old");
+    server.advance(5.0);
+    server.request("GET", "/user:1?cache_ttl=3600").with_header("EL-Location", "NRT").send().unwrap();
+    server.put("CDG", "user:1", "new");
+    server.advance(200.0);
+    server.get("NRT", "user:1");
+    let why = json(&server.request("GET", "/edgelag/why?id=3").send().unwrap());
+    assert!(why["heading"].as_str().unwrap().contains("key user:1 "), "{why}");
+    assert!(!why["changes"].to_string().contains("TTL"), "{}", why["changes"]);
+}

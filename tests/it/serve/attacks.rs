@@ -18,7 +18,7 @@ fn send(address: &str, request: &str, headers: &str) -> String {
 }
 
 /// Headers as browsers send them (Fetch Metadata Request Headers, W3C), and whether they are refused.
-const HEADERS: [(&str, bool); 11] = [
+const HEADERS: [(&str, bool); 13] = [
     ("Host: 127.0.0.1:9", false),
     ("Host: [::1]:9", false),
     ("Host: LocalHost:9\r\nOrigin: http://localhost:9\r\nSec-Fetch-Site: same-origin", false),
@@ -27,6 +27,9 @@ const HEADERS: [(&str, bool); 11] = [
     // After DNS rebinding, the page and the server have the same origin.
     ("Host: evil.example:9\r\nOrigin: http://evil.example:9\r\nSec-Fetch-Site: same-origin", true),
     ("Host: localhost.evil.example", true),
+    // They reach this machine, too, but without `Sec-Fetch-Site`.
+    ("Host: 0.0.0.0:9", true),
+    ("Host: [::ffff:7f00:1]:9", true),
     // Pictures have no `Origin`.
     ("Host: 127.0.0.1:9\r\nSec-Fetch-Site: cross-site\r\nSec-Fetch-Dest: image", true),
     ("Host: 127.0.0.1:9\r\nSec-Fetch-Site: same-site\r\nSec-Fetch-Dest: iframe", true),

@@ -62,6 +62,8 @@ fn the_session_that_was_not_used_for_longest_ends() {
 fn keys_that_are_gone_do_not_count() {
     let server = Server::of(&SCENARIO.replace("\"1/s\"", "\"5/s\""), "--clock manual");
     server.put("CDG", "lasting", "value");
+    // A long time in caches concerns only its key.
+    server.request("GET", "/lasting?cache_ttl=86400").with_header("EL-Location", "NRT").send().unwrap();
     for round in 0..25 {
         for key in (0..5).map(|number| format!("{round}-{number}")) {
             let put =

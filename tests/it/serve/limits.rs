@@ -91,3 +91,13 @@ fn what_cannot_be_served_is_explained() {
     let sweep = folder.edgelag("serve small.toml").set("sweep.seed=[1,2]").run().exits(2);
     sweep.says("`serve` needs a single system, but the scenario has 2 cases");
 }
+
+/// The put needs 100 ms, and the session ends after 10 ms.
+#[test]
+fn an_operation_across_the_horizon_is_answered() {
+    let server = Server::start("--clock manual --no-traffic --horizon 100s");
+    server.advance(99.99);
+    server.request("POST", "/edgelag/clock?pace=0.01x").send().unwrap();
+    let status = server.at("NRT", "PUT", "k").send().unwrap().status_code;
+    assert!([200, 503].contains(&status), "503 if the request comes late, not {status}");
+}

@@ -19,12 +19,6 @@ use crate::base::{LocationIx, Span};
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 pub struct CustomSpec(pub String);
 
-impl CustomSpec {
-    pub(super) fn named_location(&self) -> Option<&str> {
-        None
-    }
-}
-
 /// A policy that a program defines.
 #[derive(Clone, Debug)]
 pub struct Custom(Arc<dyn ReplicationPolicy>);
@@ -52,9 +46,11 @@ impl Custom {
         if exchange.kind == ExchangeKind::Write {
             return self.send(None, exchange, context);
         }
-        self.asked(exchange, context.placement, |replica| {
+        let needed = self.asked(exchange, context.placement, |replica| {
             context.effects.push(Effect::send(Node::Coordinator, Node::Replica(replica), Message::Read));
         });
+        // The policy may answer differently later. A read has no pulls, and a further field would slow all policies down.
+        exchange.pulls = needed;
     }
 
     pub(super) fn receive(
@@ -74,7 +70,7 @@ impl Custom {
             _ if exchange.has_enough => {}
             (_, Message::ReadReply { by, version, read_at }) => {
                 exchange.add_response(by, version, read_at, &mut context.replicas);
-                exchange.has_enough = exchange.responses >= self.asked(exchange, context.placement, |_| {});
+                exchange.has_enough = exchange.responses >= exchange.pulls;
                 let Exchange { version, read_at, has_enough, .. } = *exchange;
                 context.effects.extend(has_enough.then_some(Effect::Reply { version, read_at }));
             }
@@ -90,13 +86,17 @@ impl Custom {
         }
     }
 
-    /// Sends a write to the replicas that get it from `sender`. Each has one sender, so no write travels in a circle.
+    /// Sends a write to the replicas that get it from `sender`.
     fn send(&self, sender: Option<u16>, exchange: &Exchange, context: &mut PolicyContext) {
         let (write, replicas) = (Operation::of(exchange, context.placement), context.placement.count());
         for to in 0..replicas {
-            let from = self.0.sender(&write, to);
-            assert!(from.is_none_or(|from| from < replicas), "{:?}: sender {from:?} does not exist", self.0);
-            if from == sender {
+            let mut way = std::iter::successors(Some(to), |&at| self.0.sender(&write, at)).zip(0..);
+            assert!(
+                way.all(|(at, hops)| at.max(hops) < replicas),
+                "{:?}: no way leads to replica {to}",
+                self.0
+            );
+            if self.0.sender(&write, to) == sender {
                 context.effects.push(Effect::Send {
                     from: sender.map_or(Node::Coordinator, Node::Replica),
                     to: Node::Replica(to),

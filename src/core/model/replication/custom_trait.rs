@@ -14,14 +14,15 @@ use crate::base::LocationIx;
 ///
 /// Each answer must depend only on the arguments and on constants of the policy: edgelag asks repeatedly, from several
 /// threads, and not in order of time. For random choices, use [`Operation::random`]. A run panics if an answer contains
-/// a replica that does not exist.
+/// a replica that does not exist, or if senders form a circle.
 pub trait ReplicationPolicy: Debug + Send + Sync {
     /// The replicas that a read asks, and the number of answers that it waits for, from 1 to all. It returns the newest
     /// version in these answers.
     fn read(&self, read: &Operation) -> (Vec<u16>, u16);
 
     /// The replica that forwards a write to `replica` after it has stored it. `None`, the default, is the location of
-    /// the client. Each replica sends its acknowledgement to that location.
+    /// the client. Each replica sends its acknowledgement to that location. Each sender asks when it has the write, so a
+    /// replica can get it twice or never if the answer changes meanwhile ([`Operation::is_down`]).
     fn sender(&self, _write: &Operation, _replica: u16) -> Option<u16> {
         None
     }

@@ -26,7 +26,7 @@ pub struct Exchange {
     pub rng_stream: RngStream,
     /// Number of responses or acknowledgements so far.
     pub responses: u16,
-    /// Number of [`Message::Pull`] messages in transit.
+    /// Number of [`Message::Pull`] messages in transit; in a read of a custom policy, of the responses that it needs.
     pub pulls: u16,
     /// For a write, the version it writes; for a read, the join of the responses so far.
     pub version: Version,

@@ -20,12 +20,6 @@ use crate::base::LocationIx;
 #[serde(transparent)]
 pub struct GossipSpec(ContactsSpec);
 
-impl GossipSpec {
-    pub(super) fn named_location(&self) -> Option<&str> {
-        None
-    }
-}
-
 /// A checked gossip policy.
 #[derive(Clone, Debug)]
 pub struct Gossip(ContactsSpec);

@@ -25,12 +25,6 @@ pub struct MultiPrimarySpec {
     pub lag: Option<Dist<Span>>,
 }
 
-impl MultiPrimarySpec {
-    pub(super) fn named_location(&self) -> Option<&str> {
-        None
-    }
-}
-
 /// A checked multi-primary policy.
 pub type MultiPrimary = MultiPrimarySpec;
 

@@ -44,12 +44,6 @@ pub struct PrimaryBackupSpec {
     pub bounds: Option<Bounds>,
 }
 
-impl PrimaryBackupSpec {
-    pub(super) fn named_location(&self) -> Option<&str> {
-        Some(&self.primary)
-    }
-}
-
 /// Number of backups whose acknowledgement a write waits for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]

@@ -10,6 +10,7 @@ use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::FanOut;
 use super::isolated::{IsolatedWrite, RoundTrip};
 use super::names::Names;
+use super::quorum::Coordinator;
 use super::replicas::{ConfigError, Placement};
 use crate::base::math::log2;
 use crate::base::{KeyId, LocationIx, Span};
@@ -35,13 +36,6 @@ macro_rules! registry {
         }
 
         impl ReplicationSpec {
-            /// The location that the policy names in addition to the replicas, if any.
-            pub fn named_location(&self) -> Option<&str> {
-                match self {
-                    $(ReplicationSpec::$policy(spec) => spec.named_location(),)*
-                }
-            }
-
             /// Checks the parameters against the namespace's replicas.
             ///
             /// # Errors
@@ -123,6 +117,18 @@ macro_rules! registry {
             }
         }
     };
+}
+
+impl ReplicationSpec {
+    /// The location that the policy names in addition to the replicas, if any.
+    pub fn named_location(&self) -> Option<&str> {
+        match self {
+            ReplicationSpec::Quorum(QuorumSpec { coordinator: Coordinator::At(name), .. })
+            | ReplicationSpec::PrimaryBackup(PrimaryBackupSpec { primary: name, .. })
+            | ReplicationSpec::Consensus(ConsensusSpec { leader: name, .. }) => Some(name),
+            _ => None,
+        }
+    }
 }
 
 impl Policy {

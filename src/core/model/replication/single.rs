@@ -17,12 +17,6 @@ use crate::base::LocationIx;
 #[serde(deny_unknown_fields)]
 pub struct SingleSpec {}
 
-impl SingleSpec {
-    pub(super) fn named_location(&self) -> Option<&str> {
-        None
-    }
-}
-
 /// A single replica.
 #[derive(Clone, Debug)]
 pub struct Single;

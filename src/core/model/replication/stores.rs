@@ -34,12 +34,6 @@ pub struct StoresSpec {
     pub catch_up: bool,
 }
 
-impl StoresSpec {
-    pub(super) fn named_location(&self) -> Option<&str> {
-        None
-    }
-}
-
 /// Number of stores that must acknowledge a write.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]

@@ -40,12 +40,6 @@ pub struct ConsensusSpec {
     pub bounds: Option<Bounds>,
 }
 
-impl ConsensusSpec {
-    pub(in crate::model::replication) fn named_location(&self) -> Option<&str> {
-        Some(&self.leader)
-    }
-}
-
 /// How reads are served.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]

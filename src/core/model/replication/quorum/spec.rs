@@ -49,15 +49,6 @@ pub struct QuorumSpec {
     pub hedge: Option<HedgeAfter>,
 }
 
-impl QuorumSpec {
-    pub(in crate::model::replication) fn named_location(&self) -> Option<&str> {
-        match &self.coordinator {
-            Coordinator::At(name) => Some(name),
-            Coordinator::Nearest | Coordinator::Local => None,
-        }
-    }
-}
-
 /// Which node coordinates an operation.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
