@@ -1,0 +1,2 @@
+export { plugins } from "./plugin.js";
+export { binaryPath, startServer } from "./server.js";

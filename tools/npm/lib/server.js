@@ -1,0 +1,69 @@
+// Finds the program, and runs `edgelag serve` for as long as this process lives.
+import { spawn } from "node:child_process";
+import { createRequire } from "node:module";
+import { createInterface } from "node:readline";
+
+/** The arguments for tests: time passes only with operations and on request, and nobody else reads. */
+export const FOR_TESTS = ["--clock", "manual", "--no-traffic"];
+
+/** The default store: Workers KV, with Paris beside the cities of the preset. */
+const CITIES = "SEA SJC DFW ORD IAD GRU LHR CDG FRA MAD JNB DXB BOM SIN HKG NRT SYD".split(" ");
+const WORKERS_KV = ["preset:workers-kv", "--set", `locations.edges=${JSON.stringify(CITIES)}`];
+
+/** The path of the program: the variable EDGELAG_BINARY, or the file in the package for this platform. */
+export function binaryPath() {
+  if (process.env.EDGELAG_BINARY) return process.env.EDGELAG_BINARY;
+  const name = `@edgelag/${process.platform}-${process.arch}`;
+  try {
+    return createRequire(import.meta.url).resolve(`${name}/bin/edgelag${process.platform === "win32" ? ".exe" : ""}`);
+  } catch {
+    throw new Error(
+      `the package ${name} with the program edgelag is not installed. Install edgelag without --omit=optional, or ` +
+        "build the program and set EDGELAG_BINARY to its path.",
+    );
+  }
+}
+
+/** Starts the program. It ends with this process, even if that is killed. */
+export function spawnProgram(args, stdio) {
+  const child = spawn(binaryPath(), args, { stdio });
+  // On Windows, Node.js ends its children itself.
+  if (child.pid === undefined || process.platform === "win32") return child;
+  // No handler runs after SIGKILL, but the system closes our end of the pipe, which ends `read`.
+  const options = { stdio: ["pipe", "ignore", "ignore"], detached: true };
+  const watchdog = spawn("/bin/sh", ["-c", `read line; kill ${child.pid}`], options);
+  watchdog.on("error", () => process.once("exit", () => child.kill()));
+  watchdog.unref();
+  watchdog.stdin?.unref();
+  child.once("exit", () => watchdog.kill("SIGKILL"));
+  return child;
+}
+
+/** Starts `edgelag serve` on a free port. See index.d.ts. */
+export async function startServer({ scenario, args = FOR_TESTS, onMessage } = {}) {
+  const address = args.some((arg) => arg.startsWith("--address")) ? [] : ["--address", "127.0.0.1:0"];
+  const child = spawnProgram(["serve", ...(scenario ? [scenario] : WORKERS_KV), ...address, ...args], ["ignore", "pipe", "pipe"]);
+  const closed = new Promise((resolve) => child.once("close", resolve));
+  const messages = [];
+  let receive = (line) => messages.push(line);
+  createInterface(child.stderr).on("line", (line) => receive(line));
+  const url = await new Promise((resolve, reject) => {
+    createInterface(child.stdout).on("line", (line) => {
+      const url = /listening on (http:\S+)/.exec(line)?.[1];
+      if (url) resolve(url);
+    });
+    child.on("error", (error) => reject(new Error(`edgelag serve did not start: ${error.message}`)));
+    closed.then(() => reject(new Error(`edgelag serve did not start:\n${messages.join("\n")}`)));
+  });
+  receive = onMessage ?? (() => {});
+  for (const line of messages) receive(line);
+  // A running server must not keep this process alive.
+  const handles = [child, child.stdout, child.stderr];
+  for (const handle of handles) handle.unref();
+  async function stop() {
+    for (const handle of handles) handle.ref();
+    child.kill();
+    await closed;
+  }
+  return { url, stop };
+}
