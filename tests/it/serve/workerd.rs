@@ -80,7 +80,8 @@ fn workers_read_old_preferences_elsewhere() {
         ("worker.js", "modules = [(name = \"worker\", esModule = embed \"worker.js\")]"),
         ("service-worker.js", "serviceWorkerScript = embed \"worker.js\""),
     ] {
-        let script = std::fs::read_to_string(tools.join("tools/workers").join(file)).unwrap();
+        let script =
+            std::fs::read_to_string(tools.join("tools/npm/examples/preferences").join(file)).unwrap();
         let server = Server::start("--clock manual --no-traffic --port-per-location");
         let workers = Workers::start(&server, &script, embed);
         let (paris, tokyo) = (0, 1);

@@ -1,26 +1,49 @@
-// A plugin of Miniflare, and so of wrangler: binds KV namespaces to the simulated store.
-import { startServer } from "./server.js";
+// A plugin of Miniflare, and so of wrangler: binds KV namespaces to the simulated store. See the guide for its options.
+import { Namespace, headersOf, send } from "./namespace.js";
+import { sharedServer } from "./server.js";
 
-const bindingsIn = (options) =>
-  Array.isArray(options)
-    ? options
-    : Object.entries(options?.config?.env ?? {})
-        .filter(([, binding]) => binding.type === "unsafe:edgelag")
-        .map(([name, binding]) => ({ name, options: binding.dev?.options ?? binding.options }));
+const OPTIONS = ["location", "namespace", "session", "url", "scenario", "args"];
 
-let server;
-async function service({ name, options = {} }) {
-  const url = process.env.EDGELAG_URL || options.url || (await (server ??= startServer())).url;
-  const headers = { "EL-Location": options.location ?? "Paris", "EL-Namespace": options.namespace ?? name };
+/** Miniflare 4 passes the bindings of this plugin; Miniflare 5 passes the whole Worker. */
+function bindingsIn(worker) {
+  if (Array.isArray(worker)) return worker;
+  const ours = Object.entries(worker?.config?.env ?? {}).filter(([, binding]) => binding.dev?.plugin?.name === "edgelag");
+  return ours.map(([name, binding]) => ({ name, options: binding.dev.options }));
+}
+
+async function serverUrl({ url, scenario, args = [] }) {
+  if (process.env.EDGELAG_URL || url) return process.env.EDGELAG_URL || url;
+  const onMessage = (line) => console.warn(`edgelag: ${line}`);
+  const onStart = ({ url }) => onMessage(`see all KV operations at ${url}/edgelag/`);
+  return (await sharedServer({ scenario, args: ["--no-traffic", ...args], onMessage }, onStart)).url;
+}
+
+async function resolve({ name, options = {} }) {
+  const unknown = Object.keys(options).find((option) => !OPTIONS.includes(option));
+  if (unknown) throw new Error(`edgelag: binding ${name} has the unknown option ${unknown}. Use: ${OPTIONS.join(", ")}`);
+  const url = await serverUrl(options);
+  const headers = headersOf({ location: "CDG", namespace: name, ...options });
+  // Workers in different cities can have bindings with the same name.
+  return { name, url, headers, service: `edgelag:${encodeURIComponent(JSON.stringify([url, headers]))}` };
+}
+
+const forEachBinding = async (worker, convert) => (await Promise.all(bindingsIn(worker).map(resolve))).map(convert);
+
+function externalService({ url, headers, service }) {
   const injectRequestHeaders = Object.entries(headers).map(([name, value]) => ({ name, value }));
-  return { name: `edgelag:${name}`, external: { address: new URL(url).host, http: { injectRequestHeaders } } };
+  return { name: service, external: { address: new URL(url).host, http: { injectRequestHeaders } } };
+}
+
+// Miniflare's own proxy needs a class of the very copy of Miniflare that calls us, and projects often have several.
+function nodeBinding({ name, url, headers }) {
+  return [name, new Namespace((path, options) => send(url, path, { ...options, headers: { ...options.headers, ...headers } }))];
 }
 
 export const plugins = {
   edgelag: {
     options: { parse: (options) => options },
-    getBindings: (options) => bindingsIn(options).map(({ name }) => ({ name, kvNamespace: { name: `edgelag:${name}` } })),
-    getNodeBindings: () => ({}),
-    getServices: ({ options }) => Promise.all(bindingsIn(options).map(service)),
+    getBindings: (worker) => forEachBinding(worker, ({ name, service }) => ({ name, kvNamespace: { name: service } })),
+    getNodeBindings: async (worker) => Object.fromEntries(await forEachBinding(worker, nodeBinding)),
+    getServices: ({ options }) => forEachBinding(options, externalService),
   },
 };

@@ -6,9 +6,8 @@ import { createInterface } from "node:readline";
 /** The arguments for tests: time passes only with operations and on request, and nobody else reads. */
 export const FOR_TESTS = ["--clock", "manual", "--no-traffic"];
 
-/** The default store: Workers KV, with Paris beside the cities of the preset. */
-const CITIES = "SEA SJC DFW ORD IAD GRU LHR CDG FRA MAD JNB DXB BOM SIN HKG NRT SYD".split(" ");
-const WORKERS_KV = ["preset:workers-kv", "--set", `locations.edges=${JSON.stringify(CITIES)}`];
+/** The default store: Workers KV in all built-in cities. */
+const WORKERS_KV = ["preset:workers-kv", "--set", 'locations.edges="all"'];
 
 /** The path of the program: the variable EDGELAG_BINARY, or the file in the package for this platform. */
 export function binaryPath() {
@@ -66,4 +65,18 @@ export async function startServer({ scenario, args = FOR_TESTS, onMessage } = {}
     await closed;
   }
   return { url, stop };
+}
+
+const shared = new Map();
+
+/** One server for all callers with the same scenario and arguments. */
+export function sharedServer(options, onStart = () => {}) {
+  const key = JSON.stringify([options.scenario, options.args]);
+  if (!shared.has(key)) {
+    const started = startServer(options);
+    shared.set(key, started);
+    // After a failure, the user can mend the scenario without a restart of `wrangler dev`.
+    started.then(onStart, () => shared.delete(key));
+  }
+  return shared.get(key);
 }

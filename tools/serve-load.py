@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Sends requests to `edgelag serve` at a constant rate, and checks that each is answered once, with its own value.
 
-usage: load.py [ADDRESS] [--rate N] [--seconds N] [--keys N] [--clients N] [--idle N]
+usage: serve-load.py [ADDRESS] [--rate N] [--seconds N] [--keys N] [--clients N] [--idle N]
 
 Start the server with `--clock real --no-traffic`. First puts the keys, 1 KiB each. Then sends nine gets for each put,
 from two locations, and prints by how much answers are later than the simulated latency. A request that has to wait for a
