@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# The tests that .ci/run leaves out: long statistics, all published results, the engine for browsers, a Slurm cluster, and
-# predictions beside real stores. Run them before a release, and when the model changes. They take about an hour, and need
-# root on a Debian machine, Node.js and the target wasm32-unknown-unknown.
+# The tests that .ci/run leaves out: long statistics, all published results, the engine for browsers, a Slurm cluster, the
+# npm package in Cloudflare's tools, and predictions beside real stores. Run them before a release, and when the model changes.
+# They take about an hour, and need root on a Debian machine, Node.js and the target wasm32-unknown-unknown.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -9,6 +9,9 @@ tools/wasm/build.sh "$@"
 slurm=$(tools/slurm/one-machine.sh)
 trap 'kill $slurm 2>/dev/null || true' EXIT
 cargo test --profile dist --workspace --all-features -- --include-ignored
+
+# This tests the versions for the Node.js in PATH. Repeat it with Node.js 20, or with 22 or later.
+tools/npm/test/integrations/run.sh "${CARGO_TARGET_DIR:-target}/dist/edgelag"
 
 tools/validation/install.sh redis-server nginx-light postgresql
 python3 -m unittest discover -v -s tools/validation/tests -t tools/validation

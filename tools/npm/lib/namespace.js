@@ -5,9 +5,13 @@
 const fetch = globalThis.fetch.bind(globalThis);
 
 const KEY_BYTES = 512;
+const METADATA_BYTES = 1024;
+
+// `response.text()` makes workerd warn about the content type.
+const readText = async (response) => new TextDecoder("utf-8", { ignoreBOM: true }).decode(await response.arrayBuffer());
 const READERS = {
-  text: (response) => response.text(),
-  json: (response) => response.json(),
+  text: readText,
+  json: async (response) => JSON.parse(await readText(response)),
   arrayBuffer: (response) => response.arrayBuffer(),
   stream: (response) => response.body,
 };
@@ -55,6 +59,13 @@ function bodyOf(value) {
   throw new TypeError("KV put() accepts only strings, ArrayBuffers, ArrayBufferViews, and ReadableStreams as values.");
 }
 
+/** workerd warns about headers outside of ASCII. Escapes avoid that, but must not make the metadata exceed its limit. */
+function metadataText(metadata) {
+  const text = JSON.stringify(metadata);
+  const escaped = text.replace(/[^ -~]/g, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  return escaped.length <= METADATA_BYTES ? escaped : text;
+}
+
 /** Bindings drop the fraction of a number, as in `Date.now() / 1000 + 60`. */
 const whole = (number) => (number === undefined ? undefined : Math.trunc(Number(number)) || 0);
 
@@ -85,7 +96,7 @@ export class Namespace {
     const { expiration, expirationTtl, metadata } = options ?? {};
     const path = pathOf("PUT", key);
     const query = { urlencoded: true, expiration: whole(expiration), expiration_ttl: whole(expirationTtl) };
-    const headers = metadata == null ? {} : { "CF-KV-Metadata": JSON.stringify(metadata) };
+    const headers = metadata == null ? {} : { "CF-KV-Metadata": metadataText(metadata) };
     await check("PUT", await this.#request(path, { method: "PUT", query, headers, body: bodyOf(value) }));
   }
 

@@ -1,0 +1,24 @@
+#!/usr/bin/env bash
+# Runs the tests of the package. Then follows the guide in an empty folder: two commands and one file must give a failing
+# test with its explanation.
+#
+# usage: run.sh PROGRAM
+set -euo pipefail
+program=$(realpath "$1")
+cd "$(dirname "$0")/.."
+command -v npm >/dev/null || { echo "npm is not installed: the npm package is not tested"; exit; }
+EDGELAG_BINARY=$program node --test test/*.test.js
+
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+scripts/pack.js "$folder/packages" "$program"
+mkdir "$folder/project"
+awk '/^```js/ { inside = 1; next } inside && /^```/ { exit } inside' ../../docs/src/how-to/test-a-worker.md >"$folder/project/theme.test.js"
+cd "$folder/project"
+unset EDGELAG_BINARY EDGELAG_URL
+# Without --prefix, npm would use a project in a folder above, if there is one.
+npm install -D --prefix . --prefer-offline --no-audit --no-fund ../packages/*.tgz vitest@4.1.12
+NO_COLOR=1 npx vitest run 2>&1 | tee output || true
+for expected in "1 failed" "expected 'light' to be 'dark'" 'Stale read of "theme" in NRT' "Durable Object"; do
+  grep -qF "$expected" output || { echo "the output lacks: $expected"; exit 1; }
+done
