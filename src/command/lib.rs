@@ -10,6 +10,7 @@ mod execution;
 mod export;
 pub mod failure;
 pub mod folder;
+mod hosts;
 pub mod input;
 pub mod input_files;
 mod metrics;
@@ -33,6 +34,7 @@ pub mod terminal;
 mod tests;
 mod until;
 mod validate;
+mod verify;
 pub mod why;
 mod writer;
 
@@ -43,7 +45,9 @@ use args::{ExportCommand, PresetsCommand, PricesCommand, SchemaSubject};
 pub use args::{Command, ScenarioArgs};
 pub use execution::{cores, on_threads};
 pub use failure::CliError;
+pub use hosts::Hosts;
 pub use output::print_bytes;
+pub use pilot::allocated;
 pub use signals::handle_limits;
 pub use terminal::write_message;
 pub use why::time;
@@ -60,9 +64,11 @@ impl Command {
             Command::Sweep(args) => return sweep::sweep(args),
             Command::Solve(args) => return sweep::solve(args),
             Command::Merge(args) => return sweep::merge(args),
+            Command::Worker(args) => return sweep::worker(args),
             Command::Why(args) => return why::why(args),
             Command::Probe(args) => return probe::probe(args),
             Command::Validate(args) => return validate::validate(args),
+            Command::Verify(args) => return verify::verify(args),
             Command::Check(check) => check::check(check)?,
             Command::Report(args) => report::report(args)?,
             Command::Export { command: ExportCommand::History(args) } => export::history(args)?,

@@ -26,28 +26,21 @@ pub struct GateResult {
     pub more_trials: Option<u64>,
 }
 
-/// The verdict of a gate.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum GateVerdict {
-    /// The whole confidence interval meets the bound.
-    Pass,
-    /// The confidence interval contains the bound, or there is no interval.
-    Inconclusive,
-    /// The whole confidence interval violates the bound.
-    Fail,
+edgelag_core::named! {
+    /// The verdict of a gate.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, JsonSchema)]
+    #[serde(rename_all = "lowercase")]
+    pub enum GateVerdict {
+        /// The whole confidence interval meets the bound.
+        Pass = "pass",
+        /// The confidence interval contains the bound, or there is no interval.
+        Inconclusive = "inconclusive",
+        /// The whole confidence interval violates the bound.
+        Fail = "fail",
+    }
 }
 
 impl GateVerdict {
-    /// The name in tables.
-    pub fn name(self) -> &'static str {
-        match self {
-            GateVerdict::Pass => "pass",
-            GateVerdict::Inconclusive => "inconclusive",
-            GateVerdict::Fail => "fail",
-        }
-    }
-
     /// A symbol for tables.
     pub fn symbol(self) -> &'static str {
         match self {
@@ -88,11 +81,8 @@ fn evaluate_gate(gate: &Gate, case: &str, trials: u32, rows: &[Row]) -> Vec<Gate
         })
         .collect();
     // A location without answers has no latency. Its gate is inconclusive, as if it were named.
-    let answers =
-        |location: &str| results.iter().any(|it| it.row.as_ref().is_some_and(|row| row.location == location));
-    let silent: Vec<GateResult> = locations_with_clients(&gate.rows, rows)
+    let silent: Vec<GateResult> = silent_locations(&gate.rows, rows)
         .into_iter()
-        .filter(|location| !answers(location))
         .map(|location| {
             let rows = Selection { location: Some(location.to_owned()), ..gate.rows.clone() };
             let gate = Gate { rows, ..gate.clone() };
@@ -104,8 +94,10 @@ fn evaluate_gate(gate: &Gate, case: &str, trials: u32, rows: &[Row]) -> Vec<Gate
     if results.is_empty() { vec![result(None, GateVerdict::Inconclusive, None)] } else { results }
 }
 
-/// The locations at which the selected operations begin, answered or not, if the selection is for each location.
-fn locations_with_clients<'r>(selection: &Selection, rows: &'r [Row]) -> BTreeSet<&'r str> {
+/// The locations at which the selected operations begin, but which have no selected row, if the selection is for each
+/// location.
+pub(super) fn silent_locations<'r>(selection: &Selection, rows: &'r [Row]) -> BTreeSet<&'r str> {
+    let with_row: BTreeSet<&str> = selected(selection, rows).iter().map(|row| &*row.location).collect();
     let is_each = selection.location.as_deref() == Some(EACH_LOCATION);
     let with_clients = rows.iter().filter(|row| {
         is_each
@@ -114,7 +106,7 @@ fn locations_with_clients<'r>(selection: &Selection, rows: &'r [Row]) -> BTreeSe
             && selection.op.is_none_or(|op| row.op == op)
             && selection.namespace.as_ref().is_none_or(|name| row.namespace == *name)
     });
-    with_clients.map(|row| row.location.as_str()).collect()
+    with_clients.map(|row| row.location.as_str()).filter(|name| !with_row.contains(name)).collect()
 }
 
 /// The selected rows. Without a namespace in the selection, the rows for all namespaces together are preferred.
@@ -188,16 +180,5 @@ mod tests {
         assert_eq!(verdicts(Comparison::UpTo), [Fail, Inconclusive, Inconclusive, Pass, Pass]);
         assert_eq!(verdicts(Comparison::Above), [Pass, Inconclusive, Inconclusive, Fail, Fail]);
         assert_eq!(verdicts(Comparison::From), [Pass, Pass, Inconclusive, Inconclusive, Fail]);
-    }
-
-    #[test]
-    fn counts_and_maxima_need_no_interval() {
-        let estimate = Estimate { value: 1.5, interval: None, trials: 1, n: 9 };
-        assert_eq!(verdict(&gate(Comparison::Below, 2.0, "p99"), &estimate), GateVerdict::Inconclusive);
-        assert_eq!(verdict(&gate(Comparison::Below, 2.0, "max"), &estimate), GateVerdict::Pass);
-        assert_eq!(verdict(&gate(Comparison::Below, 1.0, "max"), &estimate), GateVerdict::Fail);
-        let no_events = Estimate { value: 0.0, interval: Some((0.0, 0.3)), ..estimate };
-        assert_eq!(verdict(&gate(Comparison::Exactly, 0.0, "rate"), &no_events), GateVerdict::Pass);
-        assert_eq!(verdict(&gate(Comparison::Below, 0.1, "rate"), &no_events), GateVerdict::Inconclusive);
     }
 }

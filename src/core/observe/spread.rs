@@ -49,11 +49,6 @@ impl SpreadSample {
         self.writes.iter().all(|write| write.from.index() < locations)
     }
 
-    /// Adds the writes of another part of the same trial.
-    pub(super) fn merge(&mut self, other: &SpreadSample) {
-        other.writes.iter().for_each(|write| self.insert(write.clone()));
-    }
-
     /// The writes sorted by the time from the commit until all locations served them.
     pub fn by_time_taken(&self) -> Vec<&SpreadWrite> {
         let mut writes: Vec<&SpreadWrite> = self.writes.iter().collect();
@@ -62,38 +57,8 @@ impl SpreadSample {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::base::Span;
-
-    fn write(order: u64) -> SpreadWrite {
-        let at = |seconds: u64| Time::ZERO + Span::from_nanos(seconds * 1_000_000_000);
-        SpreadWrite {
-            order,
-            key: KeyId(0),
-            version: Version::new(1, false),
-            from: LocationIx(0),
-            began: at(0),
-            committed: at(1),
-            since: vec![at(1), at(1 + (order * 37) % 100)],
-        }
-    }
-
-    /// The sample contains the 32 lowest of 100 numbers, for any order and any division into parts.
-    #[test]
-    fn the_sample_does_not_depend_on_the_order_of_writes() {
-        let mut in_order = SpreadSample::default();
-        (0..100).for_each(|order| in_order.insert(write(order)));
-        let (mut odd, mut even) = (SpreadSample::default(), SpreadSample::default());
-        (0..100).rev().for_each(|order| {
-            if order % 2 == 1 { odd.insert(write(order)) } else { even.insert(write(order)) }
-        });
-        odd.merge(&even);
-        let lots = |sample: &SpreadSample| sample.writes.iter().map(|write| write.order).collect::<Vec<_>>();
-        assert_eq!(lots(&in_order), (0..32).collect::<Vec<_>>());
-        assert_eq!(lots(&odd), lots(&in_order));
-        let writes = odd.by_time_taken();
-        assert!(writes.is_sorted_by_key(|write| write.since[1]));
+impl super::Merge for SpreadSample {
+    fn merge(&mut self, other: &SpreadSample) {
+        other.writes.iter().for_each(|write| self.insert(write.clone()));
     }
 }

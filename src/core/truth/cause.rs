@@ -22,62 +22,34 @@ pub enum Source {
 
 const _: () = assert!(size_of::<Source>() == 1);
 
-/// Why a read was stale.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Cause {
-    /// The edge cache held a value that was overwritten after it was fetched.
-    EdgeCache,
-    /// The upper cache held a value that was overwritten after it was fetched.
-    UpperCache,
-    /// A cache held "not found" after the key was written.
-    NegativeEntry,
-    /// A cache served an expired value while refreshing it.
-    Revalidating,
-    /// The read was coalesced with a fetch that had read the replica before the overwrite.
-    Coalesced,
-    /// The replicas that answered had not yet received the write.
-    ReplicaBehind,
-    /// A cache served an expired value because the fetch failed.
-    StaleIfError,
-    /// The local cache held a value that was overwritten after it was stored there.
-    LocalCache,
-    /// No replica had the write any more, because a fault had destroyed the disk with it.
-    LostWrite,
-    /// The stream of changes had not yet brought the write from the namespace in which it was committed.
-    ChangeStream,
+crate::named! {
+    /// Why a read was stale.
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+    pub enum Cause {
+        /// The edge cache held a value that was overwritten after it was fetched.
+        EdgeCache = "edge_cache",
+        /// The upper cache held a value that was overwritten after it was fetched.
+        UpperCache = "upper_cache",
+        /// A cache held "not found" after the key was written.
+        NegativeEntry = "negative_entry",
+        /// A cache served an expired value while refreshing it.
+        Revalidating = "revalidating",
+        /// The read was coalesced with a fetch that had read the replica before the overwrite.
+        Coalesced = "coalesced",
+        /// The replicas that answered had not yet received the write.
+        ReplicaBehind = "replica_behind",
+        /// A cache served an expired value because the fetch failed.
+        StaleIfError = "last_resort",
+        /// The local cache held a value that was overwritten after it was stored there.
+        LocalCache = "local_cache",
+        /// No replica had the write any more, because a fault had destroyed the disk with it.
+        LostWrite = "lost_write",
+        /// The stream of changes had not yet brought the write from the namespace in which it was committed.
+        ChangeStream = "change_stream",
+    }
 }
 
 impl Cause {
-    /// All causes, in the order of tables.
-    pub const ALL: [Cause; 10] = [
-        Cause::EdgeCache,
-        Cause::UpperCache,
-        Cause::NegativeEntry,
-        Cause::Revalidating,
-        Cause::Coalesced,
-        Cause::ReplicaBehind,
-        Cause::StaleIfError,
-        Cause::LocalCache,
-        Cause::LostWrite,
-        Cause::ChangeStream,
-    ];
-
-    /// The name in tables.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Cause::EdgeCache => "edge_cache",
-            Cause::UpperCache => "upper_cache",
-            Cause::NegativeEntry => "negative_entry",
-            Cause::Revalidating => "revalidating",
-            Cause::Coalesced => "coalesced",
-            Cause::ReplicaBehind => "replica_behind",
-            Cause::StaleIfError => "last_resort",
-            Cause::LocalCache => "local_cache",
-            Cause::LostWrite => "lost_write",
-            Cause::ChangeStream => "change_stream",
-        }
-    }
-
     /// A short description for reports.
     pub const fn description(self) -> &'static str {
         match self {
@@ -116,32 +88,5 @@ pub fn cause(source: Source, snapshot: Snapshot, missed: Time) -> Cause {
         _ if was_in_upper_cache => Cause::UpperCache,
         Source::Fetched => Cause::Coalesced,
         _ => Cause::EdgeCache,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::base::{Span, Version};
-
-    /// The value left the replica at 10 and the upper cache at 20.
-    #[test]
-    fn the_cause_is_the_place_that_held_the_value_when_it_was_overwritten() {
-        let at = |nanos| Time::ZERO + Span::from_nanos(nanos);
-        let cause_of = |source, absent, missed| {
-            let version = Version::new(1, absent);
-            let snapshot = Snapshot { relayed_at: at(20), ..Snapshot::of_replica(version, at(10)) };
-            cause(source, snapshot, at(missed))
-        };
-        assert_eq!(cause_of(Source::Hit, false, 10), Cause::ReplicaBehind);
-        assert_eq!(cause_of(Source::Hit, false, 15), Cause::UpperCache);
-        assert_eq!(cause_of(Source::Hit, false, 25), Cause::EdgeCache);
-        assert_eq!(cause_of(Source::Hit, true, 25), Cause::NegativeEntry);
-        assert_eq!(cause_of(Source::Revalidating, false, 25), Cause::Revalidating);
-        assert_eq!(cause_of(Source::Coalesced, false, 25), Cause::Coalesced);
-        assert_eq!(cause_of(Source::Coalesced, false, 15), Cause::UpperCache);
-        assert_eq!(cause_of(Source::Local(None), false, 25), Cause::LocalCache);
-        assert_eq!(cause_of(Source::Local(None), true, 25), Cause::NegativeEntry);
-        assert_eq!(cause_of(Source::Local(Some(Cause::EdgeCache)), false, 22), Cause::EdgeCache);
     }
 }

@@ -1,6 +1,6 @@
 //! Repeats a trial with changes that might make a read fresh. All repetitions use the same random numbers.
 
-use super::changes::{BehindEdge, Candidate, Change, DurationSetting, candidates};
+use super::changes::{BehindEdge, Candidate, Change, DurationSetting, candidates, min_ttl_of_service};
 use super::facts::ReadHistory;
 use super::repeated_fetch::{Fetch, RepeatedFetch};
 use super::{FilesOfAny, TrialContext};
@@ -60,7 +60,6 @@ const MAX_STEPS: u64 = 100;
 const SIXTIETHS: [u64; 8] = [1, 5, 10, 15, 20, 30, 40, 50];
 
 /// The changes to test for one read.
-#[derive(Debug)]
 pub struct ChangePlan {
     candidates: Vec<Candidate>,
     /// The approximate number of trials that the tests run.
@@ -115,20 +114,21 @@ struct ChangeTester<'a> {
 
 impl ChangeTester<'_> {
     /// Tests a change; empty if the changed scenario is invalid.
-    fn test(&self, candidate: &Candidate) -> Vec<TestedChange> {
-        let tested = match candidate {
+    fn test(&self, candidate: &Candidate) -> Option<TestedChange> {
+        match candidate {
             Candidate::Single(change, settings) => {
                 let result = self.test_settings(settings, change.behind_edge());
                 result.map(|result| TestedChange::Single(*change, result))
             }
             Candidate::Duration { setting, path, current } => {
-                let durations = tested_durations(*setting, *current);
+                let mut durations = tested_durations(*setting, *current);
+                let namespace = &self.context.case.namespaces[self.facts.read.namespace.index()];
+                durations.retain(|duration| Some(*duration) >= min_ttl_of_service(namespace));
                 let tested = self.test_durations(path, &durations, setting.behind_edge());
                 (!tested.is_empty()).then_some(TestedChange::Duration(*setting, tested))
             }
             Candidate::OtherLocations => Some(self.other_locations()),
-        };
-        tested.into_iter().collect()
+        }
     }
 
     fn test_settings(&self, settings: &[String], behind_edge: Option<BehindEdge>) -> Option<ChangeResult> {

@@ -8,6 +8,7 @@ pub(crate) mod play;
 pub(crate) mod provenance;
 pub(crate) mod single_case;
 pub(crate) mod sweep;
+mod system_parts;
 pub(crate) mod systems;
 pub(crate) mod traffic_layering;
 pub(crate) mod uncertain;
@@ -287,7 +288,7 @@ pub(crate) fn check_size(document: &Document, cases: &[Case], limit: u64) -> Res
     let place = document.get("horizon").map_or(0..0, |horizon| horizon.span.clone());
     let help = "shorten the horizon, reduce trials, rates or isolated writes, or raise the limit: [limits] operations \
                 = …";
-    Err(Diagnostic::new(message, place, "").with_help(help))
+    Err(Diagnostic::at(message, place, help))
 }
 
 fn with_point_label(errors: Diagnostics, label: &str) -> Diagnostics {

@@ -1,16 +1,11 @@
 //! Requests whose coordinator is down or has been replaced.
 
-use crate::event::{Event, ExchangeId, Requester};
+use crate::World;
+use crate::event::{ExchangeId, Requester};
 use crate::namespace::NamespaceState;
 use crate::replica::exchange::RunningExchange;
-use crate::requests::SentValue;
-use crate::trace::Payload;
-use crate::trial::streams::Purpose;
-use crate::{World, priority};
 use edgelag_core::base::{Failure, LocationIx, NamespaceIx};
 use edgelag_core::model::cache::Snapshot;
-use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{Exchange, ExchangeKind};
 
 impl World<'_> {
     /// Parks a request whose coordinator is down, or is a leader whose lease has expired.
@@ -35,28 +30,6 @@ impl World<'_> {
                 false => self.send_to_coordinator(id),
             }
         }
-    }
-
-    /// Forwards a request from its former coordinator to the new one.
-    pub(crate) fn forward(&mut self, id: ExchangeId, to: LocationIx) {
-        let running = &mut self.exchanges[id];
-        let RunningExchange { exchange: Exchange { coordinator, kind, .. }, rng_stream, .. } = *running;
-        running.exchange.coordinator = to;
-        let subject = (running.namespace, running.exchange.key, rng_stream);
-        let stream = Purpose::CoordinatorUp.of(Purpose::Rerouted.of(rng_stream));
-        let value = SentValue { namespace: subject.0, key: subject.1, is_absent: running.put.absent };
-        let mut delay = self.context.message_delay(subject.0, Leg::Request, (coordinator, to), stream);
-        if kind == ExchangeKind::Write {
-            delay = delay.and_then(|delay| {
-                self.stations.add_transfer((&self.context, &self.namespaces), (coordinator, to), delay, value)
-            });
-        }
-        let Ok(delay) = delay else {
-            return self.drop_request(id, subject, (coordinator, to));
-        };
-        self.exchanges[id].pending += 1;
-        self.context.note_sent(subject, (coordinator, to), delay, Payload::ToCoordinator);
-        self.after(delay, priority::of(kind), Event::RequestAtCoordinator(id));
     }
 
     /// Fails all operations that wait at a site for a response of the replicas.

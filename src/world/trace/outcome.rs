@@ -1,16 +1,12 @@
 //! The trace of a key, and the result of a single operation.
 
 use crate::trace::{RequestTrace, Step, StepKind};
-use edgelag_core::base::{Failure, KeyId, NamespaceIx, Time, Version};
+use edgelag_core::base::{Failure, Time, Version};
 use edgelag_core::truth::Verdict;
 
 /// Everything that happened to one key in a trial.
 #[derive(Clone, Debug)]
 pub struct Trace {
-    /// The namespace of the key.
-    pub namespace: NamespaceIx,
-    /// The key.
-    pub key: KeyId,
     /// The steps in order of time.
     pub steps: Vec<Step>,
 }

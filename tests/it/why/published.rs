@@ -269,7 +269,9 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize, rerun: 
 #[test]
 #[ignore = "release: 8 s"]
 fn user_preferences() {
-    assert_explanations_hold(&text("user-preferences"), &["horizon=9min"], 1, &|_| true);
+    // Without the limits of the service, all changes are tested.
+    let settings = ["horizon=9min", "namespace.kv.limits=off"];
+    assert_explanations_hold(&text("user-preferences"), &settings, 1, &|_| true);
 }
 
 /// Cases with R + W > 3 have no stale reads. The other three do, the one with R = 1 and W = 2 for two in a thousand
@@ -287,5 +289,5 @@ fn quorum_n_r_w() {
 fn policies_side_by_side() {
     let some = ["alibaba-esa", "tao", "turso-embedded", "corrosion", "cosmos-session"];
     let settings = ["warmup=190s", "horizon=255s"];
-    assert_explanations_hold(&text("policies-side-by-side"), &settings, 10, &|case| some.contains(&case));
+    assert_explanations_hold(&text("policies-side-by-side"), &settings, 11, &|case| some.contains(&case));
 }

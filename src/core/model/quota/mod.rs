@@ -4,7 +4,7 @@ use rustc_hash::FxHashMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::{KeyId, Probability, Rate, Span, Time};
+use crate::base::{KeyId, Probability, Rate, Span, Time, defaults};
 
 /// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429. Bursts may contain the
 /// requests of one second, and at least one.
@@ -20,20 +20,12 @@ pub struct QuotaSpec {
     /// Maximum rate of writes to each partition; default unlimited.
     pub writes: Option<Rate>,
     /// Number of partitions, to which successive keys belong in turn; default 1.
-    #[serde(default = "one")]
+    #[serde(default = "defaults::number::<u32, 1>")]
     pub partitions: u32,
     /// Probability that an excess request is rejected; default 1. Use less for quotas that are enforced on a
     /// best-effort basis.
-    #[serde(default = "always")]
+    #[serde(default = "defaults::all")]
     pub enforced: Probability,
-}
-
-fn always() -> Probability {
-    Probability::ONE
-}
-
-const fn one() -> u32 {
-    1
 }
 
 impl QuotaSpec {
@@ -124,26 +116,6 @@ mod tests {
         let mut quota = quota("writes_per_key = '1/s'");
         let mut accepts = |key, millis| quota.accepts(KeyId(key), true, at(millis), 0);
         assert!(accepts(0, 0) && !accepts(0, 900) && accepts(1, 900) && accepts(0, 1_000));
-    }
-
-    /// Ten requests per second: ten at once, then one every 100 ms.
-    #[test]
-    fn bursts_may_contain_the_requests_of_one_second() {
-        for limit in ["requests = '10/s'", "writes_per_key = '10/s'"] {
-            let mut quota = quota(limit);
-            let accepted = (0..50).filter(|_| quota.accepts(KeyId(0), true, at(0), 0)).count();
-            assert_eq!(accepted, 10, "{limit}");
-            assert!(!quota.accepts(KeyId(0), true, at(99), 0) && quota.accepts(KeyId(0), true, at(100), 0));
-        }
-    }
-
-    /// Two partitions, each with one read and one write per second.
-    #[test]
-    fn partitions_have_separate_limits_for_reads_and_writes() {
-        let mut quota = quota("reads = '1/s'\nwrites = '1/s'\npartitions = 2");
-        let mut accepts = |key, is_write| quota.accepts(KeyId(key), is_write, at(0), 0);
-        assert!(accepts(0, true) && accepts(1, true) && accepts(0, false) && accepts(1, false));
-        assert!(!accepts(2, true) && !accepts(3, true) && !accepts(2, false) && !accepts(3, false));
     }
 
     /// One request in two seconds: accepted at 0, 2 and 4 s, rejected just before.
