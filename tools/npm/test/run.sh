@@ -16,8 +16,9 @@ mkdir "$folder/project"
 awk '/^```js/ { inside = 1; next } inside && /^```/ { exit } inside' ../../docs/src/how-to/test-a-worker.md >"$folder/project/theme.test.js"
 cd "$folder/project"
 unset EDGELAG_BINARY EDGELAG_URL
-# Without --prefix, npm would use a project in a folder above, if there is one.
-npm install -D --prefix . --prefer-offline --no-audit --no-fund ../packages/*.tgz vitest@4.1.12
+# Without --prefix, npm would use a project in a folder above, if there is one. --legacy-peer-deps saves the look-up of
+# Vitest's many optional peers.
+npm install -D --prefix . --legacy-peer-deps --prefer-offline --no-audit --no-fund ../packages/*.tgz vitest@4.1.12
 NO_COLOR=1 npx vitest run 2>&1 | tee output || true
 for expected in "1 failed" "expected 'light' to be 'dark'" 'Stale read of "theme" in NRT' "Durable Object"; do
   grep -qF "$expected" output || { echo "the output lacks: $expected"; exit 1; }
