@@ -1,0 +1,6 @@
+import { cloudflareTest } from "@cloudflare/vitest-plugin";
+import { defineConfig } from "vitest/config";
+
+export default defineConfig(({ mode }) => ({
+  plugins: [cloudflareTest({ wrangler: { configPath: mode === "mended" ? "wrangler.mended.toml" : "wrangler.toml" } })],
+}));

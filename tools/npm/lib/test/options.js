@@ -1,0 +1,53 @@
+// The arguments of `edgelag test`.
+import { parseArgs } from "node:util";
+
+export const HELP = `Run your test suite on many schedules of stale reads, and explain the first failure
+
+Usage: edgelag test [OPTIONS] -- <COMMAND>...
+
+The KV bindings of the suite must use the plugin of edgelag.
+
+Options:
+      --schedules <N>      Try the seeds from 1 to N [default: 20]
+      --seed <N>           Try only this seed
+      --time-limit <TIME>  Start no further schedule after this time, such as 90s or 5min
+      --scenario <FILE>    The store: a scenario file or preset:NAME [default: Workers KV]
+      --out <DIR>          Folder for the diagram of a failure [default: .]
+  -h, --help               Print help
+
+Exit codes: 0 passed; 1 stale reads make the suite fail; 2 wrong arguments, or the suite fails without stale reads;
+3 a failure does not repeat or has another cause
+
+Example:
+  edgelag test -- npm test`;
+
+/** Returns `{ help }` or `{ command, seeds, timeLimit, scenario, out }`, with the time in seconds. Throws if invalid. */
+export function parseOptions(argv) {
+  const end = argv.includes("--") ? argv.indexOf("--") : argv.length;
+  const texts = ["schedules", "seed", "time-limit", "scenario", "out"].map((name) => [name, { type: "string" }]);
+  const options = { ...Object.fromEntries(texts), help: { type: "boolean", short: "h" } };
+  const { values, positionals } = parseArgs({ args: argv.slice(0, end), options, allowPositionals: true });
+  if (values.help) return { help: true };
+  const command = argv.slice(end + 1);
+  if (command.length === 0 || positionals.length > 0) {
+    throw new Error("write the command of your suite after `--`, for example: edgelag test -- npm test");
+  }
+  if (values.seed !== undefined && values.schedules !== undefined) throw new Error("use either --seed or --schedules");
+  const seeds =
+    values.seed === undefined
+      ? Array.from({ length: integer("--schedules", values.schedules ?? "20") }, (_, at) => at + 1)
+      : [integer("--seed", values.seed)];
+  return { command, seeds, timeLimit: seconds(values["time-limit"]), scenario: values.scenario, out: values.out ?? "." };
+}
+
+function integer(name, text) {
+  if (!/^[1-9]\d{0,5}$/.test(text)) throw new Error(`${name} needs a whole number from 1 to 999999, not "${text}"`);
+  return Number(text);
+}
+
+function seconds(text) {
+  if (text === undefined) return Infinity;
+  const [, number, unit] = /^(\d+(?:\.\d+)?)(s|min|h)$/.exec(text) ?? [];
+  if (!unit) throw new Error(`--time-limit needs a time such as 90s, 5min or 1h, not "${text}"`);
+  return number * { s: 1, min: 60, h: 3600 }[unit];
+}

@@ -1,0 +1,35 @@
+// A suite for the tests of `edgelag test`: the example application on Node.js, with a KV binding that needs no wrangler.
+// `node --test` may run this file too; without the argument it does nothing.
+import assert from "node:assert/strict";
+import { createApp } from "../examples/sessions/src/app.js";
+
+function binding(namespace) {
+  const send = async (method, key, body) => {
+    const headers = { "EL-Location": "Paris", "EL-Namespace": namespace };
+    const answer = await fetch(`${process.env.EDGELAG_URL}/${encodeURIComponent(key)}`, { method, headers, body });
+    assert.ok([200, 404].includes(answer.status), answer.statusText);
+    return answer.ok ? answer.text() : null;
+  };
+  return { get: (key) => send("GET", key), put: (key, value) => send("PUT", key, value), delete: (key) => send("DELETE", key) };
+}
+
+async function suite(sessions) {
+  const app = createApp(() => sessions);
+  const call = (method, path, { token, body } = {}) => {
+    const request = new Request(`http://localhost${path}`, { method, body, headers: { Authorization: `Bearer ${token}` } });
+    return app.fetch(request, { NOTICES: binding("NOTICES") });
+  };
+  // Stale reads that do no harm.
+  for (const body of ["one", "two", "three", "four"]) {
+    await call("PUT", "/notice", { body });
+    await call("GET", "/notice");
+  }
+  const { token } = await (await call("POST", "/sign-in", { body: "ada" })).json();
+  await call("GET", "/account", { token });
+  await call("POST", "/sign-out", { token });
+  assert.equal((await call("GET", "/account", { token })).status, 401, "the session outlives its sign-out");
+}
+
+const variant = process.argv[2];
+if (variant === "kv") await suite(binding("SESSIONS"));
+if (variant === "mended") await suite(Object.assign(new Map(), { put: Map.prototype.set }));

@@ -1,0 +1,81 @@
+// `edgelag test` as a whole, with the real server. Needs EDGELAG_BINARY.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { after, test } from "node:test";
+import { fileURLToPath } from "node:url";
+
+const path = (name) => fileURLToPath(new URL(name, import.meta.url));
+const cwd = mkdtempSync(join(tmpdir(), "edgelag-schedules-"));
+after(() => rmSync(cwd, { recursive: true }));
+
+const suite = (variant) => ["--", process.execPath, path("schedules-suite.js"), variant];
+const script = (code) => ["--", process.execPath, "-e", code];
+const start = (args) => spawn(process.execPath, [path("../bin/edgelag.js"), "test", ...args], { cwd });
+
+async function edgelagTest(...args) {
+  const child = start(args);
+  const [out, progress, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, "exit")]);
+  return { out, progress, code };
+}
+
+// The expected read is the bug that was planted in examples/sessions/src/worker.js.
+test("the session that outlives its sign-out is found, shrunk, drawn and repeated", async () => {
+  const found = await edgelagTest(...suite("kv"));
+  assert.equal(found.code, 1, found.progress);
+  assert.match(found.progress, /FAILED, [2-9] stale reads/, "there is something to shrink");
+  assert.match(found.out, /the session outlives its sign-out[^]*One stale read makes the suite fail/);
+  assert.match(found.out, /SESSIONS: get "session:\S+" at \w+\n {2}returned: ada\n {2}current: {2}not found/);
+  const [, seed] = /Repeat it: npx edgelag test --seed (\d+) --/.exec(found.out);
+  assert.match(readFileSync(join(cwd, `edgelag-seed-${seed}.svg`), "utf8"), /<svg[^]*<\/svg>/);
+
+  const repeated = await edgelagTest("--seed", seed, ...suite("kv"));
+  const withoutToken = ({ out }) => out.replaceAll(/session(:|%3A)[\w-]+/g, "");
+  assert.equal(withoutToken(repeated), withoutToken(found));
+});
+
+test("the mended application passes, although it gets stale values", async () => {
+  const { code, out } = await edgelagTest("--schedules", "3", ...suite("mended"));
+  assert.equal(code, 0);
+  assert.match(out, /passed on 3 schedules with [1-9]\d* stale reads/);
+});
+
+test("the time limit ends the search after a schedule", async () => {
+  assert.match((await edgelagTest("--time-limit", "0s", ...suite("mended"))).out, /passed on 1 schedule /);
+});
+
+// The codes are those of `edgelag test --help`.
+test("wrong arguments and the suite's own failures have the code 2", async () => {
+  const cases = [
+    [["npm", "test"], /after `--`/],
+    [["--seed", "x", "--", "npm"], /--seed needs a whole number/],
+    [["--time-limit", "5", "--", "npm"], /--time-limit needs a time/],
+    [["--scenario", "missing.toml", "--", "npm"], /missing\.toml/],
+    [["--", "edgelag-no-such-program"], /edgelag-no-such-program/],
+    [script("console.log('own bug'); process.exit(1)"), /own bug[^]*fails without stale reads/],
+    [script(""), /no KV binding reached edgelag/],
+  ];
+  for (const [args, message] of cases) {
+    const { code, out, progress } = await edgelagTest(...args);
+    assert.match(out + progress, message);
+    assert.equal(code, 2);
+  }
+});
+
+test("Ctrl-C ends the children of the suite", { skip: process.platform === "win32" }, async () => {
+  const server = createServer();
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  // The connection stays open for as long as the grandchild lives.
+  const grandchild = `require("net").connect(${server.address().port}, "127.0.0.1")`;
+  const child = start(script(`require("child_process").spawn(process.execPath, ["-e", ${JSON.stringify(grandchild)}])`));
+  const [connection] = await once(server, "connection");
+  server.close();
+  child.kill("SIGINT");
+  const [[code]] = await Promise.all([once(child, "exit"), once(connection.resume(), "close")]);
+  assert.equal(code, 130);
+});
