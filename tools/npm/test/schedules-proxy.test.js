@@ -20,7 +20,8 @@ function run(options, steps) {
 async function rounds(call) {
   const seen = [];
   for (let round = 0; round < 8; round++) {
-    for (const key of ["a", "b%2F%C3%BC", `new${round}`]) assert.equal((await call("PUT", `/${key}`, `${round}`)).status, 200);
+    for (const key of ["a", "b%2F%C3%BC", `new${round}`])
+      assert.equal((await call("PUT", `/${key}`, `${round}`)).status, 200);
     const bulk = JSON.parse((await call("POST", "/bulk/get", JSON.stringify({ keys: ["a", "b/ü"] }))).text);
     const list = JSON.parse((await call("GET", "/?prefix=new")).text);
     seen.push([(await call("GET", "/a")).text, bulk.a, bulk["b/ü"], `${list.keys.length - 1}`]);
@@ -29,14 +30,17 @@ async function rounds(call) {
 }
 
 /** A current answer is the number of its round. */
-const wrongAnswers = ({ seen }) => seen.flatMap((answers, round) => answers.filter((answer) => answer !== `${round}`)).length;
+const wrongAnswers = ({ seen }) =>
+  seen.flatMap((answers, round) => answers.filter((answer) => answer !== `${round}`)).length;
 
 test("gets, bulk gets and lists are stale only where that is allowed", async () => {
   const all = await run({}, rounds);
   assert.equal(wrongAnswers(all), all.staleReads.length);
   assert.equal(wrongAnswers(await run({ allowed: [] }, rounds)), 0);
   for (const kind of ["get", "bulk get", "list"]) {
-    const { id } = all.staleReads.findLast((read) => read.kind === kind);
+    // Of a bulk get with two stale values, only one must remain.
+    const isWanted = (read, at, reads) => read.kind === kind && (kind !== "bulk get" || reads[at - 1]?.kind === kind);
+    const { id } = all.staleReads.findLast(isWanted);
     const one = await run({ allowed: [id], explain: true }, rounds);
     assert.equal(wrongAnswers(one), 1, kind);
     if (kind !== "list") assert.match(one.staleReads[0].explanation.diagram, /<svg/);
@@ -56,7 +60,11 @@ test("current values have metadata, expire, and end with a reset; errors keep th
     await call("POST", "/edgelag/reset");
     assert.equal((await call("GET", "/lasting")).status, 404);
     assert.match((await call("PUT", "/a?expiration_ttl=5")).reason, /must be at least 60/);
-    for (const [method, path] of [["GET", "/%ff"], ["POST", "/bulk/get"], ["GET", "/?key_count_limit=0"]]) {
+    for (const [method, path] of [
+      ["GET", "/%ff"],
+      ["POST", "/bulk/get"],
+      ["GET", "/?key_count_limit=0"],
+    ]) {
       assert.equal((await call(method, path)).status, 400, path);
     }
     await call("GET", "/a/b");
@@ -74,7 +82,11 @@ test("a test with its own session keeps its cities and its stale values", () =>
 
 test("requests of other sites are refused before they change anything", async () => {
   const { operations } = await run({}, async (call) => {
-    for (const headers of [{ host: "evil.example" }, { origin: "http://evil.example" }, { "sec-fetch-site": "cross-site" }]) {
+    for (const headers of [
+      { host: "evil.example" },
+      { origin: "http://evil.example" },
+      { "sec-fetch-site": "cross-site" },
+    ]) {
       assert.equal((await call("PUT", "/a", "x", headers)).status, 403);
     }
   });

@@ -9,7 +9,11 @@ import { shrink } from "../lib/test/shrink.js";
 const IDS = Array.from({ length: 32 }, (_, at) => at);
 
 test("decisions depend neither on the order of other keys nor on random names", () => {
-  const known = [["kv", "a"], ["kv", "b"], ["kv", "session:first"]];
+  const known = [
+    ["kv", "a"],
+    ["kv", "b"],
+    ["kv", "session:first"],
+  ];
   const decisions = (seed, keys, wanted) => {
     const schedule = new Schedule(seed, ["CDG", "NRT", "SYD", "GRU"], known);
     return keys.map((key) => schedule.next("kv", key)).filter((_, at) => keys[at] === wanted);
@@ -33,9 +37,17 @@ test("shrinking finds exactly the reads that a failure needs, within its limit",
 });
 
 test("a failure that does not repeat, or needs no stale read, is no finding", async () => {
-  for (const [fails, message] of [[(run) => run === 1, /passed when it ran again/], [(run) => run > 0, /also without stale/]]) {
+  for (const [fails, message] of [
+    [(run) => run === 1, /passed when it ran again/],
+    [(run) => run > 0, /also without stale/],
+  ]) {
     let runs = 0;
-    const run = ({ allowed = IDS }) => ({ failed: fails(runs++), operations: 1, output: "", staleReads: allowed.map((id) => ({ id })) });
+    const run = ({ allowed = IDS }) => ({
+      failed: fails(runs++),
+      operations: 1,
+      output: "",
+      staleReads: allowed.map((id) => ({ id })),
+    });
     const { code, lines } = report(await search({ run, seeds: [1, 2], hasTime: () => true, progress() {} }), {});
     assert.equal(code, 3);
     assert.match(lines.join("\n"), message);

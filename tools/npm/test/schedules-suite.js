@@ -10,17 +10,25 @@ function binding(namespace) {
     assert.ok([200, 404].includes(answer.status), answer.statusText);
     return answer.ok ? answer.text() : null;
   };
-  return { get: (key) => send("GET", key), put: (key, value) => send("PUT", key, value), delete: (key) => send("DELETE", key) };
+  return {
+    get: (key) => send("GET", key),
+    put: (key, value) => send("PUT", key, value),
+    delete: (key) => send("DELETE", key),
+  };
 }
 
 async function suite(sessions) {
   const app = createApp(() => sessions);
   const call = (method, path, { token, body } = {}) => {
-    const request = new Request(`http://localhost${path}`, { method, body, headers: { Authorization: `Bearer ${token}` } });
+    const request = new Request(`http://localhost${path}`, {
+      method,
+      body,
+      headers: { Authorization: `Bearer ${token}` },
+    });
     return app.fetch(request, { NOTICES: binding("NOTICES") });
   };
   // Stale reads that do no harm.
-  for (const body of ["one", "two", "three", "four"]) {
+  for (const body of "abcdefghij") {
     await call("PUT", "/notice", { body });
     await call("GET", "/notice");
   }

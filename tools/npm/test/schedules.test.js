@@ -28,7 +28,7 @@ async function edgelagTest(...args) {
 test("the session that outlives its sign-out is found, shrunk, drawn and repeated", async () => {
   const found = await edgelagTest(...suite("kv"));
   assert.equal(found.code, 1, found.progress);
-  assert.match(found.progress, /FAILED, [2-9] stale reads/, "there is something to shrink");
+  assert.match(found.progress, /FAILED, ([2-9]|\d\d) stale reads/, "there is something to shrink");
   assert.match(found.out, /the session outlives its sign-out[^]*One stale read makes the suite fail/);
   assert.match(found.out, /SESSIONS: get "session:\S+" at \w+\n {2}returned: ada\n {2}current: {2}not found/);
   const [, seed] = /Repeat it: npx edgelag test --seed (\d+) --/.exec(found.out);
@@ -72,7 +72,9 @@ test("Ctrl-C ends the children of the suite", { skip: process.platform === "win3
   await once(server.listen(0, "127.0.0.1"), "listening");
   // The connection stays open for as long as the grandchild lives.
   const grandchild = `require("net").connect(${server.address().port}, "127.0.0.1")`;
-  const child = start(script(`require("child_process").spawn(process.execPath, ["-e", ${JSON.stringify(grandchild)}])`));
+  const child = start(
+    script(`require("child_process").spawn(process.execPath, ["-e", ${JSON.stringify(grandchild)}])`),
+  );
   const [connection] = await once(server, "connection");
   server.close();
   child.kill("SIGINT");

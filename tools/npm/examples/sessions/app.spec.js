@@ -3,7 +3,11 @@ import { SELF } from "cloudflare:test";
 import { expect, it } from "vitest";
 
 const call = (method, path, { token, body } = {}) =>
-  SELF.fetch(`https://example.com${path}`, { method, body, headers: token ? { Authorization: `Bearer ${token}` } : {} });
+  SELF.fetch(`https://example.com${path}`, {
+    method,
+    body,
+    headers: token ? { Authorization: `Bearer ${token}` } : {},
+  });
 
 it("shows a notice that was published", async () => {
   const published = ["Welcome"];

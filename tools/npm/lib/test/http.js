@@ -12,7 +12,9 @@ export function send(url, { method = "GET", path, headers = {}, body = Buffer.al
       const head = { status: answer.statusCode, reason: answer.statusMessage, headers: answer.headers };
       buffer(answer).then((body) => resolve({ ...head, body }), reject);
     };
-    request(url, { method, path, headers: withLength(headers, body), agent }, receive).on("error", reject).end(body);
+    request(url, { method, path, headers: withLength(headers, body), agent }, receive)
+      .on("error", reject)
+      .end(body);
   });
 }
 

@@ -45,7 +45,8 @@ async function test({ command, seeds, timeLimit, scenario, out }, signal) {
   });
   console.error();
   const store = scenario ? ["--scenario", scenario] : [];
-  const repeat = (seed) => ["npx", "edgelag", "test", "--seed", `${seed}`, ...store, "--", ...command].map(quote).join(" ");
+  const repeat = (seed) =>
+    ["npx", "edgelag", "test", "--seed", `${seed}`, ...store, "--", ...command].map(quote).join(" ");
   return report(result, { folder: out, repeat });
 }
 

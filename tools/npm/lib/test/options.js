@@ -11,7 +11,7 @@ Options:
       --schedules <N>      Try the seeds from 1 to N [default: 20]
       --seed <N>           Try only this seed
       --time-limit <TIME>  Start no further schedule after this time, such as 90s or 5min
-      --scenario <FILE>    The store: a scenario file or preset:NAME [default: Workers KV]
+      --scenario <FILE>    The store: a scenario file or preset:NAME [default: preset:workers-kv]
       --out <DIR>          Folder for the diagram of a failure [default: .]
   -h, --help               Print help
 
@@ -37,7 +37,13 @@ export function parseOptions(argv) {
     values.seed === undefined
       ? Array.from({ length: integer("--schedules", values.schedules ?? "20") }, (_, at) => at + 1)
       : [integer("--seed", values.seed)];
-  return { command, seeds, timeLimit: seconds(values["time-limit"]), scenario: values.scenario, out: values.out ?? "." };
+  return {
+    command,
+    seeds,
+    timeLimit: seconds(values["time-limit"]),
+    scenario: values.scenario,
+    out: values.out ?? ".",
+  };
 }
 
 function integer(name, text) {

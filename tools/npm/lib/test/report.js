@@ -1,6 +1,7 @@
 // The result of a search as text, pictures and an exit code.
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
 import { count } from "./search.js";
 
 /** The number of lines that are shown of the suite's output, and of stale reads. */
@@ -36,7 +37,7 @@ export function report(result, { folder, repeat }) {
 }
 
 function outputOf({ output }) {
-  const lines = output.trim().split("\n").slice(-OUTPUT_LINES);
+  const lines = stripVTControlCharacters(output).trim().split("\n").slice(-OUTPUT_LINES);
   return ["The output of the suite ends with:", ...lines.map((line) => `  | ${line}`.trimEnd()), ""];
 }
 
@@ -55,7 +56,8 @@ function readLines({ kind, namespace, key, city, got, expected, explanation }, f
     `  returned: ${got}`,
     `  current:  ${expected}`,
   ];
-  if (kind === "list") return [...lines, "", "A location keeps a list in its cache, and a replica can miss new writes."];
+  if (kind === "list")
+    return [...lines, "", "A location keeps a list in its cache, and a replica can miss new writes."];
   if (!explanation) return lines;
   if (explanation.error) return [...lines, "", `No explanation: ${explanation.error}`];
   const { verdict, events, advice, diagram } = explanation;

@@ -6,9 +6,11 @@ import { startProxy } from "./proxy.js";
 import { Schedule } from "./schedule.js";
 import { Stores } from "./stores.js";
 
+/** Its 16 large cities are enough, because the schedule replaces the locations of the bindings. */
+const WORKERS_KV = "preset:workers-kv";
 const CURRENT = fileURLToPath(new URL("current.toml", import.meta.url));
 /** A run with more stale reads is not explained: nobody would read it all. */
-export const EXPLAINED = 3;
+const EXPLAINED = 3;
 
 /**
  * Calls `suite(url)`, which resolves to `{ failed }`, with stores on the schedule of `seed`. Only the reads whose ids
@@ -21,7 +23,7 @@ export async function runSchedule(suite, { scenario, seed, known, allowed, expla
   let proxy, plain;
   try {
     const [lagging, current] = await Promise.all([
-      start({ scenario, args: [...FOR_TESTS, "--seed", String(seed)] }),
+      start({ scenario: scenario ?? WORKERS_KV, args: [...FOR_TESTS, "--seed", String(seed)] }),
       start({ scenario: CURRENT, args: FOR_TESTS }),
     ]);
     const locations = (await new Store(lagging.url, "").control("GET", "map")).map((entry) => entry.location);

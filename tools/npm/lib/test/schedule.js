@@ -29,9 +29,10 @@ export class Schedule {
     this.#known = new Set(known.map((key) => JSON.stringify(key)));
     this.#knownPrefixes = new Set(known.map(([space, key]) => JSON.stringify([space, prefixOf(key)])));
     this.cities = locations.toSorted((a, b) => this.#draw("city", a) - this.#draw("city", b)).slice(0, CITIES);
-    // Some bugs need users who stay, others users who move; some need full caches, others empty ones.
-    this.moving = 0.2 + 0.6 * this.#draw("moving");
-    this.warming = this.#draw("warming");
+    // Some bugs need users who stay, others users who move; some need full caches, which are more likely here, others
+    // empty ones.
+    this.moving = 0.3 + 0.6 * this.#draw("moving");
+    this.warming = Math.sqrt(this.#draw("warming"));
   }
 
   /**
@@ -67,6 +68,12 @@ export class Schedule {
 
   /** A number from 0 to below 1. */
   #draw(...decision) {
-    return createHash("sha256").update(JSON.stringify([this.#seed, ...decision])).digest().readUInt32BE() / 2 ** 32;
+    return (
+      createHash("sha256")
+        .update(JSON.stringify([this.#seed, ...decision]))
+        .digest()
+        .readUInt32BE() /
+      2 ** 32
+    );
   }
 }

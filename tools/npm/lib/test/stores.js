@@ -38,12 +38,14 @@ export class Stores {
       return this.#lagging.send(request);
     }
     const operation = request.path.startsWith("/edgelag/") ? undefined : operationOf(request);
-    if (!operation) return this.#lagging.send(request);
+    if (!operation) return this.#lagging.send(request, this.#options.schedule.cities[0]);
     this.operations++;
     const space = operation.kind === "list" ? `list of ${operation.namespace}` : operation.namespace;
     const steps = operation.keys.map((key) => this.#options.schedule.next(space, key));
     if (this.#options.pauses) await this.#lagging.advance(steps[0].pause);
-    return operation.kind === "write" ? this.#write(request, operation, steps[0]) : this.#read(request, operation, steps);
+    return operation.kind === "write"
+      ? this.#write(request, operation, steps[0])
+      : this.#read(request, operation, steps);
   }
 
   /** Continues in new sessions, so that the old ones can still explain their reads. */
@@ -86,7 +88,12 @@ export class Stores {
       return { id: steps[at].id, kind, namespace, key, city: steps[0].city, got, expected };
     });
     for (const read of reads) this.staleReads.push({ ...read, why: await this.#explainer(read, lagging) });
-    return combine(operation, lagging, current, reads.map((read) => read.key));
+    return combine(
+      operation,
+      lagging,
+      current,
+      reads.map((read) => read.key),
+    );
   }
 
   /** A function that asks the server why a read was stale. The server does not explain lists. */
