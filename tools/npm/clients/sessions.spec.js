@@ -1,0 +1,37 @@
+import * as reactRouter from "@react-router/cloudflare";
+import * as remix from "@remix-run/cloudflare";
+import { describe, expect, it } from "vitest";
+import { advance, paris, tokyo } from "./store.js";
+
+describe.each([
+  ["React Router", reactRouter],
+  ["Remix", remix],
+])("%s", (_, { createWorkersKVSessionStorage }) => {
+  const at = (kv) => createWorkersKVSessionStorage({ kv, cookie: { name: "id", secrets: ["secret"], maxAge: 600 } });
+  const userAt = async (kv, cookie) => (await at(kv).getSession(cookie)).get("user");
+
+  async function logIn() {
+    const session = await at(paris).getSession();
+    session.set("user", "ada");
+    return (await at(paris).commitSession(session)).split(";")[0];
+  }
+
+  it("logs in after the clock was advanced, until the session expires", async () => {
+    await advance(3600);
+    const cookie = await logIn();
+    await advance(590);
+    expect(await userAt(paris, cookie)).toBe("ada");
+    await advance(20);
+    expect(await userAt(paris, cookie)).toBeUndefined();
+  });
+
+  it("accepts a session in another city after its end", async () => {
+    const cookie = await logIn();
+    await advance(61);
+    await userAt(tokyo, cookie);
+    await at(paris).destroySession(await at(paris).getSession(cookie));
+    expect(await userAt(tokyo, cookie)).toBe("ada");
+    await advance(61);
+    expect(await userAt(tokyo, cookie)).toBeUndefined();
+  });
+});
