@@ -119,7 +119,8 @@ impl Folders {
             .filter(|name| !["plan.toml", "secret", "results", "shares", "merged"].contains(&name.as_str()))
             .collect();
         match output.status.code() {
-            None | Some(5..) => Some(format!("{}: {told}", output.status)),
+            // 5: `merge` has left out damaged trials, and says so.
+            None | Some(6..) => Some(format!("{}: {told}", output.status)),
             _ if !top.is_empty() => Some(format!("it wrote {}", top.join(", "))),
             _ if fs::read(self.root.join("secret")).is_ok_and(|is| is == OUTSIDE.as_bytes()) => None,
             _ => Some("it changed a file outside".to_owned()),

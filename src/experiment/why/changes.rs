@@ -218,6 +218,12 @@ fn change_stream_changes(context: &TrialContext, path: &str) -> Vec<Candidate> {
     shorter.into_iter().chain(at_once).collect()
 }
 
+/// Whether rows of a trace have TTLs. They replace those of the scenario, so a test of the latter would change nothing.
+fn reads_set_ttls(context: &TrialContext, facts: &ReadHistory) -> bool {
+    let clients = context.case.trace_clients().filter(|clients| clients.namespace == facts.read.namespace);
+    clients.filter_map(|clients| clients.trace.as_ref()).any(|trace| trace.counts.with_ttl > 0)
+}
+
 fn cache_changes(
     context: &TrialContext,
     namespace: &Namespace,
@@ -236,11 +242,7 @@ fn cache_changes(
         path: format!("{cache}.local.ttl"),
         current: local.ttl,
     }));
-    // A TTL in a row of a trace replaces that of the scenario, so a test of the latter would change nothing.
-    let clients = context.case.trace_clients().filter(|clients| clients.namespace == facts.read.namespace);
-    let reads_set_ttls =
-        clients.filter_map(|clients| clients.trace.as_ref()).any(|trace| trace.counts.with_ttl > 0);
-    for &(name, rules) in &tiers {
+    for &(name, rules) in tiers.iter().filter(|_| !reads_set_ttls(context, facts)) {
         let (ttl, negative) = match name {
             "edge" => (DurationSetting::EdgeTtl, Some(DurationSetting::EdgeNegativeTtl)),
             _ => (DurationSetting::UpperTtl, None),
@@ -249,7 +251,7 @@ fn cache_changes(
             let path = format!("{cache}.{name}.{key}");
             all.push(Candidate::Duration { setting, path, current });
         };
-        if !reads_set_ttls && (ttl == DurationSetting::EdgeTtl || facts.value_path.upper.is_some()) {
+        if ttl == DurationSetting::EdgeTtl || facts.value_path.upper.is_some() {
             add_duration(ttl, "ttl", rules.ttl.mean);
         }
         let is_negative = facts.cause == Cause::NegativeEntry;

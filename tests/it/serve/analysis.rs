@@ -83,6 +83,6 @@ fn a_read_is_explained_with_its_own_key_and_without_useless_tests() {
     server.advance(200.0);
     server.get("NRT", "user:1");
     let why = json(&server.request("GET", "/edgelag/why?id=3").send().unwrap());
-    assert!(why["heading"].as_str().unwrap().contains("key user:1 "), "{why}");
+    assert!(why["heading"].as_str().unwrap().contains("key user:1:"), "{why}");
     assert!(!why["changes"].to_string().contains("TTL"), "{}", why["changes"]);
 }
