@@ -1,13 +1,13 @@
 //! `edgelag export`.
 
-use std::io::{BufWriter, ErrorKind, Write};
+use std::io::{BufWriter, Write};
 use std::path::Path;
 
 use super::args::{HistoryArgs, HistoryFormat, TrialArgs, WriteEndArg};
 use super::calibrate::contents;
 use super::failure::CliError;
 use super::folder::write_named;
-use super::output::{display_path, pluralize};
+use super::output::{display_path, pluralize, printed};
 use super::source::{self, Loaded};
 use edgelag_core::base::format_memory;
 use edgelag_core::case::Case;
@@ -19,6 +19,9 @@ use edgelag_world::{History as Trial, record_trial};
 
 /// Runs one trial and writes all its operations.
 pub(super) fn history(args: &HistoryArgs) -> Result<(), CliError> {
+    if args.judged && args.format != HistoryFormat::Csv {
+        return Err(CliError::user("--judged adds columns, so it needs --format csv"));
+    }
     let Loaded { scenario, .. } = source::scenario(&args.scenario)?;
     let (case, trial) = record(&scenario, &args.trial)?;
     let write_end = match args.write_end {
@@ -35,15 +38,8 @@ pub(super) fn history(args: &HistoryArgs) -> Result<(), CliError> {
         Some((history, checker)) => write_edn(BufWriter::new(out), history, *checker),
     };
     match &args.out {
-        Some(path) => write_named(path, write)
-            .map_err(|error| CliError::io(format!("writing {}", display_path(path)), &error)),
-        // A closed pipe is not an error.
-        None => match write(&mut std::io::stdout().lock()) {
-            Err(error) if error.kind() != ErrorKind::BrokenPipe => {
-                Err(CliError::io("writing to standard output", &error))
-            }
-            _ => Ok(()),
-        },
+        Some(path) => write_named(path, write).map_err(CliError::on_path("writing", path)),
+        None => printed(write(&mut std::io::stdout().lock())),
     }
 }
 

@@ -1,11 +1,13 @@
 //! Errors of commands, with their exit codes.
 
+use std::path::Path;
 use std::process::ExitCode;
 use std::{fmt, io};
 
 use super::escape::escape_hidden;
 use super::terminal::write_message;
 use edgelag_experiment::RunError;
+use edgelag_scenario::text::escape;
 
 /// An error that ends a command.
 #[derive(Debug)]
@@ -25,6 +27,13 @@ impl CliError {
     /// An I/O error during an action such as "writing results/x".
     pub fn io(action: impl fmt::Display, error: &io::Error) -> CliError {
         CliError::Io(format!("error: {}\n", escape_hidden(&format!("{action}: {error}"))))
+    }
+
+    /// For `map_err`: the error of an action such as "writing" on a path.
+    pub fn on_path(action: &'static str, path: impl AsRef<Path>) -> impl Fn(io::Error) -> CliError {
+        move |error| {
+            CliError::io(format!("{action} {}", escape(&path.as_ref().display().to_string())), &error)
+        }
     }
 
     /// Converts the error of a run.

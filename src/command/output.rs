@@ -46,10 +46,15 @@ pub(super) fn print_json(text: &str) -> Result<(), CliError> {
     print_bytes(escape_json(text).as_bytes())
 }
 
-/// Writes to standard output. A closed pipe is not an error; a full disk is.
+/// Writes to standard output.
 pub fn print_bytes(bytes: &[u8]) -> Result<(), CliError> {
     let mut out = anstream::stdout();
-    match out.write_all(bytes).and_then(|()| out.flush()) {
+    printed(out.write_all(bytes).and_then(|()| out.flush()))
+}
+
+/// The result of writing to standard output. A closed pipe is not an error; a full disk is.
+pub(super) fn printed(result: std::io::Result<()>) -> Result<(), CliError> {
+    match result {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => {
             Err(CliError::io("writing to standard output", &error))
         }

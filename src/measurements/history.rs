@@ -5,7 +5,7 @@ use edgelag_core::model::workload::OpKind;
 use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use crate::text::table;
+use crate::text::table_with;
 
 /// Limits the memory that a file can claim, to about 5 GB.
 const MAX_OPERATIONS: usize = 10_000_000;
@@ -64,11 +64,11 @@ impl History {
     /// Reads a table with the columns `client,op,key,value,start_ns,end_ns,ok` and optionally `version`, in any order.
     ///
     /// # Errors
-    /// A column is missing, a row is invalid, or there are more than ten million rows.
+    /// A column is missing, a row is invalid, a version has two values, or there are more than ten million rows.
     pub fn read(text: &str) -> Result<History, String> {
-        // With these line ends, the reader counts lines wrongly.
-        let text = text.replace("\r\n", "\n");
-        let (columns, rows) = table(&text).ok_or("it has no columns")?;
+        // The reader counts only these line ends, and its line identifies an operation.
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
+        let (columns, rows) = table_with(&text, csv::Trim::Headers).ok_or("it has no columns")?;
         let mut positions = [columns.find("version").unwrap_or(usize::MAX); 8];
         for (at, name) in
             positions.iter_mut().zip(["client", "op", "key", "value", "start_ns", "end_ns", "ok"])
@@ -81,23 +81,38 @@ impl History {
             history.add(line, &row, &positions).map_err(|problem| format!("line {line}: {problem}"))?;
         }
         history.operations.sort_by_key(|operation| operation.start);
-        let writes = history.effective().filter(|operation| operation.writes());
-        let values: FxHashMap<_, _> =
-            writes.filter_map(|it| Some(((it.key, it.version?), it.value))).collect();
-        for read in history.operations.iter_mut().filter(|operation| !operation.writes()) {
+        history.apply_versions().map(|()| history)
+    }
+
+    /// Checks that each version has one value, and gives it to reads of initial and expired values.
+    fn apply_versions(&mut self) -> Result<(), String> {
+        let writes = self.effective().filter(|it| it.writes());
+        let reads = self.effective().filter(|it| !it.writes() && it.value != Name::EMPTY);
+        let mut values = FxHashMap::default();
+        for (it, version) in writes.chain(reads).filter_map(|it| Some((it, it.version?))) {
+            let (value, line, _) =
+                *values.entry((it.key, version)).or_insert((it.value, it.line, it.writes()));
+            if value != it.value {
+                return Err(format!("line {}: version {version} has another value in line {line}", it.line));
+            }
+        }
+        for read in self.operations.iter_mut().filter(|operation| !operation.writes()) {
             match read.version.map(|version| (version, values.get(&(read.key, version)))) {
                 // A probe begins with a value.
-                Some((0, None)) => read.value = Name::EMPTY,
-                Some((1.., Some(&expired))) if read.value == Name::EMPTY => read.value = expired,
+                Some((0, Some((_, _, false)))) => read.value = Name::EMPTY,
+                Some((1.., Some(&(expired, _, true)))) => read.value = expired,
                 _ => {}
             }
         }
-        Ok(history)
+        Ok(())
     }
 
     fn add(&mut self, line: u64, row: &StringRecord, positions: &[usize; 8]) -> Result<(), String> {
         if self.operations.len() == MAX_OPERATIONS {
             return Err("more than ten million operations; a part of them is enough".to_owned());
+        }
+        if row.as_slice().contains('\n') {
+            return Err("a quote is not closed in this line".to_owned());
         }
         let [client, op, key, value, start, end, ok, version] = positions.map(|at| row.get(at).unwrap_or(""));
         let kind = [OpKind::Read, OpKind::Write, OpKind::Delete].into_iter().find(|kind| kind.name() == op);

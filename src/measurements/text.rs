@@ -1,6 +1,6 @@
 //! Reads text: numbers with units, tables with named columns.
 
-use csv::StringRecord;
+use csv::{StringRecord, Trim};
 use edgelag_core::dist::PercentileKey;
 use edgelag_core::model::topology::locations_named;
 use serde_json::Value;
@@ -40,13 +40,17 @@ pub(crate) struct Columns(pub(crate) StringRecord);
 
 /// Reads a table whose first line names its columns. `None` if there is only one. Invalid rows are left out.
 pub(crate) fn table(text: &str) -> Option<(Columns, impl Iterator<Item = StringRecord>)> {
+    table_with(text, Trim::All)
+}
+
+/// Like [`table`], but removes spaces only as `trim` says.
+pub(crate) fn table_with(text: &str, trim: Trim) -> Option<(Columns, impl Iterator<Item = StringRecord>)> {
     // Spreadsheets can begin with the separator.
     let text = if text.starts_with("sep=") { text.split_once('\n')?.1 } else { text };
     let first = text.lines().next()?.as_bytes();
     let delimiter = [b'\t', b';', b'|'].into_iter().find(|byte| first.contains(byte)).unwrap_or(b',');
     let mut reader = csv::ReaderBuilder::new();
-    let mut reader =
-        reader.trim(csv::Trim::All).delimiter(delimiter).flexible(true).from_reader(text.as_bytes());
+    let mut reader = reader.trim(trim).delimiter(delimiter).flexible(true).from_reader(text.as_bytes());
     let names = reader.headers().ok()?.clone();
     (names.len() > 1).then(|| (Columns(names), reader.into_records().flatten()))
 }

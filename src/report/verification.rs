@@ -1,5 +1,6 @@
 //! Which guarantees a history keeps: the verdicts, and the witnesses in words and as a space-time diagram.
 
+use edgelag_core::base::words::pluralize;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::Guarantee;
 use edgelag_experiment::GateVerdict;
@@ -32,31 +33,38 @@ impl Verification<'_> {
         let names = self.findings.iter().filter(|it| verdict(it) == self.verdict()).map(title);
         let names = names.collect::<Vec<_>>().join(", ");
         let mut text = match self.verdict() {
-            GateVerdict::Pass => format!("The history keeps: {names}.\n\n"),
-            GateVerdict::Inconclusive => format!("No violation was found, but undecided: {names}.\n\n"),
-            GateVerdict::Fail => format!("The history violates: {names}.\n\n"),
+            GateVerdict::Pass => format!("The history keeps: {names}.\n"),
+            GateVerdict::Inconclusive => format!("No violation was found, but undecided: {names}.\n"),
+            GateVerdict::Fail => format!("The history violates: {names}.\n"),
         };
+        text += &format!("Checked {}.\n\n", pluralize(self.history.effective().count(), "operation"));
         for finding in self.findings {
             let unit = if finding.guarantee.is_some() { "operation" } else { "key" };
             let least = if finding.undecided.is_some() { "at least " } else { "" };
             let result = match (finding.violations, finding.undecided) {
                 (0, None) => "holds".to_owned(),
                 (0, Some(reason)) => format!("undecided: {reason}"),
-                (count, _) => {
-                    format!("violated by {least}{count} {unit}{}", if count == 1 { "" } else { "s" })
-                }
+                (count, _) => format!("violated by {least}{}", pluralize(count, unit)),
             };
             text += &format!("  {:<21}{result}\n", title(finding));
         }
+        let is_linearizable = |it: &Finding| it.guarantee.is_none() && verdict(it) == GateVerdict::Pass;
+        if self.verdict() == GateVerdict::Fail && self.findings.iter().any(is_linearizable) {
+            text += "\nLinearizability ignores versions, and operations that touch overlap. Session guarantees use \
+                     versions, and an operation follows one that ends when it starts.\n";
+        }
         for finding in self.findings.iter().filter(|finding| finding.violations > 0) {
+            let times = || finding.witness.iter().take(MAX_OPERATIONS).flat_map(|it| [it.start, it.end]);
+            let needs_nanos = times().any(|a| times().any(|b| (1..1_000).contains(&a.abs_diff(b))));
+            let digits = if needs_nanos { 9 } else { 6 };
             text += &format!("\nViolation of {}: {}\n", title(finding), reason(finding));
             for (number, operation) in (1..).zip(finding.witness.iter().take(MAX_OPERATIONS)) {
                 let end = match operation.end {
                     Record::NEVER => ", no answer".to_owned(),
-                    end => format!(" to {:.6} s", self.seconds(end)),
+                    end => format!(" to {:.digits$} s", self.seconds(end)),
                 };
                 let (start, sentence) = (self.seconds(operation.start), self.sentence(operation));
-                text += &format!("  {number}. {start:.6} s{end}: {sentence}\n");
+                text += &format!("  {number}. {start:.digits$} s{end}: {sentence}\n");
             }
         }
         text
@@ -79,7 +87,8 @@ impl Verification<'_> {
             })
         };
         let guarantees: Vec<_> = self.findings.iter().map(finding).collect();
-        format!("{:#}\n", json!({ "verdict": self.verdict(), "guarantees": guarantees }))
+        let (verdict, operations) = (self.verdict(), self.history.effective().count());
+        format!("{:#}\n", json!({ "verdict": verdict, "operations": operations, "guarantees": guarantees }))
     }
 
     /// The first witness as an SVG picture, with a line for each client; `None` without a witness.
@@ -105,10 +114,12 @@ impl Verification<'_> {
             });
         }
         let row = |client| LocationLine { name: self.history.name(client).to_owned(), role: String::new() };
+        let answered = finding.witness.iter().filter(|it| it.end != Record::NEVER);
         Some(space_time_svg(&SpaceTime {
             title: format!("Violation of {}", title(finding)),
             subtitle: reason(finding).to_owned(),
             rows: clients.into_iter().map(row).collect(),
+            durations: answered.map(|it| self.seconds(it.end) - self.seconds(it.start)).collect(),
             bars,
             arrows: Vec::new(),
             events,

@@ -24,7 +24,7 @@ pub struct HistoryArgs {
     #[command(flatten)]
     pub(crate) trial: TrialArgs,
     /// Output format
-    #[arg(long, value_enum, default_value_t = HistoryFormat::Csv, conflicts_with = "judged")]
+    #[arg(long, value_enum, default_value_t = HistoryFormat::Csv)]
     pub(crate) format: HistoryFormat,
     /// File to write [default: standard output]
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]

@@ -6,6 +6,7 @@
 
 use edgelag_core::base::{KeyId, LocationIx, PopulationIx, Time};
 use edgelag_core::truth::{Client, Guarantee, SessionOp, find_violations_within};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::sources::{INITIAL, Sources};
 use super::{Finding, reduce};
@@ -28,10 +29,10 @@ struct Step<'h> {
 
 /// A linearizable history has an order of writes in which all guarantees hold.
 pub(super) fn check(operations: &[&Record], sources: &Sources, is_linearizable: bool) -> [Finding; 4] {
-    let has_versions = operations.iter().all(|it| it.version.is_some() || it.end == Record::NEVER);
-    let steps: Vec<Step> = match has_versions {
-        true => operations.iter().filter_map(|operation| by_version(operation)).collect(),
-        false => operations.iter().filter_map(|operation| by_time(operation, sources)).flatten().collect(),
+    let versions = missing_versions(operations);
+    let steps: Vec<Step> = match &versions {
+        Some(versions) => operations.iter().filter_map(|operation| by_version(operation, versions)).collect(),
+        None => operations.iter().filter_map(|operation| by_time(operation, sources)).flatten().collect(),
     };
     let ranked = ranked(&steps);
     let (violated, is_complete) = find_violations_within(&ranked, COMPARISONS);
@@ -40,7 +41,7 @@ pub(super) fn check(operations: &[&Record], sources: &Sources, is_linearizable: 
         let (certain, possible): (Vec<usize>, Vec<usize>) = violators.partition(|&at| steps[at].is_certain);
         let is_of_writes = matches!(guarantee, Guarantee::MonotonicWrites | Guarantee::WritesFollowReads);
         let is_open = possible.len() > certain.len() || steps.len() < 2 * operations.len();
-        let undecided = match !has_versions && is_open && !is_linearizable {
+        let undecided = match versions.is_none() && is_open && !is_linearizable {
             true => Some("without versions, the order of overlapping or equal writes is unknown"),
             false => (is_of_writes && !is_complete).then_some("too many reads are too far behind"),
         };
@@ -58,8 +59,32 @@ pub(super) fn check(operations: &[&Record], sources: &Sources, is_linearizable: 
     })
 }
 
-fn by_version(operation: &Record) -> Option<Step<'_>> {
-    let order = (operation.version?.into(), false, 0);
+/// The versions that reads show of writes without an answer, by line. `None` if an answered operation has no version, or if
+/// it is not clear which write a read returns.
+fn missing_versions(operations: &[&Record]) -> Option<FxHashMap<u64, u64>> {
+    let (mut known, mut unknown) = (FxHashSet::default(), FxHashMap::<_, Vec<u64>>::default());
+    for it in operations {
+        match it.version {
+            Some(version) => known.extend(it.writes().then_some((it.key, version))),
+            None if it.end == Record::NEVER => unknown.entry((it.key, it.value)).or_default().push(it.line),
+            None => return None,
+        }
+    }
+    let mut versions = FxHashMap::default();
+    for it in operations {
+        if let Some(version) =
+            it.version.filter(|&version| version > 0 && !known.contains(&(it.key, version)))
+            && let Some(lines) = unknown.get(&(it.key, it.value))
+            && (lines.len() > 1 || *versions.entry(lines[0]).or_insert(version) != version)
+        {
+            return None;
+        }
+    }
+    Some(versions)
+}
+
+fn by_version<'h>(operation: &'h Record, missing: &FxHashMap<u64, u64>) -> Option<Step<'h>> {
+    let order = (operation.version.or_else(|| missing.get(&operation.line).copied())?.into(), false, 0);
     Some(Step { operation, write: None, order, end: operation.end, is_certain: true })
 }
 

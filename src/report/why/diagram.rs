@@ -32,6 +32,7 @@ pub(super) fn diagram(context: &ReadContext, title: &str) -> SpaceTime {
         bars: builder.bars(&events, &arrows),
         rows: builder.rows.iter().map(|&at| builder.row(at)).collect(),
         arrows,
+        durations: Vec::new(),
         events,
         values: [older, format!("{} or newer", context.missed_value())],
     }

@@ -104,6 +104,7 @@ fn times(diagram: &SpaceTime) -> Vec<f64> {
 /// The minimum length of a pause that is cut.
 fn threshold(diagram: &SpaceTime, times: &[f64]) -> f64 {
     let mut delays: Vec<f64> = diagram.arrows.iter().map(|arrow| arrow.arrives - arrow.sent).collect();
+    delays.extend(&diagram.durations);
     delays.sort_by(f64::total_cmp);
     let duration = times[times.len() - 1] - times[0];
     let median_delay = delays.get(delays.len() / 2).copied().unwrap_or(0.0);

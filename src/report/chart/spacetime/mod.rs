@@ -21,6 +21,8 @@ pub struct SpaceTime {
     pub bars: Vec<Bar>,
     /// Messages.
     pub arrows: Vec<Arrow>,
+    /// Durations of operations. As with messages, only much longer pauses are cut.
+    pub durations: Vec<f64>,
     /// The events in chronological order, numbered from 1.
     pub events: Vec<Event>,
     /// The legend entries for old and new values.

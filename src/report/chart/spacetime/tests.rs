@@ -49,6 +49,7 @@ fn diagram(rows: usize, pause: f64) -> SpaceTime {
         rows: (0..rows).map(row).collect(),
         bars: (0..12).map(bar).collect(),
         arrows: (0..12).map(arrow).collect(),
+        durations: Vec::new(),
         events: (0..14).map(event).collect(),
         values: ["older than ".repeat(20), "newer".to_owned()],
     }

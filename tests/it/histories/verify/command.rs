@@ -112,3 +112,66 @@ fn events_for_other_checkers_are_in_order_of_time() {
         assert!(ran.stdout().contains(f));
     }
 }
+
+const HEAD: &str = "client,op,key,value,start_ns,end_ns,ok,version";
+
+fn verify_rows(rows: &str, line_end: &str, args: &str) -> crate::edgelag::Ran {
+    let folder = Folder::empty().file("h.csv", format!("{HEAD} / {rows} / ").replace(" / ", line_end));
+    folder.edgelag(format!("verify --history h.csv {args}").trim()).run()
+}
+
+/// In each history, the last read returns a value that was replaced.
+#[test]
+fn line_ends_and_quotes_hide_no_operation() {
+    let stale = "a,write,k,1,0,10,ok / a,write,k,2,20,30,ok / b,read,k,1,40,50,ok";
+    for line_end in ["\n", "\r\n", "\r"] {
+        let text = verify_rows(stale, line_end, "").exits(1).stdout();
+        assert!(text.contains("Checked 3 operations.") && text.contains("(key k, line 4)"), "{text}");
+        assert!(text.contains("3. 0.000000040 s to 0.000000050 s"), "{text}");
+    }
+    let unclosed = stale.replacen("ok", "ok,,\"cut", 1);
+    verify_rows(&unclosed, "\n", "").exits(2).says("line 2: a quote is not closed");
+    verify_rows(&stale.replace(",1,", ",\"x \",").replace(",2,", ",\"x\","), "\n", "").exits(1);
+}
+
+#[test]
+fn a_version_has_one_value() {
+    for rows in
+        ["a,read,k,x,0,10,ok,0 / a,read,k,y,20,30,ok,0", "a,write,k,1,0,10,ok,1 / a,read,k,zz,20,30,ok,1"]
+    {
+        verify_rows(rows, "\n", "--require sessions").exits(2).says("has another value in line 2");
+    }
+}
+
+/// b sees the second write of a, and then misses the first. If c has written the same value, b may have seen that write.
+#[test]
+fn a_write_without_an_answer_gets_the_version_of_its_reads() {
+    let rows = "a,write,x,1,0,10,ok,1 / a,write,y,1,20,,info, / b,read,y,1,40,50,ok,1 / b,read,x,,60,70,ok,0";
+    verify_rows(rows, "\n", "--require monotonic_writes").exits(1);
+    verify_rows(&format!("{rows} / c,write,y,1,20,,info,"), "\n", "--require monotonic_writes").exits(3);
+    // Only versions give the order of these writes.
+    let rows = "a,write,x,1,0,,info, / c,write,x,2,0,9,ok,2 / b,read,x,2,10,11,ok,2 / b,read,x,1,12,13,ok,1";
+    verify_rows(rows, "\n", "--require monotonic_reads").exits(1);
+}
+
+#[test]
+fn both_rules_for_operations_that_touch_are_named() {
+    let text = verify_rows("a,write,k,1,0,10,ok / a,read,k,,10,20,ok", "\n", "").exits(1).stdout();
+    assert!(text.contains("operations that touch overlap"), "{text}");
+}
+
+/// The history of the guide. A cut in the first bar would leave no room for its label.
+#[test]
+fn the_time_axis_is_not_cut_within_a_usual_operation() {
+    let folder = with_history("A w x light 0 20; A w x dark 50 ?; B r x dark 60 70; B r x light 80 90");
+    folder.edgelag("verify --history h.csv --chart w.svg").run().exits(1);
+    let svg = folder.text("w.svg").replace("&quot;", "\"");
+    assert_eq!(svg.matches("writes \"light\"").count(), 2, "in the bar and in the list: {svg}");
+}
+
+#[test]
+fn only_csv_has_the_judged_columns() {
+    let folder = Folder::with_small();
+    folder.edgelag("export history small.toml --format csv --judged").run().exits(0);
+    folder.edgelag("export history small.toml --format elle --judged").run().exits(2).says("--format csv");
+}
