@@ -334,6 +334,18 @@ fn describe_leaders(Leaders { best, equal, worse }: &Leaders, criterion: &Criter
     if is_single {
         return format!("{}, {description}; one trial cannot show whether this is chance", best.case);
     }
+    // The correction for many comparisons can hide even large differences.
+    let is_apart =
+        |row: &&&Row| row.estimate.interval.zip(best.estimate.interval).is_some_and(|(a, b)| a.0 > b.1);
+    if equal.len() > worse.len() && equal.iter().filter(is_apart).count() > 2 {
+        let last = equal.iter().chain(worse).max_by(|a, b| a.estimate.value.total_cmp(&b.estimate.value));
+        let [first, last] =
+            [best, last.unwrap_or(best)].map(|row| format!("{} ({})", row.case, (criterion.describe)(row)));
+        let (trials, cases) = (best.estimate.trials, 1 + equal.len() + worse.len());
+        return format!(
+            "{trials} trials are too few to rank {cases} cases; they range from {first} to {last}"
+        );
+    }
     let equal: Vec<String> = equal.iter().map(|row| row.case.clone()).collect();
     match (&equal[..], &worse[..]) {
         (_, []) => format!("no significant difference ({}: {description})", best.case),

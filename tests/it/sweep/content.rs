@@ -96,3 +96,17 @@ fn trials_with_another_matrix_are_not_reused() {
     let folder = folder.file("m.csv", matrix(80));
     folder.edgelag("sweep s.toml --shard 1/2 -o shard").run().exits(2).says("of another scenario");
 }
+
+/// With 99 comparisons and 3 trials, a difference needs 44 standard errors (Student's t), although a longer TTL clearly
+/// gives more stale reads.
+#[test]
+fn too_few_trials_for_a_ranking_give_the_range() {
+    let (scenario, _) = super::FOUR.split_once("[sweep]").unwrap();
+    let axis = r#""namespace.kv.cache.edge.ttl" = { from = "50ms", to = "5s", steps = 100 }"#;
+    let folder = Folder::empty().file("s.toml", format!("{scenario}[sweep]\n{axis}\n"));
+    let text = folder.edgelag("sweep s.toml").run().exits(0).stdout();
+    assert!(
+        text.starts_with("Freshest: 3 trials are too few to rank 100 cases; they range from ttl="),
+        "{text}"
+    );
+}

@@ -23,6 +23,8 @@ class Table(dict[str, list[Any]]):
     number is NaN. The guide describes all columns in "Files". As for any dict, `len` counts the columns.
     """
 
+    _hint = ""  # Where to look for rows that this table does not have.
+
     def rows(self) -> list[dict[str, Any]]:
         """Each row as a dict."""
         return [dict(zip(self, row)) for row in zip(*self.values())]
@@ -40,9 +42,12 @@ class Table(dict[str, list[Any]]):
             # Verdicts are often absent for good reasons; a name that is absent is usually misspelt.
             if name in ("metric", "stat", "op", "location", "namespace") and column:
                 for absent in (value for value in values if value not in column):
-                    raise KeyError(f"no row has the {name} {absent!r}; there are {', '.join(dict.fromkeys(column))}")
+                    known = ", ".join(dict.fromkeys(column))
+                    raise KeyError(f"no row has the {name} {absent!r}; there are {known}{self._hint}")
             keep = [at for at in keep if column[at] in values]
-        return Table({name: [column[at] for at in keep] for name, column in self.items()})
+        selected = Table({name: [column[at] for at in keep] for name, column in self.items()})
+        selected._hint = self._hint
+        return selected
 
     def _length(self) -> int:
         return len(next(iter(self.values()), []))
