@@ -4,8 +4,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Estimate, Gate};
-use edgelag_experiment::{CaseRun, Compared, SearchResult, Solution};
-use edgelag_report::{Report, point_reason, sentences, verdict_cell};
+use edgelag_experiment::{Compared, SearchResult, Solution};
+use edgelag_report::{Bundle, point_reason, sentences, verdict_cell};
 
 /// The version of the format. New fields do not change it; removing a field or changing its meaning does.
 const VERSION: u32 = 1;
@@ -27,6 +27,8 @@ pub struct ResultsDocument<'a> {
     warnings: &'a [String],
     /// The answer in sentences, as in the terminal and on the report page.
     answer: Vec<String>,
+    /// Whether trials are missing: the run was interrupted, or `merge` did not get all shards.
+    partial: bool,
     /// Seed of the random numbers; only in comparisons.
     #[serde(skip_serializing_if = "Option::is_none")]
     seed: Option<u64>,
@@ -50,10 +52,11 @@ pub struct ResultsDocument<'a> {
 }
 
 impl<'a> ResultsDocument<'a> {
-    /// The document of a report.
-    pub fn new(report: &Report<'a>, case_runs: &'a [CaseRun]) -> Self {
+    /// The document of results.
+    pub fn new(bundle: &Bundle<'a>) -> Self {
+        let (report, case_runs) = (&bundle.report(), &bundle.results.case_runs);
         let first = case_runs.first().filter(|_| report.comparison.is_some());
-        let variants = first.map(|_| case_runs.iter().map(|run| run.case.label.as_str()).collect());
+        let variants = first.map(|_| case_runs.iter().map(|run| run.label.as_str()).collect());
         let differences =
             report.comparison.map(|comparison| comparison.rows.iter().map(DifferenceEntry::from));
         ResultsDocument {
@@ -62,7 +65,8 @@ impl<'a> ResultsDocument<'a> {
             title: report.title,
             warnings: report.warnings,
             answer: sentences(report),
-            seed: first.map(|run| run.case.seed),
+            partial: bundle.partial,
+            seed: first.map(|run| run.case(&bundle.scenario.cases).seed),
             trials: first.map(|run| run.trials),
             variants,
             estimates: report.summary.rows.iter().map(Estimate::from).collect(),

@@ -75,9 +75,8 @@ pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
     let pool = Pool::new(options.thread_count()).map_err(RunError::from)?;
     let results = pool.install(|| experiment::Results::of(&outcomes));
     let comparison = is_compared.then(|| experiment::compare(&outcomes, &results.summary));
-    let findings = results::Findings::new(results, comparison, &scenario.cases);
     drop(outcomes);
-    Ok(Results::new(options, scenario, findings, partial, inputs))
+    Ok(Results::new(options, scenario, (results, comparison), partial, inputs))
 }
 
 /// What `run.json` stores of the files that the scenario names. Other scenarios are part of its merged text.

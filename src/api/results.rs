@@ -6,13 +6,9 @@ use std::sync::OnceLock;
 use serde::ser::{Serialize, Serializer};
 
 use super::{Estimate, Gate, Metric, Options, Query, ResultsDocument, Verdict};
-use edgelag_core::case::Case;
-use edgelag_experiment::{
-    CaseRun, Comparison, Results as ExperimentResults, Summary, TheoryRow, overall_verdict,
-};
+use edgelag_experiment::{Comparison, Results as ExperimentResults, Summary, TheoryRow, overall_verdict};
 use edgelag_report::{Bundle, ResultFile, ScenarioInput};
 use edgelag_scenario::Scenario;
-use edgelag_world::Execution;
 
 /// Results of a run: estimates with intervals, verdicts on gates, and the files that the command writes.
 ///
@@ -22,7 +18,8 @@ pub struct Results {
     command: String,
     png: bool,
     scenario: Scenario,
-    findings: Findings,
+    results: ExperimentResults,
+    comparison: Option<Comparison>,
     partial: bool,
     /// The files that the scenario names.
     inputs: Vec<ScenarioInput>,
@@ -30,57 +27,11 @@ pub struct Results {
     files: OnceLock<Vec<ResultFile>>,
 }
 
-/// The results and the comparison, without references to the scenario.
-pub(super) struct Findings {
-    results: ExperimentResults<'static>,
-    comparison: Option<Comparison>,
-    case_runs: Vec<OwnedCaseRun>,
-}
-
-/// The finished trials of a case, without a reference to it.
-struct OwnedCaseRun {
-    /// The position of the case in the scenario.
-    case: usize,
-    execution: Execution,
-    trials: u32,
-    fingerprint: u64,
-    events: u64,
-}
-
-impl Findings {
-    pub(super) fn new(
-        results: ExperimentResults,
-        comparison: Option<Comparison>,
-        cases: &[Case],
-    ) -> Findings {
-        let ExperimentResults { case_runs, summary, curves, maps, gates, theory, stale_key } = results;
-        let position = |case: &Case| cases.iter().position(|other| std::ptr::eq(case, other)).unwrap_or(0);
-        let case_runs =
-            case_runs.into_iter().map(|CaseRun { case, execution, trials, fingerprint, events }| {
-                OwnedCaseRun { case: position(case), execution, trials, fingerprint, events }
-            });
-        let case_runs = case_runs.collect();
-        Findings {
-            results: ExperimentResults {
-                case_runs: Vec::new(),
-                summary,
-                curves,
-                maps,
-                gates,
-                theory,
-                stale_key,
-            },
-            comparison,
-            case_runs,
-        }
-    }
-}
-
 impl Results {
     pub(super) fn new(
         options: &Options,
         scenario: Scenario,
-        findings: Findings,
+        (results, comparison): (ExperimentResults, Option<Comparison>),
         partial: bool,
         inputs: Vec<ScenarioInput>,
     ) -> Results {
@@ -90,7 +41,8 @@ impl Results {
             command,
             png: options.png,
             scenario,
-            findings,
+            results,
+            comparison,
             partial,
             inputs,
             files: OnceLock::new(),
@@ -121,12 +73,12 @@ impl Results {
 
     /// The verdicts on the scenario's gates.
     pub fn gates(&self) -> impl Iterator<Item = Gate> + '_ {
-        self.findings.results.gates.iter().map(Gate::from)
+        self.results.gates.iter().map(Gate::from)
     }
 
     /// The verdict on all gates together; `None` without gates.
     pub fn verdict(&self) -> Option<Verdict> {
-        overall_verdict(&self.findings.results.gates)
+        overall_verdict(&self.results.gates)
     }
 
     /// Warnings and notes about the scenario, such as a warm-up that is too short.
@@ -146,61 +98,42 @@ impl Results {
 
     /// All files that the command writes, by name.
     pub fn files(&self) -> impl Iterator<Item = (&str, &[u8])> {
-        let files = self.files.get_or_init(|| self.create_files());
+        let files = self.files.get_or_init(|| {
+            let (mut files, manifest) = self.with_bundle(|bundle| bundle.files(self.png));
+            files.push(("run.json".to_owned(), manifest));
+            files
+        });
         files.iter().map(|(name, content)| (name.as_str(), content.as_slice()))
     }
 
     /// The estimates for which a formula is known.
     pub fn theory(&self) -> &[TheoryRow] {
-        &self.findings.results.theory
+        &self.results.theory
     }
 
     /// All estimates.
     #[doc(hidden)]
     pub fn summary(&self) -> &Summary {
-        &self.findings.results.summary
-    }
-
-    fn create_files(&self) -> Vec<ResultFile> {
-        self.with_bundle(|bundle| {
-            let (mut files, manifest) = bundle.files(self.png);
-            files.push(("run.json".to_owned(), manifest));
-            files
-        })
+        &self.results.summary
     }
 
     fn with_bundle<T>(&self, apply: impl FnOnce(&Bundle) -> T) -> T {
-        let Findings { results, comparison, case_runs } = &self.findings;
-        let case_runs = case_runs.iter().map(|run| CaseRun {
-            case: &self.scenario.cases[run.case],
-            execution: run.execution,
-            trials: run.trials,
-            fingerprint: run.fingerprint,
-            events: run.events,
-        });
-        let typical_read = if self.partial { None } else { results.typical_read(&self.scenario) };
         apply(&Bundle {
             name: &self.name,
-            scenario: &self.scenario,
             warnings: &self.scenario.warnings(),
             command: &self.command,
-            results,
-            case_runs: &case_runs.collect::<Vec<_>>(),
-            comparison: comparison.as_ref(),
+            comparison: self.comparison.as_ref(),
             axes: &self.scenario.axes,
-            solved: None,
             inputs: &self.inputs,
-            typical_read: typical_read.as_ref(),
             partial: self.partial,
+            ..Bundle::new(&self.scenario, &self.results)
         })
     }
 }
 
 impl Serialize for Results {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.with_bundle(|bundle| {
-            ResultsDocument::new(&bundle.report(), bundle.case_runs).serialize(serializer)
-        })
+        self.with_bundle(|bundle| ResultsDocument::new(bundle).serialize(serializer))
     }
 }
 

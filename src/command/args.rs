@@ -19,7 +19,7 @@ pub use calibrate::CalibrateArgs;
 use edgelag_world::Execution;
 pub use export::{ExportCommand, HistoryArgs, HistoryFormat, TrialArgs, WriteEndArg};
 pub use output::{OutputArgs, ResultFormat, UntilArg};
-pub use planning::{MergeArgs, Shard, SolveArgs, SweepArgs};
+pub use planning::{MergeArgs, RunnerArgs, Shard, SolveArgs, SweepArgs};
 pub use probe::ProbeArgs;
 pub use validate::{CardFormat, ValidateArgs};
 pub use verify::{VerifyArgs, VerifyFormat};

@@ -22,8 +22,7 @@ pub(super) fn calibrate(args: &CalibrateArgs) -> Result<(), CliError> {
         &args.place.iter().cloned().collect(),
     );
     let Some(path) = &args.out else { return print_scenario(&text) };
-    write_named(path, |out| out.write_all(text.as_bytes()))
-        .map_err(|error| CliError::io(format!("writing {}", display_path(path)), &error))?;
+    write_named(path, |out| out.write_all(text.as_bytes())).map_err(CliError::on_path("writing", path))?;
     print_message(&format!("created {0}; use it in a scenario: extends = \"{0}\"", display_path(path)));
     Ok(())
 }

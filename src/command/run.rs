@@ -6,15 +6,15 @@ use std::process::ExitCode;
 use super::args::{CompareArgs, ExecutionArgs, OutputArgs, OverrideArgs, RunArgs, UntilArg};
 use super::execution;
 use super::failure::CliError;
-use super::folder::default_folder;
 use super::output::{display_path, print_message};
 use super::progress::Progress;
 use super::rerun;
 use super::signals::Signals;
 use super::source::{self, Loaded};
 use super::until;
-use super::writer::{ResultsWriter, exit_code_of_gates};
+use super::writer::ResultsWriter;
 use edgelag_experiment::{self as experiment, CaseTrials, FailureMetrics, Order, Plan, Results, is_precise};
+use edgelag_report::Bundle;
 use edgelag_scenario::Workloads;
 
 pub(super) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
@@ -76,12 +76,10 @@ fn run_and_write(
     execution_args: &ExecutionArgs,
     (until, args): (&UntilArg, &OutputArgs),
 ) -> Result<ExitCode, CliError> {
-    let Loaded { name, scenario, .. } = loaded;
-    let out = args.out.clone().map_or_else(|| default_folder(name), Ok)?;
-    let command = until.add_to(command);
+    let (scenario, command) = (&loaded.scenario, until.add_to(command));
     let until = until.precision(scenario)?;
     let plan = Plan { until: until.as_ref(), ..execution::plan(execution_args, scenario) };
-    let mut folder = args.open(&out)?;
+    let mut writer = ResultsWriter::open(loaded, command, args, args.out.clone())?;
     let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
     let trials = scenario.cases.iter().map(|case| u64::from(plan.max_trials(case))).sum();
     let progress = Progress::new(trials, args.no_progress, args.quiet);
@@ -116,16 +114,8 @@ fn run_and_write(
             }
             let comparison =
                 (task == Task::Compare).then(|| experiment::compare(&outcomes, &results.summary));
-            let writer = ResultsWriter {
-                command: &command,
-                results: &results,
-                comparison: comparison.as_ref(),
-                axes: &[],
-                solved: None,
-                partial: partial.is_some(),
-            };
-            writer.write(loaded, args, (&out, &mut folder))?;
-            Ok(exit_code_of_gates(&results.gates))
+            let (comparison, partial) = (comparison.as_ref(), partial.is_some());
+            writer.write(Bundle { comparison, partial, ..Bundle::new(scenario, &results) })
         })??;
         if partial.is_none() {
             return Ok(exit_code);

@@ -3,64 +3,34 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use super::args::ResultFormat;
+use super::args::OutputArgs;
 use super::output::{count_locations, display_path, format_range, pluralize};
-use edgelag_api::ResultsDocument;
+use super::terminal::results_width;
 use edgelag_core::base::Time;
 use edgelag_core::case::Case;
 use edgelag_experiment::CaseRun;
 use edgelag_report::{
-    PAGE, Report, details, every_difference, every_estimate, formulas, junit, markdown, overview, reasons,
-    sentences, solution,
+    Bundle, PAGE, details, every_difference, every_estimate, formulas, overview, reasons, sentences, solution,
 };
 
-/// How results are arranged.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Arrangement {
-    /// Whether all details follow.
-    pub(super) verbose: bool,
-    /// Whether known formulas follow.
-    pub(super) theory: bool,
-    /// The columns that tables may fill.
-    pub(super) width: usize,
-}
-
-/// The results in a format for programs or pages; `None` for text, which also names the written files.
-pub(super) fn to_document(format: ResultFormat, report: &Report, case_runs: &[CaseRun]) -> Option<String> {
-    match format {
-        ResultFormat::Human => None,
-        ResultFormat::Json => {
-            let document = ResultsDocument::new(report, case_runs);
-            Some(serde_json::to_string_pretty(&document).expect("results are valid JSON") + "\n")
-        }
-        ResultFormat::Junit => Some(junit(report)),
-        ResultFormat::Markdown => Some(markdown(report)),
-    }
-}
-
 /// The results as text: the answer, a table, its reasons, and on request the details.
-pub(super) fn to_text(
-    Arrangement { verbose, theory: with_formulas, width }: Arrangement,
-    report: &Report,
-    case_runs: &[CaseRun],
-    out: &Path,
-    files: usize,
-) -> String {
+pub(super) fn to_text(args: &OutputArgs, bundle: &Bundle, out: &Path, files: usize) -> String {
+    let (report, width) = (&bundle.report(), results_width());
     let table = match report.solved {
         Some(solved) => solution(solved, width),
         None if report.summary.rows.is_empty() => String::new(),
         None => overview(report, width),
     };
     let mut further = reasons(report);
-    further.extend(with_formulas.then(|| formulas(report)));
+    further.extend(args.theory.then(|| formulas(report)));
     let mut parts = vec![sentences(report).join("\n"), table];
-    further.extend(verbose.then(|| details(report)).into_iter().flatten());
+    further.extend(args.verbose.then(|| details(report)).into_iter().flatten());
     parts.extend(further.iter().map(|part| part.to_text(width)));
-    if verbose {
+    if args.verbose {
         parts.push(every_estimate(report, width));
         parts.extend(report.comparison.map(|comparison| every_difference(comparison, width)));
     }
-    parts.extend(case_runs.first().map(|first| run_description(report, case_runs, first)));
+    parts.extend(bundle.results.case_runs.first().map(|first| run_description(bundle, first)));
     parts.retain(|part| !part.is_empty());
     let mut text = parts.join("\n\n");
     let _ = writeln!(
@@ -73,12 +43,13 @@ pub(super) fn to_text(
 }
 
 /// The title of the scenario, and what has been run.
-fn run_description(report: &Report, case_runs: &[CaseRun], first: &CaseRun) -> String {
-    let title = if report.title.is_empty() { String::new() } else { format!("{}\n", report.title) };
-    let cases = || case_runs.iter().map(|run| run.case);
+fn run_description(bundle: &Bundle, first: &CaseRun) -> String {
+    let (scenario, case_runs) = (bundle.scenario, &bundle.results.case_runs);
+    let title = if scenario.title.is_empty() { String::new() } else { format!("{}\n", scenario.title) };
+    let cases = || case_runs.iter().map(|run| run.case(&scenario.cases));
     let seconds =
         |time: fn(&Case) -> Time| format_range(cases().map(|case| time(case).as_nanos() as f64 / 1e9));
-    let trials = match report.comparison {
+    let trials = match bundle.comparison {
         None => pluralize(case_runs.iter().map(|run| run.trials as usize).sum(), "trial"),
         Some(_) => {
             let (trials, variants) =

@@ -92,7 +92,7 @@ pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     }
     if let (Some(path), Some(chart)) = (&args.chart, validation_chart(&loaded.scenario.title, &values)) {
         write_named(path, |out| out.write_all(chart.as_bytes()))
-            .map_err(|error| CliError::io(format!("writing {}", display_path(path)), &error))?;
+            .map_err(CliError::on_path("writing", path))?;
     }
     let title = match args.format {
         CardFormat::Markdown if loaded.scenario.title.is_empty() => &loaded.name[..],

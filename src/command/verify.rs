@@ -37,7 +37,7 @@ pub(super) fn verify(args: &VerifyArgs) -> Result<ExitCode, CliError> {
     let verification = Verification { history: &history, findings: &findings };
     match args.chart.as_ref().map(|path| (path, verification.to_svg())) {
         Some((path, Some(chart))) => write_named(path, |out| out.write_all(chart.as_bytes()))
-            .map_err(|error| CliError::io(format!("writing {}", display_path(path)), &error))?,
+            .map_err(CliError::on_path("writing", path))?,
         Some((path, None)) => print_message(&format!("note: no witness to draw in {}", display_path(path))),
         None => {}
     }

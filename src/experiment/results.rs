@@ -10,13 +10,13 @@ use super::{
 use edgelag_core::base::parallel;
 use edgelag_core::case::Case;
 use edgelag_scenario::Scenario;
-use edgelag_world::{Execution, Obstacle};
+use edgelag_world::Execution;
 
 /// The results of a run.
 #[derive(Debug, Default)]
-pub struct Results<'a> {
+pub struct Results {
     /// The finished trials of each case.
-    pub case_runs: Vec<CaseRun<'a>>,
+    pub case_runs: Vec<CaseRun>,
     /// The estimates.
     pub summary: Summary,
     /// The curves, by case and namespace.
@@ -33,9 +33,9 @@ pub struct Results<'a> {
 
 /// The finished trials of a case, without their data.
 #[derive(Clone, Debug)]
-pub struct CaseRun<'a> {
-    /// The case.
-    pub case: &'a Case,
+pub struct CaseRun {
+    /// The label of the case.
+    pub label: String,
     /// How the trials were simulated.
     pub execution: Execution,
     /// The number of finished trials.
@@ -77,19 +77,17 @@ impl Summary {
     }
 }
 
-impl<'a> CaseRun<'a> {
-    /// What prevented that reads were computed when they began; empty in the general execution.
-    pub fn obstacles(&self) -> Vec<String> {
-        let obstacles =
-            if self.execution == Execution::Direct { Obstacle::of_case(self.case) } else { Vec::new() };
-        obstacles.iter().map(Obstacle::to_string).collect()
+impl CaseRun {
+    /// Its case among those of the scenario that was run.
+    pub fn case<'c>(&self, cases: &'c [Case]) -> &'c Case {
+        cases.iter().find(|case| case.label == self.label).expect("a run is of a case of its scenario")
     }
 
     /// Summarises the trials of a case.
-    pub fn of(outcome: &CaseTrials<'a>) -> CaseRun<'a> {
+    pub fn of(outcome: &CaseTrials) -> CaseRun {
         let trials = &outcome.trials;
         CaseRun {
-            case: outcome.case,
+            label: outcome.case.label.clone(),
             execution: outcome.execution,
             trials: trials.len() as u32,
             fingerprint: trials.iter().fold(0, |sum: u64, trial| sum.rotate_left(1) ^ trial.fingerprint),
@@ -98,9 +96,9 @@ impl<'a> CaseRun<'a> {
     }
 }
 
-impl<'a> Results<'a> {
+impl Results {
     /// Computes the results of all cases.
-    pub fn of(outcomes: &[CaseTrials<'a>]) -> Results<'a> {
+    pub fn of(outcomes: &[CaseTrials]) -> Results {
         let failure_metrics = FailureMetrics::of(outcomes);
         let mut results = Results::default();
         let cases = parallel::map(outcomes, |outcome| Results::of_case(outcome, &failure_metrics));
@@ -109,7 +107,7 @@ impl<'a> Results<'a> {
     }
 
     /// Computes the results of one case. `failure_metrics` must cover all cases, so that all report the same metrics.
-    pub fn of_case(outcome: &CaseTrials<'a>, failure_metrics: &FailureMetrics) -> Results<'a> {
+    pub fn of_case(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Results {
         let summary = Summary::of_case(outcome, failure_metrics);
         let gates = match outcome.case.gates.is_empty() {
             true => Vec::new(),
@@ -127,7 +125,7 @@ impl<'a> Results<'a> {
     }
 
     /// Adds the results of further cases.
-    pub fn append(&mut self, more: Results<'a>) {
+    pub fn append(&mut self, more: Results) {
         self.theory.extend(more.theory);
         self.summary.append(more.summary);
         self.gates.extend(more.gates);
@@ -139,7 +137,8 @@ impl<'a> Results<'a> {
 
     /// Explains a typical stale read; `None` if there is none, or if this would take too long.
     pub fn typical_read(&self, scenario: &Scenario) -> Option<TypicalRead> {
-        let operations = self.case_runs.iter().map(|run| run.case.operations() * f64::from(run.trials));
+        let operations =
+            self.case_runs.iter().map(|run| run.case(&scenario.cases).operations() * f64::from(run.trials));
         self.stale_key.as_ref()?.explain(scenario, operations.sum())
     }
 }

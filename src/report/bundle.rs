@@ -3,8 +3,7 @@
 use super::parts::page_parts;
 use super::{Manifest, PAGE, PageContent, Report, ResultFile, ScenarioInput, why};
 use edgelag_core::case::Axis;
-use edgelag_experiment::why::TypicalRead;
-use edgelag_experiment::{CaseRun, Comparison, Results, SearchResult};
+use edgelag_experiment::{Comparison, Results, SearchResult};
 use edgelag_scenario::Scenario;
 
 /// The data from which the files of a results folder are generated.
@@ -19,9 +18,7 @@ pub struct Bundle<'a> {
     /// The command that repeats the run.
     pub command: &'a str,
     /// The estimates and curves.
-    pub results: &'a Results<'a>,
-    /// The finished trials of each case.
-    pub case_runs: &'a [CaseRun<'a>],
+    pub results: &'a Results,
     /// The differences between variants, if they are compared.
     pub comparison: Option<&'a Comparison>,
     /// The axes of a sweep; empty without one.
@@ -30,16 +27,32 @@ pub struct Bundle<'a> {
     pub solved: Option<&'a SearchResult>,
     /// The files that the scenario names.
     pub inputs: &'a [ScenarioInput],
-    /// The stale read that the page explains, if any.
-    pub typical_read: Option<&'a TypicalRead>,
-    /// Whether the run was stopped early.
+    /// Whether trials are missing.
     pub partial: bool,
 }
 
 impl<'a> Bundle<'a> {
+    /// Complete results without a name, and with nothing besides them.
+    pub fn new(scenario: &'a Scenario, results: &'a Results) -> Bundle<'a> {
+        Bundle {
+            name: "",
+            scenario,
+            warnings: &[],
+            command: "",
+            results,
+            comparison: None,
+            axes: &[],
+            solved: None,
+            inputs: &[],
+            partial: false,
+        }
+    }
+
     /// The content of tables and charts.
     pub fn report(&self) -> Report<'a> {
         let Bundle { name, scenario, results, .. } = *self;
+        let finished = results.case_runs.iter().map(|run| u64::from(run.trials)).sum();
+        let asked = scenario.cases.iter().map(|case| u64::from(case.trials)).sum();
         Report {
             scenario: name,
             title: &scenario.title,
@@ -53,6 +66,7 @@ impl<'a> Bundle<'a> {
             comparison: self.comparison,
             axes: self.axes,
             solved: self.solved,
+            partial: self.partial.then_some((finished, asked)),
         }
     }
 
@@ -62,13 +76,14 @@ impl<'a> Bundle<'a> {
         let report = self.report();
         let (mut files, charts) = report.files(with_png);
         let mut parts = page_parts(&report, charts);
-        if let Some(read) = self.typical_read {
+        if !self.partial
+            && let Some(read) = &self.results.typical_read(scenario)
+        {
             let (explanation, part) = why::typical_read(self.name, scenario, read);
             files.extend(explanation);
             parts.extend(part);
         }
         let names = files.iter().map(|(name, _)| name.as_str()).chain([PAGE]).map(str::to_owned).collect();
-        let trials_asked = scenario.cases.iter().map(|case| u64::from(case.trials)).sum();
         let manifest = Manifest {
             scenario: self.name,
             title: &scenario.title,
@@ -79,8 +94,8 @@ impl<'a> Bundle<'a> {
             variants: &scenario.variants,
             inputs: self.inputs,
             partial: self.partial,
-            asked: (scenario.cases.len(), trials_asked),
-            case_runs: self.case_runs,
+            cases: &scenario.cases,
+            case_runs: &self.results.case_runs,
             gates: &self.results.gates,
             parts,
             files: names,

@@ -6,13 +6,20 @@ use maud::{Markup, PreEscaped, html};
 use super::Report;
 use super::comparison::variant_differences;
 use super::gates::{explain, measured_value};
+use super::parts::partial_notice;
 use edgelag_experiment::{GateResult, GateVerdict};
 use edgelag_scenario::text::escape;
 
-/// The JUnit XML document: one test for each verdict of a gate, and one for each compared variant.
+/// The JUnit XML document: one test for each verdict of a gate, and one for each compared variant. Missing trials are
+/// an error.
 pub fn junit(report: &Report) -> String {
     let count = |verdict| report.gates.iter().filter(|result| result.verdict == verdict).count();
-    let (failures, errors) = (count(GateVerdict::Fail), count(GateVerdict::Inconclusive));
+    let partial = partial_notice(report).map(|notice| html! {
+        testcase classname=(class_name(report, "")) name="all trials" { error type="partial" message=(notice) {} }
+        "\n"
+    });
+    let (failures, errors) =
+        (count(GateVerdict::Fail), count(GateVerdict::Inconclusive) + partial.iter().len());
     let suite = |name: &str, failures: usize, errors: usize, tests: &[Markup]| {
         html! {
             testsuite name=(name) tests=(tests.len()) failures=(failures) errors=(errors) {
@@ -22,7 +29,8 @@ pub fn junit(report: &Report) -> String {
             "\n"
         }
     };
-    let gates: Vec<Markup> = report.gates.iter().map(|result| gate(report, result)).collect();
+    let gates: Vec<Markup> =
+        partial.into_iter().chain(report.gates.iter().map(|result| gate(report, result))).collect();
     let differences = variant_differences(report);
     let variants: Vec<Markup> =
         differences.iter().map(|(title, lines)| variant(report, title, lines)).collect();

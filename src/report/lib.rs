@@ -117,6 +117,8 @@ pub struct Report<'a> {
     pub axes: &'a [Axis],
     /// The solution, for `solve`.
     pub solved: Option<&'a SearchResult>,
+    /// If trials are missing: the numbers of finished and of requested trials.
+    pub partial: Option<(u64, u64)>,
 }
 
 impl Report<'_> {

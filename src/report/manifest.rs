@@ -5,9 +5,10 @@ use serde_json::{Value, json};
 use super::ScenarioInput;
 use super::parts::Part;
 use edgelag_core::base::Time;
-use edgelag_core::case::{Population, TraceCounts};
+use edgelag_core::case::{Case, Population, TraceCounts};
 use edgelag_experiment::{CaseRun, GateResult, GateVerdict, overall_verdict};
 use edgelag_scenario::Variant;
+use edgelag_world::{Execution, Obstacle};
 
 /// The description of a run.
 #[derive(Clone, Debug)]
@@ -28,12 +29,12 @@ pub struct Manifest<'a> {
     pub variants: &'a [Variant],
     /// The files that the scenario names.
     pub inputs: &'a [ScenarioInput],
-    /// Whether the run was interrupted before all trials finished.
+    /// Whether trials are missing.
     pub partial: bool,
-    /// The requested numbers of cases and of trials over all cases.
-    pub asked: (usize, u64),
+    /// The requested cases.
+    pub cases: &'a [Case],
     /// The finished trials by case.
-    pub case_runs: &'a [CaseRun<'a>],
+    pub case_runs: &'a [CaseRun],
     /// The verdicts of the gates; empty without gates.
     pub gates: &'a [GateResult],
     /// What the page shows.
@@ -45,7 +46,7 @@ pub struct Manifest<'a> {
 impl Manifest<'_> {
     /// The content of `run.json`. It does not depend on time, thread count or machine.
     pub fn to_json(&self) -> Vec<u8> {
-        let cases: Vec<Value> = self.case_runs.iter().map(case).collect();
+        let cases: Vec<Value> = self.case_runs.iter().map(|run| case(run, run.case(self.cases))).collect();
         let mut manifest = json!({
             "edgelag": env!("CARGO_PKG_VERSION"),
             "scenario": self.scenario,
@@ -53,9 +54,9 @@ impl Manifest<'_> {
             "question": self.question,
             "command": self.command,
             "partial": self.partial,
-            "cases_asked": self.asked.0,
-            "trials_asked": self.asked.1,
-            "seed": self.case_runs.first().map(|run| run.case.seed),
+            "cases_asked": self.cases.len(),
+            "trials_asked": self.cases.iter().map(|case| u64::from(case.trials)).sum::<u64>(),
+            "seed": self.case_runs.first().map(|run| run.case(self.cases).seed),
             "generators": { "rand": "0.10.4", "rand_distr": "0.6.0", "generator": "SplitMix64" },
             "cases": cases,
             "parts": self.parts,
@@ -83,22 +84,23 @@ impl Manifest<'_> {
     }
 }
 
-fn case(run: &CaseRun) -> Value {
-    let traces: Vec<Value> = run.case.populations.iter().filter_map(trace).collect();
+fn case(run: &CaseRun, case: &Case) -> Value {
+    let traces: Vec<Value> = case.populations.iter().filter_map(trace).collect();
     let mut entry = json!({
-        "case": run.case.label,
+        "case": case.label,
         "execution": run.execution.name(),
-        "warmup_s": run.case.warmup.since(Time::ZERO).as_secs_f64(),
-        "horizon_s": run.case.horizon.since(Time::ZERO).as_secs_f64(),
+        "warmup_s": case.warmup.since(Time::ZERO).as_secs_f64(),
+        "horizon_s": case.horizon.since(Time::ZERO).as_secs_f64(),
         "trials": run.trials,
-        "trials_asked": run.case.trials,
+        "trials_asked": case.trials,
         "events": run.events,
         "fingerprint": format!("{:016x}", run.fingerprint),
-        "locations": run.case.locations.len(),
-        "namespaces": run.case.namespaces.iter().map(|n| n.name.clone()).collect::<Vec<_>>(),
+        "locations": case.locations.len(),
+        "namespaces": case.namespaces.iter().map(|n| n.name.clone()).collect::<Vec<_>>(),
     });
-    let obstacles = run.obstacles();
-    if !obstacles.is_empty() {
+    // What prevented that reads were computed when they began.
+    let obstacles: Vec<String> = Obstacle::of_case(case).iter().map(Obstacle::to_string).collect();
+    if run.execution == Execution::Direct && !obstacles.is_empty() {
         entry["message_by_message"] = obstacles.into();
     }
     if !traces.is_empty() {

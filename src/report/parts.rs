@@ -73,13 +73,22 @@ impl Part {
 
 /// The sentences of the answer: the same everywhere.
 pub fn sentences(report: &Report) -> Vec<String> {
-    match report.solved {
+    let answer = match report.solved {
         Some(solved) => solution_sentences(report, solved),
         None if report.summary.rows.is_empty() => {
             vec!["No results: no operation started between warm-up and horizon.".to_owned()]
         }
         None => verdict(report),
-    }
+    };
+    partial_notice(report).into_iter().chain(answer).collect()
+}
+
+/// Says that trials are missing. `--until` asks for more trials than the scenario.
+pub(super) fn partial_notice(report: &Report) -> Option<String> {
+    report.partial.map(|(finished, asked)| match finished < asked {
+        true => format!("Partial results: only {finished} of {asked} trials have finished."),
+        false => format!("Partial results: the run was interrupted after {finished} trials."),
+    })
 }
 
 /// The answer: its sentences, and the table of the key metrics, or of the points of `solve`. Wider tables have no

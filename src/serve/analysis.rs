@@ -11,9 +11,9 @@ use edgelag_command::folder::ResultsFolder;
 use edgelag_command::rerun;
 use edgelag_command::{cores, on_threads};
 use edgelag_core::base::SourceFile;
+use edgelag_experiment as experiment;
 use edgelag_experiment::why;
 use edgelag_experiment::why::{ChangePlan, Explanation, ReadHistory, Reason, SelectedRead, TrialContext};
-use edgelag_experiment::{self as experiment, Order};
 use edgelag_report::why::{LineKind, Why};
 use edgelag_report::{Bundle, InputContent, PAGE, ResultFile, ScenarioInput};
 use edgelag_world::{Execution, Record, record_trial};
@@ -74,8 +74,7 @@ impl SessionResults {
     /// Simulates a session again to measure it. `folder` contains its scenario.
     pub(super) fn of(replay: &ReplayScenario, folder: &Path) -> Result<SessionResults, CliError> {
         let scenario = &replay.scenario;
-        let plan = experiment::Plan { cases: &scenario.cases, execution: Execution::Direct, until: None };
-        let outcomes = experiment::run_plan(plan, Order::Cases, cores(), &|_| true, &|_| {});
+        let outcomes = experiment::run(&scenario.cases, cores(), Execution::Direct, &|_| true);
         let outcomes = outcomes.map_err(CliError::from_run)?;
         let results = experiment::Results::of(&outcomes);
         let input = |(name, file): &(String, SourceFile)| {
@@ -85,21 +84,12 @@ impl SessionResults {
         let inputs = replay.files.iter().map(input).collect::<Result<Vec<_>, CliError>>()?;
         let command =
             format!("edgelag run {}", rerun::quote(&folder.join("scenario.toml").display().to_string()));
-        let typical_read = results.typical_read(scenario);
+        // The name is that of `edgelag run scenario.toml`, so that the tables are equal.
         let bundle = Bundle {
-            // As for `edgelag run scenario.toml`, so that the tables are equal.
             name: "scenario",
-            scenario,
-            warnings: &[],
             command: &command,
-            results: &results,
-            case_runs: &results.case_runs,
-            comparison: None,
-            axes: &[],
-            solved: None,
             inputs: &inputs,
-            typical_read: typical_read.as_ref(),
-            partial: false,
+            ..Bundle::new(scenario, &results)
         };
         let (files, manifest) = bundle.files(false);
         Ok(SessionResults { files, manifest })

@@ -113,7 +113,8 @@ pub(super) async fn values(
     })?;
     let seconds = request.cache_ttl.map(|ttl| ttl.as_u64().or_else(|| ttl.as_str()?.parse().ok()));
     let cache_ttl = seconds.map(|seconds| cache_ttl(seconds.unwrap_or_default()));
-    let found = read(target, request.keys, cache_ttl).await?;
+    let reads = request.keys.iter().map(|key| target.operation(key, Action::Get { cache_ttl }));
+    let found = target.operate_all(reads.collect::<Result<_, _>>()?).await?;
     let sizes = found.iter().filter_map(|answer| answer.content.as_ref()).map(|content| content.bytes.len());
     if sizes.sum::<usize>() > VALUE_BYTES {
         return Err(Rejection::too_large("Total size of request exceeds the limit of 25MB"));
@@ -136,20 +137,6 @@ pub(super) async fn values(
 }
 
 /// Reads several keys at the same time.
-async fn read(
-    target: &Target<'_>,
-    keys: Vec<String>,
-    cache_ttl: Option<Span>,
-) -> Result<Vec<Answer>, Rejection> {
-    let operations = keys.iter().map(|key| target.operation(key, Action::Get { cache_ttl }));
-    let operations = operations.collect::<Result<_, _>>()?;
-    let answers = target.store.ask(|reply| StoreRequest::Operate(operations, reply)).await?;
-    match answers.iter().find_map(|answer| answer.failure) {
-        Some(failure) => Err(failure.into()),
-        None => Ok(answers),
-    }
-}
-
 fn json_value(content: &Content, value_type: &str) -> Result<Value, Rejection> {
     let message = "At least one of the requested keys corresponds to a non-json value";
     match value_type {

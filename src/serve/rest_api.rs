@@ -167,11 +167,8 @@ async fn operate(
     }
     let count = operations.len();
     let answers = target.store.ask(|reply| StoreRequest::Operate(operations, reply)).await?;
-    let unsuccessful: Vec<String> = answers
-        .into_iter()
-        .filter(|answer| answer.failure.is_some())
-        .map(|answer| answer.entry.key)
-        .collect();
+    let failed = answers.into_iter().filter(|answer| answer.failure.is_some());
+    let unsuccessful: Vec<String> = failed.map(|answer| answer.entry.key).collect();
     let successful = count - unsuccessful.len();
     Ok(success(json!({ "successful_key_count": successful, "unsuccessful_keys": unsuccessful })))
 }

@@ -63,10 +63,13 @@ impl Target<'_> {
 
     /// Executes one operation.
     pub(super) async fn operate(&self, key: &str, action: Action) -> Result<Answer, Rejection> {
-        let operations = vec![self.operation(key, action)?];
+        Ok(self.operate_all(vec![self.operation(key, action)?]).await?.remove(0))
+    }
+
+    /// Executes operations; fails if one of them does.
+    pub(super) async fn operate_all(&self, operations: Vec<Operation>) -> Result<Vec<Answer>, Rejection> {
         let answers = self.store.ask(|reply| StoreRequest::Operate(operations, reply)).await?;
-        let answer = answers.into_iter().next().expect("each operation has an answer");
-        answer.failure.map_or(Ok(answer), |failure| Err(failure.into()))
+        answers.iter().find_map(|answer| answer.failure).map_or(Ok(answers), |failure| Err(failure.into()))
     }
 }
 

@@ -46,6 +46,7 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
         comparison: None,
         axes: &[],
         solved: None,
+        partial: None,
     };
     let resolved = &scenario.resolved;
     let manifest = Manifest {
@@ -58,7 +59,7 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
         variants: &[],
         inputs: &[],
         partial: false,
-        asked: (1, 1),
+        cases: &scenario.cases,
         case_runs: &results.case_runs,
         gates: &[],
         parts: Vec::new(),

@@ -37,6 +37,7 @@ fn files(text: &str, threads: usize) -> Vec<(String, Vec<u8>)> {
         comparison: None,
         axes: &[],
         solved: None,
+        partial: None,
     }
     .files(false)
     .0

@@ -9,15 +9,14 @@ use crate::edgelag::Folder;
 
 /// The results of a lesson's scenario with some settings.
 struct Lab {
-    results: experiment::Results<'static>,
+    results: experiment::Results,
 }
 
 fn run(lesson: &Lesson, settings: &[String]) -> Lab {
     let settings: Vec<(String, String)> = settings.iter().map(|s| ("--set".to_owned(), s.clone())).collect();
     let loaded = load(lesson.name, lesson.scenario.as_bytes(), &settings, &|_| Err("no files".to_owned()));
     let scenario = loaded.unwrap_or_else(|error| panic!("{}: {}", lesson.name, error.render(false)));
-    let cases = Box::leak(scenario.cases.into_boxed_slice());
-    let outcomes = experiment::run(cases, 2, Execution::Direct, &|_| true).expect("it runs");
+    let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it runs");
     Lab { results: experiment::Results::of(&outcomes) }
 }
 

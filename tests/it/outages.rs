@@ -247,6 +247,7 @@ fn tables(text: &str) -> Vec<(String, Vec<u8>)> {
         comparison: None,
         axes: &[],
         solved: None,
+        partial: None,
     };
     let (mut files, _) = report.files(false);
     files.retain(|(name, _)| name.ends_with(".csv") && name != "faults.csv" && name != "recovery.csv");

@@ -37,21 +37,22 @@ pub struct SweepArgs {
     /// [default folder: results/SCENARIO-shards/I-of-N]
     #[arg(long, value_name = "I/N", conflicts_with = "until")]
     pub(crate) shard: Option<Shard>,
-    /// Ask the caller for trials; for the Python module
-    #[arg(long, hide = true)]
-    pub(crate) executor: bool,
     #[command(flatten)]
     pub(crate) until: UntilArg,
     #[command(flatten)]
-    pub(crate) execution_args: ExecutionArgs,
-    #[command(flatten)]
-    pub(crate) results: OutputArgs,
+    pub(crate) runner: RunnerArgs,
 }
 
 #[derive(Debug, ClapArgs)]
 pub struct SolveArgs {
     #[command(flatten)]
     pub(crate) scenario: ScenarioArgs,
+    #[command(flatten)]
+    pub(crate) runner: RunnerArgs,
+}
+
+#[derive(Debug, ClapArgs)]
+pub struct RunnerArgs {
     /// Ask the caller for trials; for the Python module
     #[arg(long, hide = true)]
     pub(crate) executor: bool,

@@ -53,11 +53,10 @@ impl ResultsFolder {
     /// Creates and locks the folder before the simulation starts. A folder with other files is rejected unless
     /// `force` is set.
     pub fn open(path: &Path, force: bool) -> Result<ResultsFolder, CliError> {
-        let open_error = |error: Error| CliError::io(format!("opening {}", display_path(path)), &error);
+        let open_error = &CliError::on_path("opening", path);
         let directory = Directory::create(path).map_err(open_error)?;
-        let lock_error =
-            |error: Error| CliError::io(format!("opening {}", display_path(&path.join(LOCK))), &error);
-        let lock = directory.file_in_place(LOCK, true).map_err(lock_error)?;
+        let lock =
+            directory.file_in_place(LOCK, true).map_err(CliError::on_path("opening", path.join(LOCK)))?;
         acquire_lock(&lock).map_err(open_error)?;
         let mut folder = ResultsFolder { directory, lock, manifest: None, earlier_files: Vec::new() };
         // Read after locking: another run could be replacing the manifest.
@@ -85,10 +84,7 @@ impl ResultsFolder {
     /// Reads the manifest and the list of files of earlier runs: those in the manifest, and those that an interrupted
     /// run listed in the lock file. Both may be forged, so only names that edgelag writes are accepted.
     fn read_earlier_run(&mut self) -> Result<(), CliError> {
-        let read_error = |name: &str| {
-            let path = display_path(&self.directory.path().join(name));
-            move |error: Error| CliError::io(format!("reading {path}"), &error)
-        };
+        let read_error = |name: &str| CliError::on_path("reading", self.directory.path().join(name));
         let mut lock_text = String::new();
         self.lock.as_file().take(MAX_LOCK_BYTES).read_to_string(&mut lock_text).map_err(read_error(LOCK))?;
         self.manifest = manifest_of(&self.directory).map_err(read_error(MANIFEST))?;
@@ -134,10 +130,7 @@ impl ResultsFolder {
         let manifest = (MANIFEST.to_owned(), manifest.to_vec());
         let new: Vec<&ResultFile> = files.iter().chain([&manifest]).collect();
         let is_obsolete = |name: &&String| is_replaced(name) && new.iter().all(|(other, _)| other != *name);
-        let write_error = |name: &str| {
-            let path = display_path(&self.directory.path().join(name));
-            move |error: Error| CliError::io(format!("writing {path}"), &error)
-        };
+        let write_error = |name: &str| CliError::on_path("writing", self.directory.path().join(name));
         let mut replacement = Replacement::new(&self.directory);
         let replace = |replacement: &mut Replacement| {
             new.iter().try_for_each(|file| replacement.stage(file).map_err(write_error(&file.0)))?;
@@ -172,12 +165,9 @@ impl ResultsFolder {
         let names: BTreeSet<&str> = self.earlier_files.iter().map(String::as_str).chain(new).collect();
         let text = names.into_iter().collect::<Vec<_>>().join("\n");
         let emptied = self.lock.as_file().rewind().and_then(|()| self.lock.as_file().set_len(0));
-        emptied.and_then(|()| self.lock.write_all(text.as_bytes())).and_then(|()| self.lock.sync()).map_err(
-            |error| {
-                let path = self.directory.path().join(LOCK);
-                CliError::io(format!("writing {}", display_path(&path)), &error)
-            },
-        )
+        let written =
+            emptied.and_then(|()| self.lock.write_all(text.as_bytes())).and_then(|()| self.lock.sync());
+        written.map_err(CliError::on_path("writing", self.directory.path().join(LOCK)))
     }
 }
 

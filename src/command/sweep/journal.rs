@@ -2,7 +2,7 @@
 //! running. Each entry has a marker, its length and a checksum; damaged entries are skipped.
 
 use std::collections::BTreeMap;
-use std::io::{BufReader, Cursor, Error, Read, Result, Seek, SeekFrom, Write};
+use std::io::{BufRead, BufReader, Cursor, Error, Result, Seek, SeekFrom, Write};
 use std::path::PathBuf;
 
 use sha2::{Digest, Sha256};
@@ -51,13 +51,8 @@ impl Journal {
             // The file is incomplete; a failure to remove it has no consequences.
             let _ = folder.remove(UNFINISHED_JOURNAL);
         })?;
-        Ok(Journal {
-            folder: folder.clone(),
-            file,
-            header,
-            offsets: BTreeMap::new(),
-            end: entry.len() as u64,
-        })
+        let end = entry.len() as u64;
+        Ok(Journal { folder: folder.clone(), file, header, offsets: BTreeMap::new(), end })
     }
 
     /// Opens an existing file, for writing if `for_writing`.
@@ -86,13 +81,8 @@ impl Journal {
             }
         }
         drop(entries);
-        Ok(OpenedJournal::Trials(Box::new(Journal {
-            folder: folder.clone(),
-            file: plain_file,
-            header,
-            offsets,
-            end,
-        })))
+        let journal = Journal { folder: folder.clone(), file: plain_file, header, offsets, end };
+        Ok(OpenedJournal::Trials(Box::new(journal)))
     }
 
     pub(crate) fn path(&self) -> PathBuf {
@@ -100,7 +90,7 @@ impl Journal {
     }
 
     /// Deletes the file after the results are written.
-    pub(crate) fn remove(self) -> Result<()> {
+    pub(crate) fn remove(&self) -> Result<()> {
         self.folder.remove(JOURNAL)
     }
 
@@ -115,6 +105,11 @@ impl Journal {
 
     pub(crate) fn has(&self, job: TrialId) -> bool {
         self.offsets.contains_key(&job)
+    }
+
+    /// Whether a trial belongs to this shard and is not saved.
+    pub(crate) fn lacks(&self, job: TrialId) -> bool {
+        self.header.has(job) && !self.has(job)
     }
 
     /// Appends an entry of [`encode_entry`]. Overwrites an incomplete entry at the end.
@@ -140,9 +135,7 @@ impl Journal {
     pub(crate) fn bytes(&self, job: TrialId) -> Result<Option<Vec<u8>>> {
         let Some(&at) = self.offsets.get(&job) else { return Ok(None) };
         let file = self.file.as_file();
-        let entry =
-            Entries { file: BufReader::new(file), length: file.metadata()?.len(), at }.entry_at(at)?;
-        Ok(entry)
+        Entries { file: BufReader::new(file), length: file.metadata()?.len(), at }.entry_at(at)
     }
 }
 
@@ -186,7 +179,7 @@ struct Entries<F> {
     at: u64,
 }
 
-impl<F: Read + Seek> Entries<F> {
+impl<F: BufRead + Seek> Entries<F> {
     /// The next complete entry with its offset.
     fn next(&mut self) -> Result<Option<(u64, Vec<u8>)>> {
         while self.at + ENTRY_HEADER_BYTES as u64 <= self.length {
@@ -195,7 +188,9 @@ impl<F: Read + Seek> Entries<F> {
                 self.at = at + (ENTRY_HEADER_BYTES + bytes.len()) as u64;
                 return Ok(Some((at, bytes)));
             }
-            self.at = self.next_marker(at + 1)?;
+            // Continues at the next byte that can start a marker.
+            self.file.seek(SeekFrom::Start(at + 1))?;
+            self.at += self.file.skip_until(MAGIC[0])? as u64;
         }
         Ok(None)
     }
@@ -213,27 +208,5 @@ impl<F: Read + Seek> Entries<F> {
         let mut bytes = vec![0; length as usize];
         self.file.read_exact(&mut bytes)?;
         Ok((checksum(&entry_header[8..16], &bytes) == entry_header[16..]).then_some(bytes))
-    }
-
-    /// The offset of the next marker from a position on; the end of the file if there is none.
-    fn next_marker(&mut self, from: u64) -> Result<u64> {
-        self.file.seek(SeekFrom::Start(from))?;
-        let mut bytes = Vec::new();
-        let mut start = from;
-        loop {
-            let kept_length = bytes.len();
-            let mut chunk = [0; 1 << 16];
-            let read = self.file.read(&mut chunk)?;
-            bytes.extend_from_slice(&chunk[..read]);
-            if let Some(position) = bytes.windows(MAGIC.len()).position(|window| window == MAGIC) {
-                return Ok(start + position as u64);
-            }
-            if read == 0 {
-                return Ok(self.length);
-            }
-            let searched = (kept_length + read).saturating_sub(MAGIC.len() - 1);
-            bytes.drain(..searched);
-            start += searched as u64;
-        }
     }
 }

@@ -6,14 +6,15 @@ use std::process::ExitCode;
 
 use super::invalid_journal;
 use super::journal::{Journal, OpenedJournal};
-use super::results::{CompleteSweep, SavedTrials};
+use super::results::write_results;
 use crate::args::MergeArgs;
-use crate::execution::cores;
+use crate::execution::{cores, on_threads};
 use crate::failure::CliError;
-use crate::folder::{Directory, JOURNAL, default_folder};
+use crate::folder::{Directory, JOURNAL};
 use crate::input_files::InputFile;
 use crate::output::{display_path, pluralize, print_message};
 use crate::source::Loaded;
+use crate::writer::ResultsWriter;
 use edgelag_experiment::{CaseId, JournalHeader, Plan, TrialId};
 use edgelag_world::Execution;
 
@@ -27,23 +28,19 @@ pub(crate) fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
     check_same_sweep(&journals)?;
     let loaded = load(&first, &display_path(&journals[0].path()))?;
     let plan = Plan { cases: &loaded.scenario.cases, execution: Execution::Direct, until: None };
+    if CaseId::of_plan(loaded.scenario.content, &plan) != first.cases {
+        let problem = "these trials are of an interrupted sweep with --until, so trials may be missing";
+        return Err(CliError::user(format!("{problem}\n  = help: resume it: {}", first.command)));
+    }
     let (jobs, missing): (Vec<_>, Vec<_>) =
         plan.jobs().partition(|&job| journals.iter().any(|journal| journal.has(job)));
     if jobs.is_empty() {
         return Err(CliError::user(format!("no trial has finished\n{}", describe_missing(&first, &missing))));
     }
     let finished = jobs.len();
-    let out = args.results.out.clone().map_or_else(|| default_folder(&first.scenario), Ok)?;
-    let mut folder = args.results.open(&out)?;
-    let sweep = CompleteSweep {
-        loaded: &loaded,
-        plan: &plan,
-        command: &first.command,
-        saved: SavedTrials(&journals),
-        jobs,
-        solved: None,
-    };
-    let code = sweep.finish(&args.results, cores(), (&out, &mut folder))?;
+    let mut writer =
+        ResultsWriter::open(&loaded, first.command.clone(), &args.results, args.results.out.clone())?;
+    let code = on_threads(cores(), || write_results(&journals, &plan, &jobs, None, &mut writer))??;
     if missing.is_empty() {
         return Ok(code);
     }
@@ -57,11 +54,11 @@ fn describe_missing(header: &JournalHeader, missing: &[TrialId]) -> String {
     let shards: BTreeSet<u32> = missing.iter().map(|&job| header.shard_of(job)).collect();
     let numbers: Vec<String> = shards.iter().map(u32::to_string).collect();
     format!(
-        "  = note: {} missing or incomplete: {} of {}\n  = help: run these shards again, or add their folders to \
-         the command",
+        "  = note: {} missing or incomplete: {} of {of}\n  = help: run these shards again with --shard I/{of}, or in \
+         a job array with --shard auto/{of}\n  = help: or add their folders to the command",
         pluralize(shards.len(), "shard"),
         numbers.join(","),
-        header.shard.1
+        of = header.shard.1
     )
 }
 
@@ -69,7 +66,7 @@ fn describe_missing(header: &JournalHeader, missing: &[TrialId]) -> String {
 fn journals(folders: &[PathBuf]) -> Result<Vec<Journal>, CliError> {
     let mut journals = Vec::new();
     for folder in folders {
-        let read_error = |error| CliError::io(format!("reading {}", display_path(folder)), &error);
+        let read_error = &CliError::on_path("reading", folder);
         let open = |folder: &Directory| match Journal::open(folder, false).map_err(read_error)? {
             OpenedJournal::Trials(journal) => Ok(Some(*journal)),
             OpenedJournal::Invalid(path) => Err(invalid_journal(&path, " and run this shard again")),
@@ -116,7 +113,7 @@ fn check_same_sweep(journals: &[Journal]) -> Result<(), CliError> {
         return Err(CliError::user(format!("{a} and {b} are not shards of the same sweep: {difference}")));
     }
     for pair in journals.windows(2).filter(|pair| pair[0].header().shard == pair[1].header().shard) {
-        let read_error = |error| CliError::io(format!("reading {}", display_path(&pair[1].path())), &error);
+        let read_error = &CliError::on_path("reading", pair[1].path());
         for job in pair[0].jobs() {
             let [a, b] = [pair[0].bytes(job).map_err(read_error)?, pair[1].bytes(job).map_err(read_error)?];
             if b.is_some() && a != b {

@@ -155,7 +155,7 @@ fn manifest_without_run(
         variants: &scenario.variants,
         inputs: &inputs,
         partial: true,
-        asked: (0, 0),
+        cases: &[],
         case_runs: &[],
         gates: &[],
         parts,

@@ -45,9 +45,6 @@ pub struct PageContent {
     #[serde(default)]
     warnings: Vec<String>,
     command: String,
-    partial: bool,
-    cases_asked: u64,
-    trials_asked: u64,
     seed: Option<u64>,
     cases: Vec<CaseInfo>,
     parts: Vec<Part>,
@@ -95,9 +92,6 @@ impl PageContent {
                     main {
                         h1 dir="auto" { (heading) }
                         @if !self.question.is_empty() { p #question dir="auto" { (self.question) } }
-                        @if self.partial && !self.cases.is_empty() {
-                            p .notice { b { "Partial results." } " The run was interrupted after " (self.completion()) "." }
-                        }
                         @if let Some(answer) = answer { section #answer {
                             @if !answer.title.is_empty() { h2 dir="auto" { (answer.title) } }
                             (content(answer, files))
@@ -125,14 +119,6 @@ impl PageContent {
             }
         };
         document.into_string().into_bytes()
-    }
-
-    /// The completed share of an interrupted run.
-    fn completion(&self) -> String {
-        let trials: u64 = self.cases.iter().map(|case| case.trials).sum();
-        let cases =
-            (self.cases_asked > 1).then(|| format!("; {} of {} cases", self.cases.len(), self.cases_asked));
-        format!("{trials} of {} trials{}", self.trials_asked, cases.unwrap_or_default())
     }
 
     /// What was run, and the files with all numbers.

@@ -53,23 +53,11 @@ fn assert_one_answer(index: u64) -> bool {
     let text = comparison(index);
     let scenario = load(&text);
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
-    let results = experiment::Results::of(&outcomes);
+    // The explanation of a stale read takes time, and is no part of the answer.
+    let results = experiment::Results { stale_key: None, ..experiment::Results::of(&outcomes) };
     let compared = experiment::compare(&outcomes, &results.summary);
-    let bundle = Bundle {
-        name: "case",
-        scenario: &scenario,
-        warnings: &[],
-        command: "",
-        results: &results,
-        case_runs: &results.case_runs,
-        comparison: Some(&compared),
-        axes: &[],
-        solved: None,
-        inputs: &[],
-        typical_read: None,
-        partial: false,
-    };
-    let document = ResultsDocument::new(&bundle.report(), &results.case_runs);
+    let bundle = Bundle { name: "case", comparison: Some(&compared), ..Bundle::new(&scenario, &results) };
+    let document = ResultsDocument::new(&bundle);
     let json: Value = serde_json::to_value(&document).unwrap();
     let answer: Vec<&str> = json["answer"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
 

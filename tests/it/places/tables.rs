@@ -53,6 +53,7 @@ impl Tables {
             comparison: None,
             axes: &[],
             solved: None,
+            partial: None,
         };
         Tables(report.files(false).0.into_iter().collect())
     }

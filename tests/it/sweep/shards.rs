@@ -132,3 +132,34 @@ fn schedulers_number_the_shards() {
     let nested = task("auto").env("SLURM_ARRAY_TASK_ID", "1").env("SLURM_ARRAY_TASK_COUNT", "2");
     nested.env("HQ_TASK_ID", "1").run().exits(2).says("does not give the number of tasks");
 }
+
+/// One of two shards has half of the twelve trials.
+#[test]
+fn each_format_says_that_results_are_partial() {
+    let folder = Folder::empty().file("s.toml", FOUR);
+    folder.edgelag("sweep s.toml --shard 1/2").run().exits(0);
+    let merged = |format: &str| {
+        let ran = folder.edgelag(&format!("merge results/s-shards --format {format}")).run();
+        ran.exits(5).says("--shard auto/2").stdout()
+    };
+    let notice = "Partial results: only 6 of 12 trials have finished";
+    assert!(merged("human").starts_with(notice));
+    assert!(merged("markdown").contains(&format!("\n\n- {notice}")));
+    let json: serde_json::Value = serde_json::from_str(&merged("json")).unwrap();
+    assert!(json["partial"] == true && json["answer"][0] == format!("{notice}."));
+    let junit = merged("junit");
+    assert!(junit.contains("errors=\"1\"") && junit.contains(&format!("message=\"{notice}")), "{junit}");
+    let page = folder.text("results/s/report.html");
+    assert!(page.contains(notice) && !page.contains("interrupted"));
+}
+
+/// Its trials are so long that the sweep cannot end before it is killed.
+#[test]
+fn an_interrupted_sweep_with_a_precision_is_not_merged() {
+    let folder = Folder::empty().file("s.toml", FOUR.replace("10s", "1000000s"));
+    let mut sweep = folder.edgelag("sweep s.toml --until 2%").start();
+    crate::edgelag::until("the file", || folder.at("results/s/trials.edgelag").exists());
+    sweep.kill().unwrap();
+    sweep.wait().unwrap();
+    folder.edgelag("merge results/s -o merged").run().exits(2).says("resume it: edgelag sweep s.toml");
+}

@@ -50,8 +50,7 @@ class Results:
     @property
     def answer(self) -> str:
         """The main findings in sentences, one per line."""
-        notice = ["Partial results: trials are missing."] if self.manifest["partial"] else []
-        return "\n".join(notice + self._overview().get("lines", []))
+        return "\n".join(self._overview().get("lines", []))
 
     @property
     def best(self) -> dict[str, Any] | None:
@@ -79,6 +78,8 @@ class Results:
             raise AttributeError(f"these results have no table {missing!r}; {hint}")
         if name not in self._tables:
             table = read_table(self.files[f"{name}.csv"])
+            if name == "sweep":
+                table._hint = ". results.sweep has only the key figures; results.summary has all estimates"
             needs_keys = "sweep" in self.tables and "case" in table and name not in ("sweep", "solve")
             self._tables[name] = self._with_swept_keys(table) if needs_keys else table
         return self._tables[name]

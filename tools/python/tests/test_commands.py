@@ -93,6 +93,8 @@ class Commands(InFolder):
             results.trials
         with self.assertRaisesRegex(KeyError, "stale_rate"):
             results.summary.where(metric="stale")
+        with self.assertRaisesRegex(KeyError, "results.summary has all"):
+            edgelag.sweep("plan.toml", set={"trials": 2}).sweep.where(metric="origin_requests")
 
     def test_warnings_point_to_the_call(self):
         with self.assertWarnsRegex(edgelag.ScenarioWarning, "horizon is too short") as caught:
