@@ -1,6 +1,5 @@
 //! Formats the results of a run for standard output.
 
-use std::fmt::Write;
 use std::path::Path;
 
 use super::args::OutputArgs;
@@ -32,14 +31,8 @@ pub(super) fn to_text(args: &OutputArgs, bundle: &Bundle, out: &Path, files: usi
     }
     parts.extend(bundle.results.case_runs.first().map(|first| run_description(bundle, first)));
     parts.retain(|part| !part.is_empty());
-    let mut text = parts.join("\n\n");
-    let _ = writeln!(
-        text,
-        "\n{files} files written to {}\nReport: {}",
-        display_path(out),
-        display_path(&out.join(PAGE))
-    );
-    text
+    let (folder, page) = (display_path(out), display_path(&out.join(PAGE)));
+    format!("{}\n{files} files written to {folder}\nReport: {page}\n", parts.join("\n\n"))
 }
 
 /// The title of the scenario, and what has been run.
@@ -49,13 +42,10 @@ fn run_description(bundle: &Bundle, first: &CaseRun) -> String {
     let cases = || case_runs.iter().map(|run| run.case(&scenario.cases));
     let seconds =
         |time: fn(&Case) -> Time| format_range(cases().map(|case| time(case).as_nanos() as f64 / 1e9));
+    let count = |trials: u32| pluralize(trials as usize, "trial");
     let trials = match bundle.comparison {
-        None => pluralize(case_runs.iter().map(|run| run.trials as usize).sum(), "trial"),
-        Some(_) => {
-            let (trials, variants) =
-                (pluralize(first.trials as usize, "trial"), pluralize(case_runs.len(), "variant"));
-            format!("{variants} × {trials}")
-        }
+        None => count(case_runs.iter().map(|run| run.trials).sum()),
+        Some(_) => format!("{} × {}", pluralize(case_runs.len(), "variant"), count(first.trials)),
     };
     let is_replay = cases().flat_map(|case| &case.populations).all(|clients| clients.trace.is_some());
     let replay = match is_replay && first.trials > 1 {

@@ -222,6 +222,11 @@ fn draw_mark(scene: &mut Scene, at: Point, shape: EventShape) {
     }
 }
 
+/// An instant in seconds; within the first millisecond in a smaller unit.
+fn instant(seconds: f64) -> String {
+    if 0.0 < seconds && seconds < 1e-3 { format_rounded_time(seconds, 3) } else { format!("{seconds:.3} s") }
+}
+
 /// Draws the start time and length of each period.
 fn draw_times(scene: &mut Scene, layout: &DiagramLayout) -> f64 {
     let y = layout.bottom + 6.0;
@@ -231,7 +236,7 @@ fn draw_times(scene: &mut Scene, layout: &DiagramLayout) -> f64 {
         for x in [left, right] {
             scene.line(point(x, y), point(x, y + 4.0), AXIS, 1.2);
         }
-        let begin = format!("{:.3} s", segment.from);
+        let begin = instant(segment.from);
         let begin_width = SMALL.width(&begin);
         let from = if right > left { left - 8.0 } else { left - begin_width / 2.0 };
         scene.text(point(from, y + 17.0), Anchor::Start, SMALL, GREY, &begin);
@@ -284,7 +289,7 @@ fn draw_event_list(scene: &mut Scene, diagram: &SpaceTime, top: f64) -> f64 {
         scene.disc(point(MARGIN + RADIUS, y - 4.0), RADIUS, INK);
         let number = (at + 1).to_string();
         scene.text(point(MARGIN + RADIUS, y), Anchor::Middle, NUMBER, WHITE, &number);
-        let time = format!("{:.3} s", event.at);
+        let time = instant(event.at);
         scene.text(point(MARGIN + 96.0, y), Anchor::End, regular(12.0), GREY, &time);
         for (line, text) in
             regular(12.0).wrap(&clean(&event.text), WIDTH - MARGIN * 2.0 - 110.0, 2).iter().enumerate()

@@ -167,6 +167,7 @@ fn the_time_axis_is_not_cut_within_a_usual_operation() {
     folder.edgelag("verify --history h.csv --chart w.svg").run().exits(1);
     let svg = folder.text("w.svg").replace("&quot;", "\"");
     assert_eq!(svg.matches("writes \"light\"").count(), 2, "in the bar and in the list: {svg}");
+    assert!(svg.contains("80 ns"), "{svg}");
 }
 
 #[test]
