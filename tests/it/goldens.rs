@@ -37,7 +37,7 @@ fn holds_by(command: &str, scenario: &str) {
     }
     let answer = published_answer(scenario);
     assert!(terminal.starts_with(&(answer.join("\n") + "\n")), "{terminal}\n{answer:#?}");
-    let page = folder.text("out/report.html");
+    let page = folder.text("out/report.html").replace("<code>", "`").replace("</code>", "`");
     let places: Option<Vec<usize>> =
         answer.iter().map(|line| page.find(&line.replace('<', "&lt;").replace('>', "&gt;"))).collect();
     assert!(places.is_some_and(|places| places.is_sorted()), "page of {scenario}: {answer:#?}");
