@@ -5,12 +5,12 @@ use serde::{Deserialize, Serialize};
 use super::{ScenarioText, check};
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::Case;
-use edgelag_experiment::recording::{Recording, RecordingSelector, record};
+use edgelag_experiment::recording::{Recording, RecordingSelector, city, record};
 use edgelag_experiment::why::{
     ChangePlan, Explanation, ReadSelector, Selection, TrialContext, facts, pick, test_changes,
 };
 use edgelag_report::why::Why;
-use edgelag_scenario::Scenario;
+use edgelag_scenario::{Scenario, lessons};
 use edgelag_world::trace_key;
 
 /// A stale read, as the moving world names it.
@@ -46,15 +46,18 @@ struct Line {
     outcome: Option<&'static str>,
 }
 
-/// Records the first trial of the first case that has something to show.
+/// Records the first trial of the first case that has something to show; of a lesson, the read that it explains.
 ///
 /// # Errors
 /// No case can be recorded.
 pub(super) fn record_world(scenario: &ScenarioText) -> Result<Recording, String> {
+    let lesson = lessons().iter().find(|lesson| lesson.name == scenario.name);
+    let at = lesson.and_then(|it| it.explained_ns).map(|nanos| Time::ZERO + Span::from_nanos(nanos));
+    let read = lesson.map(|_| ReadSelector { at, ..ReadSelector::default() });
     let scenario = load(scenario)?;
     let mut failure = "the scenario has no case".to_owned();
     for case in &scenario.cases {
-        match record(case, 0, &RecordingSelector::default()) {
+        match record(case, 0, &RecordingSelector { read, ..RecordingSelector::default() }) {
             Ok(recording) if recording.featured.is_some() || scenario.cases.len() == 1 => {
                 return Ok(recording);
             }
@@ -88,8 +91,11 @@ pub(super) fn explain(read: &StaleRead, is_wanted: impl Fn() -> bool + Sync) -> 
     let plan = ChangePlan::new(&trial_context, &facts, read.trials);
     let tested = (read.trials > 0).then(|| test_changes(&trial_context, &facts, &plan, &|_| is_wanted()));
     let explanation = Explanation { pick: picks[0], facts, tried: tested.flatten().unwrap_or_default() };
-    let reads = std::slice::from_ref(&explanation);
-    let why = Why { scenario: &read.scenario.name, trial_context, reads };
+    // The explanation stands beside the map, which names cities.
+    let mut named = case.clone();
+    named.locations.iter_mut().for_each(|it| it.name = city(&it.name).unwrap_or(&it.name).to_owned());
+    let trial_context = TrialContext { case: &named, ..trial_context };
+    let why = Why { scenario: &read.scenario.name, trial_context, reads: std::slice::from_ref(&explanation) };
     let lines = why.lines(&explanation).into_iter().map(|line| Line {
         kind: line.kind.name(),
         text: line.text,

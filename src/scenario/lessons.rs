@@ -28,8 +28,10 @@ pub struct Lesson {
     pub finding: String,
     /// What to find in the explanation of one read.
     pub why: String,
-    /// When this read begins; by default, the most overdue one is explained.
-    pub explained: Option<String>,
+    /// When this read begins, in nanoseconds; by default, the most overdue one is explained.
+    pub explained_ns: Option<u64>,
+    /// The setting whose value the learner predicts, if the question asks for one. The prediction is simulated, too.
+    pub predicted_setting: Option<String>,
     /// The task: a change with which all gates of the scenario pass.
     pub change: String,
     /// A hint for the task.

@@ -1,6 +1,7 @@
 //! The report page in a real browser. Without Chromium the tests print a note and pass.
 
 pub(crate) mod driver;
+mod lessons;
 mod numbers;
 mod playground;
 mod presentation;

@@ -116,6 +116,20 @@ fn the_first_trial_has_the_reload_of_the_text() {
     assert_eq!([first, second], [sale, sale - 1]);
 }
 
+/// Lesson 1 says that W = N lets reads go back in time, and lesson 9 that 45 % of the updates count as lost.
+#[test]
+fn side_remarks_are_true() {
+    let rate = |number: usize, settings: &[String], metric: &str| {
+        let lab = run(&lessons()[number - 1], settings);
+        let mut rows = lab.results.summary.rows.iter();
+        rows.find(|row| (row.metric, row.stat) == (metric, "rate")).expect("it is measured").estimate.value
+    };
+    let all_copies = ["r=1", "w=3"].map(|it| format!("namespace.seats.replication.quorum.{it}"));
+    assert_eq!(rate(4, &all_copies, "stale_rate"), 0.0);
+    assert!(rate(4, &all_copies, "monotonic_reads_violations") > 0.0);
+    assert_eq!((rate(9, &[], "lost_updates") * 100.0).round(), 45.0);
+}
+
 /// Where a formula is known, the first figure agrees with it. A deviation beyond four standard errors is no chance.
 #[test]
 fn lessons_agree_with_theory() {
@@ -247,9 +261,12 @@ fn an_inconclusive_gate_is_explained() {
     let folder = Folder::empty();
     let ran = folder.edgelag("learn 6").stdin(b"8\n\n8s\n6s\n").run().exits(0);
     let words = words(&ran.stdout());
-    for expected in
-        ["You predicted 8. That is right.", "Inconclusive: the value is too close", "All gates pass"]
-    {
+    for expected in [
+        "With your answer, 8 s:",
+        "You predicted 8. That is right.",
+        "Inconclusive: the value is too close",
+        "All gates pass",
+    ] {
         assert!(words.contains(expected), "`{expected}` is not in: {words}");
     }
 }
@@ -315,7 +332,7 @@ fn tasks_cannot_be_evaded() {
 /// The read that a lesson explains is the one that its text describes.
 #[test]
 fn explained_reads_are_as_described() {
-    let described: [(usize, &[&str]); 5] = [
+    let described: [(usize, &[&str]); 6] = [
         (4, &["The read of key 1 in berlin that started at 8.635924416 s is not stale"]),
         (7, &["The upper cache in MAD stored", "The edge cache in MRS stored", "key 13", "in IAD"]),
         (
@@ -327,13 +344,14 @@ fn explained_reads_are_as_described() {
                 "before the write committed",
             ],
         ),
+        (9, &["started at 1.794717084 s is not stale: it returned version 3"]),
         (10, &["The write's purge to YYC was dropped", "key 24", "in YYZ", "overdue by 15.2 min"]),
         (11, &["from FRA to SIN", "SIN at", "key 79"]),
     ];
     for (number, facts) in described {
         let lesson = &lessons()[number - 1];
         let folder = Folder::empty().file("lesson.toml", lesson.scenario);
-        let at = lesson.explained.as_ref().map_or_else(String::new, |at| format!(" --at {at}"));
+        let at = lesson.explained_ns.map_or_else(String::new, |at| format!(" --at {at}ns"));
         let text = words(&folder.edgelag(&format!("why lesson.toml{at}")).run().exits(0).stdout());
         for fact in facts {
             assert!(text.contains(fact), "lesson {number}: `{fact}` is not in: {text}");

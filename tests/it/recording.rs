@@ -19,7 +19,7 @@ fn at(millis: u64) -> Time {
 }
 
 fn record_between(case: &Case, from: Time, until: Time) -> Recording {
-    let selector = RecordingSelector { key: Some(KEY), period: Some((from, until)) };
+    let selector = RecordingSelector { key: Some(KEY), period: Some((from, until)), read: None };
     record(case, 0, &selector).unwrap_or_else(|error| panic!("{error}"))
 }
 

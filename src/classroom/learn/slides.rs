@@ -17,7 +17,7 @@ pub(super) fn write_all(folder: &Path, numbers: RangeInclusive<usize>) -> Result
     let progress = Progress::new(count as u64, false, false);
     for number in numbers {
         let lesson = &lessons()[number - 1];
-        let page = lesson_slides(number, lesson, &run(lesson)?);
+        let page = lesson_slides(number, lesson, &run(lesson, edgelag_api::Options::new())?);
         write(folder, &format!("{}.html", lesson.name), &page)?;
         progress.add(1.0);
     }

@@ -58,7 +58,14 @@ fn predict(lesson: &Lesson, answers: &mut Answers) -> Result<bool, CliError> {
         }
     };
     answers.update(lesson.name, |known| known.prediction = Some(text.clone()))?;
-    let results = run(lesson)?;
+    let results = run(lesson, Options::new())?;
+    if let (Some(key), Prediction::Number { unit, .. }) = (&lesson.predicted_setting, &lesson.prediction) {
+        let own = run(lesson, Options::new().set(&format!("{key}={answer}{unit}")));
+        let own = own.map_or_else(|_| "The scenario does not allow it.\n\n".to_owned(), |own| figures(&own));
+        print_results(&format!(
+            "With your answer, {answer} {unit}:\n{own}With the settings of the story:\n"
+        ))?;
+    }
     print_results(&figures(&results))?;
     print_paragraphs(&format!("You predicted {text}. {}", verdict(lesson, answer)))?;
     print_paragraphs(&lesson.finding)?;
@@ -77,10 +84,9 @@ fn verdict(lesson: &Lesson, answer: f64) -> String {
     }
 }
 
-/// Runs the scenario of a lesson as it is.
-pub(super) fn run(lesson: &Lesson) -> Result<Vec<LessonFigure>, CliError> {
-    let results = api::run(lesson.scenario, &Options::new().name(lesson.name));
-    let results = results.map_err(CliError::user)?;
+/// Runs the scenario of a lesson.
+pub(super) fn run(lesson: &Lesson, options: Options) -> Result<Vec<LessonFigure>, CliError> {
+    let results = api::run(lesson.scenario, &options.name(lesson.name)).map_err(CliError::user)?;
     Ok(lesson_figures(lesson, results.summary(), results.theory()))
 }
 
@@ -100,7 +106,7 @@ fn explain(lesson: &Lesson) -> Result<bool, CliError> {
         namespace: None,
         location: None,
         key: None,
-        at: lesson.explained.clone(),
+        at: lesson.explained_ns.map(|nanos| format!("{nanos}ns")),
         each_cause: false,
         count: None,
         all_changes: false,

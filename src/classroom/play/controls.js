@@ -100,3 +100,17 @@ class Controls {
     return { element: h("div", { class: "control" }, heading, h("div", { class: "line" }, input, sweep)), update };
   }
 }
+
+/** The list of scenarios. */
+function fillScenarios(select, { lessons, examples, systems }, onChoose) {
+  const solved = solvedLessons();
+  const mark = (name) => (solved.has(name) ? " ✓" : "");
+  const option = ({ name, title }) => h("option", { value: name }, `${cut(title || name, 90)}${mark(name)}`);
+  select.replaceChildren(
+    h("option", { value: "", disabled: true }, "Your scenario"),
+    h("optgroup", { label: "Lessons" }, ...lessons.map(option)),
+    h("optgroup", { label: "Examples" }, ...examples.map(option)),
+    h("optgroup", { label: "Systems" }, ...systems.map(option)),
+  );
+  select.addEventListener("change", () => onChoose(select.value));
+}

@@ -55,6 +55,51 @@ function intervalText({ value, ci_lo: lo, ci_hi: hi }, write) {
   return words.startsWith("95 %") ? withOneUnit(write(lo), write(hi), (from, to) => `${from} to ${to}`) : words;
 }
 
+/** The line below a figure. A time of 0 s needs a reason more than an interval. */
+function note(row, write) {
+  const isLocal = row.metric === "latency" && row.value === 0 && !row.ci_hi;
+  return isLocal ? "answered in the client's own city" : intervalText(row, write);
+}
+
+/** What the gates of the lessons limit, by metric. */
+const GATE_WORDS = {
+  stale_rate: "stale reads",
+  hit_ratio: "reads answered by a cache",
+  fresh_at_commit: "fresh reads at the confirmation",
+  monotonic_reads_violations: "reads that go back in time",
+  stale_read_backs: "own changes that are missing",
+  increments_kept: "increments that count",
+  origin_requests: "requests to the origin",
+  recovered: "runs in which all copies catch up",
+  behind: "versions behind",
+  overdue: "time for which a read is overdue",
+  latency: (op) => `time per ${op}`,
+  availability: (op) => `answered ${op}s`,
+};
+const COMPARISONS = { "<": "below", "<=": "at most", ">": "above", ">=": "at least", "==": "exactly" };
+
+/** A gate in plain words; null if there are none for it. */
+function gateInWords({ gate, metric, op, stat, unit, bound, location, namespace }) {
+  const words = GATE_WORDS[metric];
+  const comparison = COMPARISONS[gate.match(/[<>=]=?(?=[^<>=}]*$)/)?.[0]];
+  if (!words || !comparison || location !== EVERYWHERE || op === null) return null;
+  const details = [stat !== "rate" && unit !== "1/s" && stat, gate.includes("namespace") && namespace].filter(Boolean);
+  const what = `${typeof words === "string" ? words : words(op)}${details.length > 0 ? ` (${details.join(", ")})` : ""}`;
+  return `${what} must be ${comparison} ${writerOf(unit, stat)(bound)}`;
+}
+
+/** The verdicts on the gates, with the present values; in lessons in plain words. */
+function showGates(host, gates, isLesson) {
+  const item = (result) => {
+    const { gate, verdict, value, unit, stat, ci_lo: lo, ci_hi: hi } = result;
+    const words = isLesson && gateInWords(result);
+    const text = value !== null && ` now ${withInterval(value, lo, hi, writerOf(unit, stat))}`;
+    const name = words ? h("span", { title: gate }, `${words};`) : h("code", {}, gate);
+    return h("li", { "data-verdict": verdict }, h("b", {}, verdict), " ", name, text);
+  };
+  host.replaceChildren(...gates.map(item));
+}
+
 /** The direction of a clear difference from the value before. */
 function direction(row, earlier) {
   if (overlap(row, earlier)) return "≈";
@@ -120,14 +165,15 @@ function trail(dots, choices, write, width, choose) {
 
 /**
  * The cards of all key figures. `dots(name)` returns the runs that differ from the present one only in the control
- * that was moved last.
+ * that was moved last. `earlierSetting` names the setting of the figures if the controls already show another one.
  */
-function showFigures(host, { now, before, shown, dots, choices, choose, isFinal }) {
+function showFigures(host, { now, before, shown, dots, choices, choose, isFinal, earlierSetting }) {
   for (const { name, unless } of FIGURES) {
     const row = now.get(name);
     if (row && row.value !== unless) shown.add(name);
   }
   host.classList.toggle("first", !isFinal);
+  host.classList.toggle("outdated", Boolean(earlierSetting));
   const width = Math.max(Math.floor(cardWidth(host)), 100);
   const cards = FIGURES.filter(({ name }) => shown.has(name) && now.has(name)).map(({ name, write }) => {
     const [row, earlier] = [now.get(name), before?.get(name)];
@@ -137,9 +183,10 @@ function showFigures(host, { now, before, shown, dots, choices, choose, isFinal 
       { class: "tile", "data-figure": name, "data-value": row.value },
       h("h3", {}, name),
       h("p", { class: "value" }, write(row.value)),
-      h("p", { class: "interval" }, intervalText(row, write)),
+      h("p", { class: "interval" }, earlierSetting ? `for ${earlierSetting}` : note(row, write)),
       earlier && h("p", { class: "before" }, `${direction(row, earlier)} before: ${write(earlier.value)}`),
       all.length > 1 && trail(all, choices, write, width, choose),
+      all.length > 1 && all[0].isQuick && h("p", { class: "before" }, `curve: ${FIRST_TRIALS} trials each`),
     );
   });
   host.replaceChildren(...cards);

@@ -36,15 +36,16 @@ function isNear(known, answer) {
 class Lessons {
   /**
    * The summary appears in `end`, below the controls. `onReveal` is called when the results may be seen, and
-   * `onNext(name)` to open another lesson.
+   * `onNext(name)` to open another lesson. `ask(request)` asks the engine.
    */
-  constructor(host, end, entries, { onReveal, onNext }) {
+  constructor(host, end, entries, { onReveal, onNext, ask }) {
     Object.assign(this, {
       host,
       end,
       entries,
       onReveal,
       onNext,
+      ask,
       entry: null,
       run: null,
       prediction: null,
@@ -62,7 +63,8 @@ class Lessons {
   open(name) {
     if (this.entry?.name === name) return;
     const entry = this.entries.find((other) => other.name === name) ?? null;
-    Object.assign(this, { entry, run: null, first: null, prediction: null, isRevealed: false, isSolved: false });
+    Object.assign(this, { entry, run: null, first: null, own: null, prediction: null });
+    Object.assign(this, { isRevealed: false, isSolved: false, isAsked: false });
     this.draw();
   }
 
@@ -71,8 +73,33 @@ class Lessons {
     if (!this.isPredicting) return;
     this.isRevealed = true;
     this.onReveal();
+    this.simulatePrediction();
     if (this.run) this.show(this.run);
     else this.draw();
+  }
+
+  /** Whether a text names the setting that solves the open task. */
+  isSolutionIn(text) {
+    const isNamed = (setting) => text.includes(`\`${setting.split("=")[0].split(".").at(-1)}\``);
+    return this.entry !== null && !this.isSolved && this.entry.lesson.solution.some(isNamed);
+  }
+
+  /** Runs a text of the open lesson, and keeps the result as `first` or `own`. */
+  async simulate(as, entry, text) {
+    const run = await this.ask({ request: "run", name: entry.name, text, files: [SUMMARY, THEORY] });
+    if (this.entry !== entry) return;
+    this[as] ??= run;
+    this.draw();
+  }
+
+  /** If the question asks for a setting, the answer is simulated. */
+  async simulatePrediction() {
+    const { entry, prediction } = this;
+    const { predicted_setting: path, prediction: asked } = entry.lesson;
+    if (!path || prediction === null) return;
+    const value = `"${prediction}${asked.number.unit}"`;
+    const { text } = await this.ask({ request: "set", text: entry.text, path, value });
+    await this.simulate("own", entry, text);
   }
 
   /** In a presentation, the summary is shown even if nobody has solved the task. */
@@ -87,12 +114,15 @@ class Lessons {
     if (!this.entry) return;
     this.run = run;
     const { gates } = run;
-    if (this.isRevealed && gates.length > 0 && gates.every(({ verdict }) => verdict === "pass")) {
+    this.passes = gates.length > 0 && gates.every(({ verdict }) => verdict === "pass");
+    if (this.isRevealed && this.passes) {
       this.isSolved = true;
       markSolved(this.entry.name);
     }
-    // The first result stays beside the prediction.
-    this.first ??= run;
+    // The result of the story's own settings stays beside the prediction, even if a link or a slider was faster.
+    if (run.scenario.text === this.entry.text) this.first ??= run;
+    if (!this.first && !this.isAsked) this.simulate("first", this.entry, this.entry.text);
+    this.isAsked = true;
     this.draw();
   }
 
@@ -145,7 +175,11 @@ class Lessons {
 
   results(lesson) {
     return [
-      part("result", this.verdict(lesson), this.first ? this.figures(lesson) : "The simulation is running."),
+      part(
+        "result",
+        this.verdict(lesson),
+        this.first?.files ? [this.comparison(lesson), ...this.figures(lesson)] : "The simulation is running.",
+      ),
       this.first && part("finding", this.misunderstanding(lesson), paragraphs(lesson.finding)),
       part(
         "task",
@@ -168,6 +202,19 @@ class Lessons {
     return h("p", { class: choice ? "said choice" : "said" }, "You predicted: ", h("b", {}, said), this.isRight ? " ✓" : "");
   }
 
+  /** The prediction and the answer as two bars. */
+  comparison({ prediction: { number }, figure, predicted_setting: isSetting }) {
+    if (!number || this.prediction === null) return null;
+    const simulated = num(rowOf(this.first.files[SUMMARY], figure[0]).value) * ({ "%": 100, ms: 1000 }[number.unit] ?? 1);
+    const answer = isSetting ? ["Answer", number.right] : ["Simulation", simulated];
+    const most = Math.max(this.prediction, answer[1]) || 1;
+    const row = ([name, value]) => {
+      const bar = s("rect", { width: `${Math.max((100 * value) / most, 0.5)}%`, height: "100%", rx: 3 });
+      return [h("span", {}, name), s("svg", { "aria-hidden": "true" }, bar), h("b", {}, `${short(value)} ${number.unit}`)];
+    };
+    return h("div", { class: "bars" }, [["You", this.prediction], answer].flatMap(row));
+  }
+
   misunderstanding({ wrong }) {
     if (this.prediction === null || this.isRight) return null;
     const mistake = wrong.find(({ answer }) => isNear(parseFloat(answer), this.prediction));
@@ -175,12 +222,12 @@ class Lessons {
   }
 
   /** The estimates that answer the question, each beside the value of its formula if one is known. */
-  figures({ figure }) {
-    const { files } = this.first;
-    const theory = (wanted) => files[THEORY] && rowOf(files[THEORY], wanted);
-    const item = (wanted) => {
+  figures({ figure, prediction, predicted_setting: isSetting }) {
+    const theory = ({ files }, wanted) => files[THEORY] && rowOf(files[THEORY], wanted);
+    const item = (run) => (wanted) => {
+      const { files } = run;
       const [value, interval] = estimateOf(rowOf(files[SUMMARY], wanted));
-      const known = theory(wanted);
+      const known = theory(run, wanted);
       return h(
         "li",
         {},
@@ -190,9 +237,17 @@ class Lessons {
         known && h("span", { class: "theory" }, `Formula: ${theoryOf(known)}`),
       );
     };
-    const formula = figure.map(theory).find(Boolean);
+    const formula = figure.map((wanted) => theory(this.first, wanted)).find(Boolean);
+    const heading = (text) => h("p", { class: "setting" }, text);
+    const { own } = this;
+    const missing = own ? "the scenario does not allow it." : "the simulation is running.";
+    const yours = `With your answer, ${this.prediction} ${prediction.number?.unit}: ${own?.files ? "" : missing}`;
+    const isChanged = isSetting || this.run?.scenario.text !== this.entry.text;
     return [
-      h("ul", { class: "found" }, figure.map(item)),
+      isSetting && this.prediction !== null && heading(yours),
+      own?.files && h("ul", { class: "found own" }, figure.map(item(own))),
+      isChanged && heading("With the settings of the story:"),
+      h("ul", { class: "found" }, figure.map(item(this.first))),
       formula && h("p", { class: "fine formula" }, `Formula: ${formula.formula}; ${formula.symbols}.`),
     ];
   }
@@ -200,7 +255,7 @@ class Lessons {
   summary(lesson) {
     const next = this.entries[this.entries.indexOf(this.entry) + 1];
     return [
-      h("h2", {}, this.isSolved ? "All gates pass ✓" : "Summary"),
+      h("h2", {}, this.isSolved && this.passes ? "All gates pass ✓" : "Summary"),
       ...paragraphs(lesson.summary),
       h("p", {}, "Broken guarantee: ", h("b", {}, lesson.guarantee)),
       next &&

@@ -24,6 +24,7 @@ class Playground {
         this.presentation.revealed();
       },
       onNext: (name) => this.choose(name),
+      ask: (request) => this.sweeper.ask(request),
     });
     const { lessons, panels } = this;
     this.presentation = new Presentation({ lessons, panels, onStep: () => this.save(false) });
@@ -34,7 +35,8 @@ class Playground {
   reset() {
     // `edition` counts the edits by hand: only runs of the same edition belong to one curve.
     Object.assign(this, { tried: [], shown: new Set(), choices: new Map(), moved: null, edition: 0, group: 0 });
-    Object.assign(this, { present: null, before: null, pendingMove: null, isMoving: false });
+    Object.assign(this, { present: null, before: null, pendingMove: null, isMoving: false, lastMove: null });
+    for (const id of ["figures", "gates"]) byId(id).replaceChildren();
   }
 
   /** Opens a scenario of the page. */
@@ -68,6 +70,7 @@ class Playground {
   async change({ name, text }, what) {
     this.scenario = { name, text };
     if (this.editor.text !== text) this.editor.text = text;
+    this.show();
     const checked = await this.checker.ask({ request: "check", name, text });
     if (this.scenario.text !== text) return;
     if (checked.failure) {
@@ -86,7 +89,8 @@ class Playground {
     this.controls.show(checked.controls, this.pendingMove?.control.path);
     byId("title").textContent = checked.title || name;
     byId("question").textContent = checked.question;
-    byId("warnings").replaceChildren(...checked.warnings.map((warning) => h("li", {}, warning)));
+    const warnings = checked.warnings.filter((warning) => !this.lessons.isSolutionIn(warning));
+    byId("warnings").replaceChildren(...warnings.map((warning) => h("li", {}, warning)));
     this.panels.outdate();
     const known = this.tried.find((run) => run.scenario.text === text && run.isFinal);
     if (known) this.edition = known.scenario.edition;
@@ -132,10 +136,15 @@ class Playground {
 
   /** Adds the results of a round. */
   add(scenario, run, isPresent) {
-    const entry = { ...run, scenario };
+    const earlier = this.tried.find((other) => other.scenario.text === scenario.text);
+    // The estimates of the first round stay, for curves on which other settings have no more than that.
+    const entry = { quick: earlier?.quick ?? run.estimates, ...run, scenario };
+    // A curve must not replace the results of all trials.
+    if (!isPresent && earlier) return;
     this.tried = [...this.tried.filter((other) => other.scenario.text !== scenario.text), entry];
     if (isPresent) {
-      if (this.present && this.present.scenario.text !== scenario.text) this.before = this.present;
+      if (this.present?.isFinal && this.present.scenario.text !== scenario.text) this.before = this.present;
+      if (this.before?.scenario.text === scenario.text) this.before = null;
       this.present = entry;
     }
     this.show();
@@ -145,7 +154,17 @@ class Playground {
     }
   }
 
-  /** Draws the figures of the present setting. */
+  /** The setting of the shown figures, in words, if the controls or the text already have another one. */
+  get earlierSetting() {
+    const { text, checked, edition } = this.present.scenario;
+    const control = checked.controls.find(({ path }) => path === this.lastMove?.control.path);
+    const choice = control && presentChoice(control);
+    const isMoved = choice && choice.size !== this.lastMove.control.choices[this.lastMove.at].size;
+    if (text === this.scenario.text && !(this.isMoving && isMoved)) return null;
+    return isMoved && edition === this.edition ? `${control.label} ${choice.label}` : "the earlier setting";
+  }
+
+  /** Draws the figures of the latest run. */
   show() {
     const { present, before } = this;
     if (!present) return;
@@ -157,7 +176,8 @@ class Playground {
       return;
     }
     const now = keyFigures(present.estimates, group);
-    const last = before && keyFigures(before.estimates, group);
+    const last = before && keyFigures(present.isFinal ? before.estimates : before.quick, group);
+    const { earlierSetting } = this;
     const control = present.scenario.checked.controls.find(({ path }) => path === this.moved);
     showFigures(byId("figures"), {
       now,
@@ -167,8 +187,14 @@ class Playground {
       choices: control?.choices ?? [],
       choose: (run) => this.change(run.scenario, "Back to an earlier setting"),
       isFinal: present.isFinal,
+      earlierSetting,
     });
-    showGates(byId("gates"), present.gates);
+    showGates(byId("gates"), present.gates, this.lessons.entry !== null);
+    document.documentElement.classList.toggle("moved", earlierSetting !== null);
+    if (earlierSetting) {
+      if (this.isMoving) this.report("Running");
+      return;
+    }
     const { what, checked } = present.scenario;
     const trials = present.isFinal
       ? counted(present.trials, "trial")
@@ -177,18 +203,22 @@ class Playground {
     if (present.isFinal) byId("effect").textContent = last && what ? changeInWords(what, now, last) : "";
   }
 
-  /** The tried settings that differ from the present one at most in one control, in its order. */
+  /**
+   * The tried settings that differ from the present one at most in one control, in its order. All have the same trials,
+   * so that chance does not look like an effect.
+   */
   dots(control, group, name) {
     const others = ({ checked }) =>
       JSON.stringify(
         checked.controls.filter(({ path }) => path !== control.path).map((it) => presentChoice(it).value),
       );
     const same = others(this.present.scenario);
-    const dots = this.tried.flatMap((run) => {
-      const { scenario } = run;
-      const own = scenario.checked.controls.find(({ path }) => path === control.path);
-      const row = keyFigures(run.estimates, group).get(name);
-      if (!own || !row || scenario.edition !== this.edition || others(scenario) !== same) return [];
+    const runs = this.tried.filter(({ scenario }) => scenario.edition === this.edition && others(scenario) === same);
+    const isQuick = runs.some((run) => run.trials < run.scenario.checked.trials);
+    const dots = runs.flatMap((run) => {
+      const own = run.scenario.checked.controls.find(({ path }) => path === control.path);
+      const row = keyFigures(isQuick ? run.quick : run.estimates, group).get(name);
+      if (!own || !row) return [];
       const { size, label } = presentChoice(own);
       return [
         {
@@ -196,6 +226,7 @@ class Playground {
           row,
           run,
           label,
+          isQuick,
           isPresent: run === this.present,
         },
       ];
@@ -215,14 +246,18 @@ class Playground {
   /** Moves a control. While a slider moves, only its latest position counts. */
   async move(control, at, isFinal) {
     this.pendingMove = { control, at, isFinal };
-    if (this.isMoving) return;
+    this.lastMove = this.pendingMove;
+    const isBusy = this.isMoving;
     this.isMoving = true;
+    this.show();
+    if (isBusy) return;
     while (this.pendingMove) {
       const move = this.pendingMove;
       this.pendingMove = null;
       await this.set(move);
     }
     this.isMoving = false;
+    this.show();
   }
 
   async set({ control, at, isFinal }) {
@@ -255,10 +290,11 @@ class Playground {
       if (!other || this.tried.some((run) => run.scenario.text === other)) continue;
       const checked = await this.sweeper.ask({ request: "check", name, text: other });
       if (checked.errors) continue;
-      const run = await this.sweeper.ask({ request: "run", name, text: other, trials: FIRST_TRIALS });
+      const trials = Math.min(FIRST_TRIALS, checked.trials);
+      const run = await this.sweeper.ask({ request: "run", name, text: other, trials });
       if (this.scenario.name !== name || this.edition !== edition || this.moved !== control.path) return;
       const scenario = { name, text: other, checked, what: `${control.label} ${choice.label}`, edition };
-      if (!run.failure) this.add(scenario, { trials: FIRST_TRIALS, isFinal: false, ...run }, false);
+      if (!run.failure) this.add(scenario, { trials, isFinal: false, ...run }, false);
     }
   }
 
@@ -278,29 +314,6 @@ class Playground {
   }
 }
 
-/** The verdicts on the gates, with the present values. */
-function showGates(host, gates) {
-  const item = ({ gate, verdict, value, unit, stat, ci_lo: lo, ci_hi: hi }) => {
-    const text = value !== null && ` now ${withInterval(value, lo, hi, writerOf(unit, stat))}`;
-    return h("li", { "data-verdict": verdict }, h("b", {}, verdict), " ", h("code", {}, gate), text);
-  };
-  host.replaceChildren(...gates.map(item));
-}
-
-/** The list of scenarios. */
-function fillScenarios(select, { lessons, examples, systems }, onChoose) {
-  const solved = solvedLessons();
-  const mark = (name) => (solved.has(name) ? " ✓" : "");
-  const option = ({ name, title }) => h("option", { value: name }, `${cut(title || name, 90)}${mark(name)}`);
-  select.replaceChildren(
-    h("option", { value: "", disabled: true }, "Your scenario"),
-    h("optgroup", { label: "Lessons" }, ...lessons.map(option)),
-    h("optgroup", { label: "Examples" }, ...examples.map(option)),
-    h("optgroup", { label: "Systems" }, ...systems.map(option)),
-  );
-  select.addEventListener("change", () => onChoose(select.value));
-}
-
 function download(name, content, type) {
   const url = URL.createObjectURL(new Blob([content], { type }));
   h("a", { href: url, download: name }).click();
@@ -311,12 +324,15 @@ function addButtons(page) {
   themeButton();
   byId("share").addEventListener("click", async () => {
     await page.save(false);
-    const field = h("textarea", {}, location.href);
+    // The path of a file on this disk means nothing elsewhere.
+    const isFile = location.protocol === "file:";
+    const field = h("textarea", {}, isFile ? location.hash : location.href);
     document.body.append(field);
     field.select();
     const isCopied = document.execCommand("copy");
     field.remove();
-    byId("share").textContent = isCopied ? "Link copied" : "The link is in the address bar";
+    const copied = isFile ? "Copied: append it to the address of any copy of this page" : "Link copied";
+    byId("share").textContent = isCopied ? copied : "The link is in the address bar";
   });
   byId("csv").addEventListener("click", () => {
     const table = page.present?.files?.[SUMMARY];

@@ -46,6 +46,8 @@ async function showWorld(element, { scenario: { name, text } }, ask) {
   let latest = null;
   const onSelect = async (read) => {
     latest = read;
+    why.replaceChildren();
+    if (!read) return;
     // First what happened, then the changes that would have helped, which takes longer.
     for (const trials of [0, TESTED_TRIALS]) {
       const answer = await ask({ request: "explain", name, text, ...read, trials });
@@ -75,7 +77,7 @@ function explained({ lines, svg }) {
 
 class Panels {
   constructor(host, ask) {
-    Object.assign(this, { ask, run: null, drawn: new Map(), isChosen: false });
+    Object.assign(this, { ask, run: null, drawn: new Map(), isChosen: false, isOutdated: false });
     const tab = ({ id, title }) => {
       const controls = { id: `${id}-tab`, role: "tab", "aria-controls": id, onclick: () => this.choose(id) };
       return h("button", { type: "button", ...controls }, title);
@@ -117,18 +119,19 @@ class Panels {
 
   /** Shows a finished run. */
   show(run) {
-    this.run = run;
+    Object.assign(this, { run, isOutdated: false });
     this.draw();
   }
 
   /** Marks the parts as those of an earlier setting. */
   outdate() {
+    this.isOutdated = true;
     for (const part of this.parts) part.classList.add("outdated");
   }
 
   async draw() {
     const at = PANELS.findIndex((panel) => panel.id === this.selected);
-    if (!this.run || this.drawn.get(this.selected) === this.run) return;
+    if (!this.run || this.isOutdated || this.drawn.get(this.selected) === this.run) return;
     this.drawn.set(this.selected, this.run);
     this.parts[at].classList.remove("outdated");
     const hasContent = await PANELS[at].show(this.parts[at], this.run, this.ask);

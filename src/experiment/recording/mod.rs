@@ -12,12 +12,13 @@ mod story;
 pub use faults::RecordedFault;
 pub use messages::{Message, MessageKind};
 pub use operations::Operation;
-pub use places::Place;
+pub use places::{Place, city};
 pub use stores::{Held, Store, StoreKind};
 
 use serde::Serialize;
 use thiserror::Error;
 
+use crate::why::{ReadSelector, Selection, pick};
 use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
 use edgelag_core::case::Case;
 use edgelag_world::{
@@ -58,7 +59,7 @@ pub struct Recording {
     pub commits: Vec<(u32, i64)>,
     /// The faults that affect the namespace.
     pub faults: Vec<RecordedFault>,
-    /// The position of a stale read that shows well why reads are stale.
+    /// The position of the selected read, or of a stale read that shows well why reads are stale.
     pub featured: Option<usize>,
 }
 
@@ -69,6 +70,8 @@ pub struct RecordingSelector {
     pub key: Option<(NamespaceIx, KeyId)>,
     /// Start and end; by default, they enclose an instructive stale read of the key.
     pub period: Option<(Time, Time)>,
+    /// The read to show instead of an instructive one, selected as by `edgelag why`.
+    pub read: Option<ReadSelector>,
 }
 
 /// The reason why a trial cannot be recorded.
@@ -97,7 +100,13 @@ pub fn record(case: &Case, trial: u32, selector: &RecordingSelector) -> Result<R
     let story = match (selector.key, selector.period) {
         (Some((namespace, key)), Some((from, until))) => Story { namespace, key, from, until, read: None },
         (key, period) => {
-            let story = story::choose(&history(case, trial, key)?).ok_or(RecordingError::NoWrites)?;
+            let history = history(case, trial, key)?;
+            let story = selector.read.and_then(|read| match pick(&history, &read) {
+                Selection::Stale(reads) => story::around(&history, &history.records[reads[0].record]),
+                Selection::Fresh(read) => story::around(&history, &history.records[read]),
+                Selection::Nothing(_) => None,
+            });
+            let story = story.or_else(|| story::choose(&history)).ok_or(RecordingError::NoWrites)?;
             let (from, until) = period.unwrap_or((story.from, story.until));
             Story { from, until, ..story }
         }

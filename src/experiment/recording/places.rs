@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use edgelag_core::base::{LocationIx, NamespaceIx};
 use edgelag_core::case::Case;
-use edgelag_core::model::topology::find;
+use edgelag_core::model::topology::{edge_cities, find};
 
 /// A location.
 #[derive(Clone, Debug, Serialize)]
@@ -39,11 +39,16 @@ pub(super) fn places(case: &Case, index: NamespaceIx) -> Vec<Place> {
         ];
         Place {
             name: location.name.clone(),
-            city: find(&location.name).map(|built_in| built_in.city),
+            city: city(&location.name),
             latitude: location.coordinates.map(|coordinates| coordinates.latitude_deg()),
             longitude: location.coordinates.map(|coordinates| coordinates.longitude_deg()),
             roles: roles.into_iter().filter(|(_, has_role)| *has_role).map(|(role, _)| role).collect(),
         }
     });
     place.collect()
+}
+
+/// The city of a built-in location, or the city after which a location is named: `LHR` and `london` are London.
+pub fn city(name: &str) -> Option<&'static str> {
+    find(name).or_else(|| edge_cities().find(|it| it.city.eq_ignore_ascii_case(name))).map(|it| it.city)
 }

@@ -13,7 +13,7 @@ pub(super) struct Story {
     pub(super) key: KeyId,
     pub(super) from: Time,
     pub(super) until: Time,
-    /// The location and start of the stale read to show first.
+    /// The location and start of the read to show first.
     pub(super) read: Option<(LocationIx, Time)>,
 }
 
@@ -48,6 +48,20 @@ pub(super) fn choose(history: &History) -> Option<Story> {
     let cause = most_frequent_cause(history);
     let stories = keys.values().flat_map(|records| stories(records, cause));
     stories.min_by_key(|(score, _)| *score).map(|(_, story)| story)
+}
+
+/// The time around a read and the first write that it missed; if it missed none, the last write before it.
+pub(super) fn around(history: &History, read: &Record) -> Option<Story> {
+    let Record { namespace, key, location, begun, .. } = *read;
+    let mut records: Vec<&Record> = history.records.iter().collect();
+    records.retain(|record| (record.namespace, record.key) == (namespace, key));
+    records.sort_by_key(|record| record.begun);
+    let write = records.iter().rfind(|write| match read.outcome {
+        Outcome::Read { behind: 1.., first_missed: at } => write.outcome == Outcome::Write { committed: at },
+        _ => write.writes() && write.begun < begun,
+    })?;
+    let (from, until, _) = period(&records, write, Some(read), read.ended);
+    Some(Story { namespace, key, from, until, read: Some((location, begun)) })
 }
 
 fn most_frequent_cause(history: &History) -> Option<Cause> {

@@ -144,14 +144,15 @@ class WorldMap {
    * dots.
    */
   drawNames(painted) {
-    const taken = painted.map(({ place, r }) => ({ x: place.x - r, y: place.y - r, w: 2 * r, h: 2 * r }));
+    const boxOf = ({ place, r, rise }) => ({ x: place.x - r, y: place.y - rise, w: 2 * r, h: 2 * rise });
+    const taken = [...this.covered(), ...painted.map(boxOf)];
+    this.taken = taken;
     const weight = ({ place, r }) => (place.roles.length > 0 ? 100 : 0) + r;
     const names = [];
     const most = this.places.length > 60 && this.view === "World" ? 14 : this.places.length;
-    for (const { place, r } of [...painted].sort((a, b) => weight(b) - weight(a))) {
-      const reach = r + 5 + (place.roles.includes("primary") ? r * 0.5 + 5 : place.roles.length > 0 ? 4 : 0);
+    for (const { place, r, rise } of [...painted].sort((a, b) => weight(b) - weight(a))) {
       const texts = this.namesOf(place).map((text) => cut(text, 24));
-      const found = texts.map((text) => this.freeSpot(place, reach, text, taken)).find(Boolean);
+      const found = texts.map((text) => this.freeSpot(place, [r + 4, rise + 4], text, taken)).find(Boolean);
       if (!found || names.length >= most) continue;
       const { text, x, y, width } = found;
       taken.push({ x: x - 2, y: y - 10, w: width + 4, h: 13 });
@@ -161,13 +162,15 @@ class WorldMap {
   }
 
   /** A position beside a dot where a text covers nothing that is `taken`; null if there is none. */
-  freeSpot(place, reach, text, taken) {
+  freeSpot(place, [reach, rise], text, taken) {
     const width = textWidth(text, 11.5);
     const spots = [
       [place.x + reach, place.y + 4],
       [place.x - reach - width, place.y + 4],
-      [place.x - width / 2, place.y - reach],
-      [place.x - width / 2, place.y + reach + 9],
+      ...[width / 2, reach, width - reach, 0, width].flatMap((left) => [
+        [place.x - left, place.y - rise],
+        [place.x - left, place.y + rise + 7],
+      ]),
     ];
     const spot = spots.find(
       ([x, y]) =>

@@ -87,7 +87,7 @@ fn format_outcome(context: &ReadContext, outcome: ReadOutcome) -> String {
     let missed = context.facts.missed.record.version;
     match outcome {
         ReadOutcome::Fresh { version: returned } if returned < missed => format!(
-            "fresh with {}, but only because {} when the read began",
+            "still {}, but that is not stale: {} when the read began",
             context.format_version(returned),
             match context.facts.missed.is_expiry {
                 true => "its value had not yet expired".to_owned(),

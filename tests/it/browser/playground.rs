@@ -120,6 +120,31 @@ fn a_slider_changes_the_figures() {
     page.assert_silent();
 }
 
+/// Figures name their setting from the moment at which a slider leaves it. A curve has the same trials in all points:
+/// the TTL cannot change the time of writes, so their curve is flat, although the first setting has run more trials.
+#[test]
+#[ignore = "slow: 8 s"]
+fn figures_belong_to_their_setting() {
+    let Some(page) = Playground::open("quickstart") else { return };
+    let notes = page.browser.eval(
+        "const slider = document.querySelector('[data-path$=ttl]');
+         slider.value -= 1;
+         slider.dispatchEvent(new Event('input'));
+         return [...document.querySelectorAll('.tile .interval')].map((it) => it.textContent)",
+    );
+    let notes = notes.as_array().expect("it is a list");
+    let is_named =
+        |note: &Value| note.as_str().is_some_and(|it| it.starts_with("for ") && it.ends_with("10s"));
+    assert!(!notes.is_empty() && notes.iter().all(is_named), "{notes:?}");
+    page.browser.wait_for(FINISHED);
+    assert_eq!(page.eval("document.querySelector('#figures.outdated')"), Value::Null);
+    page.browser.click("[data-path$=ttl] + .sweep");
+    let dots = "[...document.querySelectorAll('[data-figure=\"Write p99\"] .dot .target')]";
+    page.browser.wait_for(&format!("{dots}.length > 2"));
+    assert_eq!(page.eval(&format!("new Set({dots}.map((it) => it.getAttribute('cy'))).size")), 1);
+    page.assert_silent();
+}
+
 /// An error appears below the editor, with its line, and disappears with its cause.
 #[test]
 #[ignore = "slow: 7 s"]

@@ -89,6 +89,40 @@ fn playback_steps_to_stale_reads_and_back() {
     assert_eq!(browser.console(), Vec::<String>::new());
 }
 
+/// The last instant shows what the stores held just before. The write that the featured read misses comes within two
+/// seconds, also after a change of size.
+#[test]
+fn playback_starts_before_the_write_and_ends_with_full_stores() {
+    let Some((_folder, browser)) = open(DESK) else { return };
+    browser.eval("world.map.draw()");
+    assert_eq!(browser.eval("return world.playback().atEnd()"), true, "Play starts at the beginning");
+    let lead =
+        "const write = world.replay.operations.find((it) => it.committed === world.replay.featured.missed);
+                return world.tempo.played(write.begun)";
+    assert!(browser.eval(lead).as_f64().is_some_and(|lead| lead < 2.001));
+    let stores = |before: f64| {
+        browser.eval(&format!(
+            "world.seek(world.replay.until - {before});
+             return [...document.querySelectorAll('.map .store')].map((it) => it.classList + it.textContent)"
+        ))
+    };
+    assert_eq!(stores(0.0), stores(1e-6));
+}
+
+/// An explanation never stays below another stale read.
+#[test]
+fn the_selection_follows_the_shown_read() {
+    let Some((_folder, browser)) = open(DESK) else { return };
+    let selected = browser.eval(
+        "const { stale } = world.replay;
+         world.select(stale[0]);
+         world.stepToStale(1);
+         world.seek(stale[2].ended);
+         return [selected.map((it) => it && it.begun_ns), [stale[0].begun_ns, stale[1].begun_ns, null]]",
+    );
+    assert_eq!(selected[0], selected[1]);
+}
+
 /// On a phone nothing is cut off, and messages travel when it plays.
 #[test]
 #[ignore = "slow: 3 s"]

@@ -17,8 +17,10 @@ const VALUE_SIGNS = {
 /** The length of a message's tail, as a share of its way. */
 const TAIL = 0.22;
 const SHARE_BELOW_STORES = 0.1;
+/** The size of a usual note, with a margin. */
+const NOTE_SIZE = { w: 100, h: 24 };
 /** How long a note stays, in seconds of playback. */
-const NOTE_SECONDS = { stale: 3.2, write: 2, fresh: 1, failed: 2 };
+const NOTE_SECONDS = { stale: 3.2, anomaly: 3.2, write: 2, fresh: 1, failed: 2 };
 
 /** The position on a path after a share of its points. */
 function pointAt(path, share) {
@@ -47,12 +49,42 @@ class Flights {
     this.moments = moments.filter((moment) => moment.operation && moment.look in NOTE_SECONDS);
     this.elements = new Map();
     this.notes = new Map();
+    this.spots = new Map();
   }
 
   /** Forgets all elements, after the map was drawn again. */
   reset() {
     this.elements.clear();
     this.notes.clear();
+    this.spots.clear();
+  }
+
+  /** The centre of the notes of a place: near it, where they cover least of names, stores and the clock. */
+  spot(place) {
+    const { map, spots } = this;
+    if (spots.size > 0) return spots.get(place);
+    const { w, h } = NOTE_SIZE;
+    const shared = (a, b) =>
+      Math.max(Math.min(a.x + a.w, b.x + b.w) - Math.max(a.x, b.x), 0) *
+      Math.max(Math.min(a.y + a.h, b.y + b.h) - Math.max(a.y, b.y), 0);
+    const weight = ({ index }) => this.replay.stale.filter(({ location }) => location === index).length;
+    const others = [];
+    for (const one of [...map.places].sort((a, b) => weight(b) - weight(a))) {
+      const rise = map.radius + 18;
+      const boxes = [-rise, rise, 0, -rise - 18, rise + 18, -rise - 36].flatMap((dy) =>
+        [0, 1, -1, 2, -2].map((side) => {
+          const x = Math.min(Math.max(one.x + (side * (one.reach + w / 2 + 2)) / 2 - w / 2, 0), map.width - w);
+          const box = { x, y: Math.min(Math.max(one.y + dy - h / 2, 0), map.height - h), w, h };
+          const covered = (all) => all.reduce((sum, other) => sum + shared(box, other), 0);
+          const distance = Math.hypot(box.x + w / 2 - one.x, box.y + h / 2 - one.y);
+          return { ...box, cost: 10 * covered(map.taken) + covered(others) / 5 + distance };
+        }),
+      );
+      const best = boxes.reduce((a, b) => (b.cost < a.cost ? b : a));
+      if (weight(one) > 0) others.push(best);
+      spots.set(one, [best.x + w / 2, best.y + h / 2]);
+    }
+    return spots.get(place);
   }
 
   show(t, selected) {
@@ -119,7 +151,9 @@ class Flights {
       if (age > NOTE_SECONDS[moment.look]) continue;
       const { location } = moment.operation;
       const other = latest.get(location);
-      if (other?.moment.look === "stale" && moment.look === "fresh") continue;
+      // A fresh read replaces the note of a bad one only when that could be read.
+      const isBad = ["stale", "anomaly"].includes(other?.moment.look);
+      if (isBad && moment.look === "fresh" && other.age < NOTE_SECONDS.fresh) continue;
       latest.set(location, { moment, age });
     }
     for (const [location, note] of this.notes) {
@@ -140,13 +174,16 @@ class Flights {
     const texts = {
       fresh: `reads ${value}`,
       stale: `reads old ${value}`,
+      anomaly: operation.overwritten ? `v${operation.overwritten.version} is lost` : `back to ${value}`,
       write: `writes ${value}`,
       failed: `${operation.kind} fails`,
     };
     const width = textWidth(texts[look], 12, true) + 16;
-    const above = place.y - this.map.radius - 30 > 4;
-    const x = Math.min(Math.max(place.x, width / 2 + 3), this.map.width - width / 2 - 3);
-    const y = place.y + (above ? -1 : 1) * (this.map.radius + 20);
+    const [centre, y] = this.spot(place);
+    const x = Math.min(Math.max(centre, width / 2 + 3), this.map.width - width / 2 - 3);
+    const start = (this.map.radius + 3) / Math.hypot(x - place.x, y - place.y);
+    const [fromX, fromY] = [place.x + (x - place.x) * start, place.y + (y - place.y) * start];
+    const stem = start < 1 && s("path", { class: "stem", d: `M${fromX} ${fromY}L${x} ${y}` });
     const ripple = s("circle", { class: "ripple", cx: place.x, cy: place.y, r: 0 });
     const label = s(
       "g",
@@ -154,7 +191,7 @@ class Flights {
       s("rect", { x: -width / 2, y: -11, width, height: 22, rx: 11 }),
       s("text", { y: 4.2 }, texts[look]),
     );
-    const root = s("g", { class: `note ${look}` }, ripple, label);
+    const root = s("g", { class: `note ${look}` }, ripple, stem, label);
     if (look === "stale") label.addEventListener("click", () => this.choose(operation));
     this.map.layers.notes.append(root);
     return { root, ripple, label, moment, reach: place.reach };

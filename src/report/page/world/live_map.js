@@ -36,14 +36,14 @@ class LiveMap extends WorldMap {
     this.draw();
   }
 
-  /** On narrow screens, the sea gets more room, for the clock and for places that are moved apart. */
+  /** On narrow screens, the sea gets more room, for notes and for places that are moved apart. */
   projection() {
     const project = super.projection();
     const added = Math.max(Math.round(Math.min(this.width * 0.72, 330)) - this.ground, 0);
     this.ground += added;
     return (lon, lat) => {
       const [x, y] = project(lon, lat);
-      return [x, y + added * 0.7];
+      return [x, y + added * 0.6];
     };
   }
 
@@ -102,7 +102,12 @@ class LiveMap extends WorldMap {
     return [place.city, nameOf(place.name)];
   }
 
-  paint = (place) => ({ r: place.reach, look: "stores" });
+  paint = (place) => ({ r: place.reach, rise: Math.min(place.reach, this.radius + 3), look: "stores" });
+
+  /** The clock lies on wide maps, and above narrow ones (world.css). */
+  covered() {
+    return this.width < 704 ? [] : [{ x: 0, y: 0, w: 250, h: 60 }];
+  }
 
   /** The element of a place, with one shape for each of its groups of stores. */
   dot(painted) {

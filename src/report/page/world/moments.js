@@ -37,6 +37,10 @@ function joined(names) {
 /** What a client receives, and why it is stale. */
 function answerText(replay, read) {
   const answer = `${replay.city(read.location)} reads ${versionName(read.version, read.is_absent)}`;
+  if (read.earlier) {
+    const ago = seconds(read.ended - read.earlier.ended);
+    return `${answer}, but ${ago} earlier it read version ${read.earlier.version}: the value goes back in time.`;
+  }
   if (read.behind === 0) return `${answer}.`;
   const missed = seconds(read.begun - read.missed);
   return `${answer}, although a newer one committed ${missed} earlier: ${REASONS[read.cause]}.`;
@@ -51,10 +55,14 @@ function operationMoments(replay) {
       const change = operation.kind === "delete" ? "deletes the key" : "changes the value";
       const created = version === null ? "" : `: ${versionName(version)}`;
       moments.push({ at: begun, text: `A client in ${city} ${change}${created}.`, operation, look: "write" });
-      if (committed !== null)
+      if (operation.overwritten) {
+        const [base, lost] = [versionName(operation.base.version), operation.overwritten.version];
+        const text = `Version ${version} has committed. Its client had read ${base}, so it overwrites version ${lost} unseen.`;
+        moments.push({ at: committed, text, operation, look: "anomaly" });
+      } else if (committed !== null)
         moments.push({ at: committed, text: `Version ${version} has committed.`, operation, look: "commit" });
     } else if (ended !== null && failure === null) {
-      const look = operation.behind > 0 ? "stale" : "fresh";
+      const look = operation.behind > 0 ? "stale" : operation.earlier ? "anomaly" : "fresh";
       moments.push({ at: ended, text: answerText(replay, operation), operation, look });
     }
     if (failure !== null) {
@@ -104,8 +112,9 @@ function storeMoments(replay) {
       for (const [index, { version, from, until, expires }] of held.entries()) {
         const life = expires === Infinity ? "" : ` for ${seconds(expires - from)}`;
         const verb = group.kind === "replica" ? "receives" : "stores";
+        const text = `The ${place} ${verb} ${versionName(version)}${life}.`;
         if (index > 0 || group.kind !== "replica")
-          moments.push({ at: from, text: `The ${place} ${verb} ${versionName(version)}${life}.`, look: "store" });
+          moments.push({ at: from, text, look: "store", location: group.location, version });
         if (expires < until)
           moments.push({ at: expires, text: `The entry of the ${place} expires.`, look: "expiry" });
         const next = held[index + 1];
@@ -126,6 +135,19 @@ function faultMoments(replay) {
     { at: from, text: `A fault begins: ${label}.`, look: "fault" },
     { at: until, text: `The fault ends: ${label}.`, look: "fault" },
   ]);
+}
+
+/** The few events that explain the featured operation, in order of time. */
+function keyMoments(replay, moments) {
+  const { featured } = replay;
+  if (!featured) return [];
+  const last = (operation) => operation && moments.findLast((moment) => moment.operation === operation);
+  const commit = moments.find(({ operation, at }) => operation?.committed === at && at === featured.missed);
+  const stored = moments.findLast(
+    ({ at, location, version }) => location === featured.location && version === featured.version && at <= featured.ended,
+  );
+  const causes = featured.behind > 0 ? [stored, commit] : [featured.earlier, featured.base, featured.overwritten].map(last);
+  return [...causes, last(featured)].filter(Boolean).sort((a, b) => a.at - b.at);
 }
 
 /** All events: `at`, `text`, `look`, and the `operation` of a client if it belongs to one. */

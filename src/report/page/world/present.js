@@ -3,7 +3,7 @@
 /** Events in the list. */
 const LISTED_MOMENTS = 12;
 /** The most important events. They replace others in the caption. */
-const IMPORTANCE = { stale: 3, commit: 2, write: 2, fault: 2, failed: 2 };
+const IMPORTANCE = { stale: 3, anomaly: 3, commit: 2, write: 2, fault: 2, failed: 2 };
 /** How long the caption keeps an event during playback, in seconds, unless a more important one follows. */
 const [CAPTION_SECONDS, IMPORTANT_CAPTION_SECONDS] = [1.2, 2.2];
 
@@ -32,6 +32,8 @@ class Present {
     this.why = h("button", { type: "button", class: "why", onclick: () => choose(this.moment.operation) }, "Why?");
     this.caption = h("p", { class: "caption" }, this.text, this.why);
     this.log = h("details", {}, h("summary", {}, "Latest events"), this.list);
+    const key = keyMoments(replay, moments).map((moment) => this.item(moment));
+    this.story = key.length > 1 && h("ol", { class: "moments story", "aria-label": "Key events" }, key);
     this.spoken = h("p", { class: "unseen", role: "status" });
     /** What the pointer is on; replaces the caption. */
     this.pointed = null;

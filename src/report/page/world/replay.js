@@ -41,10 +41,41 @@ class Replay {
     }));
     this.stale = this.operations.filter((operation) => operation.behind > 0 && operation.ended !== null);
     this.stale.sort((a, b) => a.ended - b.ended);
-    this.featured = recording.featured === null ? null : this.operations[recording.featured];
+    this.findAnomalies();
+    const selected = this.operations[recording.featured];
+    /** The operation that the picture is about; null if nothing went wrong. */
+    this.featured =
+      selected?.behind > 0 || selected?.earlier
+        ? selected
+        : (this.stale.at(-1) ?? this.operations.find((operation) => operation.overwritten) ?? null);
     this.messages = this.timedMessages(recording.messages);
     this.groups = this.groupStores(recording.stores);
     this.places = this.usedPlaces(recording.locations);
+  }
+
+  /**
+   * Marks what goes wrong without a stale read. `earlier`: a read at the same place had already returned a newer
+   * version. `overwritten`: the write of an update replaces a version that is newer than its read, `base`.
+   */
+  findAnomalies() {
+    const reads = this.operations.filter(({ kind, version }) => kind === "read" && version !== null);
+    const writes = this.operations.filter(({ committed }) => committed !== null);
+    for (const read of reads) {
+      const isHere = ({ location }) => location === read.location;
+      if (read.behind === 0)
+        read.earlier = reads.findLast((it) => isHere(it) && it.ended < read.begun && it.version > read.version);
+      const write = writes.find((it) => isHere(it) && it.begun_ns === read.ended_ns && read.ended > read.begun);
+      if (!write) continue;
+      write.base = read;
+      write.overwritten = writes.findLast(
+        ({ version, committed }) => version > read.version && version < write.version && committed < write.committed,
+      );
+    }
+  }
+
+  /** The recording ends all entries and faults. Its last instant shows them as they were just before. */
+  inside(t) {
+    return Math.min(t, this.until - 1e-9);
   }
 
   /** Lost messages end where they would have been after half of a typical flight. */
@@ -118,14 +149,15 @@ class Replay {
 
   /** The faults that are active. */
   activeFaults(t) {
-    return this.faults.filter((fault) => fault.from <= t && t < fault.until);
+    return this.faults.filter((fault) => fault.from <= t && this.inside(t) < fault.until);
   }
 
   /**
    * What a group of stores holds: the oldest version that one of them would serve. `look` is `current`, `outdated`,
    * `expired`, `empty` or `down`.
    */
-  held(group, t) {
+  held(group, time) {
+    const t = this.inside(time);
     const isOut = ({ outages }) => outages.some(([from, until]) => from <= t && t < until);
     const isDown = (fault) => fault.is_outage && fault.locations.includes(group.location);
     if (group.members.every(isOut) || this.activeFaults(t).some(isDown)) return { look: "down", version: null };

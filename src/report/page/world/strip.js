@@ -2,6 +2,7 @@
 
 const ROW_HEIGHT = 17;
 const AXIS_HEIGHT = 20;
+const MOST_ROWS = 14;
 
 /** With more stale reads, their marks are lines. */
 const MOST_LARGE_MARKS = 80;
@@ -58,13 +59,12 @@ class Strip {
     const weight = ({ location }) => count(replay.stale, location) * 1000 + count(replay.operations, location);
     const readers = [...caches, ...clients].sort((a, b) => weight(b) - weight(a));
     const replicas = replay.groups.filter((group) => group.kind === "replica");
-    const most = this.width < 560 ? 8 : 14;
-    return [...replicas.slice(0, Math.max(most - readers.length, 3)), ...readers].slice(0, most);
+    return [...replicas.slice(0, Math.max(MOST_ROWS - readers.length, 3)), ...readers].slice(0, MOST_ROWS);
   }
 
   draw() {
     const { width, replay } = this;
-    this.left = width < 560 ? 84 : 170;
+    this.left = width < 560 ? 104 : 170;
     this.align(this.left / width);
     const rows = this.rows();
     const height = rows.length * ROW_HEIGHT + AXIS_HEIGHT;

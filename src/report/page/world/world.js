@@ -26,16 +26,16 @@ class LiveWorld {
     this.strip = new Strip(stripHost, this.replay, { ...actions, align });
     this.map.onDrawn = () => {
       this.flights.reset();
-      this.show(this.played);
+      this.redraw();
     };
     this.showPoster();
   }
 
   /** Before the first playback, the featured read is shown, so that a glance explains the picture. */
   showPoster() {
-    const read = this.replay.featured;
-    this.show(read ? this.tempo.played(read.ended) : 0);
-    this.isPoster = read !== null;
+    const { featured } = this.replay;
+    this.show(featured ? this.tempo.played(featured.committed ?? featured.ended) : 0);
+    this.isPoster = featured !== null;
   }
 
   build(mapHost, stripHost) {
@@ -45,9 +45,10 @@ class LiveWorld {
       { class: "world", "aria-label": "What happens to one key", onkeydown: (event) => this.key(event) },
       h("h3", {}, this.question()),
       h("p", { class: "sub" }, this.summary()),
-      h("div", { class: "stage" }, mapHost, present.now),
+      h("div", { class: "stage" }, present.now, mapHost),
       present.caption,
       this.controls(),
+      present.story,
       stripHost,
       this.slider(),
       this.legend(),
@@ -57,8 +58,11 @@ class LiveWorld {
   }
 
   question() {
-    const read = this.replay.featured ?? this.replay.stale[0];
+    const read = this.replay.featured;
     if (!read) return this.withoutStaleReads();
+    if (read.overwritten) return `Why is version ${read.overwritten.version} lost, although no read is stale?`;
+    if (read.earlier)
+      return `Why does ${this.replay.city(read.location)} read ${versionName(read.version)} after version ${read.earlier.version}?`;
     return `Why does ${this.replay.city(read.location)} still read ${versionName(read.version, read.is_absent)}?`;
   }
 
@@ -184,6 +188,11 @@ class LiveWorld {
     this.flights.showNotes(this.played);
     this.strip.show(time);
     this.present.show(time, this.played, this.isRecording || this.player.stop !== null);
+    const { moment } = this.present;
+    if (this.selected && moment?.look === "stale" && moment.at !== this.selected.ended) {
+      this.selected = null;
+      this.onSelect?.(null);
+    }
     this.range.value = String(Math.round(((time - replay.from) / (replay.until - replay.from)) * 1000));
     this.range.setAttribute("aria-valuetext", `${time.toFixed(3)} s`);
   }
@@ -200,11 +209,13 @@ class LiveWorld {
     this.seek(this.nextEvent(this.moments, direction) ?? (direction > 0 ? until : from));
   }
 
-  /** After the last stale read follows the first one. */
+  /** After the last stale read follows the first one. If a read is selected, the selection moves. */
   stepToStale(direction) {
     const stale = this.moments.filter((moment) => moment.look === "stale");
     const t = this.nextEvent(stale, direction) ?? (direction > 0 ? stale[0] : stale.at(-1))?.at;
-    if (t !== undefined) this.seek(t);
+    if (t === undefined) return;
+    if (this.selected) this.select(stale.findLast(({ at }) => at === t).operation);
+    else this.seek(t);
   }
 
   /** Stops the playback at a simulated time. */
@@ -225,7 +236,13 @@ class LiveWorld {
   changeTempo(speed) {
     this.setTempo(speed);
     this.present.pace();
-    this.show(this.played);
+    this.redraw();
+  }
+
+  /** Draws the same instant again. Playback still starts at the beginning if it has not yet run. */
+  redraw() {
+    if (this.isPoster) this.showPoster();
+    else this.show(this.played);
   }
 
   /** Selects a read: shows its end, highlights its messages, and reports it. */
@@ -241,7 +258,7 @@ class LiveWorld {
   point(name) {
     const place = this.map.places.find((place) => place.name === name);
     this.present.pointed = place ? this.map.describe(place) : null;
-    this.show(this.played);
+    this.redraw();
   }
 
   key(event) {
@@ -263,7 +280,7 @@ class LiveWorld {
 
 /**
  * Shows a recording in an element. `onSelect(read)` is called when a stale read is selected, with what identifies it:
- * `case`, `trial`, `namespace`, `key`, `location` and `begun_ns`.
+ * `case`, `trial`, `namespace`, `key`, `location` and `begun_ns`; and with null when another stale read is shown.
  */
 function createWorld(element, recording, { onSelect } = {}) {
   return new LiveWorld(element, recording, onSelect);
