@@ -89,7 +89,7 @@ class Lessons {
     const run = await this.ask({ request: "run", name: entry.name, text, files: [SUMMARY, THEORY] });
     if (this.entry !== entry) return;
     this[as] ??= run;
-    this.draw();
+    if (!this.isPredicting) this.draw();
   }
 
   /** If the question asks for a setting, the answer is simulated. */
@@ -123,7 +123,8 @@ class Lessons {
     if (run.scenario.text === this.entry.text) this.first ??= run;
     if (!this.first && !this.isAsked) this.simulate("first", this.entry, this.entry.text);
     this.isAsked = true;
-    this.draw();
+    // A new form would lose what the learner is typing.
+    if (!this.isPredicting) this.draw();
   }
 
   draw() {

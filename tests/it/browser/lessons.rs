@@ -2,7 +2,7 @@
 
 use super::DESK;
 use super::driver::Browser;
-use super::playground::Served;
+use super::playground::{FINISHED, Served};
 use crate::edgelag::Folder;
 
 /// Opens a lesson, answers its question with a number or the first option, and waits for the map.
@@ -12,6 +12,9 @@ fn predict(browser: &Browser, served: &Served, lesson: &str, number: &str) {
     browser.wait_for("document.querySelector('#prediction')");
     browser.click("#prediction input");
     browser.press(number);
+    // The end of the run must not clear the answer.
+    browser.wait_for(FINISHED);
+    assert_eq!(browser.eval("return document.querySelector('#prediction').checkValidity()"), true);
     browser.click("#prediction button");
     browser.wait_for("document.querySelector('.world')");
 }
