@@ -60,11 +60,9 @@ fn predict(lesson: &Lesson, answers: &mut Answers) -> Result<bool, CliError> {
     answers.update(lesson.name, |known| known.prediction = Some(text.clone()))?;
     let results = run(lesson, Options::new())?;
     if let (Some(key), Prediction::Number { unit, .. }) = (&lesson.predicted_setting, &lesson.prediction) {
-        let own = run(lesson, Options::new().set(&format!("{key}={answer}{unit}")));
+        let own = run(lesson, Options::new().set(format!("{key}={answer}{unit}")));
         let own = own.map_or_else(|_| "The scenario does not allow it.\n\n".to_owned(), |own| figures(&own));
-        print_results(&format!(
-            "With your answer, {answer} {unit}:\n{own}With the settings of the story:\n"
-        ))?;
+        print_results(&format!("With your answer, {answer} {unit}:\n{own}As in the story:\n"))?;
     }
     print_results(&figures(&results))?;
     print_paragraphs(&format!("You predicted {text}. {}", verdict(lesson, answer)))?;
