@@ -53,9 +53,9 @@ enum Command {
     /// at one location is read late at another. All values come from outside; none exists at first.
     #[command(after_help = ServeArgs::EXAMPLES)]
     Serve(ServeArgs),
-    /// Open the playground: change a scenario in the browser and see its results at once
+    /// Catch an old value in the browser; then change a scenario and see its results at once
     ///
-    /// The page gives the same results as `edgelag run`, without a network connection. Its address contains the scenario,
+    /// The playground gives the same results as `edgelag run`, without a network connection. Its address contains the scenario,
     /// so a link shows the same results wherever the playground runs.
     #[command(after_help = PlayArgs::EXAMPLES)]
     Play(PlayArgs),

@@ -1,5 +1,6 @@
 //! Eventual consistency to try and to learn: `edgelag play` and `edgelag learn`.
 
+mod catch;
 mod learn;
 mod play;
 

@@ -1,5 +1,6 @@
 //! The report page in a real browser. Without Chromium the tests print a note and pass.
 
+mod catch;
 pub(crate) mod driver;
 mod lessons;
 mod numbers;

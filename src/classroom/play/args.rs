@@ -8,7 +8,7 @@ use edgelag_command::Hosts;
 
 #[derive(Debug, ClapArgs)]
 pub struct PlayArgs {
-    /// The scenario to start with: a file, `preset:NAME`, or `-` for standard input [default: an example]
+    /// Open the playground with this scenario: a file, `preset:NAME`, or `-` for standard input
     #[arg(value_hint = ValueHint::FilePath)]
     pub(crate) scenario: Option<PathBuf>,
     /// Address of the server
@@ -16,11 +16,13 @@ pub struct PlayArgs {
     pub(crate) address: SocketAddr,
     #[command(flatten)]
     pub(crate) hosts: Hosts,
-    /// Write the page to a file instead of serving it; needs --engine
+    /// Write a file instead of serving: "Catch the old value", or with --engine the playground
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with = "address")]
-    #[arg(requires = "engine")]
     pub(crate) out: Option<PathBuf>,
-    /// The engine for browsers, which `tools/wasm/build.sh` builds: the page then needs no server
+    /// Where you publish the playground; the written "Catch the old value" links to its lessons
+    #[arg(long, value_name = "URL", requires = "out", conflicts_with = "engine")]
+    pub(crate) playground: Option<String>,
+    /// The engine for browsers, which `tools/wasm/build.sh` builds: the playground then needs no server
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) engine: Option<PathBuf>,
 }
@@ -29,8 +31,9 @@ impl PlayArgs {
     /// The end of the help text.
     pub const EXAMPLES: &str = "\
 Examples:
-  edgelag play                          start with an example
-  edgelag play my.toml                  start with your scenario
+  edgelag play                          start with \"Catch the old value\"
+  edgelag play my.toml                  open the playground with your scenario
+  edgelag play -o index.html            write \"Catch the old value\" for any web server
   edgelag play --engine target/wasm/engine.wasm -o playground.html
-                                        write the page; put it on any web server, or open it from the disk";
+                                        write the playground; put it on any web server, or open it from the disk";
 }

@@ -1,4 +1,4 @@
-//! `edgelag play`: a page to change a scenario and see its results at once.
+//! `edgelag play`: "Catch the old value", and the playground, where a change of a scenario shows its results at once.
 
 mod args;
 mod page;
@@ -22,6 +22,8 @@ use edgelag_command::source::Source;
 use edgelag_core::base::SourceFile;
 use edgelag_scenario::text::escape;
 
+use crate::catch;
+
 /// Maximum size of a file that the page contains.
 const INPUT_BYTES: u64 = 16 << 20;
 
@@ -36,8 +38,16 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
         json!({ "name": name, "text": text, "inputs": inputs(source) })
     });
     let engine = args.engine.as_deref().map(read_engine).transpose()?;
-    let page = page::page(&start.unwrap_or_default(), engine.as_deref());
-    let Some(path) = &args.out else { return server::serve(args.address, args.hosts.clone(), page) };
+    let playground = page::page(&start.unwrap_or_default(), engine.as_deref());
+    let Some(path) = &args.out else {
+        let first = if source.is_some() { playground.clone() } else { catch::page(Some("playground")) };
+        return server::serve(args.address, args.hosts.clone(), [first, playground]);
+    };
+    let page = match (&engine, &source) {
+        (Some(_), _) => playground,
+        (None, None) => catch::page(args.playground.as_deref()),
+        (None, Some(_)) => return Err(CliError::user("a file with your scenario needs --engine")),
+    };
     let written = write_named(path, |file| file.write_all(page.as_bytes()));
     written.map_err(|error| CliError::io(format!("writing {}", display_path(path)), &error))?;
     print_message(&format!("created {0}; open it in a browser", display_path(path)));

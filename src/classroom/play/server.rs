@@ -34,8 +34,8 @@ const MEMORY_BYTES: u64 = 4 << 30;
 /// The parser of scenarios recurses into nested tables.
 const STACK_BYTES: usize = 8 << 20;
 
-/// Serves the page until a signal arrives.
-pub(super) fn serve(address: SocketAddr, hosts: Hosts, page: String) -> Result<ExitCode, CliError> {
+/// Serves the first page and the playground until a signal arrives.
+pub(super) fn serve(address: SocketAddr, hosts: Hosts, pages: [String; 2]) -> Result<ExitCode, CliError> {
     let signals = Signals::listen()?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .max_blocking_threads(ENGINES)
@@ -50,7 +50,7 @@ pub(super) fn serve(address: SocketAddr, hosts: Hosts, page: String) -> Result<E
             print_message("note: other machines can open this page and run simulations here");
         }
         print_document(&format!("open http://{}\n", listener.local_addr().unwrap_or(address)))?;
-        let served = Served { page: Bytes::from(page), hosts };
+        let served = Served { pages: pages.map(Bytes::from), hosts };
         tokio::spawn(accept(listener, Arc::new(served)));
         loop {
             match signals.exit_code() {
@@ -66,7 +66,7 @@ pub(super) fn serve(address: SocketAddr, hosts: Hosts, page: String) -> Result<E
 
 /// What the server needs to answer.
 struct Served {
-    page: Bytes,
+    pages: [Bytes; 2],
     hosts: Hosts,
 }
 
@@ -88,15 +88,18 @@ async fn serve_connection(stream: TcpStream, served: Arc<Served>) {
     let _ = server.serve_connection(TokioIo::new(stream), service).await;
 }
 
-/// The page at `/`, and answers of the engine at `/answer`.
+/// The pages at `/` and `/playground`, and answers of the engine at `/answer`.
 async fn answer(request: Request<Incoming>, served: &Served) -> Response<Full<Bytes>> {
     // Browsers let pages of other sites send requests, but not with this type.
     let is_json = request.headers().get(CONTENT_TYPE).is_some_and(|kind| kind == "application/json");
     let header = |name: &str| request.headers().get(name).map(HeaderValue::as_bytes);
-    let allowed = served.hosts.check(header, request.uri().path() == "/");
+    let page = ["/", "/playground"].iter().position(|path| *path == request.uri().path());
+    let allowed = served.hosts.check(header, page.is_some());
     let (status, kind, body) = match (request.method(), request.uri().path()) {
         _ if let Err(refusal) = allowed => (StatusCode::FORBIDDEN, "text/plain", refusal.into()),
-        (&Method::GET, "/") => (StatusCode::OK, "text/html; charset=utf-8", served.page.clone()),
+        (&Method::GET, _) if let Some(page) = page => {
+            (StatusCode::OK, "text/html; charset=utf-8", served.pages[page].clone())
+        }
         (&Method::POST, "/answer") if is_json => match Limited::new(request, REQUEST_BYTES).collect().await {
             Ok(request) => (StatusCode::OK, "application/json", ask(request.to_bytes()).await),
             Err(_) => (StatusCode::PAYLOAD_TOO_LARGE, "text/plain", Bytes::from_static(b"too large\n")),

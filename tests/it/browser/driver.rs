@@ -86,12 +86,24 @@ impl Browser {
 
     /// Opens an address in a viewport of this size.
     pub(crate) fn open_address(&self, address: &str, screen: Screen) {
+        self.navigate(address, screen, "no-preference");
+    }
+
+    /// Opens an address for a user who prefers reduced motion.
+    pub(crate) fn open_still(&self, address: &str, screen: Screen) {
+        self.navigate(address, screen, "reduce");
+    }
+
+    fn navigate(&self, address: &str, screen: Screen, motion: &str) {
         let Screen { width, height, is_dark } = screen;
         let metrics =
             json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600 });
         self.devtools("Emulation.setDeviceMetricsOverride", metrics);
         let scheme = if is_dark { "dark" } else { "light" };
-        let media = json!({ "features": [{ "name": "prefers-color-scheme", "value": scheme }] });
+        let media = json!({ "features": [
+            { "name": "prefers-color-scheme", "value": scheme },
+            { "name": "prefers-reduced-motion", "value": motion },
+        ] });
         self.devtools("Emulation.setEmulatedMedia", media);
         self.post("/url", &json!({ "url": address }));
     }
@@ -126,6 +138,23 @@ impl Browser {
             })
             .collect();
         self.post("/actions", &json!({ "actions": [{ "type": "key", "id": "keys", "actions": actions }] }));
+    }
+
+    /// Presses a pointer, "mouse" or "touch", at the first point of the viewport and lifts it at the last.
+    pub(crate) fn swipe(&self, pointer: &str, points: &[[i32; 2]]) {
+        let to = |[x, y]: &[i32; 2]| json!({ "type": "pointerMove", "x": x, "y": y });
+        let mut actions: Vec<Value> = points.iter().map(to).collect();
+        actions.insert(1, json!({ "type": "pointerDown", "button": 0 }));
+        if points.len() > 1 {
+            // A finger that leaves in motion starts a fling, and Chromium takes the next tap to stop that.
+            actions.push(json!({ "type": "pause", "duration": 200 }));
+        }
+        actions.push(json!({ "type": "pointerUp", "button": 0 }));
+        let parameters = json!({ "pointerType": pointer });
+        let source =
+            json!({ "type": "pointer", "id": pointer, "parameters": parameters, "actions": actions });
+        let done = self.post("/actions", &json!({ "actions": [source] }));
+        assert!(done.is_null(), "{points:?}: {done}");
     }
 
     /// Clicks the centre of the first element that matches a selector, after scrolling to it.

@@ -1,0 +1,43 @@
+//! "Catch the old value": the first page of `edgelag play`, as one HTML file without an engine or requests.
+
+use maud::{DOCTYPE, PreEscaped, html};
+use serde_json::json;
+
+use edgelag_report::{COMMON_SCRIPTS, GLOBE_SCRIPT, csp_hash, head};
+use edgelag_scenario::lessons;
+
+macro_rules! joined {
+    ($($file:literal)*) => { concat!($(include_str!($file)),*) };
+}
+
+const STYLE: &str = joined!("page.css" "map.css" "charts.css" "screens.css");
+const SCRIPT: &str = joined!(
+    "cache.js" "trial.js" "formulas.js" "drawing.js" "stage.js" "motion.js" "map.js" "chart.js" "readers.js"
+    "share.js" "scenes/ask.js" "scenes/draw.js" "scenes/rain.js" "scenes/keep.js" "scenes/why.js"
+    "scenes/cable.js" "scenes/mend.js" "scenes/you.js" "scenes/class.js" "main.js"
+);
+
+/// The page. With the address of a playground, it links to that and to the lessons there.
+pub(crate) fn page(playground: Option<&str>) -> String {
+    let script = ["\"use strict\";\n", COMMON_SCRIPTS, GLOBE_SCRIPT, SCRIPT].concat();
+    let policy = format!(
+        "default-src 'none'; script-src {}; style-src {}; img-src data:; base-uri 'none'; form-action 'none'",
+        csp_hash(&script),
+        csp_hash(STYLE),
+    );
+    let lessons: Vec<_> = lessons().iter().map(|lesson| (lesson.name, &lesson.title)).collect();
+    let links = json!({ "playground": playground, "lessons": lessons }).to_string().replace('<', "\\u003c");
+    let document = html! {
+        (DOCTYPE)
+        html lang="en" {
+            (head("Catch the old value", &policy, STYLE))
+            body {
+                (PreEscaped(include_str!("page.html")))
+                script #stored type="application/json" { (PreEscaped(include_str!("stored.json"))) }
+                script #deeper-links type="application/json" { (PreEscaped(links)) }
+                script { (PreEscaped(script)) }
+            }
+        }
+    };
+    document.into_string()
+}

@@ -1,0 +1,103 @@
+// The player's store among models of real systems: waiting against old answers, for the same users.
+
+/**
+ * The presets on the chart, and whether a wide screen has room for the name. etcd-serializable and cosmos-strong would
+ * lie on others.
+ */
+const SYSTEM_NAMES = {
+  "workers-kv": ["Workers KV", true],
+  "alibaba-esa": ["Alibaba ESA", true],
+  "fb-memcache": ["Facebook memcache", false],
+  "vercel-edge-config": ["Vercel Edge Config", true],
+  "turso-embedded": ["Turso replicas", true],
+  tao: ["Facebook TAO", false],
+  "cosmos-session": ["Cosmos DB session", false],
+  "dynamo-quorum": ["Dynamo quorum", false],
+  "dynamodb-mrec": ["DynamoDB global", true],
+  corrosion: ["Corrosion", true],
+  "dynamodb-mrsc": ["DynamoDB strong", false],
+  etcd: ["etcd", true],
+  spanner: ["Spanner", true],
+  cockroachdb: ["CockroachDB", false],
+  "cockroachdb-follower": ["CockroachDB followers", true],
+};
+
+const SYSTEMS = Object.entries(SYSTEM_NAMES).map(([preset, [name, hasRoom]]) => ({
+  name,
+  hasRoom,
+  ...STORED.systems[preset],
+}));
+
+/** The ends of the axes. */
+const [MOST_MS, MOST_STALE] = ["ms", "stale"].map(
+  (axis) => 1.07 * Math.max(...[...SYSTEMS, ...STORED.yours].map((store) => store[axis])),
+);
+
+function costInWords({ ms, stale }) {
+  return `Readers wait ${Math.round(ms)}\u00a0ms. ${Math.round(100 * stale)}\u00a0% of answers are old.`;
+}
+
+function playYou(scene) {
+  const yours = () => STORED.yours.find(({ ttl }) => ttl === player.ttl);
+  // Waiting counts twice, because the chart is about twice as wide as high.
+  const distance = ({ ms, stale }) =>
+    Math.hypot((2 * (ms - yours().ms)) / MOST_MS, (stale - yours().stale) / MOST_STALE);
+  const nearest = () => SYSTEMS.reduce((best, next) => (distance(next) < distance(best) ? next : best));
+  const paint = () => byId("field").replaceChildren(systemsChart(yours(), nearest()));
+  ttlSlider((ttl) => {
+    say(`You built something like ${nearest().name}.`, `TTL ${ttl} s: ${costInWords(yours())}`);
+    paint();
+    return `${counted(ttl, "second")}. ${costInWords(yours())}`;
+  });
+  const terms = Object.entries({ keep: "TTL", why: "cache", cable: "partition", mend: "eventual consistency" });
+  const links = terms.flatMap(([id, term], index) => [index > 0 && ", ", h("a", { href: `#${id}` }, term)]);
+  byId("extra").append(h("p", { class: "words" }, "You have met: ", links, "."));
+  const first = player.drawing
+    ? button("Send my curve", sendDrawing, { id: "send" })
+    : nextButton("Draw a curve", "draw");
+  offer(
+    first,
+    quietButton("Start again", () => go("change"), { id: "again" }),
+  );
+  scene.onLayout(paint);
+}
+
+function systemsChart(yours, nearest) {
+  const { clientWidth: width, clientHeight: height } = byId("stage");
+  const rem = parseFloat(getComputedStyle(document.documentElement).fontSize);
+  const isNarrow = width < 900;
+  const left = isNarrow ? 34 : Math.max(60, (width - 68 * rem) / 2);
+  const [top, bottom, right] = [18, height - 3 * rem, width - left];
+  const at = ({ ms, stale }) => [
+    left + (ms / MOST_MS) * (right - left),
+    bottom - (stale / MOST_STALE) * (bottom - top),
+  ];
+  const [yourX, yourY] = at(yours);
+  const points = SYSTEMS.map((system) => {
+    const [x, y] = at(system);
+    const isCovered = system === nearest && Math.abs(x - yourX) < 60 && Math.abs(y - 16 - yourY) < 36;
+    const isAtEdge = (isCovered ? yourX + 38 : x) + textWidth(system.name, 1.3 * rem, true) > width;
+    const [labelX, labelY] = isCovered
+      ? [yourX + (isAtEdge ? -38 : 38), yourY - 14]
+      : [x + (isAtEdge ? 8 : -2), y - 14];
+    const kind = system === nearest ? "near" : system.hasRoom && !isNarrow ? "named" : "";
+    return s(
+      "g",
+      { class: `system ${kind}`, tabindex: 0, role: "img", "aria-label": `${system.name}. ${costInWords(system)}` },
+      s("circle", { cx: x, cy: y, r: 7 }),
+      s("text", { x: labelX, y: labelY, "text-anchor": isAtEdge ? "end" : "start" }, system.name),
+    );
+  });
+  return s(
+    "svg",
+    { role: "group", "aria-label": "Waiting time against old answers, in simulations of real systems" },
+    s("path", { class: "axis", d: `M${left} ${top}V${bottom}H${right}` }),
+    s("text", { x: right, y: bottom + 2.4 * rem, "text-anchor": "end" }, "longer waiting →"),
+    s("text", { x: left, y: bottom + 2.4 * rem }, "Simulated, not measured"),
+    s("text", { x: left + 10, y: top + 6 }, "↑ more old answers"),
+    s("path", { class: "path", d: `M${STORED.yours.map(at).join("L")}` }),
+    points,
+    s("circle", { class: "yours", cx: yourX, cy: yourY, r: 27 }),
+    s("use", { href: "#glyph-dog", x: yourX - 19, y: yourY - 19, width: 38, height: 38 }),
+  );
+}

@@ -1,0 +1,113 @@
+//! The cache rule and the formulas of the page against the engine.
+
+use serde_json::{Value, json};
+
+use super::stored::{CHANGE_S, CITIES, reads, rows};
+use super::{DESK, Page};
+use crate::edgelag::Folder;
+
+/// Expected: the history of the engine, read by read; without a cut, and with each cable cut under each policy.
+#[test]
+fn every_answer_on_the_maps_is_that_of_the_engine() {
+    let Some(page) = Page::open("", DESK) else { return };
+    // `stale_if_error` lengthens the warm-up of caches, which gives other ages. A trace keeps the reads the same.
+    let mut trace = Vec::new();
+    for (city, reads) in reads(CITIES, "") {
+        trace.extend(reads.iter().map(|(ms, _)| (ms + CHANGE_S * 1000, city.clone())));
+    }
+    trace.sort();
+    let trace = trace
+        .iter()
+        .fold("time,location,key\n".to_owned(), |text, (ms, city)| text + &format!("{ms},{city},picture\n"));
+    let replay = CITIES
+        .replace("arrivals.poisson = \"1/s\"", r#"trace = { file = "reads.csv", unit = "ms", start = "0" }"#);
+    // On the page a failed fetch takes no time either. Otherwise reads after the cut would join it, and fail with it.
+    let replay = replay.replace("timeout = \"2s\"", "timeout = \"1ms\"");
+    let compare = |scenario: &str, outage: Value| {
+        let engine = reads(scenario, &trace);
+        assert_eq!(engine.len(), 9);
+        let answers = format!("answersUntil(city, Infinity, {{ outage: {outage} }})");
+        let pairs = format!("{answers}.map((it) => [Math.round(it.time * 1000), it.picture])");
+        let shown = page.value(&format!("Object.fromEntries(CACHES.map((city) => [city, {pairs}]))"));
+        for (city, reads) in &engine {
+            assert_eq!(shown[city], json!(reads), "{city} with {outage}");
+        }
+    };
+    compare(CITIES, Value::Null);
+    for cable in page.value("CACHES").as_array().unwrap() {
+        let cities = page.value(&format!("citiesBeyond({cable})"));
+        // Each cut lasts as long as on the page.
+        let until = page.value(&format!("firstStranded({cable}).time + CHOICE_SECONDS"));
+        let ms = (until.as_f64().unwrap() * 1000.0).round();
+        let fault = format!(
+            "[fault.cable]\nwhat.cut-off.at = {cities}\nat = \"{CHANGE_S}s\"\nfor = \"{ms}ms\"\nnoticed_after = \"0s\"\n"
+        );
+        for (policy, cache) in [("refuse", "\"60s\" }"), ("answer", "\"60s\", stale_if_error = \"1h\" }")] {
+            let scenario = replay.replace("\"60s\" }", cache) + &fault;
+            compare(&scenario, json!({ "cable": cable, "policy": policy, "until": until }));
+        }
+    }
+}
+
+/// One city that reads each of many keys once a second. Writes are rare, and probes follow them.
+const MANY_PICTURES: &str = r#"seed = 1
+trials = 4
+horizon = "20min"
+[locations]
+edges = ["CDG", "NRT"]
+[network]
+rtt.constant = "0s"
+[namespace.pictures]
+keys = { count = 200, existing = 1 }
+replicas = ["CDG"]
+replication.single = {}
+cache.edge.ttl = "60s"
+visibility = { delays = ["1s", "4s", "15s", "30s", "55s", "100s"], from = ["NRT"], writes = "100%" }
+[client.readers]
+at = ["NRT"]
+namespace = "pictures"
+arrivals.poisson = "200/s"
+[client.writers]
+at = ["CDG"]
+namespace = "pictures"
+arrivals.poisson = "2/s"
+mix = { write = 1 }
+"#;
+
+/// Expected: probes and hit ratio of the engine. It follows about 9,000 writes, and the page asks 10,000 readers: the
+/// standard error of each share is at most 0.0053, and the tolerance is four of them.
+#[test]
+fn lines_and_readers_agree_with_the_engine() {
+    let Some(page) = Page::open("", DESK) else { return };
+    let number = |expression: String| page.value(&expression).as_f64().unwrap();
+    let readers = |time: &str, ttl: u32, holds: &str| {
+        let all =
+            format!("Array.from({{ length: 1e4 }}, (_, number) => answerToReader(number, {time}, {ttl}))");
+        number(format!("{all}.filter((it) => {holds}).length / 1e4"))
+    };
+    for ttl in [5, 60] {
+        let folder =
+            Folder::empty().file("many.toml", MANY_PICTURES.replace("\"60s\"", &format!("\"{ttl}s\"")));
+        folder.edgelag("run many.toml -o out -q").run().exits(0);
+        let mut probes = rows(&folder.text("out/visibility.csv"));
+        probes.retain(|row| row["source"] == "probe" && row["location"] == "NRT");
+        assert!(probes.len() >= 6, "{probes:?}");
+        for row in probes {
+            let (time, engine) = (&row["t_s"], row["p_fresh"].parse::<f64>().unwrap());
+            let line = number(format!("shareOfDogs({time}, {ttl})"));
+            let dogs = readers(time, ttl, "it.picture === 'dog'");
+            assert!((line - engine).abs() < 0.021, "TTL {ttl} at {time}: line {line}, engine {engine}");
+            assert!((dogs - line).abs() < 0.021, "TTL {ttl} at {time}: readers {dogs}, line {line}");
+        }
+        let summary = rows(&folder.text("out/summary.csv"));
+        let hits = summary.iter().find(|row| row["metric"] == "hit_ratio" && row["location"] == "*").unwrap();
+        let misses = 1.0 - hits["value"].parse::<f64>().unwrap();
+        let formula = number(format!("shareWaiting({ttl})"));
+        assert!((formula / misses - 1.0).abs() < 0.005, "TTL {ttl}: formula {formula}, engine {misses}");
+        let waiting = readers("30", ttl, "it.source === 'paris'");
+        assert!(
+            (waiting - misses).abs() < 4.0 * (misses / 1e4).sqrt(),
+            "TTL {ttl}: {waiting}, engine {misses}"
+        );
+    }
+}
