@@ -75,11 +75,11 @@ function systemsChart(yours, nearest) {
   const [yourX, yourY] = at(yours);
   const points = SYSTEMS.map((system) => {
     const [x, y] = at(system);
-    const isCovered = system === nearest && Math.abs(x - yourX) < 60 && Math.abs(y - 16 - yourY) < 36;
-    const isAtEdge = (isCovered ? yourX + 38 : x) + textWidth(system.name, 1.3 * rem, true) > width;
-    const [labelX, labelY] = isCovered
-      ? [yourX + (isAtEdge ? -38 : 38), yourY - 14]
-      : [x + (isAtEdge ? 8 : -2), y - 14];
+    const isCovered = system === nearest && Math.abs(x - yourX) < 120 && Math.abs(y - 16 - yourY) < 36;
+    const isAtEdge = x + textWidth(system.name, 1.3 * rem, true) > width;
+    // The name stays with its point, on the side away from the player's picture.
+    const aside = y > yourY ? Math.max(y + 8, yourY + 27) + rem : Math.min(y - 14, yourY - 35);
+    const [labelX, labelY] = [x + (isAtEdge ? 8 : -2), isCovered ? aside : y - 14];
     const kind = system === nearest ? "near" : system.hasRoom && !isNarrow ? "named" : "";
     return s(
       "g",
