@@ -19,11 +19,12 @@ use super::source::{self, Source};
 use super::terminal::results_width;
 use super::why::ExplainInput;
 use super::writer::exit_code;
-use edgelag_core::case::Case;
+use edgelag_core::case::Population;
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Order, Validated, overall_validation, predict, run_plan};
 use edgelag_measurements::{Observation, Places, judged, location, observations};
 use edgelag_report::{WriteEnd, measured_name, validation, validation_chart, validation_json};
+use edgelag_scenario::{Scenario, quoted};
 
 /// Compares the results of a scenario with measurements.
 pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
@@ -71,7 +72,7 @@ pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
         predictions.extend(measured.into_iter().map(|measured| (predict(&measured), measured)));
     }
     for path in histories {
-        predictions.extend(history(path, &mut sources[0], &args.edits, case, &locate)?);
+        predictions.extend(history(path, &mut sources[0], &args.edits, &loaded.scenario, &locate)?);
     }
     progress.finish();
     notes.iter().for_each(|note| print_message(&format!("note: {note}")));
@@ -114,10 +115,10 @@ fn history(
     path: &Path,
     source: &mut Source,
     edits: &OverrideArgs,
-    case: &Case,
+    scenario: &Scenario,
     locate: &dyn Fn(&str) -> Result<String, CliError>,
 ) -> Result<Vec<(Option<Estimate>, Observation)>, CliError> {
-    let name = display_path(path);
+    let (name, case) = (display_path(path), &scenario.cases[0]);
     let error = |problem: &dyn Display| CliError::user(format!("{name}: {problem}"));
     let history = read_history(path)?;
     let mut measured = judged(&history).map_err(|problem| error(&problem))?;
@@ -139,7 +140,14 @@ fn history(
     let at: Vec<&str> = case.locations.iter().map(|location| &location.name[..]).collect();
     let (at, namespace, file) = (json!(at), json!(case.namespaces[0].name), json!(name));
     let trace = format!("{{ file = {file}, unit = \"ns\" }}");
-    let client = format!("client={{ history = {{ at = {at}, namespace = {namespace}, trace = {trace} }} }}");
+    // The time until a read reaches its location, such as the start of a command, makes it fresher.
+    let access = |clients: &Population| {
+        scenario.single_case(0, 0).at(&format!("client.{}.access", quoted(&clients.name)))
+    };
+    let access =
+        case.populations.iter().find_map(access).map_or_else(String::new, |it| format!(", access = {it}"));
+    let client =
+        format!("client={{ history = {{ at = {at}, namespace = {namespace}, trace = {trace}{access} }} }}");
     let mut edits = edits.clone();
     edits.set.extend([client, "warmup=0s".to_owned(), format!("horizon={}s", end / 1_000_000_000 + 1)]);
     // With a single trial, uncertain numbers have their middle values.

@@ -221,6 +221,10 @@ fn operations_of_a_probe_are_repeated() {
     assert!(same.contains("SIN stale reads") && same.contains("0 points ✓"), "{same}");
     let slower = run("--place writer=FRA --set network.rtt.constant=800ms").exits(1).stdout();
     assert!(slower.contains("not fit: SIN stale reads, SIN write visible."), "{slower}");
+    // Writes take 150 ms. Reads that begin after 10, 60 and 110 ms miss them, unless they need 45 ms to arrive.
+    let far =
+        |more: &str| run(&format!("--place writer=FRA --set network.rtt.constant=300ms {more}")).stdout();
+    assert!(far("").contains(" 5 points") && far("--set client.users.access=45ms").contains(" 0 points ✓"));
     // The middle value, whatever the seed; and a horizon that is not that of the file.
     for seed in 1..4 {
         let uncertain = format!(

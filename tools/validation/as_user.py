@@ -4,13 +4,16 @@
     tools/validation/as_user.py redis-replica postgres nginx-ttl
 
 The stores are those of the arrangements, at two locations with a round trip of about 200 ms. Of the scenario, only the
-policy is written by hand. The exit code is 0 if all shares of stale reads agree.
+policy and the time of the commands are written by hand.
+The exit code is 0 if all shares of stale reads agree.
 """
 
 import argparse
 import asyncio
+import csv
 import json
 import pathlib
+import statistics
 import sys
 import tempfile
 import tomllib
@@ -86,6 +89,13 @@ async def ping(port):
     return "\n".join(lines) + "\n"
 
 
+def command_time(path):
+    """The median time of a read in nanoseconds. Nearly all of it is the start of its command."""
+    with open(path) as file:
+        reads = [row for row in csv.DictReader(file) if (row["op"], row["ok"]) == ("read", "ok")]
+    return statistics.median_low(int(row["end_ns"]) - int(row["start_ns"]) for row in reads)
+
+
 async def go(stores, folder, options):
     """Returns the share of stale reads as `validate` reports it."""
     _, by_hand, measure = STORES[stores.name]
@@ -101,10 +111,11 @@ async def go(stores, folder, options):
         return await run(options.edgelag, *arguments, folder=folder)
 
     await edgelag("calibrate", "ping-sin-fra.txt", times, "-o", "measured.toml")
+    await edgelag("probe", "--put", f"FRA={put}", "--get", f"SIN={get}", "--writes", options.writes)
     (folder / "store.toml").write_text(
         f'extends = "measured.toml"\nhorizon = "1min"\n[namespace.store]\nkeys.count = 1\n{by_hand}'
-        '[client.users]\nat = ["FRA", "SIN"]\nnamespace = "store"\narrivals.poisson = "1/s"\n')
-    await edgelag("probe", "--put", f"FRA={put}", "--get", f"SIN={get}", "--writes", options.writes)
+        '[client.users]\nat = ["FRA", "SIN"]\nnamespace = "store"\narrivals.poisson = "1/s"\n'
+        f'access = "{command_time(folder / "probe.csv")}ns"\n')
     print(await edgelag("validate", "store.toml", "probe.csv"))
     values = json.loads(await edgelag("validate", "store.toml", "probe.csv", "--format", "json"))["values"]
     return next(value for value in values if value["measured"]["metric"] == "stale_rate")
