@@ -147,3 +147,20 @@ fn counts_are_exact_at_the_configured_delays() {
     assert!(curve.clone().count() > 5);
     curve.for_each(|point| assert_eq!(point.fresh.value == 1.0, point.at >= 0.070_03, "{point:?}"));
 }
+
+/// Request and answer take half of one measured round trip each. With exponential halves of mean 1, a write to two
+/// replicas commits at twice the shorter half X, and reaches the other replica an exponential time E after X. A read has
+/// its first answer from that replica with probability 1/2, and reaches it after the shorter half Y. It is stale if
+/// E > X + Y, where X and Y have mean 1/2: 1/2 · (2/3)² = 2/9.
+#[test]
+fn isolated_writes_take_measured_round_trips() {
+    let round_trip = "{ exponential.mean = '80ms' }";
+    let found = run(&format!(
+        "seed = 3\ntrials = {TRIALS}\nhorizon = '1s'\nlocations.own = {{ hub = {{}}, a = {{}}, b = {{}} }}\n\
+         network.rtt.between = {{ hub = {{ a = {round_trip}, b = {round_trip} }}, a.b = '1ms' }}\n[namespace.kv]\n\
+         keys.count = 1\nreplicas = ['a', 'b']\nreplication.quorum = {{ r = 1, w = 1, coordinator = 'local' }}\n\
+         visibility = {{ delays = ['0s'], writes = 0, isolated_writes = 5_000 }}\n[client.users]\nat = 'hub'\n\
+         namespace = 'kv'\narrivals.every = '1s'\nmix = {{ read = 1, write = 1 }}\n"
+    ));
+    crate::lab::agrees("fresh at the commit", found.fresh_at("threshold", "*", 0.0), 7.0 / 9.0);
+}

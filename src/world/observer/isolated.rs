@@ -8,7 +8,6 @@ use rand_distr::Distribution;
 use rand_distr::weighted::WeightedAliasIndex;
 
 use super::pair_blocks::{BLOCK, DrawnRoundTrips, QuorumPairs};
-use super::round_trips::round_trips;
 use super::threshold::threshold;
 use crate::trial::streams::Purpose;
 use crate::trial::{OnProgress, Trial};
@@ -86,10 +85,9 @@ impl<'a> Pairing<'a> {
             }
         }
         let coordinator = |at, legs, rng_stream: RngStream| {
-            let links = round_trips(namespace, at, legs, &trial.links).into_iter();
-            let replicas = links
-                .zip(0..)
-                .map(|(links, replica)| DrawnRoundTrips::new(links, rng_stream.substream(replica)));
+            let replicas = namespace.placement.at.iter().zip(0..).map(|(&to, replica)| {
+                DrawnRoundTrips::new(trial, legs, [at, to], rng_stream.substream(replica))
+            });
             Coordinator { at, replicas: replicas.collect() }
         };
         rates.retain(|_, rate| *rate > 0.0);

@@ -14,7 +14,6 @@ pub(crate) mod probe;
 pub(crate) mod propagation;
 pub(crate) mod read;
 pub(crate) mod reads;
-pub(crate) mod round_trips;
 pub(crate) mod serving;
 pub(crate) mod threshold;
 pub(crate) mod what_if;

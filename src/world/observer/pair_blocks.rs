@@ -1,8 +1,9 @@
 //! Blocks of isolated pairs: the delays of their messages, and when reads of a quorum become fresh. Loops over arrays
 //! are faster than one pair after the other.
 
-use super::round_trips::RoundTripLinks;
-use edgelag_core::base::{Rng, RngStream, Span};
+use crate::trial::Trial;
+use edgelag_core::base::{LocationIx, Rng, RngStream, Span};
+use edgelag_core::model::network::{Leg, LinkDelay};
 use edgelag_core::model::replication::RoundTrip;
 
 /// Number of pairs in a block.
@@ -12,7 +13,9 @@ type Times = [f64; BLOCK];
 
 /// Round trips to one replica.
 pub(super) struct DrawnRoundTrips<'a> {
-    links: RoundTripLinks<'a>,
+    request: LinkDelay<'a>,
+    /// `None` if request and answer take half of one measured round trip each.
+    answer: Option<LinkDelay<'a>>,
     rng: Rng,
     out: Times,
     back: Times,
@@ -20,8 +23,24 @@ pub(super) struct DrawnRoundTrips<'a> {
 }
 
 impl<'a> DrawnRoundTrips<'a> {
-    pub(super) fn new(links: RoundTripLinks<'a>, rng_stream: RngStream) -> DrawnRoundTrips<'a> {
-        DrawnRoundTrips { links, rng: rng_stream.rng(), out: [0.0; BLOCK], back: [0.0; BLOCK], used: BLOCK }
+    pub(super) fn new(
+        trial: &'a Trial,
+        [out, back]: [Leg; 2],
+        [from, to]: [LocationIx; 2],
+        rng_stream: RngStream,
+    ) -> Self {
+        let request = trial.links.delay_of(out, from, to);
+        let is_half = trial.case.network.halves_round_trips(back, from, to)
+            && trial.case.network.halves_round_trips(out, from, to);
+        let answer = (!is_half).then(|| trial.links.delay_of(back, to, from));
+        DrawnRoundTrips {
+            request,
+            answer,
+            rng: rng_stream.rng(),
+            out: [0.0; BLOCK],
+            back: [0.0; BLOCK],
+            used: BLOCK,
+        }
     }
 
     /// The next round trip.
@@ -38,8 +57,11 @@ impl<'a> DrawnRoundTrips<'a> {
 
     /// Draws the next block.
     fn draw(&mut self) {
-        self.links.out.delay_each(&mut self.rng, &mut self.out);
-        self.links.back.delay_each(&mut self.rng, &mut self.back);
+        self.request.delay_each(&mut self.rng, &mut self.out);
+        match self.answer {
+            Some(answer) => answer.delay_each(&mut self.rng, &mut self.back),
+            None => self.back = self.out,
+        }
     }
 }
 
