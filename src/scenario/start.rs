@@ -6,8 +6,8 @@
 use crate::spec::run::StartSpec;
 use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::client_keys::KeyMix;
-use edgelag_core::case::{Case, Namespace, Population};
-use edgelag_core::model::cache::{PurgeSpec, TierSpec};
+use edgelag_core::case::{Case, LimitedCaches, Namespace, Population};
+use edgelag_core::model::cache::{Capacity, EvictionSpec, PurgeSpec, TierSpec};
 use edgelag_core::model::faults::Schedule;
 use edgelag_core::model::workload::OpKind;
 
@@ -71,8 +71,18 @@ fn time_to_steady_state(case: &Case, at: NamespaceIx) -> Span {
     let lag = namespace.policy.typical_lag(namespace.placement.count(), case.horizon.since(Time::ZERO));
     let lists = case.clients(at).any(|clients| clients.list_keys());
     let kept = longest_kept(namespace).max(if lists { namespace.list_ttl } else { Span::ZERO });
-    // Expired entries occupy space, but answer no reads.
-    kept.max(cache_turnover_time(case, at).min(kept + kept)) + lag
+    let turnover = cache_turnover_time(case, at);
+    // An LRU cache holds the keys that were read last, whatever it held before. Other policies remember for longer.
+    let is_lru = |caches: LimitedCaches| {
+        matches!(caches.capacity, Capacity { eviction: EvictionSpec::Lru, admission: None, .. })
+    };
+    let mut limited =
+        (0..case.locations.len()).filter_map(|at| case.limited_edge(LocationIx::from_position(at)));
+    match turnover < kept && needs_only_hits(case, at) && limited.all(is_lru) {
+        true => turnover + lag,
+        // Expired entries occupy space, but answer no reads.
+        false => kept.max(turnover.min(kept + kept)) + lag,
+    }
 }
 
 /// Caches the last result of a function: most locations have the same value.
@@ -115,7 +125,8 @@ fn needs_only_hits(case: &Case, at: NamespaceIx) -> bool {
     let namespace = &case.namespaces[at.index()];
     let mut clients = case.clients(at);
     let only_edges = namespace.upper.is_none() && namespace.local.is_none();
-    if !only_edges || clients.any(|clients| clients.writes_per_second() > 0.0 || clients.list_keys()) {
+    let writes_or_lists = clients.any(|clients| clients.writes_per_second() > 0.0 || clients.list_keys());
+    if !only_edges || writes_or_lists || namespace.change_stream.is_some() {
         return false;
     }
     let keys = namespace.catalogue.count() as f64;
