@@ -116,11 +116,17 @@ impl LatencyControl {
         let mut means = Vec::new();
         // By name, so that a further location does not change the detours of others.
         let labels: Vec<u64> = case.locations.iter().map(|place| stream.named(&place.name).bits()).collect();
+        // Detours take long to draw, and most pairs exchange no messages.
+        let mut is_used = vec![vec![false; self.locations]; self.locations];
+        for round_trip in self.operations.iter().flat_map(|it| it.asked.iter().chain([&it.access])) {
+            let [a, b] = round_trip.ends.map(LocationIx::index);
+            (is_used[a][b], is_used[b][a]) = (true, true);
+        }
         for network in 0..NETWORKS {
             let percentiles = self.percentiles(&TrialNetwork::with_detours(&case.network, |a, b| {
                 let pair = stream.substream(labels[a].wrapping_add(labels[b])).bits();
                 let step = u64::from(network).wrapping_mul(pair | 1) << (u64::BITS - NETWORKS.ilog2());
-                ((pair.wrapping_add(step) >> 12) as f64 + 0.5) / (1u64 << 52) as f64
+                is_used[a][b].then(|| ((pair.wrapping_add(step) >> 12) as f64 + 0.5) / (1u64 << 52) as f64)
             }));
             means.resize(percentiles.len(), 0.0);
             means.iter_mut().zip(percentiles).for_each(|(mean, value)| *mean += value / f64::from(NETWORKS));
@@ -158,6 +164,7 @@ impl RoundTrip {
         RoundTrip { legs, ends: [a, b], random }
     }
 
+    #[inline(always)]
     fn duration(&self, links: &TrialNetwork) -> Span {
         let ([out, back], [a, b]) = (self.legs, self.ends);
         self.random + links.delay_of(out, a, b).base() + links.delay_of(back, b, a).base()
@@ -251,12 +258,25 @@ fn write_percentiles(latencies: &mut [(f64, [f64; 2])], seconds: f64, percentile
     latencies.sort_unstable_by(|a, b| a.0.total_cmp(&b.0));
     let [asked, cached] = [0, 1].map(|at| latencies.iter().map(|(_, rates)| rates[at]).sum::<f64>());
     let total = asked + cached;
+    // The latencies below the ranks of one percentile are usually below those of the next.
+    let (mut rest, mut skipped) = (&*latencies, cached);
     for (percentile, share) in percentiles.iter_mut().zip(SHARES) {
         // Uniformly distributed ranks with the variance of a binomial distribution.
         let margin = (3.0 * share * (1.0 - share) / (total * seconds)).sqrt();
         let (first, last) = ((share - margin).max(0.0) * total, (share + margin).min(1.0) * total);
-        let (mut below, mut sum) = (cached, 0.0);
-        for (latency, [rate, _]) in latencies.iter() {
+        if skipped > first {
+            (rest, skipped) = (&*latencies, cached);
+        }
+        while let [(_, [rate, _]), later @ ..] = rest
+            && skipped + rate <= first
+        {
+            (rest, skipped) = (later, skipped + rate);
+        }
+        let (mut below, mut sum) = (skipped, 0.0);
+        for (latency, [rate, _]) in rest {
+            if below >= last {
+                break;
+            }
             sum += latency * ((below + rate).min(last) - below.max(first)).max(0.0);
             below += rate;
         }

@@ -108,6 +108,7 @@ impl Quantity for Span {
     fn to_base(self) -> f64 {
         self.as_nanos() as f64
     }
+    #[inline]
     fn from_base(value: f64) -> Span {
         Span::from_nanos_f64(value)
     }

@@ -102,6 +102,7 @@ impl Span {
     }
 
     /// A span of nanoseconds, rounded. Negative values and NaN become zero; large values become [`Span::MAX`].
+    #[inline]
     pub fn from_nanos_f64(nanos: f64) -> Span {
         // Processors convert signed integers faster than unsigned ones.
         Span(((nanos + 0.5) as i64).clamp(0, Span::MAX.0 as i64) as u64)

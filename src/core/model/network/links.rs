@@ -176,20 +176,23 @@ impl<'a> TrialNetwork<'a> {
         let names = &network.names;
         TrialNetwork::with_detours(network, |a, b| {
             let (low, high) = if names[a] < names[b] { (a, b) } else { (b, a) };
-            rng_stream.named(&names[low]).named(&names[high]).rng().sample(Open01)
+            Some(rng_stream.named(&names[low]).named(&names[high]).rng().sample(Open01))
         })
     }
 
-    /// Determines the detour of each pair by a random number between 0 and 1, exclusive.
-    pub fn with_detours(network: &'a Network, uniform: impl Fn(usize, usize) -> f64) -> TrialNetwork<'a> {
+    /// Determines the detour of each pair by a random number between 0 and 1, exclusive. Pairs without one have none.
+    pub fn with_detours(
+        network: &'a Network,
+        uniform: impl Fn(usize, usize) -> Option<f64>,
+    ) -> TrialNetwork<'a> {
         let mut one_way = network.one_way.clone();
         if let Some(profile) = network.detours {
             let count = network.names.len();
             for a in 0..count {
-                for b in 0..a {
+                for (b, uniform) in (0..a).filter_map(|b| Some((b, uniform(a, b)?))) {
                     let [a_b, b_a] = [one_way[a * count + b], one_way[b * count + a]];
                     let typical_ms = (a_b + b_a).as_secs_f64() * 1e3;
-                    let factor = profile.detour(typical_ms, uniform(a, b));
+                    let factor = profile.detour(typical_ms, uniform);
                     for index in [a * count + b, b * count + a] {
                         one_way[index] = Span::from_nanos_f64(one_way[index].as_nanos() as f64 * factor);
                     }

@@ -132,6 +132,7 @@ impl Default for Mix {
 
 impl Mix {
     /// Draws the type of one operation.
+    #[inline]
     pub fn sample(&self, rng: &mut Rng) -> OpKind {
         let point: f64 = rng.random();
         let kind = self.cumulative.iter().position(|&c| point < c);
