@@ -9,16 +9,16 @@ use super::args::ReportArgs;
 use super::failure::CliError;
 use super::folder::{Directory, MANIFEST, ResultsFolder};
 use super::output::{display_path, print};
-use edgelag_report::{PAGE, PageContent, ResultFile, is_result};
+use edgelag_report::{PAGE, PageContent, ResultFile};
 
-/// Recreates the report page of a results folder from `run.json` and the charts.
+/// Recreates the report page of a results folder from `run.json`.
 pub(super) fn report(args: &ReportArgs) -> Result<(), CliError> {
     let path = &args.folder;
     // Check before the folder is locked; read again afterwards, when no other run can replace the manifest.
     manifest(&open(path)?)?;
     let mut folder = ResultsFolder::open(path, false)?;
     let manifest = manifest(folder.directory())?;
-    let page = create_page(folder.directory(), &[], &manifest)?;
+    let page = create_page(folder.directory(), &manifest)?;
     folder.put(&[page], |_| false, &manifest)?;
     print(&format!("{}\n", display_path(&path.join(PAGE))))
 }
@@ -30,22 +30,10 @@ fn open(path: &Path) -> Result<Directory, CliError> {
     })
 }
 
-/// Creates the page of a manifest. Pictures that are not among the `new` ones come from the folder.
-pub(super) fn create_page(
-    directory: &Directory,
-    new: &[ResultFile],
-    manifest: &[u8],
-) -> Result<ResultFile, CliError> {
+/// Creates the page of a manifest in this folder.
+pub(super) fn create_page(directory: &Directory, manifest: &[u8]) -> Result<ResultFile, CliError> {
     let invalid = |error| CliError::user(format!("in {}: {error}", display_path(directory.path())));
-    let content = PageContent::read(manifest).map_err(invalid)?;
-    // The manifest may be forged: other files stay private.
-    let names = content.pictures().filter(|name| name.ends_with(".svg") && is_result(name));
-    let picture = |name: &str| match new.iter().find(|(new, _)| new == name) {
-        Some(picture) => Ok(picture.clone()),
-        None => Ok((name.to_owned(), read(directory, name)?)),
-    };
-    let pictures = names.map(picture).collect::<Result<Vec<_>, CliError>>()?;
-    Ok((PAGE.to_owned(), content.to_html(&pictures)))
+    Ok((PAGE.to_owned(), PageContent::read(manifest).map_err(invalid)?.to_html()))
 }
 
 /// Reads the manifest, with the page added to its list of files.
@@ -67,20 +55,7 @@ fn manifest(directory: &Directory) -> Result<Vec<u8>, CliError> {
         return Ok(bytes);
     }
     files.push(PAGE.into());
-    let mut text = serde_json::to_string_pretty(&manifest).expect("a parsed manifest is valid JSON");
-    text.push('\n');
-    Ok(text.into_bytes())
-}
-
-fn read(directory: &Directory, name: &str) -> Result<Vec<u8>, CliError> {
-    let path = directory.path().join(name);
-    directory.read(name).map_err(|error| match error.kind() {
-        ErrorKind::NotFound => CliError::user(format!(
-            "{} is missing, but listed in run.json\n  = help: run the scenario again",
-            display_path(&path)
-        )),
-        _ => CliError::io(format!("reading {}", display_path(&path)), &error),
-    })
+    Ok(format!("{manifest:#}\n").into_bytes())
 }
 
 fn not_results_folder(path: &Path, reason: &str) -> CliError {

@@ -54,7 +54,7 @@ impl<'a> ResultsWriter<'a> {
             ResultFormat::Junit => print_document(&junit(&report))?,
             ResultFormat::Markdown => print_document(&markdown(&report))?,
         }
-        Ok(exit_code(overall_verdict(report.gates)))
+        Ok(exit_code(overall_verdict(&report.gates)))
     }
 }
 

@@ -18,6 +18,7 @@ mod results;
 mod run;
 mod saved_trials;
 mod solve;
+mod standings;
 mod summary;
 mod system_limits;
 mod theory;
@@ -45,6 +46,7 @@ pub use results::{CaseRun, Results, summarise};
 pub use run::{CaseTrials, OnTrialFinished, Order, Plan, RunError, TrialId, each_trial, run, run_plan};
 pub use saved_trials::{CaseId, JournalHeader, MAX_SHARDS, StoredFile, decode, encode, matches_case};
 pub use solve::{Point, PointStatus, Regret, Search, SearchResult, Solution, distance_to_gates};
+pub use standings::StalePeak;
 pub use summary::{
     EVERY_NAMESPACE, EVERYWHERE, FailureMetrics, Row, SiteTimeline, Summary, summarise_overall,
 };

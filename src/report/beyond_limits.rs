@@ -9,8 +9,3 @@ pub(super) fn describe(report: &Report, namespace: &str) -> Option<String> {
     let systems: Vec<String> = systems.collect();
     (!systems.is_empty()).then(|| format!("Beyond published limits, not ranked: {}", systems.join(", ")))
 }
-
-/// Whether a case exceeds a limit in this namespace.
-pub(super) fn is_beyond(report: &Report, case: &str, namespace: &str) -> bool {
-    report.summary.beyond_limits.iter().any(|beyond| (&*beyond.case, &*beyond.namespace) == (case, namespace))
-}

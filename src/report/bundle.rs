@@ -58,11 +58,7 @@ impl<'a> Bundle<'a> {
             title: &scenario.title,
             warnings: self.warnings,
             trials: scenario.cases.iter().map(|case| case.trials).max().unwrap_or(0),
-            summary: &results.summary,
-            maps: &results.maps,
-            curves: &results.curves,
-            gates: &results.gates,
-            theory: &results.theory,
+            results,
             comparison: self.comparison,
             axes: self.axes,
             solved: self.solved,
@@ -99,11 +95,11 @@ impl<'a> Bundle<'a> {
             gates: &self.results.gates,
             parts,
             files: names,
+            pictures: &files,
         };
         let manifest = manifest.to_json();
         let content = PageContent::read(&manifest).expect("the page reads what was just written");
-        let page = content.to_html(&files);
-        files.push((PAGE.to_owned(), page));
+        files.push((PAGE.to_owned(), content.to_html()));
         (files, manifest)
     }
 }

@@ -22,7 +22,7 @@ pub(super) fn content(report: &Report, colours: &Colours) -> (&'static str, Stri
         Some(first) if variants.len() > MAX_DOTS => (
             "Key figures of all variants",
             format!(
-                "Shade: rank in the column · in parentheses: the 95 % interval of the difference from {}, over paired \
+                "Shade: rank in the column · white: not ranked, because of failures, overload or a gate · in parentheses: the 95 % interval of the difference from {}, over paired \
                  trials, contains 0",
                 first.a.case
             ),

@@ -7,8 +7,7 @@ use super::chart::{Heat, HeatCell, HeatRow, Panel};
 use super::comparison::may_be_chance;
 use super::format::amount;
 use super::key_metrics::{KEY_METRICS, KeyMetric, Quantity, format_metric};
-use super::ranks::shades;
-use edgelag_experiment::{Compared, EVERYWHERE, Row, better};
+use edgelag_experiment::{Compared, EVERYWHERE, Row};
 
 /// Case and namespace.
 type Group<'r> = (&'r str, &'r str);
@@ -26,24 +25,25 @@ pub(super) fn panel(report: &Report, differences: &[&Compared]) -> Panel {
     let groups: Vec<Group> =
         report.curves.iter().map(|curves| (curves.case.as_str(), curves.namespace.as_str())).collect();
     let columns = KEY_METRICS.iter().filter_map(|key_metric| {
-        let values: Vec<Option<(f64, String)>> = groups
+        let values: Vec<Option<String>> = groups
             .iter()
             .map(|&group| estimates.get(&(group, key_metric.key)))
-            .map(|row| row.map(|row| (row.estimate.value, text(key_metric, row.estimate.value))))
+            .map(|row| row.map(|row| text(key_metric, row.estimate.value)))
             .collect();
-        let mut texts = values.iter().flatten().map(|(_, text)| text);
+        let mut texts = values.iter().flatten();
         let first = texts.next()?;
         if texts.all(|text| text == first) {
             return None;
         }
-        let cells = shades(&values, better(key_metric.key[1])).into_iter().zip(&values).zip(&groups);
-        let cells = cells.map(|((shade, value), &group)| HeatCell {
+        let places = report.places(key_metric.key, |value| text(key_metric, value));
+        let place = |of: Group| places.iter().find(|(row, _)| group(row) == of).map(|&(_, place)| place);
+        let cells = values.iter().zip(&groups).map(|(value, &group)| HeatCell {
             text: match value {
                 None => "–".to_owned(),
-                Some((_, text)) if insignificant.contains(&(group, key_metric.key)) => format!("({text})"),
-                Some((_, text)) => text.clone(),
+                Some(text) if insignificant.contains(&(group, key_metric.key)) => format!("({text})"),
+                Some(text) => text.clone(),
             },
-            shade,
+            shade: place(group),
         });
         Some((heading(key_metric), cells.collect::<Vec<_>>()))
     });

@@ -27,7 +27,7 @@ pub(super) fn write_visibility(report: &Report) -> Option<Grid> {
     }
     let header = std::iter::once("after".into()).chain(delays.iter().map(|&at| seconds(at).into()));
     let mut rows: Vec<Vec<Cell>> = vec![header.collect()];
-    for curves in report.curves {
+    for curves in &report.curves {
         for (from, place) in [("own", "same location"), ("elsewhere", "other locations")] {
             let fresh = |at: f64| {
                 let mut points = curves.visibility.iter().filter(|point| point.source == "probe");
@@ -58,7 +58,7 @@ const GUARANTEES: [(&str, &str); 4] = [
 pub(super) fn sessions(report: &Report) -> Option<Grid> {
     let header = [""].into_iter().chain(GUARANTEES.map(|(heading, _)| heading));
     let mut rows: Vec<Vec<Cell>> = vec![header.map(Cell::from).collect()];
-    for curves in report.curves {
+    for curves in &report.curves {
         for (op, ops) in [("read", "reads"), ("write", "writes")] {
             let rates = GUARANTEES
                 .map(|(_, metric)| report.summary.find(&curves.case, &curves.namespace, op, metric, "rate"));

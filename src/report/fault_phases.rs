@@ -31,7 +31,7 @@ pub(super) fn failing_locations(report: &Report) -> Vec<String> {
 
 /// The table; `None` without faults, and with many cases.
 pub(super) fn fault_phases_table(report: &Report) -> Option<Grid> {
-    let name = |curves: &Curves, phase: &str| match report.curves {
+    let name = |curves: &Curves, phase: &str| match report.curves[..] {
         [_] => format!("{phase} faults"),
         _ => format!("{}, {phase} faults", short_label(report, curves)),
     };
@@ -52,6 +52,6 @@ pub(super) fn fault_phases_table(report: &Report) -> Option<Grid> {
         map.phases.iter().map(cells).collect()
     };
     let header = ["", "reads answered", "writes answered", "stale reads", "mean read", "answers/s"];
-    Grid::of(header, report.curves.iter().zip(report.maps).flat_map(row))
+    Grid::of(header, report.curves.iter().zip(&report.maps).flat_map(row))
         .filter(|_| report.curves.len() <= MAX_GROUPS)
 }

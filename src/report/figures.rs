@@ -185,7 +185,7 @@ fn visibility(report: &Report, colours: &Colours) -> Option<Figure> {
     let elsewhere = "at other locations";
     let of_several = [("probe", "elsewhere", if has_threshold { elsewhere } else { "" }, Shape::Line)];
     let mut series = Vec::new();
-    for curves in report.curves {
+    for curves in &report.curves {
         let shown: &[(&str, &str, &str, Shape)] = match report.curves.len() {
             _ if has(curves, "threshold") => &[("threshold", "*", "", Shape::Line)],
             1 if has(curves, "probe") => &[

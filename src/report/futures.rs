@@ -15,7 +15,7 @@ pub(super) fn futures_table(report: &Report) -> Option<Grid> {
         let (most, _) = inputs.first()?;
         let is_of_row = |metric: &&KeyMetric| metric.key == [row.op, row.metric, row.stat];
         let metric = KEY_METRICS.iter().filter(|metric| metric.in_single_runs).find(is_of_row)?;
-        let name = match report.curves {
+        let name = match report.curves[..] {
             [_] => metric.name.to_owned(),
             _ => format!("{}, {}", short_label(report, curves), metric.name),
         };

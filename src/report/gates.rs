@@ -77,7 +77,7 @@ pub(super) fn gates(report: &Report) -> Vec<String> {
         .flat_map(|results| results.chunks(if results.len() > MAX_OF_GATE { results.len() } else { 1 }))
         .collect();
     if groups.len() > MAX_LINES {
-        verdicts_by_gate(report.gates)
+        verdicts_by_gate(&report.gates)
     } else {
         groups.into_iter().map(line).collect()
     }

@@ -25,7 +25,6 @@ mod markdown;
 mod overview;
 mod page;
 mod parts;
-mod ranks;
 mod read_backs;
 mod recovery;
 mod scenario_input;
@@ -61,7 +60,7 @@ pub use history::{WriteEnd, write_history};
 pub use junit::junit;
 pub use lessons::{LessonFigure, LessonTheory, lesson_figures, lesson_slides};
 pub use live_metrics::live_metrics;
-pub use manifest::Manifest;
+pub use manifest::{Manifest, manifest_json};
 pub use markdown::markdown;
 pub use overview::overview;
 pub use page::{
@@ -77,7 +76,7 @@ pub use validation::{measured_name, validation, validation_chart, validation_jso
 pub use verification::Verification;
 
 use edgelag_core::case::Axis;
-use edgelag_experiment::{Comparison, Curves, GateResult, Map, SearchResult, Summary, TheoryRow};
+use edgelag_experiment::{Comparison, Results, SearchResult};
 
 /// A result file: its name and its content.
 pub type ResultFile = (String, Vec<u8>);
@@ -101,16 +100,8 @@ pub struct Report<'a> {
     pub warnings: &'a [String],
     /// The requested trials of each case.
     pub trials: u32,
-    /// The estimates.
-    pub summary: &'a Summary,
-    /// The maps, by case and namespace.
-    pub maps: &'a [Map],
-    /// The curves, by case and namespace.
-    pub curves: &'a [Curves],
-    /// The verdicts of the gates; empty without gates.
-    pub gates: &'a [GateResult],
-    /// The estimates for which a formula is known.
-    pub theory: &'a [TheoryRow],
+    /// The estimates, curves and verdicts of gates, and which cases are the best.
+    pub results: &'a Results,
     /// The differences of the variants, for `compare`.
     pub comparison: Option<&'a Comparison>,
     /// The axes of a sweep; empty for other commands.
@@ -119,6 +110,14 @@ pub struct Report<'a> {
     pub solved: Option<&'a SearchResult>,
     /// If trials are missing: the numbers of finished and of requested trials.
     pub partial: Option<(u64, u64)>,
+}
+
+impl std::ops::Deref for Report<'_> {
+    type Target = Results;
+
+    fn deref(&self) -> &Results {
+        self.results
+    }
 }
 
 impl Report<'_> {

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::ScenarioInput;
 use super::parts::Part;
+use super::{ResultFile, ScenarioInput};
 use edgelag_core::base::Time;
 use edgelag_core::case::{Case, Population, TraceCounts};
 use edgelag_experiment::{CaseRun, GateResult, GateVerdict, overall_verdict};
@@ -41,6 +41,8 @@ pub struct Manifest<'a> {
     pub parts: Vec<Part>,
     /// The names of the other files in the folder.
     pub files: Vec<String>,
+    /// Files that contain the pictures of the parts.
+    pub pictures: &'a [ResultFile],
 }
 
 impl Manifest<'_> {
@@ -78,10 +80,21 @@ impl Manifest<'_> {
         if let Some(verdict) = overall_verdict(self.gates) {
             manifest["gates"] = gates(verdict, self.gates);
         }
-        let mut text = serde_json::to_string_pretty(&manifest).expect("a manifest is valid JSON");
-        text.push('\n');
-        text.into_bytes()
+        manifest_json(manifest, self.pictures)
     }
+}
+
+/// The text of a manifest, with the pictures that its parts show at the end. Those in `new` replace those that it has.
+pub fn manifest_json(mut manifest: Value, new: &[ResultFile]) -> Vec<u8> {
+    let picture = |part: &Value| {
+        let name = part["picture"].as_str()?;
+        let new =
+            new.iter().find(|(file, _)| file == name).map(|(_, svg)| String::from_utf8_lossy(svg).into());
+        Some((name.to_owned(), new.or_else(|| manifest["pictures"].get(name).cloned())?))
+    };
+    let pictures = manifest["parts"].as_array().into_iter().flatten().filter_map(picture).collect();
+    manifest["pictures"] = Value::Object(pictures);
+    format!("{manifest:#}\n").into_bytes()
 }
 
 fn case(run: &CaseRun, case: &Case) -> Value {

@@ -1,15 +1,12 @@
 //! The key metrics as a table for people, and the causes of stale reads.
 
 use super::Report;
-use super::beyond_limits::is_beyond;
 use super::comparison::short_verdict;
 use super::format::{format_estimate, join_names, percent};
 use super::grid::{Cell, Grid};
 use super::key_metrics::{KEY_METRICS, KeyMetric, Quantity, format_metric};
-use super::server_load::saturated;
 use super::split_median::split_median;
-use edgelag_core::case::{IgnoredFailures, Metric};
-use edgelag_experiment::{Curves, EVERYWHERE, GateVerdict, Leaders, Row, leaders, low_availabilities};
+use edgelag_experiment::{Curves, EVERYWHERE, Row};
 
 /// With more cases and namespaces than this, metrics are columns.
 const MAX_COLUMNS: usize = 5;
@@ -37,7 +34,7 @@ pub fn overview(report: &Report, width: usize) -> String {
 /// than `width`.
 pub(super) fn key_metrics_table(report: &Report, width: usize) -> Grid {
     let is_reported =
-        |key_metric: &KeyMetric| report.summary.rows.iter().any(|row| is_of(row, key_metric.key));
+        |key_metric: &KeyMetric| report.summary.rows.iter().any(|row| row.is_of(key_metric.key));
     let mut key_metrics: Vec<KeyMetric> = KEY_METRICS
         .into_iter()
         .filter(|key_metric| key_metric.in_single_runs || report.comparison.is_some())
@@ -52,7 +49,7 @@ pub(super) fn key_metrics_table(report: &Report, width: usize) -> Grid {
         }
         return table_of_cases(report, &key_metrics, Layout::Rows);
     }
-    if let (Some(_), [_, _]) = (report.comparison, report.curves) {
+    if let (Some(_), [_, _]) = (report.comparison, &report.curves[..]) {
         let differences = key_metrics.iter().map(|key_metric| short_verdict(report, key_metric).into());
         let values = table_of_cases(report, &key_metrics, Layout::Columns).transposed();
         let table = values.with_column(std::iter::once("difference".into()).chain(differences));
@@ -89,7 +86,7 @@ fn table_of_cases(report: &Report, key_metrics: &[KeyMetric], layout: Layout) ->
             let Some(row) = find_row(report, curves, key_metric.key) else { return "–".into() };
             let formatter = format_metric(key_metric);
             let scope = (curves.case.as_str(), curves.namespace.as_str());
-            let text = match (layout, split_median(report.summary, scope, key_metric.key)) {
+            let text = match (layout, split_median(&report.summary, scope, key_metric.key)) {
                 (_, Some([near, far])) => format!("{} or {}", formatter(near), formatter(far)),
                 (Layout::ColumnsWithIntervals, None) => format_estimate(&row.estimate, formatter),
                 (Layout::Rows | Layout::Columns, None) => formatter(row.estimate.value),
@@ -105,7 +102,7 @@ fn table_of_cases(report: &Report, key_metrics: &[KeyMetric], layout: Layout) ->
 /// The estimate of a case and a namespace over all locations.
 pub(super) fn find_row<'r>(report: &'r Report, curves: &Curves, key: [&str; 3]) -> Option<&'r Row> {
     let mut rows = report.summary.rows.iter();
-    rows.find(|row| is_of(row, key) && (&row.case, &row.namespace) == (&curves.case, &curves.namespace))
+    rows.find(|row| row.is_of(key) && (&row.case, &row.namespace) == (&curves.case, &curves.namespace))
 }
 
 /// The estimates of each location; `None` unless there are several.
@@ -120,22 +117,17 @@ pub(super) fn by_location<'r>(report: &'r Report, curves: &Curves, key: [&str; 3
     (rows.len() > 1).then_some(rows)
 }
 
-/// Whether a row has the operation, metric and statistic `key`, over all locations.
-pub(super) fn is_of(row: &Row, key: [&str; 3]) -> bool {
-    [row.op, row.metric, row.stat] == key && row.location == EVERYWHERE
-}
-
 /// The rows to highlight: the best of each namespace, and those without a significant difference from it. None if no
 /// difference is significant.
 fn best_rows<'r>(report: &'r Report, key_metric: &KeyMetric) -> Vec<&'r Row> {
     let found =
-        namespaces(report).into_iter().filter_map(|namespace| ranking(report, namespace, key_metric.key));
+        namespaces(report).into_iter().filter_map(|namespace| report.ranking(namespace, key_metric.key));
     let decided = found.filter(|leaders| !leaders.worse.is_empty());
     decided.flat_map(|leaders| std::iter::once(leaders.best).chain(leaders.equal)).collect()
 }
 
 /// The names of all namespaces, in the order of the cases.
-pub(super) fn namespaces<'r>(report: &Report<'r>) -> Vec<&'r str> {
+pub(super) fn namespaces<'r>(report: &'r Report) -> Vec<&'r str> {
     distinct(report.curves.iter().map(|curves| curves.namespace.as_str()))
 }
 
@@ -148,45 +140,6 @@ pub(super) fn distinct<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
         }
     }
     seen
-}
-
-/// Ranks the comparable cases of a namespace by a metric (operation, name and statistic).
-pub(super) fn ranking<'r>(report: &'r Report, namespace: &str, key: [&str; 3]) -> Option<Leaders<'r>> {
-    leaders(&comparable(report, key).into_iter().filter(|row| row.namespace == namespace).collect::<Vec<_>>())
-}
-
-/// The estimates of a metric that can be ranked. Leaves out cases with many failures that the metric ignores, systems beyond
-/// their published limits, closed loops among open ones, those whose servers cannot keep up, and those that fail a gate,
-/// unless all do.
-pub(super) fn comparable<'r>(report: &'r Report, key: [&str; 3]) -> Vec<&'r Row> {
-    let (unavailable, saturated) = (low_availabilities(report.summary), saturated(report));
-    let any_passes = report.curves.iter().any(|curves| !fails_a_gate(report, &curves.case));
-    let ignored = Metric::named(key[1]).map(|metric| metric.ignored_failures);
-    let is_distorted = |low: &Row| match ignored {
-        Some(IgnoredFailures::None) => false,
-        Some(IgnoredFailures::SameOperation) => low.op == key[0],
-        _ => true,
-    };
-    let is_available = |row: &&Row| {
-        let is_own = |low: &&&Row| (&low.case, &low.namespace) == (&row.case, &row.namespace);
-        !unavailable.iter().filter(is_own).any(|low| is_distorted(low))
-            && !is_beyond(report, &row.case, &row.namespace)
-            && !is_closed_among_open(report, &row.case)
-            && !saturated.iter().any(|full| full.case == row.case)
-            && (!any_passes || !fails_a_gate(report, &row.case))
-    };
-    report.summary.rows.iter().filter(|row| is_of(row, key)).filter(is_available).collect()
-}
-
-/// Whether the case is a closed loop with faults, and others are open. It asks less during a fault, so its shares look better.
-pub(super) fn is_closed_among_open(report: &Report, case: &str) -> bool {
-    report.maps.iter().any(|map| map.has_closed_loop && !map.faults.is_empty() && map.case == case)
-        && report.maps.iter().any(|map| !map.has_closed_loop)
-}
-
-/// Whether a gate of the case fails.
-pub(super) fn fails_a_gate(report: &Report, case: &str) -> bool {
-    report.gates.iter().any(|result| result.case == case && result.verdict == GateVerdict::Fail)
 }
 
 /// The case, and the namespace if there are several; without cases, the namespace.

@@ -6,17 +6,6 @@ use edgelag_experiment::{EVERY_NAMESPACE, Row};
 
 /// Servers that are busy for a larger share of the time usually have long queues.
 pub(super) const SATURATED: f64 = 0.95;
-/// The mean utilisation of servers that cannot keep up, apart from rounding and the first moments.
-const FULL: f64 = 0.995;
-
-/// The servers that cannot keep up with their requests: the first location of each case.
-pub(super) fn saturated<'r>(report: &'r Report) -> Vec<&'r Row> {
-    let rows = report.summary.rows.iter();
-    let mut full: Vec<&Row> =
-        rows.filter(|row| row.metric == "utilisation" && row.estimate.value >= FULL).collect();
-    full.dedup_by(|a, b| a.case == b.case);
-    full
-}
 
 /// The location with the highest utilisation in each case, if it is at least `from`.
 pub(super) fn server_load(report: &Report, from: f64) -> Vec<String> {
@@ -42,7 +31,7 @@ pub(super) fn server_load(report: &Report, from: f64) -> Vec<String> {
         ))
     });
     let mut lines: Vec<String> = lines.collect();
-    if !saturated(report).is_empty() {
+    if !report.saturated().is_empty() {
         let warning =
             "Some servers are always busy. If nothing limits their queues, latencies grow with the horizon.";
         lines.push(warning.to_owned());

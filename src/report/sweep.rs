@@ -29,7 +29,7 @@ pub(super) fn first_cells(report: &Report, name: &str, case: usize) -> Vec<Strin
 }
 
 /// All cases in order, from the curves: these also exist for cases without estimates.
-pub(super) fn cases<'r>(report: &Report<'r>) -> Vec<&'r str> {
+pub(super) fn cases<'r>(report: &'r Report) -> Vec<&'r str> {
     let mut cases: Vec<&str> = report.curves.iter().map(|curves| curves.case.as_str()).collect();
     cases.dedup();
     cases

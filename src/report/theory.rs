@@ -51,7 +51,7 @@ pub(super) fn lines(report: &Report) -> Vec<String> {
     }
     let mut explained = Vec::new();
     let mut lines = vec![NOTE.to_owned()];
-    for row in report.theory {
+    for row in &report.theory {
         if !explained.contains(&row.formula) {
             explained.push(row.formula);
             let Formula { expression, symbols, source } = row.formula;

@@ -3,7 +3,7 @@
 use super::Report;
 use super::chart::{Axis, PointRole, Scale, Scatter, ScatterPoint, Tint, Unit};
 use super::format::seconds;
-use super::overview::{comparable, curve_name, find_row};
+use super::overview::{curve_name, find_row};
 use super::verdict::READ_LATENCY;
 use edgelag_experiment::{Row, beats};
 
@@ -26,7 +26,7 @@ pub(super) const ANSWERED: [&str; 3] = ["read", "availability", "rate"];
 
 /// The reads of all systems that have any.
 pub(super) fn reads<'r>(report: &'r Report) -> Vec<CaseReads<'r>> {
-    let ranked = [READ_LATENCY[1], STALE].map(|key| comparable(report, key)).concat();
+    let ranked = [READ_LATENCY[1], STALE].map(|key| report.comparable(key)).concat();
     let is_ranked = |row: &Row| ranked.iter().any(|other| std::ptr::eq(*other, row));
     let cases = report.curves.iter().filter_map(|curves| {
         let (latency, stale) = (find_row(report, curves, READ_LATENCY[1])?, find_row(report, curves, STALE)?);

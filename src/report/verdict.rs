@@ -3,8 +3,7 @@
 use super::cost::has_traffic;
 use super::format::{dollars, format_estimate, formatter, percent, seconds};
 use super::key_metrics::latency;
-use super::overview::{fails_a_gate, is_closed_among_open, is_of, namespaces, ranking};
-use super::server_load::saturated;
+use super::overview::namespaces;
 use super::split_median::split_median;
 use super::{Report, beyond_limits};
 use edgelag_core::truth::Cause;
@@ -71,7 +70,7 @@ pub(super) fn read_latency(report: &Report, curves: &Curves) -> Option<String> {
         if p99 > p50 { format!("; 1 in 100 takes {} or more", seconds(p99)) } else { String::new() };
     let median = match p50 {
         0.0 => "The median read is answered at the user's location".to_owned(),
-        median => match split_median(report.summary, (&curves.case, &curves.namespace), READ_LATENCY[0]) {
+        median => match split_median(&report.summary, (&curves.case, &curves.namespace), READ_LATENCY[0]) {
             Some([near, far]) => format!(
                 "Half of the reads are answered near the user, within about {}; the others take about {} or more",
                 seconds(near),
@@ -85,7 +84,7 @@ pub(super) fn read_latency(report: &Report, curves: &Curves) -> Option<String> {
 
 /// The availability of the operation that is answered least, if it is too low for a comparison.
 fn lowest_availability<'r>(report: &'r Report, curves: &Curves) -> Option<&'r Row> {
-    let mut rows = low_availabilities(report.summary).into_iter();
+    let mut rows = low_availabilities(&report.summary).into_iter();
     rows.find(|row| (&row.case, &row.namespace) == (&curves.case, &curves.namespace))
 }
 
@@ -158,7 +157,7 @@ static CRITERIA: [Criterion; 4] = [
 /// The systems that the answer names as the best by a criterion, each with its case and its namespace.
 pub(super) fn winners<'r>(report: &'r Report) -> Vec<(&'r str, &'r str)> {
     let best = |namespace| {
-        let leaders = CRITERIA.iter().filter_map(move |criterion| ranking(report, namespace, criterion.key));
+        let leaders = CRITERIA.iter().filter_map(move |criterion| report.ranking(namespace, criterion.key));
         let named = leaders.flat_map(|Leaders { best, equal, .. }| {
             let is_short = equal.len() <= 2;
             // Longer lists are only counted.
@@ -174,7 +173,7 @@ pub(super) fn winners<'r>(report: &'r Report) -> Vec<(&'r str, &'r str)> {
 pub(super) fn headline(report: &Report, key: [&str; 3]) -> Option<String> {
     let [namespace] = namespaces(report)[..] else { return None };
     let criterion = CRITERIA.iter().find(|criterion| criterion.key == key)?;
-    let leaders = ranking(report, namespace, key).filter(|_| report.solved.is_none())?;
+    let leaders = report.ranking(namespace, key).filter(|_| report.solved.is_none())?;
     let scope = scope(report, namespace, criterion, &leaders);
     let Leaders { best, equal, worse } = leaders;
     let shown = |row: &Row| (criterion.format)(row.estimate.value);
@@ -199,10 +198,10 @@ pub(super) fn headline(report: &Report, key: [&str; 3]) -> Option<String> {
 /// The freshest, the fastest and the cheapest case, and the cases that cannot be ranked. The best p99 is named only if
 /// the case with the best median is significantly worse in it.
 fn compare_cases(report: &Report, namespace: &str) -> Vec<String> {
-    let best_median = ranking(report, namespace, READ_LATENCY[0]).map(|leaders| &leaders.best.case);
+    let best_median = report.ranking(namespace, READ_LATENCY[0]).map(|leaders| &leaders.best.case);
     let is_worse = |row: &&Row| Some(&row.case) == best_median;
     let ranked = CRITERIA.iter().filter_map(|criterion| {
-        let leaders = ranking(report, namespace, criterion.key)?;
+        let leaders = report.ranking(namespace, criterion.key)?;
         let is_redundant = criterion.key == READ_LATENCY[1] && !leaders.worse.iter().any(is_worse);
         let (scope, best) =
             (scope(report, namespace, criterion, &leaders), describe_leaders(&leaders, criterion));
@@ -214,7 +213,7 @@ fn compare_cases(report: &Report, namespace: &str) -> Vec<String> {
     let unavailable = unavailable(report, namespace);
     let cases =
         report.curves.iter().filter(|curves| curves.namespace == namespace).map(|curves| &curves.case);
-    let closed: Vec<String> = cases.filter(|case| is_closed_among_open(report, case)).cloned().collect();
+    let closed: Vec<String> = cases.filter(|case| report.is_closed_among_open(case)).cloned().collect();
     if !closed.is_empty() {
         lines
             .insert(0, format!("Not ranked, because closed loops ask less during faults: {}", list(&closed)));
@@ -230,7 +229,7 @@ fn compare_cases(report: &Report, namespace: &str) -> Vec<String> {
 /// The cases that fail a gate. If others do not, only those are ranked.
 fn gated(report: &Report, namespace: &str) -> Option<String> {
     let cases = report.curves.iter().filter(|curves| curves.namespace == namespace);
-    let (failing, others): (Vec<_>, Vec<_>) = cases.partition(|curves| fails_a_gate(report, &curves.case));
+    let (failing, others): (Vec<_>, Vec<_>) = cases.partition(|curves| report.fails_a_gate(&curves.case));
     let [failing, others] = [failing, others].map(|cases| match &cases[..] {
         [_, _, _, _, ..] => format!("{} systems", cases.len()),
         few => list(&few.iter().map(|curves| curves.case.clone()).collect::<Vec<_>>()),
@@ -261,7 +260,7 @@ fn available(report: &Report, namespace: &str) -> String {
 
 /// Names the cases that answer too few operations. If they answer their reads, the latency of reads is comparable.
 fn unavailable(report: &Report, namespace: &str) -> Vec<String> {
-    let all = || low_availabilities(report.summary).into_iter().filter(|row| row.namespace == namespace);
+    let all = || low_availabilities(&report.summary).into_iter().filter(|row| row.namespace == namespace);
     let mut cases: Vec<&Row> = Vec::new();
     for low in all() {
         if !cases.iter().any(|row| row.case == low.case) {
@@ -270,7 +269,7 @@ fn unavailable(report: &Report, namespace: &str) -> Vec<String> {
     }
     let fails_reads = |row: &&Row| all().any(|low| low.case == row.case && low.op == "read");
     let (unranked, mut partly_ranked): (Vec<&Row>, Vec<&Row>) = cases.into_iter().partition(fails_reads);
-    partly_ranked.retain(|row| !beyond_limits::is_beyond(report, &row.case, namespace));
+    partly_ranked.retain(|row| !report.is_beyond_limits(&row.case, namespace));
     let groups = [("Not ranked", unranked), ("Ranked only by read latency", partly_ranked)];
     let line = |(title, rows): (&str, Vec<&Row>)| {
         let describe =
@@ -288,7 +287,8 @@ fn unavailable(report: &Report, namespace: &str) -> Vec<String> {
 
 /// Names the cases whose servers cannot keep up: their latencies grow with the length of the run.
 fn overloaded(report: &Report) -> Option<String> {
-    let cases: Vec<String> = saturated(report)
+    let cases: Vec<String> = report
+        .saturated()
         .into_iter()
         .map(|row| format!("{} (servers in {} are always busy)", row.case, row.location))
         .collect();
@@ -301,7 +301,7 @@ const ENOUGH_TRIALS: u32 = 5;
 /// What to do if too few trials leave a ranking open.
 fn few_trials(report: &Report, namespaces: &[&str]) -> Option<String> {
     let rankings =
-        |namespace| CRITERIA.iter().filter_map(move |criterion| ranking(report, namespace, criterion.key));
+        |namespace| CRITERIA.iter().filter_map(move |criterion| report.ranking(namespace, criterion.key));
     let mut rankings = namespaces.iter().copied().flat_map(rankings);
     let trials = rankings.find(|leaders| !leaders.equal.is_empty())?.best.estimate.trials;
     (2..ENOUGH_TRIALS).contains(&trials).then(|| {
@@ -313,7 +313,7 @@ fn few_trials(report: &Report, namespaces: &[&str]) -> Option<String> {
 fn scope(report: &Report, namespace: &str, criterion: &Criterion, leaders: &Leaders) -> String {
     let ranked = 1 + leaders.equal.len() + leaders.worse.len();
     let measured =
-        report.summary.rows.iter().filter(|row| is_of(row, criterion.key) && row.namespace == namespace);
+        report.summary.rows.iter().filter(|row| row.is_of(criterion.key) && row.namespace == namespace);
     if measured.count() > ranked {
         return format!(" of {ranked} comparable systems");
     }

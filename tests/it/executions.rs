@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use edgelag_core::observe::Observations;
 use edgelag_experiment as experiment;
-use edgelag_report::{Manifest, Report};
+use edgelag_report::{Bundle, Manifest};
 use edgelag_scenario::Scenario;
 use edgelag_world::inspect::run_by_location;
 use edgelag_world::{Execution, Obstacle, run_trial};
@@ -33,21 +33,7 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
     let outcomes =
         experiment::run(&scenario.cases, threads, execution, &|_| true).unwrap_or_else(|why| panic!("{why}"));
     let results = experiment::Results::of(&outcomes);
-    let report = Report {
-        warnings: &[],
-        scenario: "case",
-        title: "",
-        trials: 2,
-        summary: &results.summary,
-        maps: &results.maps,
-        curves: &results.curves,
-        gates: &[],
-        theory: &[],
-        comparison: None,
-        axes: &[],
-        solved: None,
-        partial: None,
-    };
+    let report = Bundle::new(scenario, &results).report();
     let resolved = &scenario.resolved;
     let manifest = Manifest {
         warnings: &[],
@@ -64,6 +50,7 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
         gates: &[],
         parts: Vec::new(),
         files: Vec::new(),
+        pictures: &[],
     };
     let mut manifest: Value = serde_json::from_slice(&manifest.to_json()).expect("it is written as JSON");
     for case in manifest["cases"].as_array_mut().expect("there are cases") {

@@ -53,7 +53,27 @@ fn published_answer(scenario: &str) -> Vec<String> {
 /// A run prints one format, so each further format needs another run. These are the two shortest published comparisons.
 #[test]
 fn json_and_markdown_have_the_published_answer() {
-    for (command, scenario) in [("compare", "partition"), ("run", "trace-replay")] {
+    assert_published_formats(&[("compare", "partition"), ("run", "trace-replay")]);
+}
+
+/// All other published scenarios with several cases.
+#[test]
+#[ignore = "release: 170 s"]
+fn json_and_markdown_have_all_published_answers() {
+    assert_published_formats(&[
+        ("compare", "flash-crowd"),
+        ("compare", "policies-side-by-side"),
+        ("run", "cost-of-ttl"),
+        ("run", "edge-cache-ttl"),
+        ("run", "outage-and-refill"),
+        ("run", "quorum-n-r-w"),
+        ("solve", "capacity-plan"),
+        ("solve", "capacity-plan-cheapest"),
+    ]);
+}
+
+fn assert_published_formats(published: &[(&str, &str)]) {
+    for &(command, scenario) in published {
         let [json, markdown] = ["json", "markdown"].map(|format| {
             let folder = Folder::empty();
             let run = folder.edgelag(&format!("{command} scenarios/{scenario}.toml --format {format} --out"));

@@ -95,23 +95,21 @@ fn the_page_embeds_no_other_file() {
     assert_eq!(shown(), before);
 }
 
-/// Pipes and devices may never end, and a link may lead anywhere.
+/// Devices may never end, and a link may lead anywhere.
 #[test]
-fn pictures_that_are_no_plain_files_are_refused() {
+fn a_manifest_that_is_a_link_or_too_large_is_refused() {
     let folder = results();
-    let place = folder.at("out/cost.svg");
+    let place = folder.at("out/run.json");
     let refused = |problem: &str| {
-        let said = format!("out/cost.svg: {problem}");
-        report_showing(&folder, &["cost.svg"]).exits(4).prints_nothing().says(&said);
-        folder.edgelag("why out -q").run().exits(4).says(&said);
-        fs::remove_file(&place).unwrap();
+        for command in ["report out", "why out -q"] {
+            folder.edgelag(command).run().exits(4).prints_nothing().says(&format!("out/run.json: {problem}"));
+        }
     };
-    symlink("/dev/zero", &place).unwrap();
-    refused("it is a symbolic link; links are not followed");
-    assert!(Command::new("mkfifo").arg(&place).status().unwrap().success());
-    refused("it is not a regular file");
     fs::File::create(&place).unwrap().set_len((256 << 20) + 1).unwrap();
     refused("it is larger than the limit of 256 MiB");
+    fs::remove_file(&place).unwrap();
+    symlink("/dev/zero", &place).unwrap();
+    refused("it is a symbolic link; links are not followed");
 }
 
 /// The manifest and the lock file may themselves be pipes.

@@ -9,7 +9,7 @@ mod unrelated;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{NamespaceTally, Observations};
 use edgelag_experiment::{self as experiment, Row};
-use edgelag_report::Report;
+use edgelag_report::Bundle;
 use edgelag_world::Execution;
 
 use crate::lab::{count_stale, load, rows, trials};
@@ -21,26 +21,7 @@ fn files(text: &str, threads: usize) -> Vec<(String, Vec<u8>)> {
     let scenario = load(text);
     let outcomes = experiment::run(&scenario.cases, threads, Execution::Direct, &|_| true)
         .expect("threads can be started");
-    let summary = &experiment::summarise(&outcomes);
-    let curves = &outcomes.iter().flat_map(experiment::curves).collect::<Vec<_>>();
-    let maps = &outcomes.iter().flat_map(experiment::maps).collect::<Vec<_>>();
-    Report {
-        warnings: &[],
-        scenario: "law",
-        title: "",
-        trials: 2,
-        summary,
-        maps,
-        curves,
-        gates: &[],
-        theory: &[],
-        comparison: None,
-        axes: &[],
-        solved: None,
-        partial: None,
-    }
-    .files(false)
-    .0
+    Bundle::new(&scenario, &experiment::Results::of(&outcomes)).report().files(false).0
 }
 
 #[track_caller]

@@ -3,7 +3,7 @@
 use edgelag_core::base::{Failure, Span};
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment::{self as experiment, Results};
-use edgelag_report::Report;
+use edgelag_report::Bundle;
 use edgelag_world::{Execution, Outcome, record_trial};
 
 use crate::lab::{agrees, agrees_within, load, load_with_file, millis, run};
@@ -234,21 +234,7 @@ fn tables(text: &str) -> Vec<(String, Vec<u8>)> {
     let outcomes =
         experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("a thread starts");
     let results = Results::of(&outcomes);
-    let report = Report {
-        warnings: &[],
-        scenario: "case",
-        title: "",
-        trials: 1,
-        summary: &results.summary,
-        maps: &results.maps,
-        curves: &results.curves,
-        gates: &[],
-        theory: &[],
-        comparison: None,
-        axes: &[],
-        solved: None,
-        partial: None,
-    };
+    let report = Bundle::new(&scenario, &results).report();
     let (mut files, _) = report.files(false);
     files.retain(|(name, _)| name.ends_with(".csv") && name != "faults.csv" && name != "recovery.csv");
     files

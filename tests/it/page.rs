@@ -35,6 +35,14 @@ fn the_page_is_a_function_of_the_other_files() {
 }
 
 #[test]
+fn the_page_needs_only_the_manifest() {
+    let folder = small();
+    let alone = Folder::empty().file("run.json", folder.bytes("out/run.json"));
+    alone.edgelag("report .").run().exits(0);
+    assert!(alone.bytes("report.html") == folder.bytes("out/report.html"));
+}
+
+#[test]
 fn a_comparison_has_a_page() {
     let folder = small().file("other.toml", SMALL.replace("r = 1", "r = 2"));
     folder.edgelag("compare --quiet --out both small.toml other.toml").run().exits(0);
@@ -199,13 +207,6 @@ fn folders_without_results_are_refused() {
         std::fs::write(folder.at("out/run.json"), manifest).unwrap();
         folder.edgelag("report out").run().exits(2).says("out is not a results folder").says(words);
     }
-}
-
-#[test]
-fn a_missing_picture_is_named() {
-    let folder = small();
-    std::fs::remove_file(folder.at("out/causes.svg")).unwrap();
-    folder.edgelag("report out").run().exits(2).says("out/causes.svg is missing, but listed in run.json");
 }
 
 /// A dark ring marks the replicas, and one such dot is in the legend. An upper cache holds no copy of the data.

@@ -14,7 +14,7 @@ use crate::rerun;
 use crate::why::time;
 use edgelag_core::base::Span;
 use edgelag_report::why::is_ours;
-use edgelag_report::{Manifest, PAGE, Part, ResultFile};
+use edgelag_report::{Manifest, PAGE, Part, ResultFile, manifest_json};
 
 /// A results folder to which the explanation is added.
 pub(crate) struct Destination {
@@ -59,10 +59,10 @@ impl Destination {
         Ok(destination)
     }
 
-    /// Checks that the page can be created from the existing files.
+    /// Checks that the page can be created from the existing manifest.
     fn check_page(&self) -> Result<(), CliError> {
         let Some(manifest) = &self.manifest else { return Ok(()) };
-        let page = create_page(self.folder.directory(), &[], manifest.to_string().as_bytes());
+        let page = create_page(self.folder.directory(), manifest.to_string().as_bytes());
         page.map(drop).map_err(|failure| match failure {
             CliError::User(message) => {
                 let reason = message.split("\n  = help").next().unwrap_or_default().trim_end();
@@ -105,12 +105,11 @@ impl Destination {
                 let run_parts = run_parts.filter(|part| !part["picture"].as_str().is_some_and(is_ours));
                 let new_parts = parts.iter().map(|part| serde_json::json!(part));
                 manifest["parts"] = run_parts.chain(new_parts).collect();
-                let text = serde_json::to_string_pretty(&manifest).expect("a parsed manifest is valid JSON");
-                (text + "\n").into_bytes()
+                manifest_json(manifest, &files)
             }
-            None => manifest_without_run(input, args, parts, all_names)?,
+            None => manifest_without_run(input, args, parts, (all_names, &files))?,
         };
-        let page = create_page(self.folder.directory(), &files, &manifest)?;
+        let page = create_page(self.folder.directory(), &manifest)?;
         let new_files: Vec<ResultFile> = files.into_iter().chain([page]).collect();
         self.folder.put(&new_files, is_ours, &manifest)?;
         Ok(new_files.len())
@@ -141,7 +140,7 @@ fn manifest_without_run(
     input: &ExplainInput,
     args: &WhyArgs,
     parts: Vec<Part>,
-    files: Vec<String>,
+    (files, pictures): (Vec<String>, &[ResultFile]),
 ) -> Result<Vec<u8>, CliError> {
     let scenario = &input.loaded.scenario;
     let inputs = input.loaded.stored_inputs()?;
@@ -160,6 +159,7 @@ fn manifest_without_run(
         gates: &[],
         parts,
         files,
+        pictures,
     };
     Ok(manifest.to_json())
 }

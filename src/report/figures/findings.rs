@@ -5,12 +5,12 @@ use super::map::city;
 use crate::Report;
 use crate::format::{join_names, percent, seconds};
 use crate::key_metrics::{KEY_METRICS, capitalised, format_metric, latency as format_latency};
-use crate::overview::{by_location, find_row, namespaces, ranking};
+use crate::overview::{by_location, find_row, namespaces};
 use crate::solve::best_point;
 use crate::tradeoff::STALE;
 use crate::verdict::{MONTHLY_COST, READ_LATENCY, headline, list, read_latency, stale_reads};
 use edgelag_core::stats::Estimate;
-use edgelag_experiment::{CausePoint, Curves, Row, Solution, VisibilityPoint, highest, leaders};
+use edgelag_experiment::{CausePoint, Curves, Row, Solution, StalePeak, VisibilityPoint, highest, leaders};
 
 /// A share of stale reads that many users accept.
 const LOW: f64 = 0.01;
@@ -19,7 +19,7 @@ const NEARLY_ALL: f64 = 0.99;
 
 /// The only case and namespace.
 fn single<'r>(report: &'r Report) -> Option<&'r Curves> {
-    let [curves] = report.curves else { return None };
+    let [curves] = &report.curves[..] else { return None };
     Some(curves)
 }
 
@@ -78,7 +78,7 @@ pub(super) fn comparison(report: &Report) -> Option<String> {
 /// The systems that are the best ones, or not significantly worse, in the most key figures.
 fn most_often_best(report: &Report) -> Option<String> {
     let [namespace] = namespaces(report)[..] else { return None };
-    let rankings = KEY_METRICS.iter().filter_map(|key_metric| ranking(report, namespace, key_metric.key));
+    let rankings = KEY_METRICS.iter().filter_map(|key_metric| report.ranking(namespace, key_metric.key));
     let decided: Vec<Vec<&str>> = rankings
         .filter(|leaders| !leaders.worse.is_empty())
         .map(|leaders| std::iter::once(leaders.best).chain(leaders.equal).map(|row| &*row.case).collect())
@@ -210,31 +210,12 @@ pub(super) fn solution(report: &Report) -> Option<String> {
 
 /// The highest share of stale reads in runs with faults; otherwise between which shares it stays.
 pub(super) fn over_time(report: &Report) -> Option<String> {
-    let measured_from = report.maps.first()?.measured_from;
-    let points =
-        report.curves.iter().flat_map(|curves| curves.timeline.iter().map(move |point| (curves, point)));
-    let stale = points.filter(|(_, point)| point.metric == "stale_rate" && point.from >= measured_from);
-    let stale: Vec<_> =
-        stale.map(|(curves, point)| (curves, (point.from + point.to) / 2.0, point.estimate)).collect();
-    let (curves, at, peak) = stale.iter().max_by(|a, b| a.2.value.total_cmp(&b.2.value))?;
-    let (at, most) = (*at, peak.value);
-    let least = stale.iter().map(|(.., estimate)| estimate.value).fold(1.0, f64::min);
-    let mut others = stale.iter().filter(|(other, ..)| !std::ptr::eq(*other, *curves));
-    let is_clear = peak.interval.is_some_and(|(low, _)| others.all(|(.., other)| highest_end(other) < low));
+    let StalePeak { range: [least, most], at, case } = report.stale_peak()?;
     let has_faults = report.maps.iter().any(|map| !map.faults.is_empty());
-    match single(report) {
-        _ if most == 0.0 => Some("No read is stale at any time".to_owned()),
-        _ if !has_faults => {
-            Some(format!("{} to {} of reads are stale at any time", percent(least), percent(most)))
-        }
-        only if only.is_some() || !is_clear => {
-            Some(format!("Stale reads peak at {} after {}", percent(most), seconds(at)))
-        }
-        _ => Some(format!(
-            "Highest peak of stale reads: {}, {} after {}",
-            curves.case,
-            percent(most),
-            seconds(at)
-        )),
-    }
+    Some(match case {
+        _ if most == 0.0 => "No read is stale at any time".to_owned(),
+        _ if !has_faults => format!("{} to {} of reads are stale at any time", percent(least), percent(most)),
+        None => format!("Stale reads peak at {} after {}", percent(most), seconds(at)),
+        Some(case) => format!("Highest peak of stale reads: {case}, {} after {}", percent(most), seconds(at)),
+    })
 }

@@ -15,7 +15,7 @@ pub(crate) fn city(name: &str) -> String {
 
 /// The map of a single case. `None` if fewer than two locations with reads have known coordinates.
 pub(super) fn map(report: &Report, _: &Colours) -> Option<Figure> {
-    let [map] = report.maps else { return None };
+    let [map] = &report.maps[..] else { return None };
     let rows_of = |metric, stat| -> Vec<&Row> {
         let is_own = |row: &&Row| {
             row.namespace == map.namespace && [row.op, row.metric, row.stat] == ["read", metric, stat]

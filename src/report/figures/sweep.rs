@@ -10,7 +10,6 @@ use crate::chart::{Figure, Lines, Panel, ReferenceLine, Scale, Series, Shape, Ti
 use crate::colours::Colours;
 use crate::gates::by_badness;
 use crate::key_metrics::{KEY_METRICS, KeyMetric, Quantity, capitalised, title_of};
-use crate::overview::is_of;
 use crate::sweep::{cases, positions};
 use edgelag_core::case::Axis;
 use edgelag_experiment::{GateResult, Row, is_selected};
@@ -72,7 +71,7 @@ fn panel_specs<'r>(report: &'r Report) -> Vec<PanelSpec<'r>> {
         }
     }
     let is_gated = |key: [&str; 3]| {
-        let mut rows = report.summary.rows.iter().filter(|row| is_of(row, key));
+        let mut rows = report.summary.rows.iter().filter(|row| row.is_of(key));
         rows.any(|row| gates.iter().any(|gate_result| is_selected(&gate_result.gate.rows, row)))
     };
     let key_metrics =
@@ -84,7 +83,7 @@ fn panel_specs<'r>(report: &'r Report) -> Vec<PanelSpec<'r>> {
             Quantity::Share | Quantity::Seconds | Quantity::Count => capitalised(key_metric.name),
         },
         quantity: key_metric.quantity,
-        rows: report.summary.rows.iter().filter(|row| is_of(row, key_metric.key)).collect(),
+        rows: report.summary.rows.iter().filter(|row| row.is_of(key_metric.key)).collect(),
         reference_lines: Vec::new(),
     }));
     specs

@@ -19,9 +19,8 @@ pub fn embedded(name: &str, bytes: &[u8]) -> Markup {
 
 /// An SVG picture as an element of the page, where the pointer shows its values. `None` if it has other elements than those
 /// that edgelag draws: results folders may come from somebody else.
-pub(super) fn svg_element(bytes: &[u8]) -> Option<Markup> {
+pub(super) fn svg_element(svg: &str) -> Option<Markup> {
     const ELEMENTS: [&str; 8] = ["svg", "desc", "rect", "polyline", "polygon", "circle", "text", "title"];
-    let svg = std::str::from_utf8(bytes).ok()?;
     let is_known = |tag: &str| {
         let name = tag.trim_start_matches('/').split([' ', '>']).next();
         name.is_some_and(|name| ELEMENTS.contains(&name))

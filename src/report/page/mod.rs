@@ -5,14 +5,16 @@ mod embedded;
 mod head;
 mod world;
 
+use std::collections::BTreeMap;
+
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Deserialize;
 use thiserror::Error;
 
+use super::TABLES;
 use super::format::seconds;
 use super::grid::{Cell, Grid};
 use super::parts::Part;
-use super::{ResultFile, TABLES};
 pub use assets::{COMMON_SCRIPTS, GLOBE_SCRIPT, THEME};
 pub use embedded::{csp_hash, embedded};
 pub use head::head;
@@ -49,6 +51,8 @@ pub struct PageContent {
     cases: Vec<CaseInfo>,
     parts: Vec<Part>,
     files: Vec<String>,
+    /// SVG by file name.
+    pictures: BTreeMap<String, String>,
 }
 
 /// A case of the run.
@@ -71,13 +75,8 @@ impl PageContent {
         })
     }
 
-    /// The file names of the pictures that the page shows.
-    pub fn pictures(&self) -> impl Iterator<Item = &str> {
-        self.parts.iter().filter_map(|part| part.picture.as_deref())
-    }
-
-    /// The page. `files` contain the pictures.
-    pub fn to_html(&self, files: &[ResultFile]) -> Vec<u8> {
+    /// The page.
+    pub fn to_html(&self) -> Vec<u8> {
         let heading = if self.title.is_empty() { &self.scenario } else { &self.title };
         let [style, script] = page_sources();
         let policy = format!(
@@ -94,7 +93,7 @@ impl PageContent {
                         @if !self.question.is_empty() { p #question dir="auto" { (self.question) } }
                         @if let Some(answer) = answer { section #answer {
                             @if !answer.title.is_empty() { h2 dir="auto" { (answer.title) } }
-                            (content(answer, files))
+                            (content(answer, &self.pictures))
                         } }
                         @if !self.warnings.is_empty() {
                             div .notice {
@@ -105,7 +104,7 @@ impl PageContent {
                         @for part in others {
                             details open[part.is_open] {
                                 summary { (part.title) }
-                                (content(part, files))
+                                (content(part, &self.pictures))
                             }
                         }
                         (self.run())
@@ -156,14 +155,14 @@ fn is_table(name: &str) -> bool {
 }
 
 /// The text, table and picture of a part.
-fn content(part: &Part, files: &[ResultFile]) -> Markup {
-    let picture = part.picture.as_ref().and_then(|name| files.iter().find(|(file, _)| file == name));
+fn content(part: &Part, pictures: &BTreeMap<String, String>) -> Markup {
+    let picture = part.picture.as_ref().and_then(|name| pictures.get_key_value(name));
     html! {
         @for line in &part.lines { p dir="auto" { (with_code(line)) } }
         @if let Some(grid) = &part.table { (table(grid)) }
-        @if let Some((name, bytes)) = picture {
+        @if let Some((name, svg)) = picture {
             div .scroll .picture tabindex="0" role="region" aria-label=(part.title) data-file=(name) {
-                @if let Some(svg) = embedded::svg_element(bytes) { (svg) }
+                @if let Some(svg) = embedded::svg_element(svg) { (svg) }
                 @else { p { (name) " was not drawn by edgelag." } }
             }
         }

@@ -97,3 +97,25 @@ fn all_forms_give_one_answer_to_300_comparisons() {
     let with_winner = (0..300).filter(|&index| assert_one_answer(index)).count();
     assert!(with_winner > 100, "{with_winner} have a winner");
 }
+
+/// By hand: reads take 10, 20, 20 and 30 ms. The fastest system of all is down for half of the time, so it has no place.
+#[test]
+fn only_comparable_systems_have_places() {
+    let mut text = "trials = 2\nhorizon = '4s'\nnetwork.rtt.constant = '1ms'\n[namespace.kv]\nkeys.count = 5\n\
+        replicas = ['IAD']\nreplication.single = {}\n[client.users]\nat = 'FRA'\nnamespace = 'kv'\narrivals.poisson = '20/s'\n\
+        [variant.down]\nnamespace.kv.timeout = '1s'\nfault.cut = { what.cut-off.at = ['IAD'], at = '1s', for = '2s' }\n"
+        .to_owned();
+    for (name, millis) in [("slow", 30), ("middle", 20), ("fast", 10), ("equal", 20)] {
+        text += &format!("[variant.{name}]\nnetwork.rtt.constant = '{millis}ms'\n");
+    }
+    let scenario = load(&text);
+    let results =
+        experiment::Results::of(&experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap());
+    let places = results.places(["read", "latency", "p50"], |seconds| format!("{seconds:.3}"));
+    let places: Vec<(&str, f64)> = places.iter().map(|(row, place)| (&*row.case, *place)).collect();
+    assert_eq!(places, [("slow", 0.0), ("middle", 0.5), ("equal", 0.5), ("fast", 1.0)]);
+    assert!(
+        results.places(["read", "stale_rate", "rate"], |share| share.to_string()).is_empty(),
+        "all are 0"
+    );
+}

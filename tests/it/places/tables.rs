@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use edgelag_experiment as experiment;
-use edgelag_report::Report;
+use edgelag_report::Bundle;
 use edgelag_world::Execution;
 
 use crate::lab::load_with_file;
@@ -37,24 +37,8 @@ impl Tables {
         let scenario = load_with_file(text, file);
         let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true)
             .expect("one thread can be started");
-        let summary = &experiment::summarise(&outcomes);
-        let maps = &outcomes.iter().flat_map(experiment::maps).collect::<Vec<_>>();
-        let curves = &outcomes.iter().flat_map(experiment::curves).collect::<Vec<_>>();
-        let report = Report {
-            warnings: &[],
-            scenario: "case",
-            title: "",
-            trials: 2,
-            summary,
-            maps,
-            curves,
-            gates: &[],
-            theory: &[],
-            comparison: None,
-            axes: &[],
-            solved: None,
-            partial: None,
-        };
+        let results = experiment::Results::of(&outcomes);
+        let report = Bundle { name: "case", ..Bundle::new(&scenario, &results) }.report();
         Tables(report.files(false).0.into_iter().collect())
     }
 

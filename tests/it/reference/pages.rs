@@ -53,7 +53,7 @@ pub(super) fn files() -> String {
     }
     page += "| `*.svg` | Charts, drawn from the tables. With `--png` also as PNG, if edgelag was built with `--features png`. |\n";
     page += "| `report.html` | All tables and charts on one page for the browser; works offline. |\n";
-    page += "| `run.json` | Scenario, seed, version and command of the run, to repeat it. |\n";
+    page += "| `run.json` | Scenario, seed, version and command of the run, to repeat it, and all that the page shows. |\n";
     for table in TABLES {
         let _ = write!(page, "\n## `{}`\n\n{}\n\n| Column | Content |\n|---|---|\n", table.name, table.about);
         for column in table.columns() {

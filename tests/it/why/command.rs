@@ -237,13 +237,9 @@ fn an_unsuitable_folder_is_refused() {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q").run().exits(0);
     let help = "help: run the scenario again, or choose another folder with --out";
-    let whole = folder.text("results/small/run.json");
-    let mut older: Value = serde_json::from_str(&whole).unwrap();
+    let mut older: Value = serde_json::from_str(&folder.text("results/small/run.json")).unwrap();
     older.as_object_mut().unwrap().remove("cases");
     fs::write(folder.at("results/small/run.json"), older.to_string()).unwrap();
-    folder.edgelag("why results/small").run().exits(2).prints_nothing().says(help);
-    fs::write(folder.at("results/small/run.json"), whole).unwrap();
-    fs::remove_file(folder.at("results/small/causes.svg")).unwrap();
     folder.edgelag("why results/small").run().exits(2).prints_nothing().says(help);
     assert!(!folder.names("results/small").contains(&"why-2.svg".to_owned()));
     folder.edgelag("why results/small -q -o other").run().exits(0).prints_nothing();
