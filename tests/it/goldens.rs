@@ -81,9 +81,11 @@ fn assert_published_formats(published: &[(&str, &str)]) {
         });
         let answer = published_answer(scenario);
         assert_eq!(serde_json::from_str::<Value>(&json).unwrap()["answer"], Value::from(answer.clone()));
+        // The gates are a second list.
         let items = markdown
             .lines()
-            .filter_map(|line| line.strip_prefix("- "))
+            .skip_while(|line| !line.starts_with("- "))
+            .map_while(|line| line.strip_prefix("- "))
             .filter(|item| !item.starts_with("**Warning"));
         assert_eq!(items.map(|item| item.replace('\\', "")).collect::<Vec<_>>(), answer);
     }
