@@ -94,6 +94,15 @@ impl From<Color> for ColorChoice {
 }
 
 fn main() -> ExitCode {
+    if !cfg!(windows) {
+        return start();
+    }
+    // The limits for nested input assume the stack of Unix. On Windows, the first thread has an eighth of it.
+    let thread = std::thread::Builder::new().stack_size(8 << 20).spawn(start);
+    thread.ok().and_then(|thread| thread.join().ok()).unwrap_or(ExitCode::from(4))
+}
+
+fn start() -> ExitCode {
     let args = match Args::try_parse() {
         Ok(args) => args,
         Err(usage) if usage.use_stderr() => {

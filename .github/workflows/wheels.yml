@@ -1,5 +1,4 @@
 # Builds a wheel and a program for each system, and tries both. It publishes nothing.
-# Windows is missing because edgelag does not compile there: src/command/folder needs the file operations of Unix.
 name: Wheels
 on:
   push:
@@ -17,10 +16,15 @@ jobs:
           - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-gnu }
           - { runner: macos-15-intel, target: x86_64-apple-darwin }
           - { runner: macos-15, target: aarch64-apple-darwin }
+          - { runner: windows-2025, target: x86_64-pc-windows-msvc }
     runs-on: ${{ matrix.runner }}
+    defaults:
+      run: { shell: bash }
     env:
       TARGET: ${{ matrix.target }}
     steps:
+      # Presets are compiled in, and results are compared byte for byte.
+      - run: git config --global core.autocrlf false
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with: { python-version: "3.10" }
@@ -41,8 +45,8 @@ jobs:
           cmp results/quickstart/summary.csv "$RUNNER_TEMP/quickstart/summary.csv"
       - name: Pack the program
         run: |
-          cp "$(command -v edgelag)" .
-          tar -czf "edgelag-$TARGET.tar.gz" edgelag README.md LICENSE-APACHE LICENSE-MIT
+          python -c 'import shutil; shutil.copy(shutil.which("edgelag.exe") or shutil.which("edgelag"), ".")'
+          tar -czf "edgelag-$TARGET.tar.gz" edgelag* README.md LICENSE-APACHE LICENSE-MIT
       - uses: actions/upload-artifact@v4
         with:
           name: edgelag-${{ matrix.target }}

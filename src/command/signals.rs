@@ -1,10 +1,10 @@
 //! Signal handlers.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
-use signal_hook::consts::{SIGABRT, SIGINT, SIGTERM, SIGXFSZ};
-use signal_hook::flag;
+#[cfg(unix)]
+use signal_hook::{consts::signal, flag};
 
 use super::failure::CliError;
 use super::output::print_message;
@@ -14,9 +14,11 @@ use edgelag_core::base::{Bytes, format_memory};
 /// Makes exceeded file-size and memory limits end with an error message instead of a silent abort.
 pub fn handle_limits() -> std::io::Result<()> {
     // The write then fails with an error, and the incomplete file is removed.
-    flag::register(SIGXFSZ, Arc::default())?;
+    #[cfg(unix)]
+    flag::register(signal::SIGXFSZ, Arc::default())?;
     // After a failed allocation, Rust prints a message and aborts; this sets the exit code.
-    flag::register_conditional_shutdown(SIGABRT, 4, Arc::new(AtomicBool::new(true)))?;
+    #[cfg(unix)]
+    flag::register_conditional_shutdown(signal::SIGABRT, 4, Arc::new(true.into()))?;
     Ok(())
 }
 
@@ -32,23 +34,37 @@ pub struct Signals {
 const MEMORY: usize = usize::MAX;
 
 impl Signals {
-    /// Installs the handlers of SIGINT and SIGTERM.
+    /// Installs the handlers of SIGINT and SIGTERM, once in a process.
     ///
     /// # Errors
     /// If the system refuses them.
     pub fn listen() -> Result<Signals, CliError> {
-        Signals::install().map_err(|error| CliError::io("installing signal handlers", &error))
+        let signals = Signals { received: Arc::default(), max_memory: usize::MAX };
+        signals.install().map_err(|error| CliError::io("installing signal handlers", &error))?;
+        Ok(signals)
     }
 
-    fn install() -> std::io::Result<Signals> {
-        let signals = Signals { received: Arc::default(), max_memory: usize::MAX };
-        let second = Arc::new(AtomicBool::new(false));
-        for signal in [SIGINT, SIGTERM] {
+    /// Ctrl-C counts as SIGINT.
+    #[cfg(windows)]
+    fn install(&self) -> std::io::Result<()> {
+        let received = Arc::clone(&self.received);
+        let handle = move || {
+            if received.swap(2, Ordering::Relaxed) == 2 {
+                std::process::exit(130);
+            }
+        };
+        ctrlc::set_handler(handle).map_err(std::io::Error::other)
+    }
+
+    #[cfg(unix)]
+    fn install(&self) -> std::io::Result<()> {
+        let second = Arc::default();
+        for signal in [signal::SIGINT, signal::SIGTERM] {
             flag::register_conditional_shutdown(signal, 128 + signal, Arc::clone(&second))?;
             flag::register(signal, Arc::clone(&second))?;
-            flag::register_usize(signal, Arc::clone(&signals.received), signal as usize)?;
+            flag::register_usize(signal, Arc::clone(&self.received), signal as usize)?;
         }
-        Ok(signals)
+        Ok(())
     }
 
     /// The same, with a limit of memory.

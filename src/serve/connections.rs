@@ -14,7 +14,6 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{sleep, timeout};
@@ -28,8 +27,6 @@ use edgelag_core::base::LocationIx;
 const CONNECTIONS: u64 = 16_384;
 /// How long a connection may take to send the rest of an answer before it is closed.
 const CLOSING_TIMEOUT: Duration = Duration::from_secs(2);
-/// Files that the process opens besides connections and ports.
-const OTHER_FILES: u64 = 128;
 /// A connection is closed after this time without a complete head of a request, or if the client does not read an answer.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// While a client waits for a connection, an idle one is closed after each such interval.
@@ -64,7 +61,11 @@ impl Connections {
 
 /// The number of connections that may be open at the same time. Raises the limit of the system if possible; it is often
 /// 1,024 files for each process.
+#[cfg(unix)]
 fn max_connections(ports: usize) -> usize {
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+    /// Files that the process opens besides connections and ports.
+    const OTHER_FILES: u64 = 128;
     // Each port also holds the connection that waits for a place.
     let others = OTHER_FILES + 2 * ports as u64;
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
@@ -75,6 +76,11 @@ fn max_connections(ports: usize) -> usize {
     }
     let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     files.saturating_sub(others).clamp(1, CONNECTIONS) as usize
+}
+
+#[cfg(not(unix))]
+fn max_connections(_ports: usize) -> usize {
+    CONNECTIONS as usize
 }
 
 /// Accepts connections at a port.

@@ -3,12 +3,11 @@
 use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{Error, ErrorKind, Read, Result, Write};
-use std::os::fd::OwnedFd;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rustix::fs::{self, AtFlags, Dir, FileType, Mode, OFlags};
+use cap_fs_ext::{DirExt, FollowSymlinks, MetadataExt, OpenOptionsFollowExt, OpenOptionsSyncExt};
+use cap_std::fs::{Dir, FileType, Metadata, OpenOptions};
 
 use super::fault_injection::{Disk, Step};
 
@@ -19,7 +18,7 @@ const MAX_BYTES: u64 = 256 << 20;
 #[derive(Clone, Debug)]
 pub struct Directory {
     path: PathBuf,
-    handle: Arc<OwnedFd>,
+    handle: Arc<Dir>,
     disk: Disk,
 }
 
@@ -30,15 +29,11 @@ pub struct PlainFile {
     disk: Disk,
 }
 
-/// Flags of every open call: links are not followed and opening never blocks.
-const OPEN_FLAGS: OFlags =
-    OFlags::NOFOLLOW.union(OFlags::NONBLOCK).union(OFlags::NOCTTY).union(OFlags::CLOEXEC);
-
 impl Directory {
     /// Opens a folder.
     pub fn open(path: &Path) -> Result<Directory> {
         let open_path = if path.as_os_str().is_empty() { Path::new(".") } else { path };
-        let handle = fs::open(open_path, OFlags::DIRECTORY | OFlags::CLOEXEC, Mode::empty())?;
+        let handle = Dir::open_ambient_dir(open_path, cap_std::ambient_authority())?;
         Ok(Directory { path: path.to_owned(), handle: Arc::new(handle), disk: Disk::of_this_thread() })
     }
 
@@ -55,10 +50,9 @@ impl Directory {
     /// The names of all entries, sorted.
     pub fn names(&self) -> Result<Vec<String>> {
         let mut names = Vec::new();
-        for entry in Dir::read_from(&*self.handle)? {
+        for entry in self.handle.entries()? {
             names.push(entry?.file_name().to_string_lossy().into_owned());
         }
-        names.retain(|name| name != "." && name != "..");
         names.sort();
         Ok(names)
     }
@@ -67,8 +61,8 @@ impl Directory {
     pub(crate) fn folders(&self) -> Result<Vec<Directory>> {
         let mut folders = Vec::new();
         for name in self.names()? {
-            if self.kind(&name)? == Some(FileType::Directory) {
-                let handle = fs::openat(&*self.handle, &name, OPEN_FLAGS | OFlags::DIRECTORY, Mode::empty())?;
+            if self.kind(&name)?.is_some_and(|kind| kind.is_dir()) {
+                let handle = self.handle.open_dir_nofollow(&name)?;
                 let path = self.path.join(&name);
                 folders.push(Directory { path, handle: Arc::new(handle), disk: self.disk.clone() });
             }
@@ -81,10 +75,10 @@ impl Directory {
         if !is_plain(name) {
             return Err(Error::new(ErrorKind::InvalidInput, "it is not a plain file name"));
         }
-        match fs::statat(&*self.handle, name, AtFlags::SYMLINK_NOFOLLOW) {
-            Ok(metadata) => Ok(Some(FileType::from_raw_mode(metadata.st_mode))),
+        match self.handle.symlink_metadata(name) {
+            Ok(metadata) => Ok(Some(metadata.file_type())),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error.into()),
+            Err(error) => Err(error),
         }
     }
 
@@ -92,18 +86,21 @@ impl Directory {
     fn has_file(&self, name: &str) -> Result<bool> {
         let problem = match self.kind(name)? {
             None => return Ok(false),
-            Some(FileType::RegularFile) => return Ok(true),
-            Some(FileType::Symlink) => "it is a symbolic link; links are not followed",
-            Some(FileType::Directory) => "it is a directory",
+            Some(kind) if kind.is_file() => return Ok(true),
+            Some(kind) if kind.is_symlink() => "it is a symbolic link; links are not followed",
+            Some(kind) if kind.is_dir() => "it is a directory",
             Some(_) => "it is not a regular file",
         };
         Err(Error::new(ErrorKind::InvalidInput, problem))
     }
 
-    fn open_file(&self, name: &str, flags: OFlags) -> Result<PlainFile> {
+    /// Follows no link, and never blocks.
+    fn open_file(&self, name: &str, options: &mut OpenOptions) -> Result<PlainFile> {
         self.disk.step(Step::Open)?;
-        let mode = Mode::from_raw_mode(0o666);
-        let file = File::from(fs::openat(&*self.handle, name, flags | OPEN_FLAGS, mode)?);
+        let file = self
+            .handle
+            .open_with(name, options.read(true).follow(FollowSymlinks::No).nonblock(true))?
+            .into_std();
         match file.metadata()?.is_file() {
             true => Ok(PlainFile { file, disk: self.disk.clone() }),
             false => Err(Error::new(ErrorKind::InvalidInput, "it is not a regular file")),
@@ -113,7 +110,7 @@ impl Directory {
     /// Opens a file for reading.
     pub(crate) fn file(&self, name: &str) -> Result<PlainFile> {
         self.has_file(name)?;
-        self.open_file(name, OFlags::RDONLY)
+        self.open_file(name, &mut OpenOptions::new())
     }
 
     /// Reads a whole file.
@@ -130,9 +127,8 @@ impl Directory {
     /// another folder.
     pub(crate) fn file_in_place(&self, name: &str, create: bool) -> Result<PlainFile> {
         self.has_file(name)?;
-        let create = if create { OFlags::CREATE } else { OFlags::empty() };
-        let file = self.open_file(name, OFlags::RDWR | create)?;
-        match file.file.metadata()?.nlink() > 1 {
+        let file = self.open_file(name, OpenOptions::new().write(true).create(create))?;
+        match file.links()? > 1 {
             true => Err(Error::new(ErrorKind::InvalidInput, "it has another hard link")),
             false => Ok(file),
         }
@@ -141,20 +137,20 @@ impl Directory {
     /// Creates a file and replaces a leftover of an interrupted run.
     pub(crate) fn new_file(&self, name: &str) -> Result<PlainFile> {
         self.remove(name)?;
-        self.open_file(name, OFlags::RDWR | OFlags::CREATE | OFlags::EXCL)
+        self.open_file(name, OpenOptions::new().write(true).create_new(true))
     }
 
     /// Renames a file and replaces the target.
     pub(crate) fn rename(&self, from: &str, to: impl AsRef<OsStr>) -> Result<()> {
         self.disk.step(Step::Rename)?;
-        Ok(fs::renameat(&*self.handle, from, &*self.handle, to.as_ref())?)
+        self.handle.rename(from, &self.handle, to.as_ref())
     }
 
     /// Renames a file if it exists; fails for a folder.
     pub(super) fn rename_if_exists(&self, name: &str, to: &str) -> Result<bool> {
         match self.kind(name)? {
             None => Ok(false),
-            Some(FileType::Directory) => Err(Error::new(ErrorKind::IsADirectory, "it is a directory")),
+            Some(kind) if kind.is_dir() => Err(Error::new(ErrorKind::IsADirectory, "it is a directory")),
             Some(_) => self.rename(name, to).map(|()| true),
         }
     }
@@ -163,7 +159,7 @@ impl Directory {
     pub(crate) fn remove(&self, name: &str) -> Result<()> {
         match self.kind(name)? {
             None => Ok(()),
-            Some(_) => Ok(fs::unlinkat(&*self.handle, name, AtFlags::empty())?),
+            Some(_) => self.handle.remove_file_or_symlink(name),
         }
     }
 }
@@ -172,6 +168,11 @@ impl PlainFile {
     /// The underlying file, for reading.
     pub(crate) fn as_file(&self) -> &File {
         &self.file
+    }
+
+    /// The number of its names; 0 if it has been deleted.
+    pub(super) fn links(&self) -> Result<u64> {
+        Ok(Metadata::from_file(&self.file)?.nlink())
     }
 
     /// Flushes the data to the disk.

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::fs::TryLockError;
 use std::io::{Error, ErrorKind, Read, Result as IoResult, Seek, Write};
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
@@ -185,7 +184,7 @@ const MAX_LOCK_BYTES: u64 = 1 << 20;
 fn acquire_lock(lock: &PlainFile) -> IoResult<()> {
     let busy = || Error::new(ErrorKind::ResourceBusy, "another run is writing to this folder");
     match lock.as_file().try_lock() {
-        Ok(()) if lock.as_file().metadata()?.nlink() == 0 => Err(busy()),
+        Ok(()) if lock.links()? == 0 => Err(busy()),
         Ok(()) => Ok(()),
         Err(TryLockError::WouldBlock) => Err(busy()),
         Err(TryLockError::Error(error)) => Err(error),

@@ -78,8 +78,8 @@ def _serve(events: Events, answers: IO[bytes], workers: Workers | None, progress
 
 
 def _answer(answers: IO[bytes], output: bytes) -> None:
-    # If the program has ended, its exit code and its message say why.
-    with contextlib.suppress(BrokenPipeError):
+    # If the program has ended, its exit code and its message say why. Windows reports a broken pipe as another error.
+    with contextlib.suppress(OSError):
         answers.write(b"%d\n%b" % (len(output), output))
         answers.flush()
 

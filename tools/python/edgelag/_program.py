@@ -23,5 +23,5 @@ def _installed() -> str | None:
         files = importlib.metadata.files("edgelag") or []
     except importlib.metadata.PackageNotFoundError:
         return None
-    paths = (os.path.normpath(file.locate()) for file in files if file.name == "edgelag")
+    paths = (os.path.normpath(file.locate()) for file in files if file.name in ("edgelag", "edgelag.exe"))
     return next((path for path in paths if os.path.isfile(path)), None)
