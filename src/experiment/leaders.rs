@@ -14,12 +14,15 @@ pub struct Leaders<'r> {
     pub best: &'r Row,
     /// The other rows without a significant difference from it, the best first.
     pub equal: Vec<&'r Row>,
+    /// The rows whose intervals lie apart from that of the best, although the difference is not significant: the correction
+    /// for many comparisons can hide even large differences.
+    pub probably_worse: Vec<&'r Row>,
     /// The rows that are significantly worse.
     pub worse: Vec<&'r Row>,
 }
 
 /// Compares rows of one metric, each from another case, with the best of them. Their common trials are paired, and all
-/// differences together have a confidence of 95 %.
+/// differences together have a confidence of 95 %. Latencies must differ by more than 1 %.
 ///
 /// `None` for fewer than two rows and for a metric without a better direction.
 pub fn leaders<'r>(rows: &[&'r Row]) -> Option<Leaders<'r>> {
@@ -32,7 +35,7 @@ pub fn leaders<'r>(rows: &[&'r Row]) -> Option<Leaders<'r>> {
 
 /// The row with the highest value, if it is significantly above all others by the rule of [`leaders`].
 pub fn highest<'r>(rows: &[&'r Row]) -> Option<&'r Row> {
-    ranked(rows, -1.0).filter(|leaders| leaders.equal.is_empty()).map(|leaders| leaders.best)
+    ranked(rows, -1.0).filter(|leaders| leaders.worse.len() + 1 == rows.len()).map(|leaders| leaders.best)
 }
 
 /// `sign` is 1 if the lowest value leads, and −1 if the highest one does.
@@ -43,14 +46,24 @@ fn ranked<'r>(rows: &[&'r Row], sign: f64) -> Option<Leaders<'r>> {
     let best = sorted.remove(0);
     // Bonferroni's correction is the same for several differences as for several analyses.
     let corrections = InterimAnalyses::new(sorted.len() as u32);
+    let margin = if best.metric == "latency" { SAME_LATENCY * best.estimate.value } else { 0.0 };
     let is_worse = |row: &&Row| {
         let trials = best.estimate.trials.min(row.estimate.trials);
         let difference = interim_difference(corrections, &over_first(best, trials), &over_first(row, trials));
-        difference.is_some_and(|(lo, hi)| if sign > 0.0 { lo > 0.0 } else { hi < 0.0 })
+        difference.is_some_and(|(lo, hi)| if sign > 0.0 { lo > margin } else { hi < -margin })
     };
-    let (worse, equal) = sorted.into_iter().partition(is_worse);
-    Some(Leaders { best, equal, worse })
+    let is_apart = |row: &&Row| {
+        let intervals = row.estimate.interval.zip(best.estimate.interval);
+        intervals.is_some_and(|(own, best)| own.0 > best.1 + margin || own.1 < best.0 - margin)
+    };
+    let (worse, others): (_, Vec<&Row>) = sorted.into_iter().partition(is_worse);
+    let (probably_worse, equal) = others.into_iter().partition(is_apart);
+    Some(Leaders { best, equal, probably_worse, worse })
 }
+
+/// Latencies within this share of each other are equally good. With the same random numbers, even microseconds are
+/// significant, but they decide nothing.
+const SAME_LATENCY: f64 = 0.01;
 
 /// A larger relative difference counts as worse even if it is not significant: few trials do not show that two cases are equal.
 const MAX_CHANCE: f64 = 0.05;
@@ -114,6 +127,16 @@ mod tests {
         assert!(leaders(&[&a]).is_none());
         let [a, b] = [("a", 0.5), ("b", 0.75)].map(|(case, value)| row(case, "hit_ratio", &[value; 4]));
         assert_eq!(leaders(&[&a, &b]).unwrap().best.case, "b", "more hits are better");
+    }
+
+    /// By hand: `close` is 0.5 % above `best` in every trial. `far` has the mean 50 with a standard error of 11.55, so its
+    /// interval begins at 13.3, above 4. For two comparisons, t(3) is 4.18, and the difference of 46 needs 48.2.
+    #[test]
+    fn tiny_differences_are_none_and_large_ones_are_no_ties() {
+        let rows = [("best", [4.0; 4]), ("close", [4.02; 4]), ("far", [30.0, 70.0, 30.0, 70.0])];
+        let [best, close, far] = rows.map(|(case, values)| row(case, "latency", &values));
+        let Leaders { equal, probably_worse, worse, .. } = leaders(&[&far, &close, &best]).unwrap();
+        assert_eq!((&*equal[0].case, &*probably_worse[0].case, worse.len()), ("close", "far", 0));
     }
 
     /// By hand: `slow` is 1 above `fast` in every trial, which only paired trials show. `close` and `noisy` differ from `fast`

@@ -107,7 +107,7 @@ const TOLERANCE: f64 = 1e-3;
 /// key with the text of the objective or the gate.
 pub fn axes_without_effect<'s>(solved: &'s SearchResult, axes: &[Axis]) -> Vec<(usize, &'s str)> {
     let Some(first) = solved.points.first() else { return Vec::new() };
-    let fails = |gate: &&GateResult| {
+    let fails = |gate: &GateResult| {
         let results = solved.points.iter().flat_map(|point| &point.gates);
         results.filter(|result| result.gate.text == gate.gate.text).any(|result| violation(result).is_some())
     };
@@ -116,9 +116,10 @@ pub fn axes_without_effect<'s>(solved: &'s SearchResult, axes: &[Axis]) -> Vec<(
         if is_unchanged(solved, axes, axis, |point| point.objective.as_ref()) {
             found.push((axis, solved.objective.text.as_str()));
         }
-        for gate in first.gates.iter().filter(fails) {
-            if is_unchanged(solved, axes, axis, |point| same_metric(point, gate)) {
-                found.push((axis, gate.gate.text.as_str()));
+        // A gate has a result for each operation or location that it names, and each of them can fail.
+        for results in first.gates.chunk_by(|a, b| a.gate.text == b.gate.text).filter(|all| fails(&all[0])) {
+            if results.iter().all(|gate| is_unchanged(solved, axes, axis, |point| same_metric(point, gate))) {
+                found.push((axis, results[0].gate.text.as_str()));
             }
         }
     }

@@ -75,10 +75,17 @@ fn figure(report: &Report, title: &str, note: &str, panels: Vec<Panel>) -> Optio
         return None;
     }
     let subtitle = if report.title.is_empty() { report.scenario } else { report.title };
+    let trials = match report.case_runs.iter().map(|run| run.trials).min() {
+        Some(least) if least < report.trials => format!(
+            "{least} to {} independent trials: cases with more have seen more networks",
+            report.trials
+        ),
+        _ => format!("{} independent trials", report.trials),
+    };
     Some(Figure {
         title: title.to_owned(),
         subtitle: subtitle.to_owned(),
-        note: format!("{note} · {} independent trials", report.trials),
+        note: format!("{note} · {trials}"),
         panels,
     })
 }
@@ -134,7 +141,8 @@ fn latency_cdf(report: &Report, colours: &Colours) -> Option<Figure> {
             .filter_map(|(operations, op)| panel(&[op], operations))
             .collect(),
     };
-    let note = "Latency: from the intended start to the answer · all trials pooled";
+    let note =
+        "Latency: from the intended start to the answer, without failed operations · all trials pooled";
     figure(report, "Latency distribution", note, panels)
 }
 
@@ -279,6 +287,13 @@ fn dot(colours: &Colours, label: &str, row: &Row) -> Dot {
     Dot { label: label.to_owned(), value: row.estimate.value, interval: row.estimate.interval, tint }
 }
 
+/// The dot of a case. Its label says if the answer does not rank it by this metric, so that nobody takes it for the best.
+fn case_dot(report: &Report, colours: &Colours, row: &Row) -> Dot {
+    let is_ranked =
+        report.comparable([row.op, row.metric, row.stat]).iter().any(|other| std::ptr::eq(*other, row));
+    dot(colours, &format!("{}{}", row.case, if is_ranked { "" } else { " (not ranked)" }), row)
+}
+
 /// A dot for each row of the summary with that operation, metric and stat, and a group for each namespace.
 fn dot_panels(
     report: &Report,
@@ -343,12 +358,14 @@ fn cases(report: &Report, colours: &Colours) -> Option<Figure> {
     if report.curves.iter().all(|curves| curves.case == first.case) {
         return None;
     }
+    // Otherwise values without intervals would differ by the luck of the further trials.
+    let have_same_trials = report.case_runs.windows(2).all(|runs| runs[0].trials == runs[1].trials);
     let panels = dot_panels(
         report,
         &[STALE, FRESH_AT_COMMIT, READ_P99, WRITE_P99, HITS],
         true,
-        |row| dot(colours, &row.case, row),
-        |row| row.location == EVERYWHERE,
+        |row| case_dot(report, colours, row),
+        |row| row.location == EVERYWHERE && (row.estimate.interval.is_some() || have_same_trials),
     );
     let row_kind = if report.comparison.is_some() { "variant" } else { "case" };
     figure(report, &format!("Key figures by {row_kind}"), "Line: 95 % interval over trials", panels)

@@ -175,7 +175,7 @@ pub(super) fn headline(report: &Report, key: [&str; 3]) -> Option<String> {
     let criterion = CRITERIA.iter().find(|criterion| criterion.key == key)?;
     let leaders = report.ranking(namespace, key).filter(|_| report.solved.is_none())?;
     let scope = scope(report, namespace, criterion, &leaders);
-    let Leaders { best, equal, worse } = leaders;
+    let Leaders { best, equal, worse, .. } = leaders;
     let shown = |row: &Row| (criterion.format)(row.estimate.value);
     let (same, similar): (Vec<&Row>, Vec<&Row>) =
         equal.into_iter().partition(|row| shown(row) == shown(best));
@@ -245,13 +245,18 @@ fn gated(report: &Report, namespace: &str) -> Option<String> {
 fn available(report: &Report, namespace: &str) -> String {
     let answers =
         |curves: &&Curves| curves.namespace == namespace && lowest_availability(report, curves).is_none();
+    let stale = |curves: &Curves| {
+        report.summary.find(&curves.case, namespace, "read", "stale_rate", "rate").map(|it| it.value)
+    };
     let describe = |curves: &Curves| {
-        let stale = report.summary.find(&curves.case, namespace, "read", "stale_rate", "rate");
         let stale =
-            stale.map_or_else(String::new, |stale| format!(" (stale reads {})", percent(stale.value)));
+            stale(curves).map_or_else(String::new, |stale| format!(" (stale reads {})", percent(stale)));
         format!("{}{stale}", curves.case)
     };
-    let names: Vec<String> = report.curves.iter().filter(answers).map(describe).collect();
+    // Only the first ones are named.
+    let mut freshest: Vec<&Curves> = report.curves.iter().filter(answers).collect();
+    freshest.sort_by(|a, b| stale(a).unwrap_or(1.0).total_cmp(&stale(b).unwrap_or(1.0)));
+    let names: Vec<String> = freshest.into_iter().map(describe).collect();
     match names.is_empty() {
         true => "No system answers 99 % of all operations".to_owned(),
         false => format!("At least 99 % of all operations are answered by {}", list(&names)),
@@ -303,7 +308,8 @@ fn few_trials(report: &Report, namespaces: &[&str]) -> Option<String> {
     let rankings =
         |namespace| CRITERIA.iter().filter_map(move |criterion| report.ranking(namespace, criterion.key));
     let mut rankings = namespaces.iter().copied().flat_map(rankings);
-    let trials = rankings.find(|leaders| !leaders.equal.is_empty())?.best.estimate.trials;
+    let trials =
+        rankings.find(|leaders| leaders.equal.len() + leaders.probably_worse.len() > 0)?.best.estimate.trials;
     (2..ENOUGH_TRIALS).contains(&trials).then(|| {
         format!("With {trials} trials only large differences are significant; --trials 10 shows more")
     })
@@ -311,7 +317,7 @@ fn few_trials(report: &Report, namespaces: &[&str]) -> Option<String> {
 
 /// The number of ranked cases, if others are not comparable or have no prices.
 fn scope(report: &Report, namespace: &str, criterion: &Criterion, leaders: &Leaders) -> String {
-    let ranked = 1 + leaders.equal.len() + leaders.worse.len();
+    let ranked = 1 + leaders.equal.len() + leaders.probably_worse.len() + leaders.worse.len();
     let measured =
         report.summary.rows.iter().filter(|row| row.is_of(criterion.key) && row.namespace == namespace);
     if measured.count() > ranked {
@@ -324,35 +330,41 @@ fn scope(report: &Report, namespace: &str, criterion: &Criterion, leaders: &Lead
     }
 }
 
-fn describe_leaders(Leaders { best, equal, worse }: &Leaders, criterion: &Criterion) -> String {
+fn describe_leaders(
+    Leaders { best, equal, probably_worse, worse }: &Leaders,
+    criterion: &Criterion,
+) -> String {
     let description = (criterion.describe)(best);
     let shown = |row: &Row| formatter(row.unit, row.stat)(row.estimate.value);
     let is_single = best.estimate.trials == 1;
-    if (is_single || !worse.is_empty()) && equal.iter().chain(worse).all(|row| shown(row) == shown(best)) {
+    let others = || equal.iter().chain(probably_worse).chain(worse);
+    let has_close_latency =
+        best.metric == "latency" && others().any(|row| row.estimate.value != best.estimate.value);
+    if (is_single || has_close_latency || !worse.is_empty()) && others().all(|row| shown(row) == shown(best))
+    {
         return format!("no relevant difference ({}: {description})", best.case);
     }
     if is_single {
         return format!("{}, {description}; one trial cannot show whether this is chance", best.case);
     }
-    // The correction for many comparisons can hide even large differences.
-    let is_apart =
-        |row: &&&Row| row.estimate.interval.zip(best.estimate.interval).is_some_and(|(a, b)| a.0 > b.1);
-    if equal.len() > worse.len() && equal.iter().filter(is_apart).count() > 2 {
-        let last = equal.iter().chain(worse).max_by(|a, b| a.estimate.value.total_cmp(&b.estimate.value));
+    if equal.len() + probably_worse.len() > worse.len() && probably_worse.len() > 2 {
+        let last = others().max_by(|a, b| a.estimate.value.total_cmp(&b.estimate.value));
         let [first, last] =
             [best, last.unwrap_or(best)].map(|row| format!("{} ({})", row.case, (criterion.describe)(row)));
-        let (trials, cases) = (best.estimate.trials, 1 + equal.len() + worse.len());
+        let (trials, cases) = (best.estimate.trials, 1 + others().count());
         return format!(
             "{trials} trials are too few to rank {cases} cases; they range from {first} to {last}"
         );
     }
-    let equal: Vec<String> = equal.iter().map(|row| row.case.clone()).collect();
-    match (&equal[..], &worse[..]) {
-        (_, []) => format!("no significant difference ({}: {description})", best.case),
-        ([], [other]) => format!("{}, {description}; significantly better than {}", best.case, other.case),
-        ([], _) => format!("{}, {description}; significantly better than all others", best.case),
-        _ => format!("{}, {description}; no significant difference from {}", best.case, list(&equal)),
-    }
+    let names = |rows: &[&Row]| list(&rows.iter().map(|row| row.case.clone()).collect::<Vec<_>>());
+    let rest = match (&equal[..], &probably_worse[..], &worse[..]) {
+        (_, [], []) => return format!("no significant difference ({}: {description})", best.case),
+        ([], [], [_]) => format!("significantly better than {}", names(worse)),
+        ([], [], _) => "significantly better than all others".to_owned(),
+        ([], ..) => format!("probably better than {}, but not significantly", names(probably_worse)),
+        _ => format!("no significant difference from {}", names(equal)),
+    };
+    format!("{}, {description}; {rest}", best.case)
 }
 
 /// The first names of a list: `a, b and 4 more`.

@@ -86,13 +86,36 @@ fn report_showing(folder: &Folder, pictures: &[&str]) -> Ran {
 #[test]
 fn the_page_embeds_no_other_file() {
     let folder = results().file("cost.svg", "secret");
-    let shown = || fs::read_to_string(folder.at("out/report.html")).unwrap().matches("data-file=").count();
+    let shown = || fs::read_to_string(folder.at("out/report.html")).unwrap().matches("<svg ").count();
     let before = shown();
     fs::write(folder.at("out/notes.svg"), "secret").unwrap();
     let absolute = folder.at("cost.svg");
     let pictures = ["../cost.svg", absolute.to_str().unwrap(), "notes.svg", "/dev/zero", "../out/notes.svg"];
     report_showing(&folder, &pictures).exits(0);
     assert_eq!(shown(), before);
+}
+
+/// A forged picture can neither act nor hide the parts that follow it.
+#[test]
+fn forged_pictures_are_left_out() {
+    let folder = results();
+    let mut manifest: serde_json::Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    for forged in [
+        r#"<svg id="forged" onload="x()"></svg>"#,
+        r#"<svg id="forged"><rect x="0"STYLE="fill:url(//a.example)"/></svg>"#,
+        r#"<svg id="forged"></svg><title></svg>"#,
+        r#"<svg id="forged" a="></svg>"#,
+        r#"<svg id="forged"><script></script></svg>"#,
+    ] {
+        manifest["pictures"]["causes.svg"] = forged.into();
+        fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
+        folder.edgelag("report out").run().exits(0);
+        let page = folder.text("out/report.html");
+        assert!(
+            !page.contains("id=\"forged") && page.contains("causes.svg was not drawn by edgelag"),
+            "{forged}"
+        );
+    }
 }
 
 /// Devices may never end, and a link may lead anywhere.

@@ -83,7 +83,7 @@ fn titles_name_no_system_without_a_significant_difference() {
     for title in ["tradeoff", "cases"].map(|chart| title_of(&folder, &format!("out/{chart}.svg"))) {
         // Names stand in parentheses, or before a value in parentheses.
         assert!(
-            title.contains("Stale reads: ") && title.ends_with(" % in all cases") && !title.contains('('),
+            title.contains("Stale reads: ") && title.ends_with(" % across the cases") && !title.contains('('),
             "{title}"
         );
     }

@@ -121,7 +121,7 @@ fn draw_legend(scene: &mut Scene, [lightest, darkest]: &[String; 2], area: &Rect
 /// Blue on white. The lightness alone distinguishes the shades, also in print and without colour vision. Only the darkest
 /// one has white text; the others are light enough for dark text.
 fn colour(shade: f64) -> Colour {
-    WHITE.mix(palette::system(0), if shade == 1.0 { 1.0 } else { 0.06 + 0.5 * shade })
+    WHITE.mix(palette::system(0), if shade == 1.0 { 1.0 } else { 0.14 + 0.42 * shade })
 }
 
 #[cfg(test)]

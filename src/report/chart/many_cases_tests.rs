@@ -78,13 +78,13 @@ fn no_name_is_beside_the_point_of_another_system() {
             .map(|(name, latency, stale)| (name, axes.x.pixel(latency / 1e3), axes.y.pixel(stale / 1e2)));
         let mut named = 0;
         for mark in &scene.marks {
-            let Mark::Text { at, face, text, .. } = mark else { continue };
+            let Mark::Text { at, anchor, face, text, .. } = mark else { continue };
             // Systems without stale reads share a label.
             let is_own = |at: &usize| points[*at].0 == text && SYSTEMS[*at].2 > 0.0;
             let Some(own) = (0..points.len()).find(is_own).map(|at| &points[at]) else { continue };
             let distance = |(_, x, y): &(&str, f64, f64)| {
-                let (right, top) = (at.x + face.width(text), at.y - 0.8 * face.size);
-                hypot(x - x.clamp(at.x, right), y - y.clamp(top, at.y))
+                let (left, top) = (anchor.left(at.x, face.width(text)), at.y - 0.8 * face.size);
+                hypot(x - x.clamp(left, left + face.width(text)), y - y.clamp(top, at.y))
             };
             for other in points.iter().filter(|other| hypot(other.1 - own.1, other.2 - own.2) > 9.0) {
                 let least = distance(own).min(10.0);

@@ -77,10 +77,12 @@ pub(super) fn draw(
         names = missing.into_iter().chain(placed).map(|(name, _)| name).collect();
         places = find_places(&names, occupied.clone(), frame);
     }
-    for ((_, name), place) in names.iter().zip(places) {
+    for ((p, name), place) in names.iter().zip(places) {
         let Some(Place { rect, joint }) = place else { continue };
-        let baseline = point(rect.left, rect.bottom - 0.25 * FACE.size);
-        scene.text(baseline, Anchor::Start, FACE, INK, name);
+        // In a wider font, a name grows away from its point.
+        let (anchor, x) =
+            if rect.right < p.x { (Anchor::End, rect.right) } else { (Anchor::Start, rect.left) };
+        scene.text(point(x, rect.bottom - 0.25 * FACE.size), anchor, FACE, INK, name);
         if !joint.is_empty() {
             scene.stroke(joint, GREY, 0.8);
         }

@@ -1,6 +1,6 @@
 //! The chart of monthly costs by case.
 
-use super::{axis, dot, dots, figure};
+use super::{axis, case_dot, dots, figure};
 use crate::Report;
 use crate::chart::{DotGroup, Figure, Order, Scale, Unit};
 use crate::colours::Colours;
@@ -17,7 +17,7 @@ pub(super) fn cost(report: &Report, colours: &Colours) -> Option<Figure> {
     }
     let group = |namespace: &String| {
         let own = totals.iter().filter(|total| total.namespace == *namespace);
-        let rows = own.map(|total| dot(colours, &total.case, total)).collect();
+        let rows = own.map(|total| case_dot(report, colours, total)).collect();
         DotGroup { name: namespace_label(namespace).to_owned(), rows }
     };
     let groups = distinct(totals.iter().map(|total| &total.namespace)).into_iter().map(group).collect();

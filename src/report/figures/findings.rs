@@ -94,7 +94,9 @@ fn most_often_best(report: &Report) -> Option<String> {
 pub(super) fn tradeoff(report: &Report) -> Option<String> {
     let best: Vec<String> =
         [READ_LATENCY[1], STALE].into_iter().filter_map(|key| best_or_range(report, key)).collect();
-    (!best.is_empty()).then(|| best.join(" · "))
+    // A title has two lines.
+    let both = Some(best.join(" · ")).filter(|both| (1..=125).contains(&both.chars().count()));
+    both.or_else(|| best.into_iter().next())
 }
 
 pub(super) fn latency(report: &Report) -> Option<String> {
@@ -182,11 +184,27 @@ fn range_of_cases(report: &Report, key: [&str; 3]) -> Option<String> {
     let is_end = |row: &&Row| ends.iter().any(|end| std::ptr::eq(*end, *row));
     let [least, most] = ends.map(|row| format(row.estimate.value));
     if least == most || !leaders(&rows).is_some_and(|leaders| leaders.worse.iter().any(is_end)) {
-        let scope = if rows.len() > 1 { " in all cases" } else { "" };
+        let scope = match (rows.len(), least == most) {
+            (1, _) => "",
+            (_, true) => " in all cases",
+            (_, false) => " across the cases",
+        };
         return Some(format!("{name}: {}{scope}", span(&rows, format)?));
     }
-    let [low, high] =
-        ends.map(|row| join_names(&row.case, if namespaces(report).len() > 1 { &row.namespace } else { "" }));
+    let comparable = report.comparable(key);
+    let [low, high] = ends.map(|row| {
+        let alike: Vec<&Row> = rows
+            .iter()
+            .copied()
+            .filter(|other| format(other.estimate.value) == format(row.estimate.value))
+            .collect();
+        let name = match alike.len() {
+            1 => join_names(&row.case, if namespaces(report).len() > 1 { &row.namespace } else { "" }),
+            count => format!("{count} cases"),
+        };
+        let is_ranked = alike.iter().any(|row| comparable.iter().any(|other| std::ptr::eq(*other, *row)));
+        if is_ranked { name } else { format!("{name}, not ranked") }
+    });
     Some(format!("{name}: from {least} ({low}) to {most} ({high})"))
 }
 

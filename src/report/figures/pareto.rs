@@ -132,13 +132,18 @@ fn panel(solved: &SearchResult, gate_result: &GateResult, colours: &Colours) -> 
 }
 
 /// The names of all points with their values. Only those that a reader may choose are written: on the Pareto front and
-/// meeting all gates.
+/// meeting all gates. Of several points with nearly the same objective, only the best or the first one is.
 fn names(solved: &SearchResult, gate_result: &GateResult) -> Vec<PointName> {
     let value = |row: &Row| formatter(row.unit, row.stat)(row.estimate.value);
+    let best = solved.points.iter().filter(|point| point.status == PointStatus::Best);
+    let mut written: Vec<f64> = best.filter_map(|point| Some(coordinates(point, gate_result)?.0)).collect();
     let named = solved.points.iter().filter_map(|point| {
         let (x, y) = coordinates(point, gate_result)?;
         let objective = point.objective.as_ref()?;
-        let is_written = point.on_front && has_verdict(point, GateVerdict::Pass);
+        let is_apart = written.iter().all(|other| (other - x).abs() > 0.01 * x.abs());
+        let is_written = point.status == PointStatus::Best
+            || is_apart && point.on_front && has_verdict(point, GateVerdict::Pass);
+        written.extend(is_written.then_some(x));
         let name =
             if is_written { point.case.clone() } else { format!("{}: {}", point.case, value(objective)) };
         Some(PointName { at: (x, y.value), name, is_written })

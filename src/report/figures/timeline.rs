@@ -42,7 +42,8 @@ pub(super) fn timeline(report: &Report, colours: &Colours) -> Option<Figure> {
             .map(|lines| Panel::Lines(Lines { shaded_periods: shaded_periods.clone(), ..lines }))
     });
     let note = format!(
-        "By start time of the operations, including warm-up · band: 95 % interval over trials{faults_note}"
+        "By start time of the operations, including warm-up · band: 95 % interval over trials · p99 without a band: all trials pooled, \
+         which is often above their mean in the table{faults_note}"
     );
     figure(report, "Metrics over simulated time", &note, panels.collect())
 }
@@ -56,7 +57,10 @@ fn shaded_periods(report: &Report) -> (Vec<ShadedPeriod>, String) {
         let name = "warm-up".to_owned();
         shaded_periods.push(ShadedPeriod { from: 0.0, to: first.measured_from, name, shade: Shade::WarmUp });
     }
-    if !all_maps(&|map| map.faults == first.faults && map.trials == first.trials) {
+    // Systems can have other names for the same place.
+    let periods =
+        |map: &Map| map.faults.iter().map(|it| (it.trial, it.kind, it.from, it.to)).collect::<Vec<_>>();
+    if !all_maps(&|map| periods(map) == periods(first) && map.trials == first.trials) {
         return (shaded_periods, String::new());
     }
     // With a single trial, its random faults are drawn like scheduled ones.

@@ -17,15 +17,26 @@ pub fn embedded(name: &str, bytes: &[u8]) -> Markup {
     }
 }
 
-/// An SVG picture as an element of the page, where the pointer shows its values. `None` if it has other elements than those
+/// An SVG picture as an element of the page, where the pointer shows its values. `None` if it has other elements or attributes than those
 /// that edgelag draws: results folders may come from somebody else.
 pub(super) fn svg_element(svg: &str) -> Option<Markup> {
     const ELEMENTS: [&str; 8] = ["svg", "desc", "rect", "polyline", "polygon", "circle", "text", "title"];
     let is_known = |tag: &str| {
         let name = tag.trim_start_matches('/').split([' ', '>']).next();
+        // Attributes are `name="value"`, and their values contain no brackets.
+        let parts: Vec<&str> = tag.split_once('>').map_or(Vec::new(), |(tag, _)| tag.split('"').collect());
+        let is_active = |name: &&str| {
+            ["on", "style", "href"].iter().any(|active| {
+                name.to_lowercase().split(|c: char| !c.is_alphabetic()).any(|word| word.starts_with(active))
+            })
+        };
         name.is_some_and(|name| ELEMENTS.contains(&name))
+            && parts.len() % 2 == 1
+            && !parts.iter().step_by(2).any(is_active)
     };
-    let is_ours = svg.starts_with("<svg ") && svg.split('<').skip(1).all(is_known);
+    let is_ours = svg.starts_with("<svg ")
+        && svg.find("</svg").is_some_and(|end| svg[end..].trim_end() == "</svg>")
+        && svg.split('<').skip(1).all(is_known);
     is_ours.then(|| PreEscaped(svg.replacen(" xmlns=\"http://www.w3.org/2000/svg\"", "", 1)))
 }
 

@@ -71,7 +71,7 @@ impl PageContent {
     /// The manifest is invalid, or comes from another version.
     pub fn read(manifest: &[u8]) -> Result<PageContent, PageError> {
         serde_json::from_slice(manifest).map_err(|error| {
-            PageError(format!("run.json: invalid, or written by another version of edgelag: {error}"))
+            PageError(format!("run.json: invalid, or written by another version of edgelag: {error}\n  = help: run the scenario again"))
         })
     }
 
@@ -156,13 +156,12 @@ fn is_table(name: &str) -> bool {
 
 /// The text, table and picture of a part.
 fn content(part: &Part, pictures: &BTreeMap<String, String>) -> Markup {
-    let picture = part.picture.as_ref().and_then(|name| pictures.get_key_value(name));
     html! {
         @for line in &part.lines { p dir="auto" { (with_code(line)) } }
         @if let Some(grid) = &part.table { (table(grid)) }
-        @if let Some((name, svg)) = picture {
+        @if let Some(name) = &part.picture {
             div .scroll .picture tabindex="0" role="region" aria-label=(part.title) data-file=(name) {
-                @if let Some(svg) = embedded::svg_element(svg) { (svg) }
+                @if let Some(svg) = pictures.get(name).and_then(|svg| embedded::svg_element(svg)) { (svg) }
                 @else { p { (name) " was not drawn by edgelag." } }
             }
         }

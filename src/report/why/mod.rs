@@ -155,6 +155,10 @@ pub(super) fn typical_read(
     let mut parts = why.parts();
     let more =
         "To test which settings would have made this read fresh, run `edgelag why` on this results folder.";
-    parts.iter_mut().for_each(|part| part.lines.push(more.to_owned()));
+    let label = &scenario.cases[read.case].label;
+    for part in &mut parts {
+        part.lines.splice(..0, (!label.is_empty()).then(|| format!("This read is from the case {label}.")));
+        part.lines.push(more.to_owned());
+    }
     (why.files(), parts)
 }

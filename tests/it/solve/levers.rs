@@ -46,6 +46,17 @@ fn a_key_without_effect_is_named() {
     assert!(!text.contains("does not depend on ttl"), "{text}");
 }
 
+/// Writers are beside the replica, so only the latency of reads depends on the TTL. The gate names both.
+#[test]
+fn a_gate_depends_on_a_key_if_one_of_its_operations_does() {
+    let text =
+        TTL.replace("rtt.constant = \"0s\"", "rtt.constant = \"100ms\"").replace("steps = 5", "steps = 2");
+    let text = text.replace("[client.writers]", "[client.writers]\naccess.constant = '1ms'");
+    let (_, ran) = solve(&text, "latency.mean < 10ms", "--trials 4");
+    let text = ran.exits(0).stdout().replace("\n  ", " ");
+    assert!(!text.contains("does not depend on ttl"), "{text}");
+}
+
 /// The table shows the value found for each gate.
 #[test]
 fn the_table_shows_what_was_found_for_each_gate() {
