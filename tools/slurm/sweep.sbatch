@@ -9,5 +9,4 @@
 set -eu
 scenario=$1
 shards=$2
-exec edgelag sweep "$scenario" --shard "$SLURM_ARRAY_TASK_ID/$SLURM_ARRAY_TASK_COUNT" \
-    --threads "${SLURM_CPUS_PER_TASK:-1}" --no-progress --out "$shards/$SLURM_ARRAY_TASK_ID"
+exec edgelag sweep "$scenario" --shard auto --threads "${SLURM_CPUS_PER_TASK:-1}" --no-progress --out "$shards"

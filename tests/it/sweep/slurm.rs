@@ -74,7 +74,7 @@ fn an_interrupted_job_array_gives_the_same_results() {
     let sbatch = example("sweep.sbatch").display().to_string();
     let tasks = ["--parsable", &array, &sbatch, "s.toml", "results/s-shards"];
     let killed = output(&folder, "sbatch", &tasks).expect("it takes jobs");
-    wait_for_trials(&folder, "results/s-shards/1");
+    wait_for_trials(&folder, "results/s-shards/1-of-4");
     output(&folder, "scancel", &["--signal=KILL", "--full", &killed]).expect("tasks are killed");
     wait_for_end(&folder, &killed);
     let complete = folder.text(&format!("slurm-{killed}_1.out")).contains("complete");
