@@ -226,8 +226,18 @@ fn trial(index: u64, mixes: &[&str]) -> String {
 
 #[test]
 fn trials_of_all_policies_with_faults_get_the_verdicts_of_the_naive_checker() {
+    assert_naive_verdicts(0..112);
+}
+
+#[test]
+#[ignore = "release: 18 s"]
+fn five_hundred_trials_get_the_verdicts_of_the_naive_checker() {
+    (1..5).for_each(|part| assert_naive_verdicts(112 * part..112 * (part + 1)));
+}
+
+fn assert_naive_verdicts(trials: std::ops::Range<u64>) {
     let mut violated = [0; 5];
-    for index in 0..112 {
+    for index in trials {
         let csv = trial(index, &NO_DELETES);
         let (all, findings) = (parse(csv.as_bytes()), findings(&csv));
         assert_eq!(findings[0].violations == 0, is_linearizable(&all), "trial {index}");
