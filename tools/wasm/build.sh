@@ -1,9 +1,9 @@
 #!/bin/sh
-# Builds the playground's engine for browsers. With it, the page of `edgelag play` needs no server:
+# Builds the engine for browsers. With it, the pages of `edgelag play` need no server:
 #
 #   rustup target add wasm32-unknown-unknown
 #   tools/wasm/build.sh
-#   edgelag play --engine target/wasm/engine.wasm -o playground.html
+#   edgelag play --only-playground --engine target/wasm/engine.wasm -o playground.html
 #
 # Arguments go to cargo: where there is no prebuilt standard library, `-Zbuild-std=std,panic_abort` builds it.
 set -eu

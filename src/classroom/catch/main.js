@@ -127,3 +127,5 @@ matchMedia("(prefers-color-scheme: dark)").addEventListener("change", layOut);
 // Deferred, because a scene may change sizes that the observer is reporting.
 new ResizeObserver(() => requestAnimationFrame(layOut)).observe(byId("stage"));
 followAddress();
+// The first scene is on the screen before the engine loads. Without it, the page is complete, too.
+if (LINKS.has_engine) addEventListener("load", () => setTimeout(() => simulation.load().catch(() => {}), 300));

@@ -6,7 +6,7 @@ const LAND_RINGS = landRings();
 const CABLE_POINTS = 25;
 
 /** `onCity` is the scene's reaction to a tap. `at` has the position of each city in pixels. */
-const map = { onCity: null, at: {}, cities: {}, cables: {} };
+const map = { onCity: null, cut: null, at: {}, cities: {}, cables: {} };
 
 function buildMap() {
   for (const city of Object.keys(PLACES)) {
@@ -60,6 +60,9 @@ function markCities(name, cities) {
 
 function showCut(cable) {
   for (const city of CACHES) map.cables[city].path.classList.toggle("cut", city === cable);
+  map.cut = cable;
+  byId("cut").toggleAttribute("hidden", !cable);
+  if (cable && map.cables[cable].middle) place(byId("cut"), map.cables[cable].middle);
   markCities("lost", cable ? citiesBeyond(cable) : []);
 }
 
@@ -118,6 +121,7 @@ function layOutMap() {
     cable.path.setAttribute("d", `M${from}Q${bend} ${to}`);
     cable.path.style.setProperty("--half", `${Math.max(0, cable.path.getTotalLength() / 2 - 16)}px`);
   }
+  showCut(map.cut);
 }
 
 /** Moves a picture along the cables from Paris to a city. */

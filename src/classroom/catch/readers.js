@@ -6,8 +6,7 @@ class Readers {
     this.chart = chart;
     const random = randomNumbers(5);
     this.all = Array.from({ length: READERS }, (_, number) => {
-      const column = number % chart.columns;
-      const time = ((column + random()) / chart.columns) * SPAN;
+      const [column, time] = [Math.floor(number / chart.rows), timeOfReader(number)];
       // `share` is the present height, `target` that of the seat; null before the reader has landed.
       return { number, column, time, order: random(), share: null, target: null };
     }).sort((a, b) => a.order - b.order);
@@ -15,7 +14,7 @@ class Readers {
   }
 
   ask(ttl) {
-    for (const reader of this.all) reader.answer = answerToReader(reader.number, reader.time, ttl);
+    for (const reader of this.all) reader.answer = simulation.answerTo(reader.number, ttl);
   }
 
   /** Gives seats to the first `count` readers. Newcomers start at `start(reader)`, or in their seat. */

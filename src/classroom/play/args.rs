@@ -16,13 +16,16 @@ pub struct PlayArgs {
     pub(crate) address: SocketAddr,
     #[command(flatten)]
     pub(crate) hosts: Hosts,
-    /// Write a file instead of serving: "Catch the old value", or with --engine the playground
+    /// Open the playground with an example, instead of "Catch the old value"
+    #[arg(long, conflicts_with = "playground")]
+    pub(crate) only_playground: bool,
+    /// Write the first page as one file instead of serving it
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with = "address")]
     pub(crate) out: Option<PathBuf>,
     /// Where you publish the playground; the written "Catch the old value" links to its lessons
-    #[arg(long, value_name = "URL", requires = "out", conflicts_with = "engine")]
+    #[arg(long, value_name = "URL", requires = "out", conflicts_with = "scenario")]
     pub(crate) playground: Option<String>,
-    /// The engine for browsers, which `tools/wasm/build.sh` builds: the playground then needs no server
+    /// The engine for browsers, which `tools/wasm/build.sh` builds: the page then simulates without a server
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) engine: Option<PathBuf>,
 }
@@ -34,6 +37,6 @@ Examples:
   edgelag play                          start with \"Catch the old value\"
   edgelag play my.toml                  open the playground with your scenario
   edgelag play -o index.html            write \"Catch the old value\" for any web server
-  edgelag play --engine target/wasm/engine.wasm -o playground.html
+  edgelag play --only-playground --engine target/wasm/engine.wasm -o playground.html
                                         write the playground; put it on any web server, or open it from the disk";
 }

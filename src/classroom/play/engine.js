@@ -1,9 +1,8 @@
 // The engine: the program that serves this page, or edgelag as WebAssembly in worker threads.
 
 /** What engines need: the files that scenarios can name, and in a page without server the compiled engine. */
-async function engineParts() {
+async function engineParts(inputs) {
   const packed = document.getElementById("engine").textContent;
-  const inputs = JSON.parse(document.getElementById("start").textContent)?.inputs ?? {};
   if (!packed) return { inputs };
   const bytes = Uint8Array.from(atob(packed), (c) => c.charCodeAt(0));
   const unpacked = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"));

@@ -363,7 +363,8 @@ function addButtons(page) {
 }
 
 async function main() {
-  const parts = await engineParts();
+  const given = JSON.parse(byId("start").textContent);
+  const parts = await engineParts(given?.inputs ?? {});
   const files = await unpackAll();
   const [library, schema] = ["library.json", "schema.json"].map((name) =>
     JSON.parse(new TextDecoder().decode(files.get(name))),
@@ -375,7 +376,6 @@ async function main() {
   addButtons(page);
   byId("text").open = !matchMedia("(max-width: 40rem)").matches;
   addEventListener("hashchange", () => page.follow());
-  const given = JSON.parse(byId("start").textContent);
   document.documentElement.classList.add("ready");
   const { hash, search } = location;
   const isPresented = new URLSearchParams(search).has("present") || hash.includes(PRESENT);

@@ -21,6 +21,7 @@ use edgelag_command::output::{display_path, print_message};
 use edgelag_command::source::Source;
 use edgelag_core::base::SourceFile;
 use edgelag_scenario::text::escape;
+pub(crate) use page::Engine;
 
 use crate::catch;
 
@@ -37,18 +38,21 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
         let (name, text) = source.name_and_text();
         json!({ "name": name, "text": text, "inputs": inputs(source) })
     });
-    let engine = args.engine.as_deref().map(read_engine).transpose()?;
-    let playground = page::page(&start.unwrap_or_default(), engine.as_deref());
+    let packed = args.engine.as_deref().map(read_engine).transpose()?;
+    let engine = packed.as_deref().map(Engine::Packed).or(args.out.is_none().then_some(Engine::Server));
+    let playground = engine.map(|engine| page::page(&start.unwrap_or_default(), engine));
+    let first = match source.is_some() || args.only_playground {
+        true => {
+            playground.clone().ok_or_else(|| CliError::user("a file with the playground needs --engine"))?
+        }
+        false => {
+            catch::page(args.playground.as_deref().or(args.out.is_none().then_some("playground")), engine)
+        }
+    };
     let Some(path) = &args.out else {
-        let first = if source.is_some() { playground.clone() } else { catch::page(Some("playground")) };
-        return server::serve(args.address, args.hosts.clone(), [first, playground]);
+        return server::serve(args.address, args.hosts.clone(), [first, playground.unwrap_or_default()]);
     };
-    let page = match (&engine, &source) {
-        (Some(_), _) => playground,
-        (None, None) => catch::page(args.playground.as_deref()),
-        (None, Some(_)) => return Err(CliError::user("a file with your scenario needs --engine")),
-    };
-    let written = write_named(path, |file| file.write_all(page.as_bytes()));
+    let written = write_named(path, |file| file.write_all(first.as_bytes()));
     written.map_err(|error| CliError::io(format!("writing {}", display_path(path)), &error))?;
     print_message(&format!("created {0}; open it in a browser", display_path(path)));
     Ok(ExitCode::SUCCESS)

@@ -1,6 +1,6 @@
 //! The playground as one HTML file, which needs no network.
 
-use base64::prelude::{BASE64_STANDARD, Engine};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Serialize;
 use serde_json::Value;
@@ -30,22 +30,43 @@ const SCRIPTS: [&str; 12] = [
     include_str!("main.js"),
 ];
 
+/// What simulates for a page.
+#[derive(Clone, Copy)]
+pub(crate) enum Engine<'a> {
+    /// The program that serves the page.
+    Server,
+    /// WebAssembly in the page, packed by gzip.
+    Packed(&'a [u8]),
+}
+
+impl Engine<'_> {
+    /// What the Content Security Policy must permit: a source of scripts, and a further directive.
+    pub(crate) fn permissions(self) -> (&'static str, &'static str) {
+        match self {
+            Engine::Server => ("", "connect-src 'self';"),
+            Engine::Packed(_) => ("'wasm-unsafe-eval'", "worker-src blob:;"),
+        }
+    }
+
+    /// The elements from which `engine.js` loads it.
+    pub(crate) fn elements(self) -> Markup {
+        let packed = if let Engine::Packed(bytes) = self { bytes } else { &[] };
+        html! { (data("worker", WORKER)) (data("engine", &BASE64_STANDARD.encode(packed))) }
+    }
+}
+
 /// The page. It starts with the given scenario, `{"name": …, "text": …, "inputs": …}`, or with an example if it is null.
-/// `inputs` are the texts of the files that the scenario names. The page runs the engine, WebAssembly packed by gzip.
-/// Without one, it asks its server.
-pub(super) fn page(start: &Value, engine: Option<&[u8]>) -> String {
+/// `inputs` are the texts of the files that the scenario names.
+pub(super) fn page(start: &Value, engine: Engine) -> String {
     let scripts = [&world_script(), COMMON_SCRIPTS, &SCRIPTS.concat()].concat();
     let script = format!("\"use strict\";\n(() => {{\n{scripts}}})();\n");
     let style = [THEME, STYLE, WORLD_STYLE].concat();
     // The report is shown in a frame, which inherits this policy.
     let [report_style, report_script] = page_sources();
-    let (compiled, sources) = match engine {
-        Some(_) => ("'wasm-unsafe-eval'", "worker-src blob:"),
-        None => ("", "connect-src 'self'"),
-    };
+    let (compiled, sources) = engine.permissions();
     let policy = format!(
         "default-src 'none'; script-src {} {report_script} {compiled}; style-src {} {report_style}; \
-         img-src data: blob:; {sources}; \
+         img-src data: blob:; {sources} \
          frame-src blob:; base-uri 'none'; form-action 'none'",
         csp_hash(&script),
         csp_hash(&style),
@@ -59,8 +80,7 @@ pub(super) fn page(start: &Value, engine: Option<&[u8]>) -> String {
                 (data("start", &start.to_string().replace('<', "\\u003c")))
                 (embedded("library.json", &json(&library())))
                 (embedded("schema.json", SCHEMA.as_bytes()))
-                (data("worker", WORKER))
-                (data("engine", &BASE64_STANDARD.encode(engine.unwrap_or_default())))
+                (engine.elements())
                 script { (PreEscaped(script)) }
             }
         }

@@ -13,6 +13,17 @@ function playKeep(scene) {
     readers.seat();
     paint();
   });
+  const ask = () => {
+    readers.ask(player.ttl);
+    readers.seat();
+    stopMotion();
+    eachFrame((elapsed) => {
+      const isMoving = readers.move(elapsed);
+      paint();
+      return isMoving;
+    });
+  };
+  scene.listen(window, "simulated", ask);
   ttlSlider((ttl) => {
     const price =
       ttl === 0 ? "Everybody waits for Paris." : `1 in ${Math.round(1 / shareWaiting(ttl))} waits for Paris.`;
@@ -22,14 +33,8 @@ function playKeep(scene) {
       ` ${price}`,
     );
     describeChart(`Everybody sees the dog after ${counted(ttl, "second")}.`);
-    readers.ask(ttl);
-    readers.seat();
-    stopMotion();
-    eachFrame((elapsed) => {
-      const isMoving = readers.move(elapsed);
-      paint();
-      return isMoving;
-    });
+    ask();
+    simulation.follow();
     return `${counted(ttl, "second")}. ${price}`;
   });
   offer(nextButton("Why the cats?", "why"));

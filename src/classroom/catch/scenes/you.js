@@ -44,12 +44,14 @@ function playYou(scene) {
     Math.hypot((2 * (ms - yours().ms)) / MOST_MS, (stale - yours().stale) / MOST_STALE);
   const nearest = () => SYSTEMS.reduce((best, next) => (distance(next) < distance(best) ? next : best));
   const paint = () => byId("field").replaceChildren(systemsChart(yours(), nearest()));
+  byId("extra").append(h("p", { id: "kept" }));
   ttlSlider((ttl) => {
-    say(`You built something like ${nearest().name}.`, `TTL ${ttl} s: ${costInWords(yours())}`);
+    say(`You built something like ${nearest().name}.`, costInWords(yours()));
+    byId("kept").textContent = `Your cities remember for ${counted(ttl, "second")}.`;
     paint();
     return `${counted(ttl, "second")}. ${costInWords(yours())}`;
   });
-  const terms = Object.entries({ keep: "TTL", why: "cache", cable: "partition", mend: "eventual consistency" });
+  const terms = Object.entries({ keep: "time to live (TTL)", why: "cache", cable: "partition", mend: "eventual consistency" });
   const links = terms.flatMap(([id, term], index) => [index > 0 && ", ", h("a", { href: `#${id}` }, term)]);
   byId("extra").append(h("p", { class: "words" }, "You have met: ", links, "."));
   const first = player.drawing
@@ -73,6 +75,7 @@ function systemsChart(yours, nearest) {
     bottom - (stale / MOST_STALE) * (bottom - top),
   ];
   const [yourX, yourY] = at(yours);
+  const isRight = yourX > width - 90;
   const points = SYSTEMS.map((system) => {
     const [x, y] = at(system);
     const isCovered = system === nearest && Math.abs(x - yourX) < 120 && Math.abs(y - 16 - yourY) < 36;
@@ -92,12 +95,13 @@ function systemsChart(yours, nearest) {
     "svg",
     { role: "group", "aria-label": "Waiting time against old answers, in simulations of real systems" },
     s("path", { class: "axis", d: `M${left} ${top}V${bottom}H${right}` }),
-    s("text", { x: right, y: bottom + 2.4 * rem, "text-anchor": "end" }, "longer waiting →"),
-    s("text", { x: left, y: bottom + 2.4 * rem }, "Simulated, not measured"),
+    s("text", { x: right, y: bottom + 2.4 * rem, "text-anchor": "end" }, "readers wait longer →"),
+    s("text", { x: left, y: bottom + 2.4 * rem }, "○ real systems, simulated"),
     s("text", { x: left + 10, y: top + 6 }, "↑ more old answers"),
     s("path", { class: "path", d: `M${STORED.yours.map(at).join("L")}` }),
     points,
     s("circle", { class: "yours", cx: yourX, cy: yourY, r: 27 }),
+    s("text", { class: "you", x: yourX + (isRight ? -34 : 34), y: yourY + 5, "text-anchor": isRight ? "end" : "start" }, "You"),
     s("use", { href: "#glyph-dog", x: yourX - 19, y: yourY - 19, width: 38, height: 38 }),
   );
 }

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::stored::{CHANGE_S, CITIES, reads, rows};
 use super::{DESK, Page};
+use crate::browser::playground::Served;
 use crate::edgelag::Folder;
 
 /// Expected: the history of the engine, read by read; without a cut, and with each cable cut under each policy.
@@ -47,6 +48,33 @@ fn every_answer_on_the_maps_is_that_of_the_engine() {
             compare(&scenario, json!({ "cable": cable, "policy": policy, "until": until }));
         }
     }
+}
+
+/// Expected: the formulas, which the next test holds against probes. Of 1,000 readers, a count has a standard deviation of at
+/// most 16, and of 3.95 and 11.8 for the 1/61 and 1/6 who wait. The tolerance is four of them.
+#[test]
+fn the_engine_answers_the_readers() {
+    let Some(page) = Page::open("", DESK) else { return };
+    let served = Served::start(page.folder.edgelag("play --address 127.0.0.1:0"));
+    page.browser.open_still(&format!("{}#keep", served.address), DESK);
+    for (ttl, deviation) in [(60, 3.95), (5, 11.8), (0, 0.0)] {
+        page.browser.eval(&format!(
+            "byId('ttl').value = TTLS.indexOf({ttl}); byId('ttl').dispatchEvent(new Event('input'))"
+        ));
+        page.browser.wait_for(&format!("simulation.answers.get({ttl})?.length === 1000"));
+        let sum = |of: &str| {
+            let shown = format!("new Readers(new Chart(), {ttl}).all");
+            page.value(&format!("{shown}.reduce((sum, {{ number, time, answer }}) => sum + ({of}), 0)"))
+                .as_f64()
+                .unwrap()
+        };
+        assert_eq!(sum(&format!("answer === simulation.answers.get({ttl})[number]")), 1000.0);
+        let dogs = sum(&format!("(answer.picture === 'dog') - shareOfDogs(time, {ttl})"));
+        let waiting = sum(&format!("(answer.source === 'paris') - shareWaiting({ttl})"));
+        assert!(dogs.abs() < 64.0 && waiting.abs() <= 4.0 * deviation, "TTL {ttl}: {dogs}, {waiting}");
+        assert_eq!(sum(&format!("time > {ttl} && answer.picture === 'cat'")), 0.0);
+    }
+    assert_eq!(page.browser.console(), [""; 0]);
 }
 
 /// One city that reads each of many keys once a second. Writes are rare, and probes follow them.
