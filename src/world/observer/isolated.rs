@@ -7,14 +7,14 @@ use std::collections::BTreeMap;
 use rand_distr::Distribution;
 use rand_distr::weighted::WeightedAliasIndex;
 
-use super::pair_blocks::{BLOCK, DrawnRoundTrips, QuorumPairs};
+use super::round_trips::DrawnRoundTrips;
 use super::threshold::threshold;
 use crate::trial::streams::Purpose;
 use crate::trial::{OnProgress, Trial};
 use edgelag_core::base::{KeyId, LocationIx, RngStream, Span};
 use edgelag_core::case::{Case, Namespace, Population};
 use edgelag_core::model::network::{Leg, LinkDelay};
-use edgelag_core::model::replication::{Exchange, ExchangeKind, IsolatedWrite, Policy};
+use edgelag_core::model::replication::{Exchange, ExchangeKind, IsolatedWrite};
 use edgelag_core::observe::{Observations, Thresholds};
 
 /// Number of pairs between two progress reports.
@@ -109,46 +109,8 @@ impl<'a> Pairing<'a> {
         Pairing { namespace, writers, writer_choice, readers, rng_stream }
     }
 
-    /// Draws all pairs. Returns `None` if the trial was cancelled.
-    fn draw(self, thresholds: &mut Thresholds, on_progress: impl Fn(u64) -> bool) -> Option<()> {
-        match self.plain_quorum() {
-            Some(r_w) => self.draw_blocks(r_w, thresholds, on_progress),
-            None => self.draw_each(thresholds, on_progress),
-        }
-    }
-
-    /// R and W, if one location writes to a textbook quorum and one reads from it.
-    fn plain_quorum(&self) -> Option<[u16; 2]> {
-        let Policy::Quorum(quorum) = &self.namespace.policy else { return None };
-        let [n, r, w] = quorum.classical()?;
-        let is_plain =
-            n == self.namespace.placement.count() && self.writers.len() == 1 && self.readers.len() == 1;
-        is_plain.then_some([r, w])
-    }
-
-    fn draw_blocks(
-        mut self,
-        r_w: [u16; 2],
-        thresholds: &mut Thresholds,
-        on_progress: impl Fn(u64) -> bool,
-    ) -> Option<()> {
-        let mut pairs = QuorumPairs::new(r_w);
-        let (writes, reads) = (&mut self.writers[0].replicas, &mut self.readers[0].coordinator.replicas);
-        let visibility = &self.namespace.visibility;
-        for begun in (0..visibility.isolated_writes).step_by(BLOCK) {
-            if begun.is_multiple_of(PAIRS_BETWEEN_CHECKS) && !on_progress(PAIRS_BETWEEN_CHECKS) {
-                return None;
-            }
-            let wanted = (visibility.isolated_writes - begun).min(BLOCK as u64) as usize;
-            for &threshold in &pairs.draw(writes, reads)[..wanted] {
-                thresholds.record(Span::from_nanos_f64(threshold), &visibility.delays);
-            }
-        }
-        Some(())
-    }
-
-    /// Draws one pair after the other. The reading locations take turns.
-    fn draw_each(mut self, thresholds: &mut Thresholds, on_progress: impl Fn(u64) -> bool) -> Option<()> {
+    /// Draws all pairs; the reading locations take turns. Returns `None` if the trial was cancelled.
+    fn draw(mut self, thresholds: &mut Thresholds, on_progress: impl Fn(u64) -> bool) -> Option<()> {
         let mut write = IsolatedWrite::new(self.namespace.placement.count());
         let mut answers = Vec::new();
         let mut rng = self.rng_stream.named("pairs").rng();
@@ -188,51 +150,4 @@ fn draw_write(
 /// The exchange of an isolated operation. Its key has no influence, because the operation meets no other.
 fn exchange(kind: ExchangeKind, coordinator: LocationIx, stream: RngStream) -> Exchange {
     Exchange::new(KeyId(0), kind, coordinator, stream)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use edgelag_core::base::Time;
-    use edgelag_core::observe::NamespaceTally;
-    use edgelag_scenario as scenario;
-
-    /// The same random numbers, one pair after the other and in blocks. The constant delays let answers arrive together.
-    #[test]
-    fn blocks_have_the_thresholds_of_single_pairs() {
-        let random = "read_request.exponential.mean = '2ms', read_response.exponential.mean = '3ms'";
-        let constant = "read_request.constant = '4ms', read_response.constant = '2ms'";
-        for (n, r, w, read) in [(3, 1, 1, random), (5, 2, 3, random), (4, 4, 1, random), (3, 2, 2, constant)]
-        {
-            let text = format!(
-                "horizon = '1s'\n[locations.own]\nhub = {{}}\na = {{}}\nb = {{}}\nc = {{}}\nd = {{}}\ne = {{}}\n\
-                 [network.legs]\nwrite_request.exponential.mean = '9ms'\nwrite_ack.exponential.mean = '1ms'\n\
-                 [[network.link]]\nto = ['a', 'c']\nlegs = {{ {read} }}\n[[network.link]]\nto = ['b', 'd', 'e']\n\
-                 legs.read_request.constant = '2ms'\nlegs.read_response.constant = '4ms'\n[namespace.kv]\n\
-                 keys.count = 1\nreplicas = {:?}\nreplication.quorum = {{ r = {r}, w = {w}, coordinator = 'local' }}\n\
-                 visibility = {{ delays = ['1ms', '5ms'], writes = 0, isolated_writes = 100_000 }}\n[client.users]\n\
-                 at = 'hub'\nnamespace = 'kv'\narrivals.every = '1s'\nmix = {{ read = 1, write = 1 }}\n",
-                &["a", "b", "c", "d", "e"][..n]
-            );
-            let no_files = |_: &str| Err(String::new());
-            let scenario = scenario::load("test", text.as_bytes(), &[], &no_files).unwrap();
-            let trial = Trial::new(&scenario.cases[0], 0, &|_| true);
-            let drawn = |in_blocks: bool| {
-                let pairing = Pairing::new(&trial, &trial.case.namespaces[0], 0);
-                let r_w = pairing.plain_quorum().expect("it is a textbook quorum");
-                let mut thresholds = NamespaceTally::new(0, std::iter::empty(), Time::ZERO).thresholds;
-                match in_blocks {
-                    true => pairing.draw_blocks(r_w, &mut thresholds, |_| true),
-                    false => pairing.draw_each(&mut thresholds, |_| true),
-                };
-                assert_eq!(thresholds.at_once + thresholds.later.count(), 100_000);
-                let within = [0, 1].map(|delay| thresholds.later_within(delay));
-                (thresholds.at_once, within, thresholds.later.sum())
-            };
-            let (blocks, single) = (drawn(true), drawn(false));
-            assert_eq!((blocks.0, blocks.1), (single.0, single.1), "{n} {r} {w}");
-            // Single pairs round each delay to nanoseconds.
-            assert!(blocks.2.abs_diff(single.2) < 200_000, "{blocks:?} {single:?}");
-        }
-    }
 }
