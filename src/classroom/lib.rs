@@ -1,6 +1,7 @@
 //! Eventual consistency to try and to learn: `edgelag play` and `edgelag learn`.
 
 mod catch;
+mod engine;
 mod learn;
 mod play;
 

@@ -3,7 +3,7 @@
 use maud::{DOCTYPE, PreEscaped, html};
 use serde_json::json;
 
-use crate::play::Engine;
+use crate::engine::{self, Engine};
 use edgelag_report::{COMMON_SCRIPTS, GLOBE_SCRIPT, csp_hash, head};
 use edgelag_scenario::lessons;
 
@@ -14,14 +14,14 @@ macro_rules! joined {
 const STYLE: &str = joined!("page.css" "map.css" "charts.css" "screens.css");
 const SCRIPT: &str = joined!(
     "cache.js" "trial.js" "formulas.js" "drawing.js" "stage.js" "motion.js" "map.js" "chart.js" "readers.js"
-    "share.js" "../play/engine.js" "simulation.js" "scenes/ask.js" "scenes/draw.js" "scenes/rain.js" "scenes/keep.js" "scenes/why.js"
+    "share.js" "simulation.js" "scenes/ask.js" "scenes/draw.js" "scenes/rain.js" "scenes/keep.js" "scenes/why.js"
     "scenes/cable.js" "scenes/mend.js" "scenes/you.js" "scenes/class.js" "main.js"
 );
 
 /// The page. With the address of a playground, it links to that and to the lessons there. Without an engine, it has stored
 /// results and one cache rule.
 pub(crate) fn page(playground: Option<&str>, engine: Option<Engine>) -> String {
-    let script = ["\"use strict\";\n", COMMON_SCRIPTS, GLOBE_SCRIPT, SCRIPT].concat();
+    let script = ["\"use strict\";\n", COMMON_SCRIPTS, GLOBE_SCRIPT, engine::SCRIPT, SCRIPT].concat();
     let (compiled, sources) = engine.map_or(("", ""), Engine::permissions);
     let policy = format!(
         "default-src 'none'; script-src {} {compiled}; style-src {}; img-src data:; {sources} base-uri 'none'; form-action 'none'",

@@ -21,9 +21,9 @@ use edgelag_command::output::{display_path, print_message};
 use edgelag_command::source::Source;
 use edgelag_core::base::SourceFile;
 use edgelag_scenario::text::escape;
-pub(crate) use page::Engine;
 
 use crate::catch;
+use crate::engine::Engine;
 
 /// Maximum size of a file that the page contains.
 const INPUT_BYTES: u64 = 16 << 20;

@@ -1,22 +1,21 @@
 //! The playground as one HTML file, which needs no network.
 
-use base64::prelude::{BASE64_STANDARD, Engine as _};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Serialize;
 use serde_json::Value;
 
+use crate::engine::{self, Engine, data};
 use edgelag_playground::library;
 use edgelag_report::{
     COMMON_SCRIPTS, THEME, WORLD_STYLE, csp_hash, embedded, head, page_sources, world_script,
 };
 use edgelag_scenario::SCHEMA;
 
-const WORKER: &str = include_str!("worker.js");
 const STYLE: &str = concat!(include_str!("play.css"), include_str!("presentation.css"));
 
 /// The script files of this page.
 const SCRIPTS: [&str; 12] = [
-    include_str!("engine.js"),
+    engine::SCRIPT,
     include_str!("runs.js"),
     include_str!("address.js"),
     include_str!("editor.js"),
@@ -29,31 +28,6 @@ const SCRIPTS: [&str; 12] = [
     include_str!("picture.js"),
     include_str!("main.js"),
 ];
-
-/// What simulates for a page.
-#[derive(Clone, Copy)]
-pub(crate) enum Engine<'a> {
-    /// The program that serves the page.
-    Server,
-    /// WebAssembly in the page, packed by gzip.
-    Packed(&'a [u8]),
-}
-
-impl Engine<'_> {
-    /// What the Content Security Policy must permit: a source of scripts, and a further directive.
-    pub(crate) fn permissions(self) -> (&'static str, &'static str) {
-        match self {
-            Engine::Server => ("", "connect-src 'self';"),
-            Engine::Packed(_) => ("'wasm-unsafe-eval'", "worker-src blob:;"),
-        }
-    }
-
-    /// The elements from which `engine.js` loads it.
-    pub(crate) fn elements(self) -> Markup {
-        let packed = if let Engine::Packed(bytes) = self { bytes } else { &[] };
-        html! { (data("worker", WORKER)) (data("engine", &BASE64_STANDARD.encode(packed))) }
-    }
-}
 
 /// The page. It starts with the given scenario, `{"name": …, "text": …, "inputs": …}`, or with an example if it is null.
 /// `inputs` are the texts of the files that the scenario names.
@@ -90,11 +64,6 @@ pub(super) fn page(start: &Value, engine: Engine) -> String {
 
 fn json(value: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(value).expect("all keys are strings")
-}
-
-/// Data for the script, in an element that browsers do not run.
-fn data(id: &str, text: &str) -> Markup {
-    html! { script type="text/plain" id=(id) { (PreEscaped(text)) } }
 }
 
 fn body() -> Markup {

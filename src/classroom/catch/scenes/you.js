@@ -76,14 +76,24 @@ function systemsChart(yours, nearest) {
   ];
   const [yourX, yourY] = at(yours);
   const isRight = yourX > width - 90;
-  const points = SYSTEMS.map((system) => {
+  const labelOf = (system) => {
     const [x, y] = at(system);
     const isCovered = system === nearest && Math.abs(x - yourX) < 120 && Math.abs(y - 16 - yourY) < 36;
-    const isAtEdge = x + textWidth(system.name, 1.3 * rem, true) > width;
+    const length = textWidth(system.name, 1.3 * rem, true);
+    const isAtEdge = x + length > width;
     // The name stays with its point, on the side away from the player's picture.
     const aside = y > yourY ? Math.max(y + 8, yourY + 27) + rem : Math.min(y - 14, yourY - 35);
-    const [labelX, labelY] = [x + (isAtEdge ? 8 : -2), isCovered ? aside : y - 14];
-    const kind = system === nearest ? "near" : system.hasRoom && !isNarrow ? "named" : "";
+    const labelX = x + (isAtEdge ? 8 : -2);
+    return { labelX, labelY: isCovered ? aside : y - 14, isAtEdge, from: isAtEdge ? labelX - length : labelX, length };
+  };
+  // Other names give way to the nearest one, and to the player.
+  const taken = [labelOf(nearest), { labelY: yourY + 5, from: yourX - 27, length: 100 }];
+  const points = SYSTEMS.map((system) => {
+    const [x, y] = at(system);
+    const { labelX, labelY, isAtEdge, from, length } = labelOf(system);
+    const meets = (other) =>
+      Math.abs(other.labelY - labelY) < 1.2 * rem && from < other.from + other.length && other.from < from + length;
+    const kind = system === nearest ? "near" : system.hasRoom && !isNarrow && !taken.some(meets) ? "named" : "";
     return s(
       "g",
       { class: `system ${kind}`, tabindex: 0, role: "img", "aria-label": `${system.name}. ${costInWords(system)}` },
