@@ -4,6 +4,8 @@ use std::sync::OnceLock;
 
 use serde::{Deserialize, Serialize};
 
+use edgelag_core::base::words::trimmed;
+
 /// A lesson. Texts consist of paragraphs, separated by empty lines; code is in backticks.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
@@ -26,12 +28,14 @@ pub struct Lesson {
     pub question: String,
     /// Why the result is as it is.
     pub finding: String,
-    /// What to find in the explanation of one read.
+    /// The three moments that explain one read, each a paragraph that starts with its time in the first trial.
     pub why: String,
     /// When this read begins, in nanoseconds; by default, the most overdue one is explained.
     pub explained_ns: Option<u64>,
     /// The setting whose value the learner predicts, if the question asks for one. The prediction is simulated, too.
     pub predicted_setting: Option<String>,
+    /// The chart for the slides, by its name among the result files.
+    pub chart: Option<String>,
     /// The task: a change with which all gates of the scenario pass.
     pub change: String,
     /// A hint for the task.
@@ -193,19 +197,19 @@ impl Prediction {
         }
     }
 
-    /// Whether an answer is the right one, not only close enough.
-    pub fn is_exact(&self, answer: f64) -> bool {
+    /// The right answer, as [`Prediction::read`] returns it.
+    pub fn right(&self) -> f64 {
         match self {
-            Prediction::Choice { right, .. } => answer == *right as f64,
-            Prediction::Number { right, .. } => answer == *right,
+            Prediction::Choice { right, .. } => *right as f64,
+            Prediction::Number { right, .. } => *right,
         }
     }
 
-    /// The right answer for people.
-    pub fn right_answer(&self) -> String {
+    /// An answer from [`Prediction::read`] for people: the option, or the number with its unit.
+    pub fn describe(&self, answer: f64) -> String {
         match self {
-            Prediction::Choice { options, right } => format!("{right}. {}", options[right - 1]),
-            Prediction::Number { unit, right, .. } => format!("{right} {unit}").trim_end().to_owned(),
+            Prediction::Choice { options, .. } => format!("{answer}. {}", options[answer as usize - 1]),
+            Prediction::Number { unit, .. } => format!("{} {unit}", trimmed(answer, 6)).trim_end().to_owned(),
         }
     }
 }

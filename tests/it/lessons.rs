@@ -1,4 +1,6 @@
-//! The lessons: every number in their texts, their tasks, and the way through them in the terminal.
+//! The lessons: every number in their texts, and their tasks.
+
+mod terminal;
 
 use edgelag_experiment::{self as experiment, GateVerdict};
 use edgelag_report::lesson_figures;
@@ -97,23 +99,44 @@ fn numbers_in_the_texts_are_true() {
     }
 }
 
-/// The example in lesson 4: a fan sees a seat as sold and then as free, before the sale is confirmed.
-#[test]
-fn the_first_trial_has_the_reload_of_the_text() {
-    let folder = Folder::empty().file("seats.toml", lessons()[3].scenario);
-    let history = folder.edgelag("export history seats.toml").run().exits(0).stdout();
+/// The operations on a key that begin at the given milliseconds of a lesson's first trial: client, end in ms, version.
+fn operations<const N: usize>(
+    lesson: &Lesson,
+    key: &str,
+    wanted: [(&str, f64); N],
+) -> [(String, f64, u32); N] {
+    let folder = Folder::empty().file("lesson.toml", lesson.scenario);
+    let history = folder.edgelag("export history lesson.toml").run().exits(0).stdout();
     // Columns: client, operation, key, value, start and end in nanoseconds, ok, version.
     let rows: Vec<Vec<&str>> = history.lines().skip(1).map(|line| line.split(',').collect()).collect();
     let ms = |time: &str| (time.parse::<f64>().expect("a time") / 1e6).round();
-    let find = |op: &str, start: f64| {
-        let is_it = |row: &&Vec<&str>| row[1] == op && row[2] == "seats/1" && ms(row[4]) == start;
-        rows.iter().find(is_it).unwrap_or_else(|| panic!("no {op} at {start} ms"))
-    };
-    let [sale, first, second] = [find("write", 8_589.0), find("read", 8_619.0), find("read", 8_619.0 + 17.0)];
-    assert_eq!(ms(sale[5]), 8_646.0, "the confirmation");
-    assert_eq!(first[0], second[0], "the same fan");
-    let [sale, first, second] = [sale, first, second].map(|row| row[7].parse::<u32>().expect("a version"));
-    assert_eq!([first, second], [sale, sale - 1]);
+    wanted.map(|(op, start)| {
+        let is_it = |row: &&Vec<&str>| row[1] == op && row[2] == key && ms(row[4]) == start;
+        let row = rows.iter().find(is_it).unwrap_or_else(|| panic!("no {op} at {start} ms"));
+        (row[0].to_owned(), ms(row[5]), row[7].parse().expect("a version"))
+    })
+}
+
+/// The example in lesson 4: a fan sees a seat as sold and then as free, before the sale is confirmed.
+#[test]
+fn the_first_trial_has_the_reload_of_the_text() {
+    let lesson = &lessons()[3];
+    assert!(moments(lesson).eq(["8.619 s", "8.636 s", "8.646 s"]));
+    let [sale, first, second] =
+        operations(lesson, "seats/1", [("write", 8_589.0), ("read", 8_619.0), ("read", 8_636.0)]);
+    assert_eq!(sale.1, 8_646.0, "the confirmation");
+    assert_eq!(first.0, second.0, "the same fan");
+    assert_eq!([first.2, second.2], [sale.2, sale.2 - 1]);
+}
+
+/// The example in lesson 9: two fans read the same version, and the write of the second is not the next one.
+#[test]
+fn the_first_trial_has_the_lost_like_of_the_text() {
+    let lesson = &lessons()[8];
+    assert!(moments(lesson).eq(["1.652 s", "1.795 s", "2.095 s"]));
+    let [first, second, like] =
+        operations(lesson, "likes/0", [("read", 1_652.0), ("read", 1_795.0), ("write", 2_095.0)]);
+    assert_eq!((first.2, like.0, like.2), (second.2, second.0, second.2 + 2));
 }
 
 /// Lesson 1 says that W = N lets reads go back in time, and lesson 9 that 45 % of the updates count as lost.
@@ -193,57 +216,6 @@ fn words(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// A student predicts 33 %, tries a TTL that is too long, asks for a hint, and solves the task.
-#[test]
-fn a_student_walks_through_a_lesson() {
-    let folder = Folder::empty();
-    let input = "many\n33 %\n\nnamespace.ratings.cache.edge.ttl=30s\nhint\nnamespace.ratings.cache.edge.tl=5s\n\
-                 5s\n";
-    let ran = folder.edgelag("learn 5").stdin(input.as_bytes()).run().exits(0);
-    let words = words(&ran.stdout());
-    for expected in [
-        "Please type a number with its unit",
-        "You predicted 33 %. The answer: 66 %",
-        "20 of 60 seconds",
-        "The most overdue read",
-        "learn/05-what-a-ttl-costs/why/report.html shows this read as a drawing",
-        "Type `ttl=` and the new value.",
-        "fail stale_rate",
-        "The TTL must be much shorter",
-        "unknown key `tl`",
-        "All gates pass",
-        "Broken guarantee: linearizability",
-    ] {
-        assert!(words.contains(expected), "`{expected}` is not in: {words}");
-    }
-    let list = folder.edgelag("learn").run().exits(0).says_nothing().stdout();
-    let line = list.lines().find(|line| line.contains("What a TTL costs")).expect("it is listed");
-    assert_eq!(line.split_whitespace().rev().take(2).collect::<Vec<_>>(), ["✓", "✗"]);
-    assert_eq!(folder.names("learn"), ["05-what-a-ttl-costs", "answers.toml"]);
-}
-
-/// Settings that the task names can be typed in short, several on one line.
-#[test]
-fn settings_can_be_typed_in_short() {
-    let folder = Folder::empty();
-    let ran = folder.edgelag("learn 2").stdin(b"75\n\n2\nr=3\nr=2 and w=2\n").run().exits(0);
-    let words = words(&ran.stdout());
-    let quorum = "namespace.profiles.replication.quorum";
-    for expected in [
-        "You predicted 75. That is close enough. The answer: 76 %",
-        "Type `r=` or `w=` and the new value; each stays until you replace it.",
-        // Two settings are possible.
-        "error: expected `key.path=value`",
-        &format!("With {quorum}.r=3: pass fresh_at_commit"),
-        &format!("With {quorum}.r=2 and {quorum}.w=2: pass"),
-        "All gates pass",
-    ] {
-        assert!(words.contains(expected), "`{expected}` is not in: {words}");
-    }
-    let answers = folder.text("learn/answers.toml");
-    assert!(answers.contains(&format!("\"{quorum}.r=2\"")), "{answers}");
-}
-
 /// Learners find in the task what they have to change.
 #[test]
 fn tasks_name_the_settings_that_solve_them() {
@@ -253,63 +225,6 @@ fn tasks_name_the_settings_that_solve_them() {
             assert!(lesson.change.contains(&format!("`{key}")), "{}: {key}", lesson.name);
         }
     }
-}
-
-/// A value at the limit is inconclusive, and the learner reads what to do about it.
-#[test]
-fn an_inconclusive_gate_is_explained() {
-    let folder = Folder::empty();
-    let ran = folder.edgelag("learn 6").stdin(b"8\n\n8s\n6s\n").run().exits(0);
-    let words = words(&ran.stdout());
-    for expected in [
-        "With your answer, 8 s:",
-        "You predicted 8. That is right.",
-        "Inconclusive: the value is too close",
-        "All gates pass",
-    ] {
-        assert!(words.contains(expected), "`{expected}` is not in: {words}");
-    }
-}
-
-/// The end of the input ends the lesson; what was answered is kept.
-#[test]
-fn a_lesson_can_be_stopped() {
-    let folder = Folder::empty();
-    folder
-        .edgelag("learn 4")
-        .stdin(b"2\n")
-        .run()
-        .exits(0)
-        .says("to start this lesson again: edgelag learn 4");
-    assert!(folder.text("learn/answers.toml").contains("prediction = \"2\""));
-    folder.edgelag("learn 13").run().exits(2).says("there is no lesson 13");
-}
-
-/// Two students; both fell into the same trap.
-#[test]
-fn a_class_is_compared() {
-    let answers = "[lesson.05-what-a-ttl-costs]\nprediction = \"5 %\"\nsolved = true\n";
-    let folder = Folder::empty().file("anna.toml", answers).file("ben.toml", answers);
-    let text = folder.edgelag("learn --class .").run().exits(0).says_nothing().stdout();
-    assert!(text.contains("anna") && text.contains("✗✓"), "{text}");
-    let text = words(&text);
-    assert!(text.contains("0 of 2 predictions right; most common mistake: 5 % (2 times)"), "{text}");
-    assert!(text.contains("Now and then"), "{text}");
-    let folder = folder.file("damaged.toml", "[lesson");
-    assert_eq!(words(&folder.edgelag("learn --class .").run().exits(0).says("damaged.toml").stdout()), text);
-    Folder::empty().edgelag("learn --class .").run().exits(2).says("contains no answers");
-}
-
-#[test]
-fn the_key_and_the_slides_have_every_answer() {
-    let folder = Folder::empty();
-    let key = folder.edgelag("learn --key").run().exits(0).says_nothing().stdout();
-    assert_eq!(key.matches("Solution of the task").count(), lessons().len());
-    folder.edgelag("learn 9 --slides slides").run().exits(0);
-    assert_eq!(folder.names("slides"), ["09-vanishing-likes.html"]);
-    let page = folder.text("slides/09-vanishing-likes.html");
-    assert!(page.contains("62.5 %") && page.contains("1 / (1 + LD)"), "{page}");
-    assert!(!page.contains("://"), "it loads nothing");
 }
 
 /// Ways that a task excludes, or that only move the problem, do not pass.
@@ -329,41 +244,41 @@ fn tasks_cannot_be_evaded() {
     }
 }
 
-/// The read that a lesson explains is the one that its text describes.
+/// The moments of a lesson are those of `edgelag why`. Lessons 4 and 9 follow fresh reads, and have their own tests.
 #[test]
 fn explained_reads_are_as_described() {
-    let described: [(usize, &[&str]); 6] = [
-        (4, &["The read of key 1 in berlin that started at 8.635924416 s is not stale"]),
-        (7, &["The upper cache in MAD stored", "The edge cache in MRS stored", "key 13", "in IAD"]),
+    // Each `@` stands for the time of the lesson's next moment.
+    let described = [
+        (1, "committed at @|acknowledgement from copy-1|from the replica in copy-2 at @|and copy-2 at @"),
+        (2, "committed at @|from copy-2|version 7 at @, after the answers from copy-3|copy-3 at @"),
+        (3, "returned version 97 at @|wrote version 98|committed at @|began at @|28 versions behind|by 60 s"),
+        (5, "KIX returned version 46 at @|committed at @|OSL began at @|5 versions behind"),
+        (6, "MAA stored version 0 at @|committed at @|MAA began at @|overdue by 59.3 s"),
         (
-            8,
-            &[
-                "User 4 of TXL wrote",
-                "SIN at 94.276 s, key 6:",
-                "overdue by 10 s",
-                "before the write committed",
-            ],
+            7,
+            "committed at @|2.15 s before the write|in MAD stored|MRS stored version 7 at @|MRS began at @|by 114 s",
         ),
-        (9, &["started at 1.794717084 s is not stale: it returned version 3"]),
-        (10, &["The write's purge to YYC was dropped", "key 24", "in YYZ", "overdue by 15.2 min"]),
-        (11, &["from FRA to SIN", "SIN at", "key 79"]),
+        (8, "SIN stored version 2 at @|User 4 of TXL wrote|committed at @|SIN began at @|overdue by 10 s"),
+        (10, "YYC stored version 4 at @|committed at @|purge to YYC was dropped|YYC began at @|by 15.2 min"),
+        (11, "committed at @|dropped messages of the write from FRA to SIN|SIN began at @"),
     ];
     for (number, facts) in described {
         let lesson = &lessons()[number - 1];
         let folder = Folder::empty().file("lesson.toml", lesson.scenario);
         let at = lesson.explained_ns.map_or_else(String::new, |at| format!(" --at {at}ns"));
         let text = words(&folder.edgelag(&format!("why lesson.toml{at}")).run().exits(0).stdout());
-        for fact in facts {
+        // The end of the partition in lesson 11 is a setting.
+        let times = moments(lesson).filter(|time| *time != "150 s");
+        let facts = times.fold(facts.to_owned(), |facts, time| facts.replacen('@', time, 1));
+        for fact in facts.split('|') {
             assert!(text.contains(fact), "lesson {number}: `{fact}` is not in: {text}");
         }
     }
 }
 
-/// Code in a text stays on one line, so that it can be copied.
-#[test]
-fn settings_are_not_broken() {
-    let ran = Folder::empty().edgelag("learn 8").stdin(b"80\n\n").run().exits(0);
-    assert!(ran.stdout().contains("`namespace.notes.cache.edge.purge={ by = \"key\" }`"), "{}", ran.stdout());
+/// The times with which the moments of a lesson begin.
+fn moments(lesson: &Lesson) -> impl Iterator<Item = &str> {
+    lesson.why.split("\n\n").filter_map(|moment| Some(moment.split_once(": ")?.0))
 }
 
 /// Lesson 7 names the longest delay, and lesson 11 the time from the repair of the cable to the end.

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use edgelag_command::failure::CliError;
 use edgelag_command::folder::{Directory, write_named};
 use edgelag_command::output::display_path;
-use edgelag_scenario::lessons;
+use edgelag_scenario::Lesson;
 
 /// The folder of all files that lessons write.
 pub(super) const FOLDER: &str = "learn";
@@ -30,7 +30,7 @@ pub(super) struct Answer {
     /// The prediction, as typed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) prediction: Option<String>,
-    /// Whether all gates passed after the learner's change.
+    /// Whether all gates passed after the learner's change; `None` if the learner has not reached the task.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) solved: Option<bool>,
     /// The settings that the learner typed for the task.
@@ -40,15 +40,9 @@ pub(super) struct Answer {
 
 impl Answer {
     /// Whether the prediction for a lesson is right; `None` without a prediction.
-    pub(super) fn is_right(&self, lesson: usize) -> Option<bool> {
-        let prediction = &lessons()[lesson - 1].prediction;
-        let answer = prediction.read(self.prediction.as_deref()?).ok();
-        Some(answer.is_some_and(|answer| prediction.is_right(answer)))
-    }
-
-    /// Whether the task is solved; `None` if the learner has not reached it.
-    pub(super) fn is_solved(&self) -> Option<bool> {
-        self.solved
+    pub(super) fn is_right(&self, lesson: &Lesson) -> Option<bool> {
+        let answer = lesson.prediction.read(self.prediction.as_deref()?);
+        Some(answer.is_ok_and(|answer| lesson.prediction.is_right(answer)))
     }
 }
 

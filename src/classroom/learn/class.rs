@@ -21,15 +21,12 @@ pub(super) fn compare(folder: &Path) -> Result<(), CliError> {
     let numbers: String = (1..=lessons().len()).map(|number| format!("{number:>4}")).collect();
     let mut text = format!("{:width$}{numbers}\n", "student");
     for (name, answers) in &students {
-        let cell = |(at, lesson): (usize, &Lesson)| {
+        let cell = |lesson: &Lesson| {
             let answer = answers.get(lesson.name);
-            let marks = [answer.is_right(at + 1), answer.is_solved()].map(|is_right| match mark(is_right) {
-                "" => "·",
-                mark => mark,
-            });
+            let marks = [answer.is_right(lesson), answer.solved].map(|it| mark(it).unwrap_or("·"));
             format!("  {}", marks.concat())
         };
-        let cells: String = lessons().iter().enumerate().map(cell).collect();
+        let cells: String = lessons().iter().map(cell).collect();
         let _ = writeln!(text, "{name:width$}{cells}");
     }
     text += "\nFirst mark: prediction; second mark: task; ·: no answer.\n\n";
@@ -73,14 +70,14 @@ fn read(folder: &Path) -> Result<Vec<Student>, CliError> {
 /// The number of right predictions, and the most common wrong one; empty if nobody predicted anything.
 fn summary(number: usize, lesson: &Lesson, students: &[Student]) -> String {
     let answers: Vec<_> = students.iter().map(|(_, answers)| answers.get(lesson.name)).collect();
-    let is_right = answers.iter().filter_map(|answer| answer.is_right(number));
+    let is_right = answers.iter().filter_map(|answer| answer.is_right(lesson));
     let predictions: Vec<bool> = is_right.collect();
     if predictions.is_empty() {
         return String::new();
     }
     let right = predictions.iter().filter(|is_right| **is_right).count();
     let mut wrong: BTreeMap<&str, usize> = BTreeMap::new();
-    for answer in answers.iter().filter(|answer| answer.is_right(number) == Some(false)) {
+    for answer in answers.iter().filter(|answer| answer.is_right(lesson) == Some(false)) {
         *wrong.entry(answer.prediction.as_deref().unwrap_or_default()).or_default() += 1;
     }
     let mut line = format!(

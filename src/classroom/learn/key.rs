@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use super::text::print_paragraphs;
 use edgelag_command::failure::CliError;
 use edgelag_command::output::print;
-use edgelag_scenario::{Lesson, Prediction, lessons};
+use edgelag_scenario::{Prediction, lessons};
 
 /// Prints the right answers, common mistakes and ideas for the discussion.
 pub(super) fn print_key(numbers: RangeInclusive<usize>) -> Result<(), CliError> {
@@ -13,14 +13,13 @@ pub(super) fn print_key(numbers: RangeInclusive<usize>) -> Result<(), CliError> 
         let lesson = &lessons()[number - 1];
         print(&format!("{number}. {} ({} minutes)\n\n", lesson.title, lesson.minutes))?;
         print_paragraphs(&format!("Question: {}", lesson.question))?;
-        print_paragraphs(&format!(
-            "Answer: {}{}",
-            lesson.prediction.right_answer(),
-            accepted(&lesson.prediction)
-        ))?;
+        let right = lesson.prediction.describe(lesson.prediction.right());
+        print_paragraphs(&format!("Answer: {right}{}", accepted(&lesson.prediction)))?;
         print_paragraphs(&format!("Solution of the task: `{}`", lesson.solution.join("` and `")))?;
         print_paragraphs(&format!("Broken guarantee: {}.", lesson.guarantee))?;
-        print(&format!("Common wrong answers:\n{}\n", wrong_answers(lesson)))?;
+        let wrong =
+            lesson.wrong_answers.iter().map(|wrong| format!("- {}: {}\n", wrong.answer, wrong.because));
+        print(&format!("Common wrong answers:\n{}\n", wrong.collect::<String>()))?;
         print_paragraphs(&lesson.teacher)?;
     }
     Ok(())
@@ -28,15 +27,6 @@ pub(super) fn print_key(numbers: RangeInclusive<usize>) -> Result<(), CliError> 
 
 /// The range that counts as right.
 fn accepted(prediction: &Prediction) -> String {
-    match prediction {
-        Prediction::Choice { .. } => String::new(),
-        Prediction::Number { unit, accept: [from, to], .. } => {
-            format!(" (from {from} to {to} {unit} counts as right)").replace(" )", ")").replace("  ", " ")
-        }
-    }
-}
-
-fn wrong_answers(lesson: &Lesson) -> String {
-    let line = |wrong: &edgelag_scenario::WrongAnswer| format!("- {}: {}\n", wrong.answer, wrong.because);
-    lesson.wrong_answers.iter().map(line).collect()
+    let Prediction::Number { accept: [from, to], .. } = prediction else { return String::new() };
+    format!(" (from {from} to {} counts as right)", prediction.describe(*to))
 }

@@ -20,32 +20,18 @@ use edgelag_scenario::{Lesson, lessons};
 
 /// Runs the part of the command that the arguments select.
 pub fn learn(args: &LearnArgs) -> Result<(), CliError> {
-    let chosen = args.lesson.map(find).transpose()?;
-    if let Some(folder) = &args.class {
-        return class::compare(folder);
-    }
-    let all_or_chosen = || match chosen {
-        Some(number) => number..=number,
-        None => 1..=lessons().len(),
-    };
-    if let Some(folder) = &args.slides {
-        return slides::write_all(folder, all_or_chosen());
-    }
-    match chosen {
-        _ if args.key => key::print_key(all_or_chosen()),
-        Some(number) => walk::walk(number),
-        None => list(),
-    }
-}
-
-/// Checks the number of a lesson.
-fn find(number: usize) -> Result<usize, CliError> {
     let count = lessons().len();
-    match (1..=count).contains(&number) {
-        true => Ok(number),
-        false => Err(CliError::user(format!(
-            "there is no lesson {number}\n  = help: lessons have numbers from 1 to {count}"
-        ))),
+    if let Some(number) = args.lesson.filter(|number| !(1..=count).contains(number)) {
+        let help = format!("lessons have numbers from 1 to {count}");
+        return Err(CliError::user(format!("there is no lesson {number}\n  = help: {help}")));
+    }
+    let numbers = args.lesson.map_or(1..=count, |number| number..=number);
+    match (&args.class, &args.slides, args.lesson) {
+        (Some(folder), ..) => class::compare(folder),
+        (_, Some(folder), _) => slides::write_all(folder, numbers),
+        _ if args.key => key::print_key(numbers),
+        (.., Some(number)) => walk::walk(number),
+        (.., None) => list(),
     }
 }
 
@@ -54,32 +40,23 @@ fn list() -> Result<(), CliError> {
     let answers = Answers::read()?;
     let width = lessons().iter().map(|lesson| lesson.title.chars().count()).max().unwrap_or(0);
     let mut text = format!("{:>2}  {:width$}  {:>7}  {:10}  task\n", "", "lesson", "minutes", "prediction");
-    for (at, Lesson { name, title, minutes, .. }) in lessons().iter().enumerate() {
+    for (at, lesson @ Lesson { name, title, minutes, .. }) in lessons().iter().enumerate() {
         let answer = answers.get(name);
-        let [prediction, task] = [answer.is_right(at + 1), answer.is_solved()].map(mark);
+        let [prediction, task] =
+            [answer.is_right(lesson), answer.solved].map(|it| mark(it).unwrap_or_default());
         let line = format!("{:>2}  {title:width$}  {minutes:>7}  {prediction:10}  {task}", at + 1);
         let _ = writeln!(text, "{}", line.trim_end());
     }
-    let first = |solved| lessons().iter().position(|lesson| answers.get(lesson.name).is_solved() == solved);
-    let _ = match (first(None), first(Some(false))) {
-        (Some(next), _) => writeln!(text, "\nStart the next one: edgelag learn {}", next + 1),
-        (None, Some(open)) => {
-            writeln!(
-                text,
-                "\nYou have begun all lessons. Solve the task of this one: edgelag learn {}",
-                open + 1
-            )
-        }
-        (None, None) => writeln!(text, "\nYou have finished all lessons."),
+    let first = |solved| lessons().iter().position(|lesson| answers.get(lesson.name).solved == solved);
+    let next = match (first(None), first(Some(false))) {
+        (Some(next), _) => format!("Start the next one: edgelag learn {}", next + 1),
+        (None, Some(open)) => format!("Solve the open task: edgelag learn {}", open + 1),
+        (None, None) => "You have finished all lessons.".to_owned(),
     };
-    print(&format!("{text}Your answers are kept in {FOLDER}/{FILE}.\n"))
+    print(&format!("{text}\n{next}\nYour answers are kept in {FOLDER}/{FILE}.\n"))
 }
 
-/// A symbol for an answer: right, wrong, or none yet.
-fn mark(is_right: Option<bool>) -> &'static str {
-    match is_right {
-        None => "",
-        Some(true) => "✓",
-        Some(false) => "✗",
-    }
+/// A symbol for a right or wrong answer; `None` without an answer.
+fn mark(is_right: Option<bool>) -> Option<&'static str> {
+    is_right.map(|is_right| if is_right { "✓" } else { "✗" })
 }

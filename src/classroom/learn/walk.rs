@@ -1,20 +1,20 @@
 //! The way through a lesson: story, prediction, result, one explained read, a task, and a summary.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::answers::{Answers, FOLDER, write};
 use super::task;
 use super::text::{ask, figures, formula, print_paragraphs};
 use edgelag_api::{self as api, Options};
-use edgelag_command::args::{Format, OverrideArgs, WhyArgs};
 use edgelag_command::failure::CliError;
 use edgelag_command::output::{display_path, print, print_message, print_results};
-use edgelag_command::why;
-use edgelag_report::{LessonFigure, PAGE, lesson_figures};
+use edgelag_report::{LessonFigure, lesson_figures};
 use edgelag_scenario::{Lesson, Prediction, lessons};
 
 /// The lesson's scenario as it was, for explanations.
 const ORIGINAL: &str = "lesson.toml";
+/// Length of the longer bar of prediction and answer, in characters.
+const BAR: f64 = 30.0;
 
 /// Goes through a lesson. Ends early at the end of the input.
 pub(super) fn walk(number: usize) -> Result<(), CliError> {
@@ -23,19 +23,19 @@ pub(super) fn walk(number: usize) -> Result<(), CliError> {
     let heading = format!("Lesson {number} of {}: {}", lessons().len(), lesson.title);
     print(&format!("{heading}\n{}\n\n", "─".repeat(heading.chars().count())))?;
     print_paragraphs(&lesson.story)?;
-    let finished = predict(lesson, &mut answers)?
-        && explain(lesson)?
-        && task::solve(lesson, &folder(lesson), &mut answers)?
-        && summarise(number, lesson)?;
-    if !finished {
+    let folder = Path::new(FOLDER).join(lesson.name);
+    if !(predict(lesson, &mut answers)?
+        && explain(lesson, &folder)?
+        && task::solve(lesson, &folder, &mut answers)?)
+    {
         print_message(&format!("stopped; to start this lesson again: edgelag learn {number}"));
+        return Ok(());
     }
-    Ok(())
-}
-
-/// The folder with the learner's files of a lesson.
-fn folder(lesson: &Lesson) -> PathBuf {
-    Path::new(FOLDER).join(lesson.name)
+    print_paragraphs(&format!("{}\nBroken guarantee: {}.", lesson.summary, lesson.guarantee))?;
+    print(&match number < lessons().len() {
+        true => format!("Next: edgelag learn {}\n", number + 1),
+        false => "This was the last lesson. To describe your own system: edgelag new my.toml\n".to_owned(),
+    })
 }
 
 /// Asks for the prediction, runs the scenario and compares. Returns whether to continue, as all steps do.
@@ -57,7 +57,7 @@ fn predict(lesson: &Lesson, answers: &mut Answers) -> Result<bool, CliError> {
             Err(problem) => print(&format!("Please {problem}.\n"))?,
         }
     };
-    answers.update(lesson.name, |known| known.prediction = Some(text.clone()))?;
+    answers.update(lesson.name, |known| known.prediction = Some(text))?;
     let results = run(lesson, Options::new())?;
     if let (Some(key), Prediction::Number { unit, .. }) = (&lesson.predicted_setting, &lesson.prediction) {
         let own = run(lesson, Options::new().set(format!("{key}={answer}{unit}")));
@@ -65,73 +65,41 @@ fn predict(lesson: &Lesson, answers: &mut Answers) -> Result<bool, CliError> {
         print_results(&format!("With your answer, {answer} {unit}:\n{own}As in the story:\n"))?;
     }
     print_results(&figures(&results))?;
-    print_paragraphs(&format!("You predicted {text}. {}", verdict(lesson, answer)))?;
+    print_results(&comparison(&lesson.prediction, answer))?;
+    print_paragraphs(match lesson.prediction.is_right(answer) {
+        true if answer == lesson.prediction.right() => "That is right.",
+        true => "That is close enough.",
+        false => lesson.misunderstanding(answer).unwrap_or("That is not right."),
+    })?;
     print_paragraphs(&lesson.finding)?;
     print_results(&formula(&results))?;
     Ok(true)
 }
 
-/// Compares a prediction with the answer.
-fn verdict(lesson: &Lesson, answer: f64) -> String {
-    let right = lesson.prediction.right_answer();
-    match lesson.misunderstanding(answer) {
-        _ if lesson.prediction.is_exact(answer) => "That is right.".to_owned(),
-        _ if lesson.prediction.is_right(answer) => format!("That is close enough. The answer: {right}"),
-        Some(because) => format!("The answer: {right}\n\n{because}"),
-        None => format!("The answer: {right}"),
-    }
+/// The learner's answer above the right one; numbers also as bars.
+fn comparison(prediction: &Prediction, answer: f64) -> String {
+    let line = |name: &str, value: f64| {
+        let bar = "█".repeat((BAR * (value / answer.max(prediction.right()))).ceil() as usize) + " ";
+        let is_number = matches!(prediction, Prediction::Number { .. });
+        format!("{name:14} {}{}\n", if is_number { &bar } else { "" }, prediction.describe(value))
+    };
+    line("You predicted:", answer) + &line("The answer:", prediction.right()) + "\n"
 }
 
 /// Runs the scenario of a lesson.
-pub(super) fn run(lesson: &Lesson, options: Options) -> Result<Vec<LessonFigure>, CliError> {
+fn run(lesson: &Lesson, options: Options) -> Result<Vec<LessonFigure>, CliError> {
     let results = api::run(lesson.scenario, &options.name(lesson.name)).map_err(CliError::user)?;
     Ok(lesson_figures(lesson, results.summary(), results.theory()))
 }
 
-/// Explains one read with `edgelag why`.
-fn explain(lesson: &Lesson) -> Result<bool, CliError> {
-    print_paragraphs(&lesson.why)?;
-    if ask("Press Enter for the explanation.")?.is_none() {
+/// Shows the three moments of one read, and the command for all its events.
+fn explain(lesson: &Lesson, folder: &Path) -> Result<bool, CliError> {
+    if ask("Press Enter to look inside one simulation, which starts at 0 s.")?.is_none() {
         return Ok(false);
     }
-    let folder = folder(lesson);
-    write(&folder, ORIGINAL, lesson.scenario.as_bytes())?;
-    why::why(&WhyArgs {
-        source: folder.join(ORIGINAL),
-        edits: OverrideArgs { set: Vec::new(), skip_bad_rows: false, seed: None, trials: None },
-        case: None,
-        trial: 0,
-        namespace: None,
-        location: None,
-        key: None,
-        at: lesson.explained_ns.map(|nanos| format!("{nanos}ns")),
-        each_cause: false,
-        count: None,
-        all_changes: false,
-        out: Some(folder.join("why")),
-        force: true,
-        format: Format::Human,
-        no_progress: false,
-        quiet: false,
-    })?;
-    print("\n")?;
-    let page = folder.join("why").join(PAGE);
-    if page.exists() {
-        print_paragraphs(&format!(
-            "{} shows this read as a drawing, with a glossary. Open it in a browser.",
-            display_path(&page)
-        ))?;
-    }
-    Ok(true)
-}
-
-fn summarise(number: usize, lesson: &Lesson) -> Result<bool, CliError> {
-    print_paragraphs(&lesson.summary)?;
-    print_paragraphs(&format!("Broken guarantee: {}.", lesson.guarantee))?;
-    let next = match number < lessons().len() {
-        true => format!("Next: edgelag learn {}\n", number + 1),
-        false => "This was the last lesson. To describe your own system: edgelag new my.toml\n".to_owned(),
-    };
-    print(&next)?;
+    write(folder, ORIGINAL, lesson.scenario.as_bytes())?;
+    print_paragraphs(&lesson.why)?;
+    let at = lesson.explained_ns.map_or_else(String::new, |nanos| format!(" --at {nanos}ns"));
+    print(&format!("For the details:\nedgelag why {}{at}\n\n", display_path(&folder.join(ORIGINAL))))?;
     Ok(true)
 }

@@ -256,7 +256,7 @@ class Lessons {
   summary(lesson) {
     const next = this.entries[this.entries.indexOf(this.entry) + 1];
     return [
-      h("h2", {}, this.isSolved && this.passes ? "All gates pass ✓" : "Summary"),
+      h("h2", {}, this.isSolved && this.passes ? "Task solved ✓" : "Summary"),
       ...paragraphs(lesson.summary),
       h("p", {}, "Broken guarantee: ", h("b", {}, lesson.guarantee)),
       next &&

@@ -3,14 +3,19 @@
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use super::LessonFigure;
-use crate::page::{csp_hash, head, with_code};
+use crate::page::{csp_hash, head, svg_element, with_code};
 use edgelag_scenario::{Lesson, Prediction};
 
 const STYLE: &str = include_str!("slides.css");
 const SCRIPT: &str = include_str!("slides.js");
 
-/// The page of a lesson. `figures` are its results.
-pub fn lesson_slides(number: usize, lesson: &Lesson, figures: &[LessonFigure]) -> Vec<u8> {
+/// The page of a lesson. `figures` are its results; `pictures` are its chart and the diagram of its read, in SVG.
+pub fn lesson_slides(
+    number: usize,
+    lesson: &Lesson,
+    figures: &[LessonFigure],
+    pictures: [Option<&str>; 2],
+) -> Vec<u8> {
     let policy = format!(
         "default-src 'none'; script-src {}; style-src {}; img-src data:; base-uri 'none'; form-action 'none'",
         csp_hash(SCRIPT),
@@ -21,7 +26,7 @@ pub fn lesson_slides(number: usize, lesson: &Lesson, figures: &[LessonFigure]) -
         html lang="en" {
             (head(&format!("{} · edgelag", lesson.title), &policy, STYLE))
             body {
-                main { (slides(number, lesson, figures)) }
+                main { (slides(number, lesson, figures, pictures)) }
                 nav aria-label="Slides" {
                     button #back type="button" aria-label="Previous slide" { "←" }
                     span #position role="status" {}
@@ -34,7 +39,8 @@ pub fn lesson_slides(number: usize, lesson: &Lesson, figures: &[LessonFigure]) -
     page.into_string().into_bytes()
 }
 
-fn slides(number: usize, lesson: &Lesson, figures: &[LessonFigure]) -> Markup {
+fn slides(number: usize, lesson: &Lesson, figures: &[LessonFigure], pictures: [Option<&str>; 2]) -> Markup {
+    let [chart, diagram] = pictures.map(|svg| svg.and_then(svg_element));
     html! {
         section .title {
             p { "Lesson " (number) }
@@ -53,11 +59,16 @@ fn slides(number: usize, lesson: &Lesson, figures: &[LessonFigure]) -> Markup {
             }
         }
         section .result {
-            h2 { "The answer: " (lesson.prediction.right_answer()) }
+            h2 { "The answer: " (lesson.prediction.describe(lesson.prediction.right())) }
             dl { @for figure in figures { (result(figure)) } }
             aside hidden { (paragraphs(&lesson.teacher)) }
         }
-        section { (paragraphs(&lesson.finding)) }
+        @for (title, text, picture) in [("Why?", &lesson.finding, chart), ("Inside one simulation", &lesson.why, diagram)] {
+            section .pictured[picture.is_some()] {
+                div { h2 { (title) } (paragraphs(text)) }
+                (picture.unwrap_or_default())
+            }
+        }
         section {
             h2 { "Your turn" }
             (paragraphs(&lesson.change))

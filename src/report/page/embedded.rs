@@ -19,7 +19,7 @@ pub fn embedded(name: &str, bytes: &[u8]) -> Markup {
 
 /// An SVG picture as an element of the page, where the pointer shows its values. `None` if it has other elements or attributes than those
 /// that edgelag draws: results folders may come from somebody else.
-pub(super) fn svg_element(svg: &str) -> Option<Markup> {
+pub(crate) fn svg_element(svg: &str) -> Option<Markup> {
     const ELEMENTS: [&str; 8] = ["svg", "desc", "rect", "polyline", "polygon", "circle", "text", "title"];
     let is_known = |tag: &str| {
         let name = tag.trim_start_matches('/').split([' ', '>']).next();

@@ -16,6 +16,7 @@ use super::format::seconds;
 use super::grid::{Cell, Grid};
 use super::parts::Part;
 pub use assets::{COMMON_SCRIPTS, GLOBE_SCRIPT, THEME};
+pub(crate) use embedded::svg_element;
 pub use embedded::{csp_hash, embedded};
 pub use head::head;
 pub use world::{WORLD_STYLE, world_script};
@@ -161,7 +162,7 @@ fn content(part: &Part, pictures: &BTreeMap<String, String>) -> Markup {
         @if let Some(grid) = &part.table { (table(grid)) }
         @if let Some(name) = &part.picture {
             div .scroll .picture tabindex="0" role="region" aria-label=(part.title) data-file=(name) {
-                @if let Some(svg) = pictures.get(name).and_then(|svg| embedded::svg_element(svg)) { (svg) }
+                @if let Some(svg) = pictures.get(name).and_then(|svg| svg_element(svg)) { (svg) }
                 @else { p { (name) " was not drawn by edgelag." } }
             }
         }
