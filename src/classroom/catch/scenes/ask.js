@@ -3,7 +3,7 @@
 function playChange() {
   for (const city of CACHES) showPicture(city, null);
   showPicture(PARIS, "cat");
-  say("This is you, in Paris.", player.friend ? "Your friend drew a curve. First, look." : "");
+  say("This is your picture, in Paris.", player.friend ? "Your friend drew a curve. First, look." : "");
   map.onCity = (city) => city === PARIS && go("ask");
   offer(nextButton("Change it", "ask"));
 }
@@ -11,7 +11,7 @@ function playChange() {
 function playAsk() {
   for (const city of CACHES) showPicture(city, null);
   showPicture(PARIS, "dog");
-  say("Now you are a dog.", "What does Tokyo see?");
+  say("Now you are a dog.", "What does Tokyo see? Tap it.");
   markCities("call", [TOKYO]);
   markCities("named", [TOKYO]);
   lead(map.cities[TOKYO]);

@@ -11,7 +11,7 @@ const BEFORE = -0.001;
 
 function playCable(scene) {
   showWorld(BEFORE);
-  say("Swipe across a cable.");
+  say("Swipe across a cable.", "You are a cat again.");
   let isCut = false;
   const cutCable = (cable) => {
     isCut = true;
@@ -89,7 +89,7 @@ async function runOut(cable) {
   const { city, time } = firstStranded(cable);
   await glide(0, time, 3.2, (at) => showWorld(at, { cable, policy: "answer", until: Infinity }));
   markCities("named", [city]);
-  say(`${cityName(city)} cannot reach Paris.`, "Answer with the old cat, or refuse?");
+  say(`${cityName(city)} cannot reach Paris.`, "Its copy has run out. Answer with it, or refuse?");
   offerChoice(cable, time);
 }
 
@@ -114,7 +114,7 @@ function offerChoice(cable, start) {
       showAnger(policy, strandedReads(outage, time));
     });
     if (tried.size < 2) return;
-    say("Old, or silent. There is no third way.", "Engineers call this CAP.");
+    say("Old, or silent. There is no third way.", "Engineers call this the CAP theorem.");
     if (!byId("next")) byId("acts").append(nextButton("Mend it", "mend"));
   };
   const choices = [

@@ -24,7 +24,7 @@ function playDraw(scene) {
   const accept = (complete) => {
     player.drawing = drawing = complete;
     for (const [index, knot] of knots.entries()) knot.value = 100 * drawing[index * KNOT_DISTANCE];
-    if (!byId("next")) offer(nextButton("Ask everyone", "rain"), quietButton("Send", sendDrawing, { id: "send" }));
+    if (!byId("next")) offer(nextButton("Ask everyone", "rain"), quietButton("Share", sendDrawing, { id: "send" }));
     paint();
   };
   for (const knot of knots) {

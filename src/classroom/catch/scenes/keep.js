@@ -26,7 +26,7 @@ function playKeep(scene) {
   scene.listen(window, "simulated", ask);
   ttlSlider((ttl) => {
     const price =
-      ttl === 0 ? "Everybody waits for Paris." : `1 in ${Math.round(1 / shareWaiting(ttl))} waits for Paris.`;
+      ttl === 0 ? "Everybody waits for Paris." : `1 reader in ${Math.round(1 / shareWaiting(ttl))} waits for Paris.`;
     say(
       ttl === 0 ? "Cities remember nothing." : `Cities remember for ${counted(ttl, "second")}.`,
       glyph("wait"),

@@ -52,8 +52,8 @@ function showPoints() {
   const { drawing, friend } = player;
   if (!drawing) say("A straight line!");
   else if (friend) say(`You ${pointsOf(drawing)}, your friend ${pointsOf(friend)}.`, "The truth is a straight line!");
-  else say(counted(pointsOf(drawing), "point"), "The truth is a straight line!");
-  offer(nextButton("Bend it", "keep"), drawing && quietButton("Send", sendDrawing, { id: "send" }));
+  else say(`${pointsOf(drawing)} of 100 points`, "The truth is a straight line!");
+  offer(nextButton("Make it faster", "keep"), drawing && quietButton("Share", sendDrawing, { id: "send" }));
 }
 
 /** Writes a name where a drawing is farthest from the true line between two times, on the side away from that. */

@@ -7,7 +7,8 @@ function playWhy() {
   let now = LATER;
   const moveTo = (time, duration) => glide(now, time, duration, (at) => showWorld((now = at)));
   showWorld(now);
-  say(`${LATER} seconds later.`, "Tap any cat.");
+  // The trial has only this time to live.
+  say(`${LATER} seconds later.`, player.ttl === MINUTE ? "Tap any cat." : "Cities remember for a minute again. Tap any cat.");
   lead(map.cities[TOKYO]);
   map.onCity = (city) => {
     if (city !== PARIS && answerAt(city, LATER).picture === "cat") return explainCat(city, moveTo);
@@ -21,9 +22,9 @@ async function explainCat(city, moveTo) {
   const answer = answerAt(city, LATER);
   const { storedAt } = answer.copy;
   const moments = [
-    [storedAt, `−${Math.round(-storedAt)} s`, `${name} asks Paris. It keeps the cat.`],
+    [storedAt, `−${Math.round(-storedAt)} s`, `${name} asks Paris, and remembers the cat.`],
     [0, "0 s", `You change. ${name} gets no message.`],
-    [LATER, `+${LATER} s`, `${name} answers from memory, ${Math.round(secondsLeft(answer, LATER))}\u00a0s more.`],
+    [LATER, `+${LATER} s`, `${name} still remembers it, for ${Math.round(secondsLeft(answer, LATER))}\u00a0s more.`],
   ].map(([time, when, what]) => {
     const onclick = () => {
       stopMotion();
@@ -55,7 +56,7 @@ async function explainCat(city, moveTo) {
 
   markCities("dim", []);
   for (const moment of moments) moment.disabled = false;
-  say(`Why ${name}?`, "Every copy has another age. So the line is straight.");
+  say(`Why ${name}?`, "Every copy has another age. Its ring shows the time left.");
   offer(nextButton("Cut a cable", "cable"));
   lead(byId("next"));
 }

@@ -104,7 +104,7 @@ fn play_with(input: &'static str, screen: Screen) {
     // The true line begins at 1/61 instead of 0, and the sliders have steps of 5 %.
     let points = page.value("parseInt(byId('say').textContent)");
     assert!(points.as_u64().is_some_and(|points| points >= 95), "{points}");
-    player.step("next", "1 in 61 waits");
+    player.step("next", "1 reader in 61 waits");
     player.forget_everything();
     page.says("Everybody waits");
     player.step("next", "Tap any cat.");
