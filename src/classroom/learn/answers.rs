@@ -76,6 +76,8 @@ impl Answers {
 
     /// Changes the answers to a lesson and saves all.
     pub(super) fn update(&mut self, lesson: &str, change: impl FnOnce(&mut Answer)) -> Result<(), CliError> {
+        // Another lesson may be open in another terminal.
+        *self = Answers::read()?;
         change(self.lesson.entry(lesson.to_owned()).or_default());
         let text = toml::to_string(self).expect("answers are valid TOML");
         write(Path::new(FOLDER), FILE, text.as_bytes())

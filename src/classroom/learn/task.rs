@@ -31,7 +31,7 @@ pub(super) fn solve(lesson: &Lesson, folder: &Path, answers: &mut Answers) -> Re
     let named = named_keys(&lesson.change);
     let short: Vec<String> = named.iter().map(|key| format!("`{}=`", short(key))).collect();
     print_paragraphs(&format!(
-        "Type {} and the new value{}. Or change {} in an editor, and press Enter. You can also type `hint`, \
+        "Type {} and the new value{}. A time needs a unit: `30s`. Or change {} in an editor, and press Enter. You can also type `hint`, \
          `solution` or `skip`. A gate is a condition of the task; all must pass.",
         short.join(" or "),
         if named.len() > 1 { "; each stays until you replace it" } else { "" },

@@ -31,7 +31,7 @@ pub(super) fn walk(number: usize) -> Result<(), CliError> {
         print_message(&format!("stopped; to start this lesson again: edgelag learn {number}"));
         return Ok(());
     }
-    print_paragraphs(&format!("{}\nBroken guarantee: {}.", lesson.summary, lesson.guarantee))?;
+    print_paragraphs(&format!("{}\nThe story broke this guarantee: {}.", lesson.summary, lesson.guarantee))?;
     print(&match number < lessons().len() {
         true => format!("Next: edgelag learn {}\n", number + 1),
         false => "This was the last lesson. To describe your own system: edgelag new my.toml\n".to_owned(),
@@ -66,10 +66,10 @@ fn predict(lesson: &Lesson, answers: &mut Answers) -> Result<bool, CliError> {
     }
     print_results(&figures(&results))?;
     print_results(&comparison(&lesson.prediction, answer))?;
-    print_paragraphs(match lesson.prediction.is_right(answer) {
-        true if answer == lesson.prediction.right() => "That is right.",
-        true => "That is close enough.",
-        false => lesson.misunderstanding(answer).unwrap_or("That is not right."),
+    print_paragraphs(&match lesson.prediction.is_right(answer) {
+        true if answer == lesson.prediction.right() => "That is right.".to_owned(),
+        true => "That is close enough.".to_owned(),
+        false => format!("That is not right. {}", lesson.misunderstanding(answer).unwrap_or_default()),
     })?;
     print_paragraphs(&lesson.finding)?;
     print_results(&formula(&results))?;
@@ -94,12 +94,13 @@ fn run(lesson: &Lesson, options: Options) -> Result<Vec<LessonFigure>, CliError>
 
 /// Shows the three moments of one read, and the command for all its events.
 fn explain(lesson: &Lesson, folder: &Path) -> Result<bool, CliError> {
-    if ask("Press Enter to look inside one simulation, which starts at 0 s.")?.is_none() {
+    if ask("Press Enter to see a bad case in one simulation, which starts at 0 s.")?.is_none() {
         return Ok(false);
     }
     write(folder, ORIGINAL, lesson.scenario.as_bytes())?;
     print_paragraphs(&lesson.why)?;
     let at = lesson.explained_ns.map_or_else(String::new, |nanos| format!(" --at {nanos}ns"));
-    print(&format!("For the details:\nedgelag why {}{at}\n\n", display_path(&folder.join(ORIGINAL))))?;
+    let [scenario, out] = [ORIGINAL, "why"].map(|name| display_path(&folder.join(name)));
+    print(&format!("For the details:\nedgelag why {scenario}{at} -o {out}\n\n"))?;
     Ok(true)
 }

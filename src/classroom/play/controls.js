@@ -108,7 +108,7 @@ function fillScenarios(select, { lessons, examples, systems }, onChoose) {
   const option = ({ name, title }) => h("option", { value: name }, `${cut(title || name, 90)}${mark(name)}`);
   select.replaceChildren(
     h("option", { value: "", disabled: true }, "Your scenario"),
-    h("optgroup", { label: "Lessons" }, ...lessons.map(option)),
+    h("optgroup", { label: "Lessons" }, ...lessons.map((it, at) => option({ ...it, title: `${at + 1}. ${it.title}` }))),
     h("optgroup", { label: "Examples" }, ...examples.map(option)),
     h("optgroup", { label: "Systems" }, ...systems.map(option)),
   );

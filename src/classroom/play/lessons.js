@@ -179,13 +179,15 @@ class Lessons {
       part(
         "result",
         this.verdict(lesson),
+        this.misunderstanding(lesson),
         this.first?.files ? [this.comparison(lesson), ...this.figures(lesson)] : "The simulation is running.",
       ),
-      this.first && part("finding", this.misunderstanding(lesson), paragraphs(lesson.finding)),
+      this.first && part("finding", paragraphs(lesson.finding), this.formula(lesson)),
       part(
         "task",
         h("h2", {}, "Your turn"),
         paragraphs(lesson.change),
+        h("p", { class: "fine" }, "Use the sliders below."),
         h("details", {}, h("summary", {}, "Hint"), paragraphs(lesson.hint)),
       ),
     ].filter(Boolean);
@@ -200,7 +202,7 @@ class Lessons {
   verdict({ prediction: { number, choice } }) {
     if (this.prediction === null) return null;
     const said = number ? `${this.prediction} ${number.unit}`.trim() : choice.options[this.prediction - 1];
-    return h("p", { class: choice ? "said choice" : "said" }, "You predicted: ", h("b", {}, said), this.isRight ? " ✓" : "");
+    return h("p", { class: choice ? "said choice" : "said" }, "You predicted: ", h("b", {}, said), this.isRight ? " ✓" : " ✗");
   }
 
   /** The prediction and the answer as two bars. */
@@ -238,7 +240,6 @@ class Lessons {
         known && h("span", { class: "theory" }, `Formula: ${theoryOf(known)}`),
       );
     };
-    const formula = figure.map((wanted) => theory(this.first, wanted)).find(Boolean);
     const heading = (text) => h("p", { class: "setting" }, text);
     const { own } = this;
     const missing = own ? "the scenario does not allow it." : "the simulation is running.";
@@ -249,8 +250,15 @@ class Lessons {
       own?.files && h("ul", { class: "found own" }, figure.map(item(own))),
       isChanged && heading("With the settings of the story:"),
       h("ul", { class: "found" }, figure.map(item(this.first))),
-      formula && h("p", { class: "fine formula" }, `Formula: ${formula.formula}; ${formula.symbols}.`),
     ];
+  }
+
+  /** The formula follows the explanation in words, and opens on request. */
+  formula({ figure }) {
+    const table = this.first.files?.[THEORY];
+    const known = table && figure.map((wanted) => rowOf(table, wanted)).find(Boolean);
+    const text = known && h("p", { class: "fine formula" }, `${known.formula}; ${known.symbols}.`);
+    return known && h("details", {}, h("summary", {}, "The formula"), text);
   }
 
   summary(lesson) {
@@ -258,7 +266,7 @@ class Lessons {
     return [
       h("h2", {}, this.isSolved && this.passes ? "Task solved ✓" : "Summary"),
       ...paragraphs(lesson.summary),
-      h("p", {}, "Broken guarantee: ", h("b", {}, lesson.guarantee)),
+      h("p", {}, "The story broke this guarantee: ", h("b", {}, lesson.guarantee)),
       next &&
         h("button", { type: "button", id: "next", onclick: () => this.onNext(next.name) }, `Next: ${next.title}`),
     ].filter(Boolean);

@@ -80,7 +80,7 @@ fn slides(number: usize, lesson: &Lesson, figures: &[LessonFigure], pictures: [O
         }
         section {
             (paragraphs(&lesson.summary))
-            p .guarantee { "Broken guarantee: " b { (lesson.guarantee) } }
+            p .guarantee { "The story broke this guarantee: " b { (lesson.guarantee) } }
         }
     }
 }

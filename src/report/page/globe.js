@@ -1,4 +1,4 @@
-// Map projection, map regions and great circles.
+// Map projection and great circles.
 
 /**
  * Equal Earth: B. Šavrič, T. Patterson and B. Jenny, The Equal Earth map projection, International Journal of
@@ -36,15 +36,6 @@ function landRings() {
     return points;
   });
 }
-
-/** Map regions: west, south, east and north in degrees. */
-const VIEWS = {
-  World: [-168, -55, 178, 75],
-  Americas: [-130, -56, -32, 60],
-  Europe: [-14, 34, 44, 64],
-  "Africa and Middle East": [-22, -36, 66, 42],
-  "Asia and Pacific": [62, -48, 180, 56],
-};
 
 /** Points of the great circle between two locations, split where it crosses the edge of the map. */
 function greatCircle(a, b) {

@@ -3,10 +3,23 @@
 /** The distance between rows of locations without coordinates. */
 const ROW_PITCH = 46;
 
+/** West, south, east and north in degrees. The region has a margin, and shows at least a part of a continent. */
+function regionAround(places) {
+  const range = (axis, least, most) => {
+    const values = places.filter((place) => place.lat !== null).map((place) => place[axis]);
+    if (values.length === 0) return [-most, most];
+    const [low, high] = [Math.min(...values), Math.max(...values)];
+    const margin = Math.max((least - (high - low)) / 2, 0.2 * (high - low));
+    return [Math.max(low - margin, -most), Math.min(high + margin, most)];
+  };
+  const [[west, east], [south, north]] = [range("lon", 50, 180), range("lat", 24, 80)];
+  return [west, south, east, north];
+}
+
 class WorldMap {
   /** Calls `choose(name)` on a click or Enter, and `look(name or null)` when the pointer or focus moves. */
   constructor(host, places, { label, choose, look }) {
-    Object.assign(this, { host, places, choose, look, view: "World" });
+    Object.assign(this, { host, places, choose, look });
     this.svg = s("svg", { class: "map", role: "group", "aria-label": label });
     this.cursor = places[0]?.name ?? null;
     host.append(this.svg);
@@ -21,7 +34,7 @@ class WorldMap {
 
   /** The function from degrees to screen coordinates. */
   projection() {
-    const [west, south, east, north] = VIEWS[this.view];
+    const [west, south, east, north] = regionAround(this.places);
     const edge = [];
     for (let i = 0; i <= 20; i += 1) {
       const [lon, lat] = [west + ((east - west) * i) / 20, south + ((north - south) * i) / 20];
@@ -31,7 +44,8 @@ class WorldMap {
     const ys = edge.map(([, y]) => y);
     const [left, right, bottom, top] = [Math.min(...xs), Math.max(...xs), Math.min(...ys), Math.max(...ys)];
     const ratio = Math.min(Math.max((top - bottom) / (right - left), 0.42), 0.62);
-    this.ground = Math.round(this.width * ratio);
+    // The playback below the map stays in sight.
+    this.ground = Math.round(Math.min(this.width * ratio, Math.max(0.42 * innerHeight, 300)));
     const scale = Math.min(this.width / (right - left), this.ground / (top - bottom));
     const [dx, dy] = [(this.width - scale * (right - left)) / 2, (this.ground - scale * (top - bottom)) / 2];
     return (lon, lat) => {
@@ -63,7 +77,7 @@ class WorldMap {
   onCircle() {
     const radius = Math.min(this.width, this.height) / 2 - 40;
     this.nowhere.forEach((place, at) => {
-      const turn = (at / this.nowhere.length) * 2 * Math.PI - Math.PI / 2;
+      const turn = (at / this.nowhere.length) * 2 * Math.PI - Math.PI;
       place.x = this.width / 2 + radius * 1.6 * Math.cos(turn);
       place.y = this.height / 2 + radius * Math.sin(turn);
     });

@@ -19,17 +19,20 @@ fn a_student_walks_through_a_lesson() {
         &format!("You predicted: {} 33 % The answer: {} 66 %", "█".repeat(15), "█".repeat(30)),
         "20 of 60 seconds",
         "819.686 s: A vote changes it.",
-        "edgelag why learn/05-what-a-ttl-costs/lesson.toml",
+        "edgelag why learn/05-what-a-ttl-costs/lesson.toml -o learn/05-what-a-ttl-costs/why",
         "Type `ttl=` and the new value.",
         "fail stale_rate",
         "The TTL must be much shorter",
         "unknown key `tl`",
         "All gates pass",
-        "Broken guarantee: linearizability",
+        "The story broke this guarantee: linearizability",
     ] {
         assert!(words.contains(expected), "`{expected}` is not in: {words}");
     }
-    folder.edgelag("why learn/05-what-a-ttl-costs/lesson.toml").run().exits(0);
+    folder
+        .edgelag("why learn/05-what-a-ttl-costs/lesson.toml -o learn/05-what-a-ttl-costs/why")
+        .run()
+        .exits(0);
     let list = folder.edgelag("learn").run().exits(0).says_nothing().stdout();
     let line = list.lines().find(|line| line.contains("What a TTL costs")).expect("it is listed");
     assert_eq!(line.split_whitespace().rev().take(2).collect::<Vec<_>>(), ["✓", "✗"]);

@@ -16,15 +16,6 @@ const MOST_LARGE_PLACES = 40;
 /** The text size at which a version fits into a shape. */
 const fittedSize = (version, radius) => (radius * Math.min(1, 2.4 / version.length)).toFixed(1);
 
-/** The smallest region of the map that contains all places. */
-function fittingView(places) {
-  const contains = ([west, south, east, north]) =>
-    places.every(({ lat, lon }) => lat === null || (lon > west && lon < east && lat > south && lat < north));
-  const area = ([west, south, east, north]) => (east - west) * (north - south);
-  const fitting = Object.entries(VIEWS).filter(([, view]) => contains(view));
-  return fitting.sort(([, a], [, b]) => area(a) - area(b))[0]?.[0] ?? "World";
-}
-
 class LiveMap extends WorldMap {
   constructor(host, replay, actions) {
     super(host, replay.places, {
@@ -32,7 +23,6 @@ class LiveMap extends WorldMap {
       ...actions,
     });
     this.replay = replay;
-    this.view = fittingView(replay.places);
     this.draw();
   }
 
