@@ -56,14 +56,9 @@ impl Browser {
         };
         let profile =
             std::env::temp_dir().join(format!("edgelag-browser-{}-{}", std::process::id(), count()));
-        let mut driver = Command::new(chromedriver)
-            .args(["--port=0", "--log-level=SEVERE"])
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()
-            .expect("ChromeDriver can be started");
-        let port = port(&mut driver);
+        // It chooses a free port for one version of IP, and ends if that is taken in the other.
+        let (driver, port) =
+            (0..5).find_map(|_| start_driver(&chromedriver)).expect("ChromeDriver says its port");
         let mut args: Vec<String> = CHROMIUM.iter().map(|&arg| arg.to_owned()).collect();
         args.push(format!("--user-data-dir={}", profile.display()));
         // Allows multiple downloads without a prompt.
@@ -241,11 +236,21 @@ fn in_path(name: &str) -> Option<PathBuf> {
     std::env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.is_file())
 }
 
-/// The driver prints its port.
-fn port(driver: &mut Child) -> u16 {
+/// The driver and the port that it prints; `None` if it ends before.
+fn start_driver(program: &Path) -> Option<(Child, u16)> {
+    let mut command = Command::new(program);
+    command
+        .args(["--port=0", "--log-level=SEVERE"])
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null());
+    let mut driver = command.spawn().expect("ChromeDriver can be started");
     let said = BufReader::new(driver.stdout.take().expect("it is piped"));
     let mut lines = said.lines().map_while(Result::ok);
     let port =
         lines.find_map(|line| line.split_once("successfully on port ")?.1.trim_end_matches('.').parse().ok());
-    port.expect("ChromeDriver says its port")
+    if port.is_none() {
+        let _ = driver.wait();
+    }
+    Some((driver, port?))
 }
