@@ -6,10 +6,10 @@
 use crate::spec::run::StartSpec;
 use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::client_keys::KeyMix;
-use edgelag_core::case::{Case, LimitedCaches, Namespace, Population};
+use edgelag_core::case::{Case, Namespace, Population, Stream};
 use edgelag_core::model::cache::{Capacity, EvictionSpec, PurgeSpec, TierSpec};
 use edgelag_core::model::faults::Schedule;
-use edgelag_core::model::workload::OpKind;
+use edgelag_core::model::workload::{ArrivalProcess, OpKind};
 
 /// Time after which the lag of replicas has usually reached its long-run distribution.
 const LAG_SETTLING_TIME: Span = Span::from_nanos(1_000_000_000);
@@ -72,17 +72,23 @@ fn time_to_steady_state(case: &Case, at: NamespaceIx) -> Span {
     let lists = case.clients(at).any(|clients| clients.list_keys());
     let kept = longest_kept(namespace).max(if lists { namespace.list_ttl } else { Span::ZERO });
     let turnover = cache_turnover_time(case, at);
-    // An LRU cache holds the keys that were read last, whatever it held before. Other policies remember for longer.
-    let is_lru = |caches: LimitedCaches| {
-        matches!(caches.capacity, Capacity { eviction: EvictionSpec::Lru, admission: None, .. })
-    };
-    let mut limited =
-        (0..case.locations.len()).filter_map(|at| case.limited_edge(LocationIx::from_position(at)));
-    match turnover < kept && needs_only_hits(case, at) && limited.all(is_lru) {
+    match turnover < kept && forgets_within_turnover(case, at) {
         true => turnover + lag,
         // Expired entries occupy space, but answer no reads.
         false => kept.max(turnover.min(kept + kept)) + lag,
     }
+}
+
+/// Whether the start has no effect after [`cache_turnover_time`], whatever the TTL. An LRU cache holds the keys that were
+/// read last; other policies remember for longer. And the time is only right for one namespace with plain traffic.
+fn forgets_within_turnover(case: &Case, at: NamespaceIx) -> bool {
+    let is_lru = |it: Capacity| it.eviction == EvictionSpec::Lru && it.admission.is_none();
+    let is_steady = |it: &Stream| matches!(it.process, ArrivalProcess::Steady(_)) && it.key().is_none();
+    let is_plain = |it: &Population| it.own_keys(OpKind::Read).is_none() && it.streams.iter().all(is_steady);
+    let mut edges = (0..case.locations.len()).map(|at| case.limited_edge(LocationIx::from_position(at)));
+    (case.namespaces.len() == 1 && case.session_clients().next().is_none() && needs_only_hits(case, at))
+        && case.clients(at).all(is_plain)
+        && edges.all(|edge| edge.is_none_or(|edge| is_lru(edge.capacity)))
 }
 
 /// Caches the last result of a function: most locations have the same value.

@@ -176,3 +176,31 @@ fn the_recommended_horizon_suffices_for_the_longest_ttl() {
     assert_eq!(at(horizon), "");
     assert!(at("10000s").contains("ttl=6h"));
 }
+
+/// The time in which a cache is replaced is estimated from mean sizes, nominal rates and the popularity of the namespace. Where
+/// these do not describe the reads, trials must still start one TTL early.
+#[test]
+fn only_plain_reads_through_lru_caches_start_later() {
+    let lead = |clients: &str, cache: &str, more: &str| {
+        let text = format!(
+            "horizon = '100s'\nlocations.edges = ['FRA', 'SIN']\nnetwork.rtt.constant = '20ms'\n\
+             site.edge = {{ at = 'edges', cache = {{ {cache} }} }}\n[namespace.kv]\nkeys = {{ count = 5_000, size = '100B' }}\n\
+             replicas = ['IAD']\nreplication.single = {{}}\ncache.edge.ttl = '60s'\n[client.users]\nat = 'edges'\n\
+             namespace = 'kv'\n{clients}\n{more}"
+        );
+        edgelag_core::base::Time::ZERO.since(load(&text).cases[0].namespaces[0].begins).as_secs_f64()
+    };
+    let (poisson, small) = ("arrivals.poisson = '200/s'", "entries = 100");
+    let large = "[namespace.large]\nkeys = { count = 5_000, size = '100kB' }\nreplicas = ['IAD']\nreplication.single = {}\n\
+        cache.edge.ttl = '60s'\n[client.few]\nat = 'edges'\nnamespace = 'large'\narrivals.poisson = '0.05/s'";
+    assert!(lead(poisson, small, "") < 5.0);
+    for (clients, cache, more) in [
+        (poisson, "bytes = '2MB'", large),
+        (poisson, small, "keys.at_home = 0.99"),
+        (poisson, small, "mix = { read = 99, write = 1 }"),
+        (poisson, "entries = 100, eviction = 'sieve'", ""),
+        ("arrivals.closed={clients=2,think='1ms'}", small, ""),
+    ] {
+        assert!(lead(clients, cache, more) > 60.0, "{clients} {cache} {more}");
+    }
+}
