@@ -32,8 +32,8 @@ enum Request {
     Run(run::Order),
     /// Records what happens to one key, for the moving world.
     Record(ScenarioText),
-    /// Lists the answers to the reads of a trace.
-    Reads(ScenarioText),
+    /// Simulates the readers of "Catch the old value".
+    Reads(reads::Readers),
     /// Explains a stale read of the moving world.
     Explain(explain::StaleRead),
 }
@@ -70,7 +70,7 @@ pub fn answer(request: &[u8], is_wanted: impl Fn() -> bool + Sync) -> Vec<u8> {
         Ok(Request::Set(change)) => edit::set(&change).and_then(|text| to_json(&text)),
         Ok(Request::Run(order)) => run::run(&order, is_wanted).and_then(|results| to_json(&results)),
         Ok(Request::Record(scenario)) => explain::record_world(&scenario).and_then(|it| to_json(&it)),
-        Ok(Request::Reads(scenario)) => reads::replayed_reads(&scenario).and_then(|it| to_json(&it)),
+        Ok(Request::Reads(readers)) => reads::simulate(readers).and_then(|it| to_json(&it)),
         Ok(Request::Explain(read)) => explain::explain(&read, is_wanted).and_then(|it| to_json(&it)),
         Err(error) => Err(format!("invalid request: {error}")),
     };

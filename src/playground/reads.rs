@@ -1,12 +1,16 @@
-//! The answers to single reads, for the readers of "Catch the old value".
+//! The answers to the readers of "Catch the old value". Their trial cannot be stopped, so the page cannot choose its scenario.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{ScenarioText, check};
 use edgelag_world::{Record, record_trial};
 
-/// Each operation is recorded, and the trial cannot be stopped, so it must be small.
-const MAX_OPERATIONS: f64 = 1e6;
+/// The time to live in seconds, and the CSV trace of the changes and the readers.
+#[derive(Debug, Deserialize)]
+pub(super) struct Readers {
+    ttl: u8,
+    trace: String,
+}
 
 /// The reads in the order of their start: the version that each one returned, and its latency in nanoseconds.
 #[derive(Debug, Serialize)]
@@ -14,15 +18,14 @@ pub(super) struct Answer {
     reads: Vec<(u32, u64)>,
 }
 
-/// Runs the first trial of the first case, and returns the reads that its traces contain.
-pub(super) fn replayed_reads(scenario: &ScenarioText) -> Result<Answer, String> {
-    let scenario = check::load(scenario).map_err(|failure| failure.to_string())?;
-    let case = scenario.cases.first().filter(|case| case.operations() <= MAX_OPERATIONS);
-    let case = case.ok_or("the scenario has more than a million operations")?;
+pub(super) fn simulate(Readers { ttl, trace }: Readers) -> Result<Answer, String> {
+    let text = include_str!("readers.toml").replace("\"60s\"", &format!("\"{ttl}s\""));
+    let inputs = [("readers.csv".to_owned(), trace)].into();
+    let scenario = check::load(&ScenarioText { name: "readers".to_owned(), text, inputs });
+    let case = &scenario.map_err(|failure| failure.to_string())?.cases[0];
     let (_, history) = record_trial(case, 0).map_err(|error| error.to_string())?;
-    let is_replayed = |read: &&Record| case.populations[read.client.population.index()].trace.is_some();
-    let reads = history.records.iter().filter(|record| !record.writes()).filter(is_replayed);
-    Ok(Answer {
-        reads: reads.map(|read| (read.version.number(), read.ended.since(read.begun).as_nanos())).collect(),
-    })
+    let is_reader = |read: &&Record| case.populations[read.client.population.index()].trace.is_some();
+    let reads = history.records.iter().filter(|record| !record.writes()).filter(is_reader);
+    let answer = |read: &Record| (read.version.number(), read.ended.since(read.begun).as_nanos());
+    Ok(Answer { reads: reads.map(answer).collect() })
 }

@@ -6,34 +6,7 @@ function timeOfReader(number) {
   return ((number + 0.5) / READERS) * SPAN;
 }
 
-/** Each reader has a key of their own, which stands for a city. Other people read it, too, and all keys change at once. */
-function readersScenario(ttl) {
-  return `seed = 1
-trials = 1
-warmup = "0s"
-horizon = "${SPAN + 1}s"
-locations.edges = ["${PARIS}", "${TOKYO}"]
-network.rtt.constant = "1ms"
-
-[namespace.pictures]
-keys = { count = ${READERS}, existing = 1 }
-replicas = ["${PARIS}"]
-replication.single = {}
-cache.edge.ttl = "${ttl}s"
-visibility.writes = 0
-
-[client.others]
-at = "${TOKYO}"
-namespace = "pictures"
-arrivals.poisson = "${READ_RATE * READERS}/s"
-
-[client.readers]
-at = "edges"
-namespace = "pictures"
-trace = { file = "readers.csv", unit = "ms", start = "0" }
-`;
-}
-
+/** All pictures change at once, and each reader looks at their own. src/playground/readers.toml has the rest. */
 function readersTrace() {
   const rows = (row) => Array.from({ length: READERS }, (_, number) => `${row(number)}\n`).join("");
   const changes = rows((number) => `0,${PARIS},picture-${number},write`);
@@ -48,7 +21,7 @@ const simulation = {
   isRunning: false,
 
   async load() {
-    this.engine = createEngine(await engineParts({ "readers.csv": readersTrace() }));
+    this.engine = createEngine(await engineParts({}));
     await this.follow();
   },
 
@@ -58,7 +31,7 @@ const simulation = {
     this.isRunning = true;
     let ttl;
     while ((ttl = [MINUTE, player.ttl].find((wanted) => !this.answers.has(wanted))) !== undefined) {
-      const { reads } = await this.engine.ask({ request: "reads", name: "readers", text: readersScenario(ttl) });
+      const { reads } = await this.engine.ask({ request: "reads", ttl, trace: readersTrace() });
       // For example, the server has ended. The rule continues.
       if (!reads) return;
       const answer = ([version, latency]) => ({ picture: version ? "dog" : "cat", source: latency ? "paris" : "memory" });
