@@ -58,7 +58,7 @@ pub enum Command {
     Worker(ExecutionArgs),
     /// Validate a scenario and show what it would run
     Check(CheckArgs),
-    /// Recreate report.html from run.json and the charts in a results folder
+    /// Recreate report.html from run.json in a results folder
     ///
     /// `run` and `compare` write report.html themselves. It is one file that works in any browser without a network
     /// connection. It shows the answer, a map, charts and the details of `--verbose`.

@@ -12,7 +12,7 @@ use edgelag_core::stats::{InterimAnalyses, interim_difference};
 pub struct Leaders<'r> {
     /// The row with the best value.
     pub best: &'r Row,
-    /// The other rows without a significant difference from it, the best first.
+    /// The other rows without a significant difference from it, or with the same latency within 1 %; the best first.
     pub equal: Vec<&'r Row>,
     /// The rows whose intervals lie apart from that of the best, although the difference is not significant: the correction
     /// for many comparisons can hide even large differences.
@@ -64,6 +64,11 @@ fn ranked<'r>(rows: &[&'r Row], sign: f64) -> Option<Leaders<'r>> {
 /// Latencies within this share of each other are equally good. With the same random numbers, even microseconds are
 /// significant, but they decide nothing.
 const SAME_LATENCY: f64 = 0.01;
+
+/// Whether a row is a latency within 1 % above the best one.
+pub fn are_same_latency(best: &Row, other: &Row) -> bool {
+    best.metric == "latency" && other.estimate.value <= (1.0 + SAME_LATENCY) * best.estimate.value
+}
 
 /// A larger relative difference counts as worse even if it is not significant: few trials do not show that two cases are equal.
 const MAX_CHANCE: f64 = 0.05;

@@ -37,7 +37,7 @@ pub use futures::InFutures;
 use futures::in_futures;
 use gates::evaluate_gates;
 pub use gates::{GateResult, GateVerdict, is_selected, overall_verdict};
-pub use leaders::{Leaders, beats, highest, leaders, low_availabilities};
+pub use leaders::{Leaders, are_same_latency, beats, highest, leaders, low_availabilities};
 pub use levers::{Lever, axes_without_effect, nearest_lever};
 pub use map::{Link, Location, Map, Usage, maps};
 pub use precision::{MAX_ANALYSES, is_precise};

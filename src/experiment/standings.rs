@@ -1,5 +1,7 @@
 //! Which cases can be ranked, and how they rank. Every table, sentence and chart that names a best case asks here.
 
+use std::collections::BTreeSet;
+
 use super::{Curves, EVERYWHERE, GateVerdict, Leaders, Results, Row, better, leaders, low_availabilities};
 use edgelag_core::case::{Better, IgnoredFailures, Metric};
 use edgelag_core::stats::Estimate;
@@ -38,7 +40,9 @@ impl Results {
     /// a gate, unless all do.
     pub fn comparable(&self, key: [&str; 3]) -> Vec<&Row> {
         let (unavailable, saturated) = (low_availabilities(&self.summary), self.saturated());
-        let any_passes = self.curves.iter().any(|curves| !self.fails_a_gate(&curves.case));
+        let failed = self.gates.iter().filter(|result| result.verdict == GateVerdict::Fail);
+        let failing: BTreeSet<&String> = failed.map(|result| &result.case).collect();
+        let any_passes = self.curves.iter().any(|curves| !failing.contains(&curves.case));
         let ignored = Metric::named(key[1]).map(|metric| metric.ignored_failures);
         let is_distorted = |low: &Row| match ignored {
             Some(IgnoredFailures::None) => false,
@@ -51,7 +55,7 @@ impl Results {
                 && !self.is_beyond_limits(&row.case, &row.namespace)
                 && !self.is_closed_among_open(&row.case)
                 && !saturated.iter().any(|full| full.case == row.case)
-                && (!any_passes || !self.fails_a_gate(&row.case))
+                && (!any_passes || !failing.contains(&row.case))
         };
         self.summary.rows.iter().filter(|row| row.is_of(key)).filter(is_available).collect()
     }

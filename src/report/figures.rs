@@ -288,9 +288,8 @@ fn dot(colours: &Colours, label: &str, row: &Row) -> Dot {
 }
 
 /// The dot of a case. Its label says if the answer does not rank it by this metric, so that nobody takes it for the best.
-fn case_dot(report: &Report, colours: &Colours, row: &Row) -> Dot {
-    let is_ranked =
-        report.comparable([row.op, row.metric, row.stat]).iter().any(|other| std::ptr::eq(*other, row));
+fn case_dot(colours: &Colours, ranked: &[&Row], row: &Row) -> Dot {
+    let is_ranked = ranked.iter().any(|other| std::ptr::eq(*other, row));
     dot(colours, &format!("{}{}", row.case, if is_ranked { "" } else { " (not ranked)" }), row)
 }
 
@@ -360,11 +359,13 @@ fn cases(report: &Report, colours: &Colours) -> Option<Figure> {
     }
     // Otherwise values without intervals would differ by the luck of the further trials.
     let have_same_trials = report.case_runs.windows(2).all(|runs| runs[0].trials == runs[1].trials);
+    let plots = [STALE, FRESH_AT_COMMIT, READ_P99, WRITE_P99, HITS];
+    let ranked = plots.map(|(key, ..)| report.comparable(key.into())).concat();
     let panels = dot_panels(
         report,
-        &[STALE, FRESH_AT_COMMIT, READ_P99, WRITE_P99, HITS],
+        &plots,
         true,
-        |row| case_dot(report, colours, row),
+        |row| case_dot(colours, &ranked, row),
         |row| row.location == EVERYWHERE && (row.estimate.interval.is_some() || have_same_trials),
     );
     let row_kind = if report.comparison.is_some() { "variant" } else { "case" };

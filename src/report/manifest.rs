@@ -84,12 +84,15 @@ impl Manifest<'_> {
     }
 }
 
+/// Larger pictures, of thousands of cases, stay out of manifest and page: edgelag reads no manifest above 256 MiB.
+const MAX_PICTURE_BYTES: usize = 8 << 20;
+
 /// The text of a manifest, with the pictures that its parts show at the end. Those in `new` replace those that it has.
 pub fn manifest_json(mut manifest: Value, new: &[ResultFile]) -> Vec<u8> {
     let picture = |part: &Value| {
         let name = part["picture"].as_str()?;
-        let new =
-            new.iter().find(|(file, _)| file == name).map(|(_, svg)| String::from_utf8_lossy(svg).into());
+        let new = new.iter().find(|(file, svg)| file == name && svg.len() <= MAX_PICTURE_BYTES);
+        let new = new.map(|(_, svg)| String::from_utf8_lossy(svg).into());
         Some((name.to_owned(), new.or_else(|| manifest["pictures"].get(name).cloned())?))
     };
     let pictures = manifest["parts"].as_array().into_iter().flatten().filter_map(picture).collect();

@@ -102,7 +102,7 @@ fn table_of_cases(report: &Report, key_metrics: &[KeyMetric], layout: Layout) ->
 /// The estimate of a case and a namespace over all locations.
 pub(super) fn find_row<'r>(report: &'r Report, curves: &Curves, key: [&str; 3]) -> Option<&'r Row> {
     let mut rows = report.summary.rows.iter();
-    rows.find(|row| row.is_of(key) && (&row.case, &row.namespace) == (&curves.case, &curves.namespace))
+    rows.find(|row| row.case == curves.case && row.namespace == curves.namespace && row.is_of(key))
 }
 
 /// The estimates of each location; `None` unless there are several.

@@ -7,7 +7,7 @@ use super::overview::namespaces;
 use super::split_median::split_median;
 use super::{Report, beyond_limits};
 use edgelag_core::truth::Cause;
-use edgelag_experiment::{Curves, Leaders, Row, low_availabilities};
+use edgelag_experiment::{Curves, Leaders, Row, are_same_latency, low_availabilities};
 
 /// Namespaces with a verdict of their own; the table has all.
 const MAX_NAMESPACES: usize = 3;
@@ -338,10 +338,9 @@ fn describe_leaders(
     let shown = |row: &Row| formatter(row.unit, row.stat)(row.estimate.value);
     let is_single = best.estimate.trials == 1;
     let others = || equal.iter().chain(probably_worse).chain(worse);
-    let has_close_latency =
-        best.metric == "latency" && others().any(|row| row.estimate.value != best.estimate.value);
-    if (is_single || has_close_latency || !worse.is_empty()) && others().all(|row| shown(row) == shown(best))
-    {
+    let is_close = |row: &&Row| row.estimate.value != best.estimate.value && are_same_latency(best, row);
+    let are_alike = (is_single || !worse.is_empty()) && others().all(|row| shown(row) == shown(best));
+    if are_alike || others().any(is_close) && others().all(|row| are_same_latency(best, row)) {
         return format!("no relevant difference ({}: {description})", best.case);
     }
     if is_single {
@@ -362,6 +361,9 @@ fn describe_leaders(
         ([], [], [_]) => format!("significantly better than {}", names(worse)),
         ([], [], _) => "significantly better than all others".to_owned(),
         ([], ..) => format!("probably better than {}, but not significantly", names(probably_worse)),
+        _ if equal.iter().any(is_close) => {
+            format!("no significant or relevant difference from {}", names(equal))
+        }
         _ => format!("no significant difference from {}", names(equal)),
     };
     format!("{}, {description}; {rest}", best.case)

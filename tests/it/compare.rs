@@ -293,8 +293,8 @@ fn several_files_are_run_with_one_seed() {
     assert_eq!(places, ["*", "FRA", "SIN"]);
 }
 
-/// Every read takes one round trip. 100 and 100.04 ms differ significantly, but look equal with three digits; 100 and 101
-/// ms do not.
+/// Every read takes one round trip. 100 and 100.04 ms differ significantly, but look equal with three digits. 100.7 ms
+/// is within 1 % of 100 ms, and 101.2 ms is not.
 #[test]
 fn differences_too_small_to_show_are_not_relevant() {
     let text = "trials = 2\nhorizon = \"20s\"\n[namespace.kv]\nkeys.count = 5\nreplicas = [\"IAD\"]\n\
@@ -303,7 +303,8 @@ fn differences_too_small_to_show_are_not_relevant() {
                 [variant.far]\n\"network.rtt\" = { constant = \"FAR\" }\n";
     for (far, answer) in [
         ("100.04ms", "Fastest by median: no relevant difference (near: read p50 100 ms)"),
-        ("101ms", "Fastest by median: near, read p50 100 ms; significantly better than far"),
+        ("100.7ms", "Fastest by median: no relevant difference (near: read p50 100 ms)"),
+        ("101.2ms", "Fastest by median: near, read p50 100 ms; significantly better than far"),
     ] {
         let folder = Folder::empty().file("case.toml", text.replace("FAR", far));
         let ran = folder.edgelag("compare case.toml").run().exits(0);

@@ -3,10 +3,10 @@
 /** The key figures: title, operation, metric and statistic, formatter; `unless` is the value that needs no mention. */
 const FIGURES = [
   { name: "Stale reads", key: ["read", "stale_rate", "rate"], write: percent },
-  { name: "Read median", key: ["read", "latency", "p50"], write: seconds },
-  { name: "Read p99", key: ["read", "latency", "p99"], write: seconds },
-  { name: "Write p99", key: ["write", "latency", "p99"], write: seconds },
-  { name: "Update p99", key: ["update", "latency", "p99"], write: seconds },
+  { name: "Read median", key: ["read", "latency", "p50"], write: latency },
+  { name: "Read p99", key: ["read", "latency", "p99"], write: latency },
+  { name: "Write p99", key: ["write", "latency", "p99"], write: latency },
+  { name: "Update p99", key: ["update", "latency", "p99"], write: latency },
   { name: "Edge hits", key: ["read", "hit_ratio", "rate"], write: percent },
   { name: "Reads answered", key: ["read", "availability", "rate"], write: percent, unless: 1 },
   { name: "Writes answered", key: ["write", "availability", "rate"], write: percent, unless: 1 },
@@ -55,7 +55,7 @@ function intervalText({ value, ci_lo: lo, ci_hi: hi }, write) {
   return words.startsWith("95 %") ? withOneUnit(write(lo), write(hi), (from, to) => `${from} to ${to}`) : words;
 }
 
-/** The line below a figure. A time of 0 s needs a reason more than an interval. */
+/** The line below a figure. A local answer needs a reason more than an interval. */
 function note(row, write) {
   const isLocal = row.metric === "latency" && row.value === 0 && !row.ci_hi;
   return isLocal ? "answered in the client's own city" : intervalText(row, write);
@@ -196,4 +196,9 @@ function showFigures(host, { now, before, shown, dots, choices, choose, isFinal,
 function cardWidth(host) {
   const [first] = getComputedStyle(host).gridTemplateColumns.split(" ");
   return parseFloat(first) || 180;
+}
+
+/** As in the terminal, a latency of zero is an answer at the user's location. */
+function latency(value) {
+  return value === 0 ? "local" : seconds(value);
 }

@@ -41,13 +41,12 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
     let packed = args.engine.as_deref().map(read_engine).transpose()?;
     let engine = packed.as_deref().map(Engine::Packed).or(args.out.is_none().then_some(Engine::Server));
     let playground = engine.map(|engine| page::page(&start.unwrap_or_default(), engine));
+    let address = args.playground.as_deref().or(args.out.is_none().then_some("playground"));
     let first = match source.is_some() || args.only_playground {
         true => {
-            playground.clone().ok_or_else(|| CliError::user("a file with the playground needs --engine"))?
+            playground.clone().ok_or_else(|| CliError::user("the playground as a file needs --engine"))?
         }
-        false => {
-            catch::page(args.playground.as_deref().or(args.out.is_none().then_some("playground")), engine)
-        }
+        false => catch::page(address, engine),
     };
     let Some(path) = &args.out else {
         return server::serve(args.address, args.hosts.clone(), [first, playground.unwrap_or_default()]);

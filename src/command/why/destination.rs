@@ -64,10 +64,7 @@ impl Destination {
         let Some(manifest) = &self.manifest else { return Ok(()) };
         let page = create_page(self.folder.directory(), manifest.to_string().as_bytes());
         page.map(drop).map_err(|failure| match failure {
-            CliError::User(message) => {
-                let reason = message.split("\n  = help").next().unwrap_or_default().trim_end();
-                CliError::User(format!("{reason}\n  = help: run the scenario again, or {OTHER_FOLDER}\n"))
-            }
+            CliError::User(message) => CliError::User(format!("{}, or {OTHER_FOLDER}\n", message.trim_end())),
             io @ CliError::Io(_) => io,
         })
     }

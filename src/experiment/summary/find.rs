@@ -1,6 +1,6 @@
 //! Finds estimates in the summary, and changes them.
 
-use super::{EVERYWHERE, Row, Summary};
+use super::{Row, Summary};
 use crate::gates::selected;
 use edgelag_core::case::Selection;
 use edgelag_core::stats::{Estimate, SampledEstimate};
@@ -25,15 +25,9 @@ impl Row {
 impl Summary {
     /// The estimate of one metric over all locations.
     pub fn find(&self, case: &str, namespace: &str, op: &str, metric: &str, stat: &str) -> Option<Estimate> {
-        self.rows
-            .iter()
-            .find(|row| {
-                row.location == EVERYWHERE
-                    && row.case == case
-                    && row.namespace == namespace
-                    && (row.op, row.metric, row.stat) == (op, metric, stat)
-            })
-            .map(|row| row.estimate)
+        let is_wanted =
+            |row: &&Row| row.case == case && row.namespace == namespace && row.is_of([op, metric, stat]);
+        self.rows.iter().find(is_wanted).map(|row| row.estimate)
     }
 
     /// The estimates that a gate with this selection names.

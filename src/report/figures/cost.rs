@@ -15,9 +15,10 @@ pub(super) fn cost(report: &Report, colours: &Colours) -> Option<Figure> {
     if totals.iter().all(|total| total.case == first.case) {
         return None;
     }
+    let ranked = report.comparable([first.op, first.metric, first.stat]);
     let group = |namespace: &String| {
         let own = totals.iter().filter(|total| total.namespace == *namespace);
-        let rows = own.map(|total| case_dot(report, colours, total)).collect();
+        let rows = own.map(|total| case_dot(colours, &ranked, total)).collect();
         DotGroup { name: namespace_label(namespace).to_owned(), rows }
     };
     let groups = distinct(totals.iter().map(|total| &total.namespace)).into_iter().map(group).collect();

@@ -9,7 +9,6 @@ use crate::overview::{by_location, find_row, namespaces};
 use crate::solve::best_point;
 use crate::tradeoff::STALE;
 use crate::verdict::{MONTHLY_COST, READ_LATENCY, headline, list, read_latency, stale_reads};
-use edgelag_core::stats::Estimate;
 use edgelag_experiment::{CausePoint, Curves, Row, Solution, StalePeak, VisibilityPoint, highest, leaders};
 
 /// A share of stale reads that many users accept.
@@ -35,7 +34,8 @@ pub(super) fn stale_places(report: &Report) -> Option<String> {
     }
     let most =
         highest(&rows).map(|most| format!("{}, {}", city(&most.location), percent(most.estimate.value)));
-    let low = rows.iter().filter(|row| highest_end(&row.estimate) < LOW).count();
+    let is_low = |row: &&&Row| row.estimate.interval.map_or(row.estimate.value, |(_, high)| high) < LOW;
+    let low = rows.iter().filter(is_low).count();
     Some(match most {
         Some(most) if low > 0 => {
             format!("{low} of {} locations stay below {} stale reads; most: {most}", rows.len(), percent(LOW))
@@ -53,10 +53,6 @@ pub(super) fn slow_places(report: &Report) -> Option<String> {
     };
     let place = join_names(&city(&most.location), single(report).map_or(&most.namespace, |_| ""));
     Some(format!("Slowest reads: {place}, p99 {}", seconds(most.estimate.value)))
-}
-
-fn highest_end(estimate: &Estimate) -> f64 {
-    estimate.interval.map_or(estimate.value, |(_, high)| high)
 }
 
 /// The rows with the lowest and the highest value.

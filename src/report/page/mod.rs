@@ -163,7 +163,7 @@ fn content(part: &Part, pictures: &BTreeMap<String, String>) -> Markup {
         @if let Some(name) = &part.picture {
             div .scroll .picture tabindex="0" role="region" aria-label=(part.title) data-file=(name) {
                 @if let Some(svg) = pictures.get(name).and_then(|svg| svg_element(svg)) { (svg) }
-                @else { p { (name) " was not drawn by edgelag." } }
+                @else { p { (name) " was not drawn by edgelag, or is too large for this page." } }
             }
         }
     }
