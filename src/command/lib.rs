@@ -43,11 +43,11 @@ use std::process::ExitCode;
 use args::{ExportCommand, PresetsCommand, PricesCommand, SchemaSubject};
 
 pub use args::{Command, ScenarioArgs};
+pub use edgelag_memory::allocated;
 pub use execution::{cores, on_threads};
 pub use failure::CliError;
 pub use hosts::Hosts;
 pub use output::print_bytes;
-pub use pilot::allocated;
 pub use signals::handle_limits;
 pub use terminal::write_message;
 pub use why::time;

@@ -2,26 +2,15 @@
 
 #![allow(clippy::disallowed_methods)] // The estimate is shown to the user only.
 
-use std::alloc::System;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use cap::Cap;
-
 use edgelag_core::base::{Span, Time};
 use edgelag_core::case::{Case, Futures};
 use edgelag_experiment::Plan;
+use edgelag_memory::{allocated, max_allocated};
 use edgelag_world::{Execution, TrialError, run_trial};
-
-/// Counts the memory in use.
-#[global_allocator]
-static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
-
-/// The memory in use, in bytes.
-pub fn allocated() -> usize {
-    ALLOCATOR.allocated()
-}
 
 /// What a run needs.
 #[derive(Clone, Copy, Debug)]
@@ -113,7 +102,7 @@ impl TrialNeeds {
     /// Runs the first trial for at most this many seconds. Also returns the share that was simulated: few operations can
     /// cause endless events.
     fn measure(case: &Case, execution: Execution, seconds: f64) -> (TrialNeeds, f64) {
-        let (begun, before, highest) = (Instant::now(), allocated(), ALLOCATOR.max_allocated());
+        let (begun, before, highest) = (Instant::now(), allocated(), max_allocated());
         let (peak, progress) = (AtomicUsize::new(0), Mutex::new(0.0));
         let on_progress = |part: f64| {
             peak.fetch_max(allocated(), Ordering::Relaxed);
@@ -126,7 +115,7 @@ impl TrialNeeds {
         drop(observations);
         let done = if is_cancelled { progress.into_inner().unwrap_or_default() } else { 1.0 };
         // The highest value of the process includes the end of the trial, but earlier trials may have needed more.
-        let own = Some(ALLOCATOR.max_allocated()).filter(|&now| now > highest);
+        let own = Some(max_allocated()).filter(|&now| now > highest);
         let peak = own.unwrap_or_else(|| peak.into_inner()).saturating_sub(before);
         (TrialNeeds { seconds, running: peak as f64, kept: kept as f64 }, done)
     }

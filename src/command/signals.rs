@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 #[cfg(unix)]
 use signal_hook::{consts::signal, flag};
 
+use super::allocated;
 use super::failure::CliError;
 use super::output::print_message;
-use super::pilot::allocated;
 use edgelag_core::base::{Bytes, format_memory};
 
 /// Makes exceeded file-size and memory limits end with an error message instead of a silent abort.

@@ -1,0 +1,19 @@
+//! Counts the memory in use. This is a package of its own, because an allocator is compiled where it is declared, and must be
+//! optimised.
+
+use std::alloc::System;
+
+use cap::Cap;
+
+#[global_allocator]
+static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
+
+/// The memory in use, in bytes.
+pub fn allocated() -> usize {
+    ALLOCATOR.allocated()
+}
+
+/// The most memory that has been in use, in bytes.
+pub fn max_allocated() -> usize {
+    ALLOCATOR.max_allocated()
+}
