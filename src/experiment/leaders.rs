@@ -94,8 +94,7 @@ pub fn beats<'r>(metrics: impl IntoIterator<Item = (&'r Row, &'r Row, bool)>) ->
 /// The availabilities that are too low for a comparison with other cases, the lowest first.
 pub fn low_availabilities(summary: &Summary) -> Vec<&Row> {
     let is_too_low = |row: &&Row| {
-        (row.metric, row.location.as_str()) == ("availability", EVERYWHERE)
-            && row.estimate.value < ENOUGH_ANSWERED
+        row.metric == "availability" && row.location == EVERYWHERE && row.estimate.value < ENOUGH_ANSWERED
     };
     let mut rows: Vec<&Row> = summary.rows.iter().filter(is_too_low).collect();
     rows.sort_by(|a, b| a.estimate.value.total_cmp(&b.estimate.value));

@@ -23,7 +23,7 @@ pub struct StalePeak<'r> {
 impl Row {
     /// Whether the row has the operation, metric and statistic `key`, over all locations.
     pub fn is_of(&self, key: [&str; 3]) -> bool {
-        [self.op, self.metric, self.stat] == key && self.location == EVERYWHERE
+        self.location == EVERYWHERE && [self.op, self.metric, self.stat] == key
     }
 }
 

@@ -25,9 +25,12 @@ pub(super) fn csv_estimate(
     unit: Option<&str>,
     format: fn(f64) -> String,
 ) -> Vec<String> {
-    let mut cells = vec![format(estimate.value)];
-    cells.extend(unit.map(str::to_owned).into_iter().chain(csv_interval(estimate.interval, format)));
-    [cells, vec![estimate.trials.to_string(), estimate.n.to_string()]].concat()
+    let (value, [lo, hi]) = (format(estimate.value), csv_interval(estimate.interval, format));
+    let (trials, n) = (estimate.trials.to_string(), estimate.n.to_string());
+    match unit {
+        Some(unit) => vec![value, unit.to_owned(), lo, hi, trials, n],
+        None => vec![value, lo, hi, trials, n],
+    }
 }
 
 /// Seconds with nanosecond precision, for exact bounds of cumulative counts.
@@ -37,6 +40,9 @@ pub(super) fn instant(value: f64) -> String {
 
 /// Rounds, but keeps enough digits that a share just below 1 does not become 1.
 fn rounded(value: f64, digits: usize) -> String {
+    if value.abs() < 1e6 && value.fract() == 0.0 {
+        return value.to_string();
+    }
     let round_to = |digits: usize| -> f64 {
         format!("{value:.0$e}", digits - 1).parse().expect("a formatted float can be parsed")
     };
@@ -197,7 +203,7 @@ pub fn with_unit(estimate: &Estimate, unit: &str, stat: &str) -> String {
 
 /// A name from the scenario, escaped so that spreadsheets do not run it as a formula.
 pub(super) fn csv_text(name: &str) -> String {
-    match name.starts_with(['=', '+', '-', '@', '\t', '\r', '\'']) {
+    match matches!(name.as_bytes(), [b'=' | b'+' | b'-' | b'@' | b'\t' | b'\r' | b'\'', ..]) {
         true => format!("'{name}"),
         false => name.to_owned(),
     }

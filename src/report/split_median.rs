@@ -14,11 +14,12 @@ pub(super) fn split_median(
     key: [&str; 3],
 ) -> Option<[f64; 2]> {
     let is_at_location = |row: &&Row| {
-        [row.op, row.metric, row.stat] == key
-            && (row.case.as_str(), row.namespace.as_str()) == (case, namespace)
+        row.case == case
+            && row.namespace == namespace
+            && [row.op, row.metric, row.stat] == key
             && row.location != EVERYWHERE
     };
-    let rows = summary.rows.iter().filter(|_| key[1..] == ["latency", "p50"]).filter(is_at_location);
+    let rows = (key[1..] == ["latency", "p50"]).then_some(&summary.rows)?.iter().filter(is_at_location);
     let mut medians: Vec<(f64, u64)> = rows.map(|row| (row.estimate.value, row.estimate.n)).collect();
     medians.sort_by(|a, b| a.0.total_cmp(&b.0));
     let all: u64 = medians.iter().map(|(_, count)| count).sum();

@@ -5,6 +5,7 @@ use super::csv_table::csv;
 use super::format::{csv_estimate, csv_interval, csv_number, csv_number_short, csv_text, instant};
 use super::gates::table as gates;
 use super::{Report, ResultFile, map, solve, sweep, theory};
+use edgelag_core::base::parallel;
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Comparison, Curves, EVERY_NAMESPACE, EVERYWHERE};
 
@@ -18,7 +19,11 @@ pub(super) fn tables(report: &Report) -> Vec<ResultFile> {
     let theory = (!report.theory.is_empty()).then(|| theory::table(report));
     let of_run = [summary, latency_cdf, staleness_cdf, visibility, propagation, causes, timeline, spread];
     let first = [comparison, solved, gates, sweep, trials].into_iter().flatten();
-    first.chain(of_run.map(|table| table(report))).chain(theory).chain(map::tables(report)).collect()
+    first
+        .chain(parallel::map(&of_run, |table| table(report)))
+        .chain(theory)
+        .chain(map::tables(report))
+        .collect()
 }
 
 fn comparison(Comparison { rows }: &Comparison) -> ResultFile {
@@ -38,9 +43,15 @@ fn comparison(Comparison { rows }: &Comparison) -> ResultFile {
 
 fn summary(report: &Report) -> ResultFile {
     let rows = report.summary.rows.iter().map(|row| {
-        let metric_cells = [row.op, row.metric, row.stat].map(str::to_owned);
-        let key = [vec![csv_text(&row.location)], metric_cells.to_vec()].concat();
-        line(report, (&row.case, &row.namespace), key, &row.estimate, Some(row.unit), csv_number)
+        let key = vec![row.op.to_owned(), row.metric.to_owned(), row.stat.to_owned()];
+        line(
+            report,
+            [&row.case, &row.namespace, &row.location],
+            key,
+            &row.estimate,
+            Some(row.unit),
+            csv_number,
+        )
     });
     csv("summary.csv", rows)
 }
@@ -124,8 +135,8 @@ fn timelines_of_sites(report: &Report) -> impl Iterator<Item = Vec<String>> {
     report.summary.sites.iter().flat_map(|site| {
         site.points.iter().map(|point| {
             let [from, to] = [point.from, point.to].map(csv_number);
-            let key = vec![csv_text(&site.location), from, to, point.metric.to_owned()];
-            let group = (&*site.case, EVERY_NAMESPACE);
+            let key = vec![from, to, point.metric.to_owned()];
+            let group = [&*site.case, EVERY_NAMESPACE, &site.location];
             line(report, group, key, &point.estimate, Some(point.unit), csv_number_short)
         })
     })
@@ -157,20 +168,21 @@ fn curve_line(
     estimate: &Estimate,
     unit: Option<&str>,
 ) -> Vec<String> {
-    let key = [vec![csv_text(&curves.location)], key].concat();
     let format_value = if curves.location == EVERYWHERE { csv_number } else { csv_number_short };
-    line(report, (&curves.case, &curves.namespace), key, estimate, unit, format_value)
+    line(report, [&curves.case, &curves.namespace, &curves.location], key, estimate, unit, format_value)
 }
 
-/// A row: scenario, case, namespace, key columns, value, unit, interval (empty if there is none), trials and n.
+/// A row: scenario, case, namespace, location, key columns, value, unit, interval (empty if there is none), trials and n.
 fn line(
     report: &Report,
-    (case, namespace): (&str, &str),
-    key: Vec<String>,
+    [case, namespace, location]: [&str; 3],
+    mut key: Vec<String>,
     estimate: &Estimate,
     unit: Option<&str>,
     format_value: fn(f64) -> String,
 ) -> Vec<String> {
-    let names = [report.scenario, case, namespace].map(csv_text).to_vec();
-    [names, key, csv_estimate(estimate, unit, format_value)].concat()
+    let mut line = vec![csv_text(report.scenario), csv_text(case), csv_text(namespace), csv_text(location)];
+    line.append(&mut key);
+    line.append(&mut csv_estimate(estimate, unit, format_value));
+    line
 }

@@ -132,23 +132,29 @@ impl Buckets {
         values.iter().map(up_to).collect()
     }
 
-    /// The bucket that contains the value of this rank, counted from 1.
-    pub(super) fn bucket_at_rank(&self, rank: u64) -> Option<Bucket> {
-        let mut cumulative = 0;
-        self.non_empty().find(|bucket| {
-            cumulative += bucket.count;
-            cumulative >= rank
-        })
+    /// The bucket that contains the value of this rank, counted from 1. The search begins at the bucket `from`, before which
+    /// there are `below` values, and moves both to the result.
+    pub(super) fn advance_to_rank(&self, rank: u64, from: &mut usize, below: &mut u64) -> Option<Bucket> {
+        // Sums of many buckets use vector instructions.
+        for step in [32, 1] {
+            for sum in self.counts[*from..].chunks_exact(step).map(|counts| counts.iter().sum::<u64>()) {
+                if *below + sum >= rank.max(1) {
+                    break;
+                }
+                (*from, *below) = (*from + step, *below + sum);
+            }
+        }
+        (*from < self.counts.len()).then(|| self.bucket(*from))
     }
 
     /// The non-empty buckets in ascending order.
     pub(super) fn non_empty(&self) -> impl Iterator<Item = Bucket> + '_ {
-        let bucket = |(index, &count)| Bucket {
-            begin: self.resolution.begin(index),
-            last: self.resolution.end(index) - 1,
-            count,
-        };
-        self.counts.iter().enumerate().filter(|&(_, &count)| count > 0).map(bucket)
+        self.counts.iter().enumerate().filter(|&(_, &count)| count > 0).map(|(index, _)| self.bucket(index))
+    }
+
+    fn bucket(&self, index: usize) -> Bucket {
+        let (begin, end) = (self.resolution.begin(index), self.resolution.end(index));
+        Bucket { begin, last: end - 1, count: self.counts[index] }
     }
 }
 

@@ -97,7 +97,7 @@ impl Distribution {
     /// the exact extremes; `None` if empty.
     pub fn quantile(&self, share: f64) -> Option<u64> {
         let rank = (share * self.count() as f64).ceil() as u64;
-        self.buckets.bucket_at_rank(rank).map(|bucket| self.middle(bucket))
+        self.buckets.advance_to_rank(rank, &mut 0, &mut 0).map(|bucket| self.middle(bucket))
     }
 
     /// The middle of a bucket. For the first bucket it is the minimum, usually 0.
@@ -114,17 +114,16 @@ impl Distribution {
     pub fn smooth_quantiles(&self, shares: &[f64]) -> Vec<f64> {
         debug_assert!(shares.is_sorted());
         let count = self.count() as f64;
-        let mut ranks = shares.iter().map(|share| share * count).peekable();
-        let mut quantiles = Vec::with_capacity(shares.len());
-        let mut below = 0.0;
-        for (low, high, in_bucket) in self.bucket_ranges() {
-            while let Some(rank) = ranks.next_if(|&rank| rank <= below + in_bucket) {
-                quantiles.push(low + (high - low) * (rank - below) / in_bucket);
-            }
-            below += in_bucket;
-        }
-        quantiles.extend(ranks.filter(|_| below > 0.0).map(|_| self.max as f64));
-        quantiles
+        let (mut from, mut below) = (0, 0);
+        let quantile = |share: &f64| {
+            let rank = share * count;
+            let Some(bucket) = self.buckets.advance_to_rank(rank.ceil() as u64, &mut from, &mut below) else {
+                return self.max as f64;
+            };
+            let (low, high, in_bucket) = self.range(bucket);
+            low + (high - low) * (rank - below as f64) / in_bucket
+        };
+        shares.iter().filter(|_| count > 0.0).map(quantile).collect()
     }
 
     /// The number of values at or below each of the ascending `values`, interpolated within buckets.
@@ -133,7 +132,7 @@ impl Distribution {
         let mut remaining = values.iter().copied().peekable();
         let mut counts = Vec::with_capacity(values.len());
         let mut below = 0.0;
-        for (low, high, in_bucket) in self.bucket_ranges() {
+        for (low, high, in_bucket) in self.buckets.non_empty().map(|bucket| self.range(bucket)) {
             while let Some(value) = remaining.next_if(|&value| value < high) {
                 let fraction = if value < low { 0.0 } else { (value - low) / (high - low) };
                 counts.push(below + fraction * in_bucket);
@@ -144,16 +143,14 @@ impl Distribution {
         counts
     }
 
-    /// The non-empty buckets in ascending order: ends within the exact extremes, and count. All values of the first
-    /// bucket are treated as its minimum, usually 0.
-    fn bucket_ranges(&self) -> impl Iterator<Item = (f64, f64, f64)> + '_ {
-        self.buckets.non_empty().map(|Bucket { begin, last, count }| {
-            let (low, high) = match begin {
-                0 => (self.min, self.min),
-                begin => (begin.max(self.min), last.min(self.max)),
-            };
-            (low as f64, high as f64, count as f64)
-        })
+    /// The ends of a bucket within the exact extremes, and its count. All values of the first bucket are treated as its minimum,
+    /// usually 0.
+    fn range(&self, Bucket { begin, last, count }: Bucket) -> (f64, f64, f64) {
+        let (low, high) = match begin {
+            0 => (self.min, self.min),
+            begin => (begin.max(self.min), last.min(self.max)),
+        };
+        (low as f64, high as f64, count as f64)
     }
 
     /// The number of values in buckets up to that of `value`. This is exact if `value` is the last one of its bucket;

@@ -25,19 +25,34 @@ pub(crate) fn svg_element(svg: &str) -> Option<Markup> {
         let name = tag.trim_start_matches('/').split([' ', '>']).next();
         // Attributes are `name="value"`, and their values contain no brackets.
         let parts: Vec<&str> = tag.split_once('>').map_or(Vec::new(), |(tag, _)| tag.split('"').collect());
-        let is_active = |name: &&str| {
-            ["on", "style", "href"].iter().any(|active| {
-                name.to_lowercase().split(|c: char| !c.is_alphabetic()).any(|word| word.starts_with(active))
-            })
-        };
         name.is_some_and(|name| ELEMENTS.contains(&name))
             && parts.len() % 2 == 1
-            && !parts.iter().step_by(2).any(is_active)
+            && !parts.iter().step_by(2).any(|name| has_active_word(name.as_bytes()))
     };
     let is_ours = svg.starts_with("<svg ")
         && svg.find("</svg").is_some_and(|end| svg[end..].trim_end() == "</svg>")
         && svg.split('<').skip(1).all(is_known);
     is_ours.then(|| PreEscaped(svg.replacen(" xmlns=\"http://www.w3.org/2000/svg\"", "", 1)))
+}
+
+/// Whether a word begins with `on`, `sty` or `hr`, as the names of handlers, `style` and `href` do.
+fn has_active_word(mut text: &[u8]) -> bool {
+    let mut begins_word = true;
+    while let [first, rest @ ..] = text {
+        let words = (*first | 0x20, rest);
+        if begins_word
+            && matches!(
+                words,
+                (b'o', [b'n' | b'N', ..])
+                    | (b'h', [b'r' | b'R', ..])
+                    | (b's', [b't' | b'T', b'y' | b'Y', ..])
+            )
+        {
+            return true;
+        }
+        (begins_word, text) = (!first.is_ascii_alphabetic(), rest);
+    }
+    false
 }
 
 /// The Content-Security-Policy source expression that permits exactly this script or style.
