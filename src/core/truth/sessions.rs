@@ -14,7 +14,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
 use super::guarantees::{Guarantee, ViolatedGuarantees};
 use crate::base::{KeyId, LocationIx, PopulationIx, Time};
@@ -56,42 +56,34 @@ pub fn find_violations(steps: &[SessionOp]) -> Vec<ViolatedGuarantees> {
 /// whose number can be quadratic. Also returns whether the result is complete.
 pub fn find_violations_within(steps: &[SessionOp], mut limit: usize) -> (Vec<ViolatedGuarantees>, bool) {
     let mut violations = vec![ViolatedGuarantees::default(); steps.len()];
+    let (all, keys) = numbered(steps);
     // Only a step behind others can violate a guarantee.
-    let newest = newest_so_far(steps);
-    let behind = steps.iter().zip(&newest).filter(|(step, newest)| step.rank < **newest);
-    let keys: FxHashSet<KeyId> = behind.map(|(step, _)| step.key).collect();
-    if keys.is_empty() {
+    let mut histories = vec![KeyAccesses::default(); keys];
+    all.iter().for_each(|step| histories[step.key as usize].is_missed |= step.is_behind);
+    if !histories.iter().any(|key| key.is_missed) {
         return (violations, true);
     }
-    let sessions = sessions(steps);
-    let mut accesses = Accesses::default();
+    let sessions = sessions(steps, all);
     let mut writers = FxHashMap::default();
-    for (session, indices) in sessions.iter().enumerate() {
-        check_own_steps(steps, session as u32, (indices, &keys), &mut accesses, &mut violations);
-        for (position, &index) in indices.iter().enumerate() {
-            let SessionOp { writes, key, rank, .. } = steps[index];
-            if writes {
-                writers.insert((key, rank), Write { session: session as u32, at: position as u32 });
-            }
-        }
+    for (session, own) in (0..).zip(&sessions) {
+        check_own_steps(session, own, &mut histories, &mut violations);
+        let writes = (0..).zip(own).filter(|(_, step)| step.writes);
+        writers.extend(writes.map(|(at, step)| ((step.key, step.rank), Write { session, at })));
     }
-    accesses.values_mut().for_each(|accesses| sort(accesses));
-    let mut seen = SeenWrites::new(sessions.len());
-    for (session, indices) in sessions.iter().enumerate() {
-        let reads = indices.iter().copied().filter(|&index| !steps[index].writes);
-        let mut in_progress = InProgress::new();
+    histories.iter_mut().for_each(|key| sort(&mut key.accesses));
+    let (mut seen, mut in_progress) = (SeenWrites::new(sessions.len()), InProgress::new());
+    for (session, own) in (0..).zip(&sessions) {
+        in_progress.clear();
         seen.clear();
-        for index in reads {
-            let read = steps[index];
+        for (position, read) in own.iter().enumerate().filter(|(_, step)| !step.writes) {
             while let Some(earlier) = pop_completed(&mut in_progress, read.begun) {
-                let SessionOp { key, rank, .. } = steps[earlier];
-                let write = writers.get(&(key, rank)).filter(|write| write.session != session as u32);
-                write.into_iter().for_each(|&write| seen.add(write));
+                let write = writers.get(&(own[earlier].key, own[earlier].rank));
+                write.into_iter().filter(|write| write.session != session).for_each(|&write| seen.add(write));
             }
-            in_progress.push(Reverse((read.ended, index)));
-            if read.rank < newest[index] && !seen.sessions.is_empty() {
-                let accesses = accesses.get(&read.key).map_or(&[][..], Vec::as_slice);
-                let compared = check_seen_writes(read, accesses, &seen, &mut violations[index]);
+            in_progress.push(Reverse((read.ended, position)));
+            if read.is_behind && !seen.sessions.is_empty() {
+                let accesses = &histories[read.key as usize].accesses;
+                let compared = check_seen_writes(read, accesses, &seen, &mut violations[read.index as usize]);
                 let Some(rest) = limit.checked_sub(compared) else { return (violations, false) };
                 limit = rest;
             }
@@ -100,22 +92,50 @@ pub fn find_violations_within(steps: &[SessionOp], mut limit: usize) -> (Vec<Vio
     (violations, true)
 }
 
-/// The indices of each client's steps in order. Omits clients with a single step: they cannot violate a guarantee or
-/// cause a violation.
-fn sessions(steps: &[SessionOp]) -> Vec<Vec<usize>> {
-    let mut sessions: Vec<Vec<usize>> = Vec::new();
+/// A [`SessionOp`] without its client.
+#[derive(Clone, Copy, Debug)]
+struct Step {
+    begun: Time,
+    ended: Time,
+    /// Its index in the history.
+    index: u32,
+    /// Keys are numbered without gaps.
+    key: u32,
+    rank: u32,
+    writes: bool,
+    /// Whether a step with a higher rank of the key began earlier or at the same time.
+    is_behind: bool,
+}
+
+/// The steps in order of their start, and the number of their keys.
+fn numbered(steps: &[SessionOp]) -> (Vec<Step>, usize) {
+    let mut keys = FxHashMap::default();
+    let step = |(index, &SessionOp { writes, key, rank, begun, ended, .. })| {
+        let next = keys.len() as u32;
+        Step { begun, ended, index, key: *keys.entry(key).or_insert(next), rank, writes, is_behind: false }
+    };
+    let mut all: Vec<Step> = (0..).zip(steps).map(step).collect();
+    all.sort_by_key(|step| (step.begun, step.ended));
+    let mut newest = vec![0; keys.len()];
+    for simultaneous in all.chunk_by_mut(|a, b| a.begun == b.begun) {
+        simultaneous.iter().for_each(|it| newest[it.key as usize] = it.rank.max(newest[it.key as usize]));
+        simultaneous.iter_mut().for_each(|it| it.is_behind = it.rank < newest[it.key as usize]);
+    }
+    (all, keys.len())
+}
+
+/// Each client's steps in order. Omits clients with a single step: they cannot violate a guarantee or cause a violation.
+fn sessions(steps: &[SessionOp], all: Vec<Step>) -> Vec<Vec<Step>> {
+    let mut sessions: Vec<Vec<Step>> = Vec::new();
     let mut numbers = FxHashMap::default();
-    for (index, step) in steps.iter().enumerate() {
-        let number = *numbers.entry(step.client).or_insert(sessions.len());
-        if number == sessions.len() {
-            sessions.push(Vec::new());
+    for step in all {
+        let number = *numbers.entry(steps[step.index as usize].client).or_insert(sessions.len());
+        match sessions.get_mut(number) {
+            Some(own) => own.push(step),
+            None => sessions.push(vec![step]),
         }
-        sessions[number].push(index);
     }
-    sessions.retain(|indices| indices.len() > 1);
-    for indices in &mut sessions {
-        indices.sort_by_key(|&index| (steps[index].begun, steps[index].ended));
-    }
+    sessions.retain(|own| own.len() > 1);
     sessions
 }
 
@@ -152,8 +172,16 @@ struct Access {
     guarantee: Guarantee,
 }
 
-/// The accesses of all sessions by key, in order of `ended`.
-type Accesses = FxHashMap<KeyId, Vec<Access>>;
+/// What all sessions have done with a key.
+#[derive(Clone, Debug, Default)]
+struct KeyAccesses {
+    /// Whether any step is behind others. If not, the rest stays empty.
+    is_missed: bool,
+    /// In order of `ended`, after [`sort`].
+    accesses: Vec<Access>,
+    /// The highest ranks that the current session has read and written.
+    highest: [u32; 2],
+}
 
 fn sort(accesses: &mut [Access]) {
     accesses.sort_unstable_by_key(|access| access.ended);
@@ -164,44 +192,37 @@ fn sort(accesses: &mut [Access]) {
     }
 }
 
-/// Finds violations with regard to the client's own steps, and records these steps in `accesses`. Both only for `keys`.
+/// Finds violations with regard to the client's own steps, and records these steps as accesses of their keys.
 fn check_own_steps(
-    steps: &[SessionOp],
     session: u32,
-    (indices, keys): (&[usize], &FxHashSet<KeyId>),
-    accesses: &mut Accesses,
+    own: &[Step],
+    keys: &mut [KeyAccesses],
     violations: &mut [ViolatedGuarantees],
 ) {
     let mut in_progress = InProgress::new();
-    // The highest ranks that the client has read and written.
-    let mut highest: FxHashMap<KeyId, [u32; 2]> = FxHashMap::default();
-    for (position, &index) in indices.iter().enumerate() {
-        let step = steps[index];
+    for (position, step) in own.iter().enumerate() {
         while let Some(earlier) = pop_completed(&mut in_progress, step.begun) {
-            let SessionOp { writes, key, rank, ended, .. } = steps[earlier];
-            let highest = &mut highest.entry(key).or_default()[usize::from(writes)];
-            if rank > *highest {
-                *highest = rank;
+            let Step { writes, key, rank, ended, .. } = own[earlier];
+            let KeyAccesses { accesses, highest, .. } = &mut keys[key as usize];
+            if rank > highest[usize::from(writes)] {
+                highest[usize::from(writes)] = rank;
                 let guarantee =
                     if writes { Guarantee::MonotonicWrites } else { Guarantee::WritesFollowReads };
-                let access = Access { ended, session, before: position as u32, rank, newest: 0, guarantee };
-                accesses.entry(key).or_default().push(access);
+                accesses.push(Access { ended, session, before: position as u32, rank, newest: 0, guarantee });
             }
         }
-        if !keys.contains(&step.key) {
-            continue;
-        }
+        let KeyAccesses { is_missed: true, highest, .. } = keys[step.key as usize] else { continue };
         let guarantees = match step.writes {
             false => [Guarantee::MonotonicReads, Guarantee::ReadYourWrites],
             true => [Guarantee::WritesFollowReads, Guarantee::MonotonicWrites],
         };
-        let highest = highest.get(&step.key).copied().unwrap_or_default();
         for (guarantee, _) in guarantees.into_iter().zip(highest).filter(|&(_, highest)| highest > step.rank)
         {
-            violations[index].add(guarantee);
+            violations[step.index as usize].add(guarantee);
         }
-        in_progress.push(Reverse((step.ended, index)));
+        in_progress.push(Reverse((step.ended, position)));
     }
+    own.iter().for_each(|step| keys[step.key as usize].highest = [0; 2]);
 }
 
 /// The last write of each other session that a client has seen.
@@ -238,7 +259,7 @@ impl SeenWrites {
 /// Finds violations by a read with regard to earlier steps of the clients whose writes the reader has seen. Such steps
 /// had completed when the read began. Returns the number of comparisons.
 fn check_seen_writes(
-    read: SessionOp,
+    read: &Step,
     accesses: &[Access],
     seen: &SeenWrites,
     violations: &mut ViolatedGuarantees,
@@ -259,21 +280,4 @@ fn check_seen_writes(
         }
     }
     compared
-}
-
-fn newest_so_far(steps: &[SessionOp]) -> Vec<u32> {
-    let mut order: Vec<usize> = (0..steps.len()).collect();
-    order.sort_by_key(|&index| steps[index].begun);
-    let mut newest: FxHashMap<KeyId, u32> = FxHashMap::default();
-    let mut so_far = vec![0; steps.len()];
-    let same_start = |a: &usize, b: &usize| steps[*a].begun == steps[*b].begun;
-    for simultaneous in order.chunk_by(same_start) {
-        for &index in simultaneous {
-            let SessionOp { key, rank, .. } = steps[index];
-            let newest = newest.entry(key).or_default();
-            *newest = rank.max(*newest);
-        }
-        simultaneous.iter().for_each(|&index| so_far[index] = newest[&steps[index].key]);
-    }
-    so_far
 }

@@ -81,26 +81,26 @@ pub(crate) fn count_session_violations(case: &Case, namespaces: &mut [NamespaceS
         let is_measured = record.measured && record.status() == Status::Done;
         is_measured && case.populations[record.client.population.index()].sessions.is_some()
     };
-    let is_ordered = |record: &Record| !history.unordered.contains(&record.namespace);
-    let ordered = history.violations().into_iter().enumerate();
-    let ordered = ordered.filter(|&(place, _)| is_ordered(&history.records[place]));
-    let mut judged: Vec<(usize, &[Guarantee], ViolatedGuarantees)> =
-        ordered.map(|(place, violations)| (place, &Guarantee::ALL[..], violations)).collect();
-    for &namespace in &history.unordered {
-        let by_inclusion =
-            violations_by_inclusion(history, namespace, &mut namespaces[namespace.index()].replicas);
-        judged.extend(
-            by_inclusion.into_iter().map(|(place, violations)| (place, &BY_INCLUSION[..], violations)),
-        );
-    }
-    judged.retain(|&(place, ..)| is_counted(&history.records[place]));
-    for &(place, guarantees, violations) in &judged {
+    let mut went_back = Vec::new();
+    let mut count = |state: &mut NamespaceState, place: usize, guarantees, violations: ViolatedGuarantees| {
         let record = &history.records[place];
-        let tally = &mut namespaces[record.namespace.index()].tally;
-        tally.location(record.location).sessions.count(record.writes(), guarantees, violations);
+        if is_counted(record) {
+            state.tally.location(record.location).sessions.count(record.writes(), guarantees, violations);
+            went_back.extend(violations.contains(Guarantee::MonotonicReads).then_some(place));
+        }
+    };
+    for (place, violations) in history.violations().into_iter().enumerate() {
+        let namespace = history.records[place].namespace;
+        if !history.unordered.contains(&namespace) {
+            count(&mut namespaces[namespace.index()], place, &Guarantee::ALL[..], violations);
+        }
     }
-    let went_back = judged.iter().filter(|(.., violations)| violations.contains(Guarantee::MonotonicReads));
-    let went_back: Vec<usize> = went_back.map(|&(place, ..)| place).collect();
+    for &namespace in &history.unordered {
+        let state = &mut namespaces[namespace.index()];
+        for (place, violations) in violations_by_inclusion(history, namespace, &mut state.replicas) {
+            count(state, place, &BY_INCLUSION[..], violations);
+        }
+    }
     for (place, step) in steps_back(history, &went_back) {
         let tally = &mut namespaces[history.records[place].namespace.index()].tally;
         tally.session_times.step_back.record(step.as_nanos());

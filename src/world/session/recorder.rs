@@ -275,7 +275,7 @@ impl Recorder {
         record.ended = read.at;
         record.cause = cause;
         record.outcome = Outcome::Read { behind: verdict.behind, first_missed: verdict.first_missed };
-        self.own_writes.remove(&rng_stream.bits())
+        if self.own_writes.is_empty() { None } else { self.own_writes.remove(&rng_stream.bits()) }
     }
 
     /// Records the version that the coordinator assigns to a write. The client may never receive it.

@@ -4,7 +4,7 @@
 //! the commit of the first version that a stale read missed. A step back is the difference between the latest such time
 //! among the user's earlier reads of the key and that of the read itself.
 
-use std::collections::BTreeMap;
+use rustc_hash::FxHashMap;
 
 use crate::session::history::{History, Outcome, Record, Status};
 use edgelag_core::base::{KeyId, Span, Time};
@@ -29,9 +29,9 @@ pub(super) fn steps_back<'h>(
     violations: &'h [usize],
 ) -> impl Iterator<Item = (usize, Span)> + use<'h> {
     let key_of = |record: &Record| (record.client, record.key);
-    let mut shown: BTreeMap<(Client, KeyId), ShownTimes> =
+    let mut shown: FxHashMap<(Client, KeyId), ShownTimes> =
         violations.iter().map(|&at| (key_of(&history.records[at]), Vec::new())).collect();
-    for record in &history.records {
+    for record in history.records.iter().take_while(|_| !violations.is_empty()) {
         if let (Some(time), Some(reads)) = (shown_time(record), shown.get_mut(&key_of(record))) {
             reads.push((record.ended, time));
         }
