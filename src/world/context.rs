@@ -41,6 +41,12 @@ impl<'a> Context<'a> {
         self.pending.now()
     }
 
+    /// The faults, if any is active now.
+    #[inline]
+    pub(crate) fn active_faults(&self) -> Option<&Faults<'a>> {
+        self.faults.as_deref().filter(|faults| !faults.active.is_empty())
+    }
+
     /// Schedules an event at a time.
     #[inline]
     pub(crate) fn at(&mut self, at: Time, turn: Priority, event: Event) {

@@ -17,6 +17,8 @@ use edgelag_core::stats::SampledEstimate;
 /// Percentiles of a namespace, computed from message delays.
 pub struct LatencyControl {
     operations: Vec<Operation>,
+    /// The ways that their messages take.
+    ways: Vec<Way>,
     /// Number of locations of the case.
     locations: usize,
     /// Measured time of a trial in seconds.
@@ -43,13 +45,18 @@ struct Operation {
 
 /// A message and its answer. Only the random part is the same in all networks.
 struct RoundTrip {
-    legs: [Leg; 2],
-    ends: [LocationIx; 2],
+    /// The index of its way.
+    way: usize,
     random: Span,
 }
 
+/// The legs and ends of round trips.
+type Way = ([Leg; 2], [LocationIx; 2]);
+
 /// Operations for each population, location and kind.
 const OPERATIONS: u64 = 8;
+/// Number of ways that are searched for an equal one.
+const RECENT_WAYS: usize = 64;
 const BATCHES: u64 = 16;
 /// Networks in a batch.
 const NETWORKS: u32 = 256;
@@ -66,8 +73,10 @@ impl LatencyControl {
             return None;
         }
         let stream = RngStream::of_trial(case.seed, u32::MAX).named("control");
+        let mut ways = Vec::new();
         let mut control = LatencyControl {
-            operations: operations(case, namespace, trials, stream),
+            operations: operations(case, namespace, trials, stream, &mut ways),
+            ways,
             locations: case.locations.len(),
             seconds: case.horizon.since(case.warmup).as_secs_f64(),
             trials: Vec::new(),
@@ -118,8 +127,7 @@ impl LatencyControl {
         let labels: Vec<u64> = case.locations.iter().map(|place| stream.named(&place.name).bits()).collect();
         // Detours take long to draw, and most pairs exchange no messages.
         let mut is_used = vec![vec![false; self.locations]; self.locations];
-        for round_trip in self.operations.iter().flat_map(|it| it.asked.iter().chain([&it.access])) {
-            let [a, b] = round_trip.ends.map(LocationIx::index);
+        for [a, b] in self.ways.iter().map(|(_, ends)| ends.map(LocationIx::index)) {
             (is_used[a][b], is_used[b][a]) = (true, true);
         }
         for network in 0..NETWORKS {
@@ -137,10 +145,13 @@ impl LatencyControl {
     /// The percentiles in one network, in nanoseconds.
     fn percentiles(&self, links: &TrialNetwork) -> Vec<f64> {
         let mut percentiles = vec![0.0; self.scope(ExchangeKind::Write, None) + SHARES.len()];
-        let mut answers = Vec::new();
+        let base = |&([out, back], [a, b]): &Way| {
+            links.delay_of(out, a, b).base() + links.delay_of(back, b, a).base()
+        };
+        let (bases, mut answers): (Vec<Span>, _) = (self.ways.iter().map(base).collect(), Vec::new());
         for of_kind in self.operations.chunk_by(|a, b| a.kind == b.kind) {
-            let latency = |operation: &Operation| (operation.latency(links, &mut answers), operation.rates);
-            let mut latencies: Vec<(f64, [f64; 2])> = of_kind.iter().map(latency).collect();
+            let latency = |operation: &Operation| (operation.latency(&bases, &mut answers), operation.rates);
+            let mut latencies: Vec<(Span, [f64; 2])> = of_kind.iter().map(latency).collect();
             let mut begin = 0;
             for at_location in of_kind.chunk_by(|a, b| a.from == b.from) {
                 let scope = self.scope(of_kind[0].kind, Some(at_location[0].from.index()));
@@ -156,34 +167,47 @@ impl LatencyControl {
 }
 
 impl RoundTrip {
-    fn draw(legs: [Leg; 2], [a, b]: [LocationIx; 2], links: &TrialNetwork, rng: &mut Rng) -> RoundTrip {
+    fn draw(
+        legs: [Leg; 2],
+        [a, b]: [LocationIx; 2],
+        links: &TrialNetwork,
+        rng: &mut Rng,
+        ways: &mut Vec<Way>,
+    ) -> RoundTrip {
         let mut random = Span::ZERO;
         for link in [links.delay_of(legs[0], a, b), links.delay_of(legs[1], b, a)] {
             random += link.delay(rng) - link.base();
         }
-        RoundTrip { legs, ends: [a, b], random }
-    }
-
-    #[inline(always)]
-    fn duration(&self, links: &TrialNetwork) -> Span {
-        let ([out, back], [a, b]) = (self.legs, self.ends);
-        self.random + links.delay_of(out, a, b).base() + links.delay_of(back, b, a).base()
+        // The operations of a location are drawn one after another, so their ways are among the last ones.
+        let recent = ways.len().saturating_sub(RECENT_WAYS)..ways.len();
+        let way = recent.rev().find(|&way| ways[way] == (legs, [a, b])).unwrap_or_else(|| {
+            ways.push((legs, [a, b]));
+            ways.len() - 1
+        });
+        RoundTrip { way, random }
     }
 }
 
 impl Operation {
-    /// Its duration in nanoseconds. Uses the memory of `answers`.
-    fn latency(&self, links: &TrialNetwork, answers: &mut Vec<Span>) -> f64 {
+    /// Its duration, given the time that each way takes without the random part. Uses the memory of `answers`.
+    fn latency(&self, bases: &[Span], answers: &mut Vec<Span>) -> Span {
+        let duration = |round_trip: &RoundTrip| round_trip.random + bases[round_trip.way];
         answers.clear();
-        answers.extend(self.asked.iter().map(|asked| asked.duration(links)));
+        answers.extend(self.asked.iter().map(duration));
         answers.sort_unstable();
         let answered = self.needed.checked_sub(1).and_then(|last| answers.get(last).copied());
-        (self.access.duration(links) + answered.unwrap_or_default()).as_nanos() as f64
+        duration(&self.access) + answered.unwrap_or_default()
     }
 }
 
 /// Draws the operations of a namespace, ordered by kind and location.
-fn operations(case: &Case, index: usize, trials: &[Observations], stream: RngStream) -> Vec<Operation> {
+fn operations(
+    case: &Case,
+    index: usize,
+    trials: &[Observations],
+    stream: RngStream,
+    ways: &mut Vec<Way>,
+) -> Vec<Operation> {
     let Namespace { policy, placement, capabilities, catalogue, .. } = &case.namespaces[index];
     let links = TrialNetwork::of_trial(&case.network, stream);
     let clients = case.populations.iter().filter(|clients| clients.namespace.index() == index);
@@ -197,7 +221,7 @@ fn operations(case: &Case, index: usize, trials: &[Observations], stream: RngStr
         let (from, mut rng) = (arrivals.location, stream.rng());
         let coordinator = policy.coordinator(kind, from, placement);
         let mut access =
-            RoundTrip::draw([Leg::Request, Leg::Response], [from, coordinator], &links, &mut rng);
+            RoundTrip::draw([Leg::Request, Leg::Response], [from, coordinator], &links, &mut rng, ways);
         if coordinator == from {
             access.random = Span::ZERO;
         }
@@ -207,7 +231,7 @@ fn operations(case: &Case, index: usize, trials: &[Observations], stream: RngStr
         let mut asked = Vec::new();
         let mut ask = |replica: u16, legs| {
             let ends = [coordinator, placement.at[usize::from(replica)]];
-            asked.push(RoundTrip::draw(legs, ends, &links, &mut rng));
+            asked.push(RoundTrip::draw(legs, ends, &links, &mut rng, ways));
         };
         let needed = match kind {
             ExchangeKind::Read if capabilities.reads == ReadPath::Local => 0,
@@ -254,8 +278,8 @@ fn share_of_misses(case: &Case, namespace: usize, trials: &[Observations], locat
 /// as the number of its operations allows. The mean over the likely ranks is what trials with this network show on average,
 /// also between near and far locations. A percentile close to the share of cached reads is not a number: from trial to
 /// trial, it is the latency of a cache or of the replicas.
-fn write_percentiles(latencies: &mut [(f64, [f64; 2])], seconds: f64, percentiles: &mut [f64]) {
-    latencies.sort_unstable_by(|a, b| a.0.total_cmp(&b.0));
+fn write_percentiles(latencies: &mut [(Span, [f64; 2])], seconds: f64, percentiles: &mut [f64]) {
+    latencies.sort_unstable_by_key(|(latency, _)| *latency);
     let [asked, cached] = [0, 1].map(|at| latencies.iter().map(|(_, rates)| rates[at]).sum::<f64>());
     let total = asked + cached;
     // The latencies below the ranks of one percentile are usually below those of the next.
@@ -277,7 +301,7 @@ fn write_percentiles(latencies: &mut [(f64, [f64; 2])], seconds: f64, percentile
             if below >= last {
                 break;
             }
-            sum += latency * ((below + rate).min(last) - below.max(first)).max(0.0);
+            sum += latency.as_nanos() as i64 as f64 * ((below + rate).min(last) - below.max(first)).max(0.0);
             below += rate;
         }
         let is_cached = cached > 0.0 && (cached / total - share).abs() < CACHED_MARGIN + margin;

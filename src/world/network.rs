@@ -38,7 +38,7 @@ impl Context<'_> {
         rng_stream: RngStream,
     ) -> Result<Option<Span>, Dropped> {
         let delay = self.trial.hop(leg, from, to, rng_stream);
-        match &self.faults {
+        match self.active_faults() {
             None => Ok(delay),
             Some(faults) => self.delay_with_faults(faults, (from, to), delay, (namespace, rng_stream)),
         }
@@ -78,17 +78,19 @@ impl Context<'_> {
     }
 
     /// Whether a location cannot serve clients of a namespace: the site or its edge caches are down.
+    #[inline]
     pub(crate) fn is_closed(&self, namespace: NamespaceIx, location: LocationIx) -> bool {
-        self.faults.as_ref().is_some_and(|faults| {
+        self.active_faults().is_some_and(|faults| {
             let has_edge = self.trial.case.namespaces[namespace.index()].edge.is_some();
             faults.is_down(location) || has_edge && faults.are_caches_down(location)
         })
     }
 
     /// Whether a fault delays or prevents cache hits at a location.
+    #[inline]
     pub(crate) fn is_impaired(&self, namespace: NamespaceIx, location: LocationIx) -> bool {
-        let is_slow = self.faults.as_ref().is_some_and(|faults| faults.added_delay(location) > Span::ZERO);
-        is_slow || self.is_closed(namespace, location)
+        let is_slow = |faults: &Faults| faults.added_delay(location) > Span::ZERO;
+        self.active_faults().is_some_and(|faults| is_slow(faults) || self.is_closed(namespace, location))
     }
 
     /// The upper cache that a location asks; `None` if there is none, or if it is known to be down or unreachable.
@@ -162,7 +164,9 @@ impl NamespaceState<'_> {
             Delivery::Batched(label) => Purpose::Together.of(self.stream).substream(u64::from(label)),
         };
         let delay = context.trial.leg(self.spec, coordinator, trip, rng_stream);
-        let Some(faults) = &context.faults else { return Some(Ok(delay)) };
+        let Some(faults) = context.faults.as_deref().filter(|faults| !faults.is_calm(context.now())) else {
+            return Some(Ok(delay));
+        };
         let (from, to) = self.endpoints_of(trip, coordinator);
         let (at, rng_stream, patience) = (context.now(), trip.draws(exchange), patience(self.spec));
         let sent = Transmission { from, to, at, delay, rng_stream, patience };

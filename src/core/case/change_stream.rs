@@ -32,7 +32,7 @@ impl ChangeStream {
             0 => 0,
             batch => (phase.rng().random_range(0..batch) + batch - committed.ordinal() % batch) % batch,
         };
-        let lag = self.lag.as_ref().map(|delay| delay.sample(&mut lag.rng()));
+        let lag = self.lag.as_ref().map(|delay| delay.first_of(lag));
         committed + Span::from_nanos(collected) + lag.unwrap_or_default()
     }
 }

@@ -9,7 +9,7 @@ use rand::RngExt;
 use super::gamma::Gamma;
 use super::percentiles::{Percentiles, interpolate};
 use super::spec::{DistSpec, QuantileSpec, WeightedSpec};
-use super::ziggurat::{standard_exponential, standard_normal};
+use super::ziggurat::{normal_point, standard_exponential, standard_normal};
 use crate::base::math::{exp, ln};
 use crate::base::{Quantity, Rng, RngStream};
 
@@ -95,6 +95,23 @@ impl<Q: Quantity> Dist<Q> {
     #[inline]
     pub fn sample(&self, rng: &mut Rng) -> Q {
         Q::from_base(self.values.draw(rng))
+    }
+
+    /// Draws the first value of a stream, as [`Dist::sample`] does. Most delays are log-normal and need one random number;
+    /// this case takes half the time without the code for the others.
+    #[inline(never)]
+    pub fn first_of(&self, rng_stream: RngStream) -> Q {
+        if let Shifted { by, shape: Shape::Lognormal { log_median, sigma } } = &self.values
+            && let Ok(normal) = normal_point(&mut rng_stream.rng())
+        {
+            return Q::from_base(by + exp(log_median + sigma * normal));
+        }
+        self.first_of_any(rng_stream)
+    }
+
+    #[inline(never)]
+    fn first_of_any(&self, rng_stream: RngStream) -> Q {
+        self.sample(&mut rng_stream.rng())
     }
 
     /// Estimates the mean in the base unit, with values clamped to `max`. Uses its own random stream.

@@ -85,18 +85,21 @@ fn exponential_edge(layer: usize, x: f64, rng: &mut Rng) -> Option<f64> {
 #[inline]
 pub fn standard_normal(rng: &mut Rng) -> f64 {
     loop {
-        let bits = rng.next_u64();
-        let layer = bits as usize % LAYERS;
-        // From −1 to 1.
-        let uniform = f64::from_bits(bits >> 12 | 2f64.to_bits()) - 3.0;
-        let x = uniform * NORMAL.widths[layer];
-        if x.abs() < NORMAL.widths[layer + 1] {
-            return x;
-        }
-        if let Some(x) = normal_edge(layer, x, rng) {
+        if let Some(x) = normal_point(rng).map_or_else(|(layer, x)| normal_edge(layer, x, rng), Some) {
             return x;
         }
     }
+}
+
+/// Draws a point. In 99 % of the cases it is certainly below the normal density; otherwise the error has its layer.
+#[inline]
+pub(super) fn normal_point(rng: &mut Rng) -> Result<f64, (usize, f64)> {
+    let bits = rng.next_u64();
+    let layer = bits as usize % LAYERS;
+    // From −1 to 1.
+    let uniform = f64::from_bits(bits >> 12 | 2f64.to_bits()) - 3.0;
+    let x = uniform * NORMAL.widths[layer];
+    if x.abs() < NORMAL.widths[layer + 1] { Ok(x) } else { Err((layer, x)) }
 }
 
 #[cold]

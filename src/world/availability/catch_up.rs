@@ -20,7 +20,7 @@ impl NamespaceState<'_> {
     /// leader, all other replicas request missed writes too: this one may be the only one that has some of them.
     pub(crate) fn start_catching_up(&mut self, context: &mut Context, replica: u16) {
         let capabilities = self.spec.capabilities;
-        let leader = self.spec.policy.leader(&self.placement);
+        let leader = self.leader();
         let Some(membership) = self.membership.as_mut().filter(|_| capabilities.resends_missed) else {
             return;
         };
@@ -39,7 +39,7 @@ impl NamespaceState<'_> {
     /// Repeats failed requests for missed writes after `replica` has become available. Does nothing if another replica
     /// is the leader, because only the leader can answer them.
     pub(crate) fn retry_requests_to(&mut self, context: &mut Context, replica: u16) {
-        let leader = self.spec.policy.leader(&self.placement);
+        let leader = self.leader();
         let Some(membership) = &self.membership else { return };
         if leader.is_some_and(|leader| leader != replica) {
             return;
@@ -91,7 +91,7 @@ impl NamespaceState<'_> {
     /// replicas that the answering replica can reach.
     pub(crate) fn send_missed(&mut self, context: &mut Context, replica: u16) {
         let source = self.source_for(context, replica);
-        let missed = match (self.spec.policy.leader(&self.placement), source) {
+        let missed = match (self.leader(), source) {
             (None, Some(source)) => {
                 let sources = self.within_reach(context, source);
                 self.missing_from(replica, &sources)

@@ -63,7 +63,7 @@ impl NamespaceState<'_> {
     /// from replicas within reach. What the old primary alone had is lost.
     fn set_leader(&mut self, context: &Context, leader: u16) -> Vec<(KeyId, Version)> {
         let now = context.now();
-        let old = self.spec.policy.leader(&self.placement);
+        let old = self.leader();
         let missed = match old.filter(|_| self.spec.capabilities.promotes()) {
             Some(old) => {
                 if self.membership.as_ref().is_some_and(|membership| membership.has_disk(old)) {

@@ -12,29 +12,21 @@ use crate::requests::{Arrival, RowTtls, draw_sub_cache};
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::streams::Purpose;
 use crate::trial::{EVENTS_BETWEEN_CHECKS, Part, Trial};
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Time};
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, RngStream, Time};
 use edgelag_core::case::{Namespace, Stream};
 use edgelag_core::engine::Priority;
 use edgelag_core::model::workload::{ArrivalProcess, Arrivals, Mix, OpKind};
 
 const _: () = assert!(size_of::<Arrival>() <= 24);
 
-/// Stops long loops of draws if the trial is cancelled. Checks this every [`EVENTS_BETWEEN_CHECKS`] calls; contains the
-/// number of calls.
+/// Reads whose keys are drawn together, as one list for each property. The processor overlaps the steps of such short loops.
 #[derive(Default)]
-pub(crate) struct CancelCheck(u64);
-
-impl CancelCheck {
-    #[inline]
-    pub(crate) fn should_continue(&mut self, trial: &Trial) -> bool {
-        let calls = self.0 + 1;
-        // After a cancellation the number stays, so that all later calls return the same.
-        if calls.is_multiple_of(EVENTS_BETWEEN_CHECKS) && trial.is_cancelled() {
-            return false;
-        }
-        self.0 = calls;
-        true
-    }
+pub(crate) struct KeylessReads {
+    /// Their indices in the block of their stream.
+    places: Vec<usize>,
+    times: Vec<Time>,
+    rngs: Vec<Rng>,
+    keys: Vec<KeyId>,
 }
 
 /// The arrivals of a population or a flash crowd at one location, or those of a trace at all its locations. Operations
@@ -121,14 +113,14 @@ impl ArrivalStream {
         ArrivalStream { replay: Some(Box::new(replay)), ..ArrivalStream::new(trial, population, index) }
     }
 
-    /// Whether the operations are replayed from a trace.
-    pub(crate) fn is_replayed(&self) -> bool {
-        self.replay.is_some()
-    }
-
-    /// The next `count` replayed reads; fewer at the end.
-    pub(crate) fn next_replayed_reads(&mut self, trial: &Trial, count: usize) -> &[Arrival] {
-        self.draw(trial, count, Selection { wanted: Part::Reads.wanted(), reads_of: None });
+    /// About `count` further reads; none at the end.
+    pub(crate) fn next_reads(
+        &mut self,
+        trial: &Trial,
+        count: usize,
+        keyless: &mut KeylessReads,
+    ) -> &[Arrival] {
+        self.draw(trial, (count, Selection { wanted: Part::Reads.wanted(), reads_of: None }), keyless);
         &self.block
     }
 
@@ -137,33 +129,79 @@ impl ArrivalStream {
         &trial.case.populations[self.population.index()].streams[self.stream as usize]
     }
 
-    /// Replaces the block with the next `count` wanted operations, or with fewer at the end.
-    fn draw(&mut self, trial: &Trial, count: usize, selection: Selection) {
-        let index = trial.case.populations[self.population.index()].namespace;
-        let (stream, namespace) = (self.stream(trial), &trial.case.namespaces[index.index()]);
-        let (mix, key) = (&stream.mix, stream.key());
-        let (keys, location) = (&trial.keys[self.population.index()], self.location);
+    /// Replaces the block with about `count` wanted operations; with none at the end.
+    fn draw(&mut self, trial: &Trial, (count, selection): (usize, Selection), keyless: &mut KeylessReads) {
         self.block.clear();
         self.next = 0;
         if let Some(replay) = &mut self.replay {
             self.trace_fields.clear();
             return replay.read(trial, (count, selection), &mut self.block, &mut self.trace_fields);
         }
-        let mut cancel_check = CancelCheck::default();
-        while (self.block.len() < count || self.continues_instant())
-            && cancel_check.should_continue(trial)
-            && let Some((at, rng_stream)) = self.next_arrival()
-        {
-            let Some(rng_stream) = rng_stream else { continue };
-            let operation = draw(mix, key, (namespace, keys), (location, at), rng_stream, selection.wanted);
-            self.block.extend(
-                operation.filter(|operation| selection.includes(index, operation.kind, operation.key)),
-            );
+        let namespace = trial.case.populations[self.population.index()].namespace;
+        let mut steps = 0u64;
+        while self.block.len() < count.div_ceil(2) || self.continues_instant() {
+            let goes_on = self.draw_some(trial, count, selection.wanted, keyless);
+            if selection.reads_of.is_some() {
+                self.block.retain(|operation| selection.includes(namespace, operation.kind, operation.key));
+            }
+            steps += 1;
+            if !goes_on || steps.is_multiple_of(EVENTS_BETWEEN_CHECKS / 64) && trial.is_cancelled() {
+                break;
+            }
         }
         // Operations of one instant begin by priority, as those of different streams do.
         if self.block.windows(2).any(|next| next[0].at == next[1].at) {
             self.block.sort_by_key(|operation| (operation.at, operation.turn()));
         }
+    }
+
+    /// Adds the wanted operations of the next steps of the arrival process to the block. Returns false at its end.
+    fn draw_some(
+        &mut self,
+        trial: &Trial,
+        steps: usize,
+        wanted: fn(OpKind) -> bool,
+        keyless: &mut KeylessReads,
+    ) -> bool {
+        let KeylessReads { places, times, rngs, keys } = keyless;
+        let namespace =
+            &trial.case.namespaces[trial.case.populations[self.population.index()].namespace.index()];
+        let (stream, choice, location) =
+            (self.stream(trial), &trial.keys[self.population.index()], self.location);
+        let (mix, only_key, wants_reads) = (&stream.mix, stream.key(), wanted(OpKind::Read));
+        let mut goes_on = true;
+        for _ in 0..steps {
+            let next = self.next_arrival();
+            goes_on = next.is_some();
+            let Some((at, Some(rng_stream))) = next else { continue };
+            let mut rng = Purpose::What.of(rng_stream).rng();
+            if mix.sample(&mut rng) != OpKind::Read {
+                self.block.extend(draw(
+                    mix,
+                    only_key,
+                    (namespace, choice),
+                    (location, at),
+                    rng_stream,
+                    wanted,
+                ));
+            } else if wants_reads {
+                places.push(self.block.len());
+                times.push(at);
+                rngs.push(rng);
+                self.block.push(Arrival { at, rng_stream, key: KeyId(0), sub: 0, kind: OpKind::Read });
+            }
+        }
+        keys.resize(places.len(), KeyId(0));
+        match only_key {
+            Some(key) => keys.fill(key),
+            None => choice.of(OpKind::Read).sample_each(location, times, rngs, keys),
+        }
+        for ((place, mut rng), key) in places.drain(..).zip(rngs.drain(..)).zip(keys) {
+            let read = &mut self.block[place];
+            (read.key, read.sub) = (*key, draw_sub_cache(namespace, &mut rng));
+        }
+        times.clear();
+        goes_on
     }
 
     /// Whether the next operation may begin at the same instant as the last one of the block.
@@ -173,7 +211,7 @@ impl ArrivalStream {
 
     /// The next step of the arrival process: its time, and the random stream of the operation that begins then, if any.
     #[inline]
-    pub(crate) fn next_arrival(&mut self) -> Option<(Time, Option<RngStream>)> {
+    fn next_arrival(&mut self) -> Option<(Time, Option<RngStream>)> {
         while self.current.arrivals.next() >= self.current.until {
             self.current = *self.after_zero.take()?;
         }
@@ -269,6 +307,7 @@ pub(crate) struct ArrivalQueue {
     selection: Selection,
     /// Number of operations that each stream draws at a time.
     block_len: usize,
+    keyless: KeylessReads,
     /// The next operations in order. The first `removed` of them have been removed from the queue.
     merged: Vec<NextArrival>,
     removed: usize,
@@ -294,11 +333,11 @@ impl ArrivalQueue {
 
     fn select(trial: &Trial, arrival_streams: Vec<ArrivalStream>, selection: Selection) -> ArrivalQueue {
         let block_len = (DRAWN_AHEAD / arrival_streams.len().max(1)).clamp(*BLOCK.start(), *BLOCK.end());
-        let (heap, merged, ttls) = (BinaryHeap::new(), Vec::new(), FxHashMap::default());
+        let (heap, keyless, merged, ttls) = Default::default();
         let mut queue =
-            ArrivalQueue { arrival_streams, heap, selection, block_len, merged, removed: 0, ttls };
+            ArrivalQueue { arrival_streams, heap, selection, block_len, keyless, merged, removed: 0, ttls };
         for index in 0..queue.arrival_streams.len() {
-            queue.arrival_streams[index].draw(trial, block_len, selection);
+            queue.arrival_streams[index].draw(trial, (block_len, selection), &mut queue.keyless);
             if let Some(first) = queue.arrival_streams[index].block.first() {
                 queue.heap.push(Reverse(Head::new(first, index)));
             }
@@ -345,7 +384,7 @@ impl ArrivalQueue {
             }
             stream.next += 1;
             if stream.next == stream.block.len() {
-                stream.draw(trial, self.block_len, self.selection);
+                stream.draw(trial, (self.block_len, self.selection), &mut self.keyless);
             }
             match stream.block.get(stream.next) {
                 Some(next) => top.0 = Head::new(next, index),

@@ -218,7 +218,7 @@ impl World<'_> {
         let put_stream = Purpose::Put.of(operation.rng_stream);
         let clients = &self.context.trial.case.populations[operation.client.population.index()];
         let think_stream = Purpose::Think.of(operation.rng_stream);
-        let think = clients.think.as_ref().map(|think| think.sample(&mut think_stream.rng()));
+        let think = clients.think.as_ref().map(|think| think.first_of(think_stream));
         let think_time = think.unwrap_or_default();
         if let Some(recorder) = &mut self.recorder {
             recorder.put(operation.rng_stream, put_stream, self.context.now() + think_time);
@@ -326,7 +326,7 @@ impl Clients {
             Some(_) => operation.rng_stream,
             None => self.joint_reads.request_of(operation.rng_stream),
         };
-        let access = access.as_ref().map(|access| access.sample(&mut purpose.of(request).rng()));
+        let access = access.as_ref().map(|access| access.first_of(purpose.of(request)));
         let detour = if hedge.is_some() { self.timers.hedge_detour(context, operation, leg)? } else { None };
         Ok(match detour {
             None => access,

@@ -19,7 +19,7 @@ impl World<'_> {
         let sessions = case.populations[population.index()].sessions.as_ref();
         let Some(read_back) = sessions.and_then(|sessions| sessions.read_back.as_ref()) else { return };
         let rng_stream = Purpose::ReadBack.of(operation.rng_stream);
-        let at = now + read_back.after.sample(&mut rng_stream.rng());
+        let at = now + read_back.after.first_of(rng_stream);
         if at >= case.horizon {
             return;
         }

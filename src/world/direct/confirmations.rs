@@ -6,7 +6,6 @@ use crate::event::{Event, ExchangeId};
 use crate::priority;
 use crate::replica::exchange::RunningExchange;
 use crate::trial::MemberMessage;
-use edgelag_core::base::Time;
 use edgelag_core::model::replication::{ExchangeKind, Message, Node};
 
 impl World<'_> {
@@ -16,7 +15,7 @@ impl World<'_> {
         let now = self.context.now();
         let &RunningExchange { namespace, rng_stream, exchange, .. } = &self.exchanges[id];
         let state = &self.namespaces[namespace.index()];
-        let has_faults = self.context.faults.as_ref().is_some_and(|faults| !faults.active.is_empty());
+        let has_faults = self.context.active_faults().is_some();
         if exchange.kind != ExchangeKind::Read || !state.confirms_ahead || has_faults {
             return false;
         }
@@ -30,7 +29,9 @@ impl World<'_> {
             now + (delay(leader, voter, Message::ConfirmLeader)
                 + delay(voter, leader, Message::LeaderConfirmed))
         };
-        let mut answers: Vec<Time> = state.spec.policy.confirming_voters(placement).map(arrives).collect();
+        let answers = &mut self.ahead.confirmations;
+        answers.clear();
+        answers.extend(state.spec.policy.confirming_voters(placement).map(arrives));
         answers.sort_unstable();
         let majority = answers.len().div_ceil(2) + 1;
         let (Some(&decides), Some(&ends)) = (answers.get(majority.wrapping_sub(2)), answers.last()) else {

@@ -156,7 +156,7 @@ impl World<'_> {
                 continue;
             }
             if let Some(station) = self.stations.at(at) {
-                let bytes = state.spec.catalogue.size(key, state.stream).as_u64();
+                let bytes = state.size(key).as_u64();
                 match adds {
                     true => station.tally.sent(bytes, read_at),
                     false => station.tally.retract(bytes, read_at),

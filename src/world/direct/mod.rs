@@ -35,6 +35,8 @@ pub(crate) struct Ahead {
     /// The answers and services of the read computed last.
     answers: Vec<ReplicaAnswer>,
     services: Vec<Service>,
+    /// When the answers to the confirmation computed last arrive.
+    confirmations: Vec<Time>,
     /// Whether a computed read may have come before or after a change of the same instant.
     is_ambiguous: bool,
 }

@@ -26,6 +26,8 @@ pub(crate) struct ComputedRead {
     /// When it reaches its location.
     reached: Time,
     snapshot: Snapshot,
+    /// When its coordinator answers.
+    replied: Time,
     /// When its location has the answer.
     answered: Time,
     /// When its client has the answer.
@@ -45,7 +47,7 @@ impl World<'_> {
         }
         let clients = &self.context.trial.case.populations[population.index()];
         let access = clients.access_delay.as_ref();
-        let up = access.map(|access| access.sample(&mut Purpose::AccessUp.of(arrival.rng_stream).rng()));
+        let up = access.map(|access| access.first_of(Purpose::AccessUp.of(arrival.rng_stream)));
         let reached = arrival.at + up.unwrap_or_default();
         if self.asks_only_replicas(clients.namespace, location) {
             return self.compute_at_replicas(next, location, reached);
@@ -71,7 +73,7 @@ impl World<'_> {
         state.reads_ahead
             && state.spec.edge.is_none()
             && state.spec.local.is_none()
-            && (self.context.faults.is_none() || !self.context.is_impaired(namespace, location))
+            && !self.context.is_impaired(namespace, location)
     }
 
     /// Whether no other operation or event comes before `at`.
@@ -94,7 +96,7 @@ impl World<'_> {
                 .faults
                 .as_ref()
                 .is_some_and(|faults| faults.redirected.contains_key(&rng_stream.bits()))
-            || self.context.faults.is_some() && self.context.is_impaired(namespace, location)
+            || self.context.is_impaired(namespace, location)
         {
             return false;
         }
@@ -114,7 +116,7 @@ impl World<'_> {
         if let Some(bounded_caches) = &mut self.tiers.bounded_caches {
             bounded_caches.record_use(CachePlace { tier: Tier::Edge, at: location, sub }, namespace, key);
         }
-        let down = access.map(|access| access.sample(&mut Purpose::AccessDown.of(rng_stream).rng()));
+        let down = access.map(|access| access.first_of(Purpose::AccessDown.of(rng_stream)));
         let at = now + down.unwrap_or_default();
         if self.stations.owns(location) {
             self.count_sent(operation.request(), (location, now), snapshot.version);
@@ -149,15 +151,15 @@ impl World<'_> {
         let request = Request { namespace: clients.namespace, from: location, key, rng_stream };
         self.context.pending.advance(invoked);
         let access = clients.access_delay.as_ref();
-        let down = access.map(|access| access.sample(&mut Purpose::AccessDown.of(rng_stream).rng()));
+        let down = access.map(|access| access.first_of(Purpose::AccessDown.of(rng_stream)));
         let down = down.unwrap_or_default();
         let Some(course) = self.compute_read(NOBODY, request, (reached, down)) else { return false };
-        let Course { snapshot, at: answered, .. } = course;
+        let Course { snapshot, replied, at: answered, .. } = course;
         self.context.events += 1;
         let ended = answered + down;
         // A read is judged after all that began before it, also those of other namespaces.
         self.namespaces.iter_mut().for_each(|state| state.keep_changes(ended.since(invoked)));
-        let read = ComputedRead { request, invoked, reached, snapshot, answered, ended };
+        let read = ComputedRead { request, invoked, reached, snapshot, replied, answered, ended };
         match ended > invoked {
             true => self.ahead.computed.push_back(read),
             // Writes that commit later in the same instant do not concern it.
@@ -177,9 +179,9 @@ impl World<'_> {
     }
 
     fn judge_computed_read(&mut self, read: ComputedRead) {
-        let ComputedRead { request, invoked, reached, snapshot, answered, ended } = read;
+        let ComputedRead { request, invoked, reached, snapshot, replied, answered, ended } = read;
         let Request { namespace, from: location, key, rng_stream } = request;
-        let snapshot = self.confirmed(request, (invoked, reached), snapshot);
+        let snapshot = self.confirmed(request, (invoked, reached), (snapshot, Some(replied)));
         let served = self.namespaces[namespace.index()].without_expired(key, snapshot, answered);
         if self.stations.are_any() {
             self.count_sent(request, (location, answered), served.version);

@@ -109,27 +109,32 @@ impl World<'_> {
             Requester::Fetch(fetch) => self.tiers.fetches[fetch].snapshot,
             Requester::Change(_) => return,
         };
-        let snapshot = self.confirmed(request, (begun, begun), snapshot);
+        let snapshot = self.confirmed(request, (begun, begun), (snapshot, None));
         self.set_answer(requester, snapshot);
         self.return_answer(requester);
     }
 
     /// The answer to a read that began at `begun` and has ended: the one computed at `at`, or another if a write has
-    /// reached a replica since.
+    /// reached a replica since. `replied`: when the coordinator has answered, if this is known.
     pub(super) fn confirmed(
         &mut self,
         request: Request,
         (at, begun): (Time, Time),
-        computed: Snapshot,
+        (computed, replied): (Snapshot, Option<Time>),
     ) -> Snapshot {
         let state = &self.namespaces[request.namespace.index()];
         let has_changed = state.has_changed(request.key, at);
+        if !has_changed && !self.stations.are_any() {
+            return computed;
+        }
         let coordinator = state.spec.policy.coordinator(ExchangeKind::Read, request.from, &state.placement);
         let sends_value = coordinator != request.from && self.stations.owns(coordinator);
         if !has_changed && !sends_value {
             return computed;
         }
-        let Some(Course { snapshot, replied, .. }) = self.course(request, begun) else { return computed };
+        let known = replied.filter(|_| !has_changed).map(|replied| (computed, replied));
+        let again = || self.course(request, begun).map(|course| (course.snapshot, course.replied));
+        let Some((snapshot, replied)) = known.or_else(again) else { return computed };
         if sends_value {
             self.count_sent(request, (coordinator, replied), snapshot.version);
         }
@@ -139,7 +144,7 @@ impl World<'_> {
     /// `None` if the coordinator cannot answer.
     pub(super) fn course(&mut self, request: Request, begun: Time) -> Option<Course> {
         let (trial, state) = (self.context.trial, &self.namespaces[request.namespace.index()]);
-        let faults = self.context.faults.as_deref().filter(|faults| !faults.active.is_empty());
+        let faults = self.context.active_faults();
         let services = &mut self.ahead.services;
         services.clear();
         self.ahead.answers.clear();
@@ -158,7 +163,7 @@ impl World<'_> {
         if !version.is_absent()
             && let Some(station) = self.stations.at(from)
         {
-            station.tally.sent(state.spec.catalogue.size(request.key, state.stream).as_u64(), at);
+            station.tally.sent(state.size(request.key).as_u64(), at);
         }
     }
 }

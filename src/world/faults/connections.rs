@@ -63,6 +63,11 @@ impl<'a> Faults<'a> {
         until
     }
 
+    /// Whether no fault is active, and all connections have resumed.
+    pub(crate) fn is_calm(&self, now: Time) -> bool {
+        self.active.is_empty() && self.silent.iter().all(|silent| silent.until <= now)
+    }
+
     /// The time until connections from one location to another resume, during or after a link failure.
     pub(crate) fn remaining_silence(&self, from: LocationIx, to: LocationIx, now: Time) -> Span {
         let affected = self.silent.iter().filter(|silent| silent.ends.affects(from, to));

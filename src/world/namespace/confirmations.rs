@@ -1,8 +1,6 @@
 //! Confirmations of the leadership that reads share. Members of a consensus group request one confirmation at a time, as
 //! in etcd: reads that arrive meanwhile wait, and share the next one.
 
-use rustc_hash::FxHashMap;
-
 use crate::event::ExchangeId;
 use crate::namespace::NamespaceState;
 use edgelag_core::base::{LocationIx, Span, Time};
@@ -13,7 +11,7 @@ use edgelag_core::model::replication::{Coupling, ExchangeKind};
 const RETRY: Span = Span::from_nanos(500_000_000);
 
 /// The member through which a read reaches the consensus group.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Entry {
     /// The replica at the location of the requester, a follower.
     Replica(LocationIx),
@@ -35,19 +33,23 @@ struct Confirmation {
 
 /// The confirmations in progress, at most one for each entry.
 #[derive(Default)]
-pub(crate) struct Confirmations(FxHashMap<Entry, Confirmation>);
+pub(crate) struct Confirmations {
+    running: Vec<(Entry, Confirmation)>,
+    /// Empty lists of waiting reads, whose memory is used again.
+    pub(crate) spare: Vec<Vec<ExchangeId>>,
+}
 
 impl Confirmations {
     /// Registers the confirmation that a read requests.
     pub(crate) fn begin(&mut self, entry: Entry, requested_by: ExchangeId, now: Time) {
-        let (repeated_by, waiting) = (Vec::new(), Vec::new());
-        self.0.insert(entry, Confirmation { requested_by, repeated_by, begun: now, waiting });
+        let (repeated_by, waiting) = (Vec::new(), self.spare.pop().unwrap_or_default());
+        self.running.push((entry, Confirmation { requested_by, repeated_by, begun: now, waiting }));
     }
 
     /// Registers a new read. It waits if a confirmation is in progress; otherwise it requests one. Returns whether it
     /// waits.
     pub(crate) fn join(&mut self, entry: Entry, read: ExchangeId, now: Time) -> bool {
-        let Some(confirmation) = self.0.get_mut(&entry) else {
+        let Some((_, confirmation)) = self.running.iter_mut().find(|(at, _)| *at == entry) else {
             self.begin(entry, read, now);
             return false;
         };
@@ -64,11 +66,10 @@ impl Confirmations {
     /// next one.
     pub(crate) fn end(&mut self, read: ExchangeId) -> Option<(Entry, Vec<ExchangeId>)> {
         // The entry of the requester may have changed: another replica may lead now.
-        let is_requested = |(_, confirmation): &(&Entry, &Confirmation)| {
+        let is_requested = |(_, confirmation): &(Entry, Confirmation)| {
             confirmation.requested_by == read || confirmation.repeated_by.contains(&read)
         };
-        let (&entry, _) = self.0.iter().find(is_requested)?;
-        let confirmation = self.0.remove(&entry)?;
+        let (entry, confirmation) = self.running.swap_remove(self.running.iter().position(is_requested)?);
         Some((entry, confirmation.waiting))
     }
 }
@@ -77,12 +78,8 @@ impl NamespaceState<'_> {
     /// The member at which a request may wait for a confirmation; `None` if it needs no shared confirmation.
     pub(crate) fn confirming_entry(&self, kind: ExchangeKind, from: LocationIx) -> Option<Entry> {
         let shares = self.spec.capabilities.coupled == Some(Coupling::SharedConfirmations);
-        let leads = |at: LocationIx| {
-            let leader = self.spec.policy.leader(&self.placement);
-            leader.is_some_and(|leader| self.placement.at[usize::from(leader)] == at)
-        };
         (shares && kind == ExchangeKind::Read).then(|| {
-            match self.placement.at.contains(&from) && !leads(from) {
+            match self.placement.at.contains(&from) && !self.leads(from) {
                 true => Entry::Replica(from),
                 false => Entry::Leader,
             }

@@ -59,7 +59,7 @@ impl NamespaceState<'_> {
         let edge = reached_edge.then_some(source);
         let latency = (kind == OpKind::Read).then(|| at.since(since));
         if measured && edge.is_some() && self.bounded_edges.get(location.index()) == Some(&true) {
-            let bytes = self.spec.catalogue.size(key, self.stream).as_u64();
+            let bytes = self.size(key).as_u64();
             let is_hit = matches!(source, Source::Hit | Source::Revalidating);
             self.tally.bounded_cache(Tier::Edge as usize, location).count(bytes, is_hit);
         }
@@ -96,7 +96,7 @@ impl NamespaceState<'_> {
     #[inline]
     pub(crate) fn bytes_answered(&self, key: KeyId, snapshot: Snapshot) -> u64 {
         match self.counts_answer_bytes && !snapshot.version.is_absent() {
-            true => self.spec.catalogue.size(key, self.stream).as_u64(),
+            true => self.size(key).as_u64(),
             false => 0,
         }
     }
@@ -109,7 +109,7 @@ impl NamespaceState<'_> {
     /// Counts the bytes of the replicas' answer to a read of a location. Failures and "not found" have none.
     pub(crate) fn count_origin_answer(&mut self, location: LocationIx, key: KeyId, answer: Snapshot) {
         if answer.failure.is_none() && !answer.version.is_absent() {
-            let bytes = self.spec.catalogue.size(key, self.stream).as_u64();
+            let bytes = self.size(key).as_u64();
             self.tally.location(location).origin_bytes += bytes;
             if let Some(price) = &self.spec.price {
                 self.tally.further_units[0] += price.further_units(CostItem::OriginRequests, bytes);
@@ -120,7 +120,7 @@ impl NamespaceState<'_> {
     /// Counts the size of a billed write or delete.
     pub(crate) fn count_written_value(&mut self, key: KeyId, is_delete: bool) {
         let Some(price) = &self.spec.price else { return };
-        let bytes = self.spec.catalogue.size(key, self.stream).as_u64();
+        let bytes = self.size(key).as_u64();
         let (at, item) = if is_delete { (2, CostItem::Deletes) } else { (1, CostItem::Writes) };
         self.tally.further_units[at] += price.further_units(item, bytes);
         self.tally.written_bytes += if is_delete { 0 } else { bytes };

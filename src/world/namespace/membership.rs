@@ -220,16 +220,19 @@ impl NamespaceState<'_> {
 
     /// Whether a read is at a leader whose lease has expired. Such a leader may not answer reads alone.
     pub(crate) fn lease_expired(&self, exchange: &Exchange, now: Time) -> bool {
-        let leader = self.spec.policy.leader(&self.placement);
         exchange.kind == ExchangeKind::Read
-            && leader.is_some_and(|leader| self.placement.at[usize::from(leader)] == exchange.coordinator)
             && self.leader_lease_expired(now)
+            && self.leads(exchange.coordinator)
+    }
+
+    /// Whether the leader is at a location.
+    pub(crate) fn leads(&self, at: LocationIx) -> bool {
+        self.leader().is_some_and(|leader| self.placement.at[usize::from(leader)] == at)
     }
 
     /// Whether a node is a leader whose lease has expired. Such a leader cannot be sure what has committed.
     pub(crate) fn lease_expired_at(&self, node: Node, now: Time) -> bool {
-        let leader = self.spec.policy.leader(&self.placement).map(Node::Replica);
-        leader == Some(node) && self.leader_lease_expired(now)
+        self.leader().map(Node::Replica) == Some(node) && self.leader_lease_expired(now)
     }
 
     /// Until when the state of the replicas stays as it is, unless a fault changes it.

@@ -28,7 +28,7 @@ use crate::namespace::version_waiters::VersionWaiters;
 use crate::requests::WriteThrough;
 use crate::trial::{Part, Trial};
 use crate::write_log::{NamespaceLog, WriteLog};
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time, Version};
+use edgelag_core::base::{Bytes, KeyId, LocationIx, NamespaceIx, RngStream, Span, Time, Version};
 use edgelag_core::case::{CacheGroup, Case, Namespace};
 use edgelag_core::model::cache::{Cache, LocalCache};
 use edgelag_core::model::conflicts::{Clocks, UpdatesSpec};
@@ -97,6 +97,8 @@ pub(crate) struct NamespaceState<'a> {
     bounded_edges: Vec<bool>,
     /// The first keys, up to this number, are the hottest ones; 0 if all keys are alike.
     hot_keys: u32,
+    /// The sizes of the first keys, which are read most.
+    sizes: Vec<Bytes>,
     pub(crate) tally: NamespaceTally,
     /// Whether to count the bytes of answers, because egress has a price.
     counts_answer_bytes: bool,
@@ -114,6 +116,8 @@ pub(crate) enum Truth {
 
 /// The value of [`NamespaceState::edge_places`] for a location that is not simulated.
 const NOT_SIMULATED: u16 = u16::MAX;
+/// Number of keys whose sizes are drawn only once.
+const KEPT_SIZES: usize = 1024;
 
 impl<'a> NamespaceState<'a> {
     /// Creates the state to simulate all operations at all locations, or only the writes.
@@ -161,6 +165,7 @@ impl<'a> NamespaceState<'a> {
         let clock = trial.rng_stream.named("clock");
         let times = (case.begins(), case.horizon);
         let clocks = case.locations.iter().map(|place| clock.named(&place.name));
+        let (stream, keys) = (trial.stream(namespace), (0..namespace.catalogue.count() as u32).map(KeyId));
         let mut tally = NamespaceTally::new(
             case.locations.len(),
             clients.clone().flat_map(|clients| &clients.at).chain(&namespace.visibility.from).copied(),
@@ -174,12 +179,12 @@ impl<'a> NamespaceState<'a> {
             spec: namespace,
             placement: Cow::Borrowed(&namespace.placement),
             membership: namespace.has_faults.then(|| Membership::new(namespace.placement.at.len())),
-            stream: trial.stream(namespace),
+            stream,
             replicas,
             reads_ahead: false,
             confirms_ahead: false,
             repairs: namespace.capabilities.coupled == Some(Coupling::Repairs),
-            always_has_values: !initial_versions(namespace, trial.stream(namespace)).any(Version::is_absent)
+            always_has_values: !initial_versions(namespace, stream).any(Version::is_absent)
                 && clients
                     .clone()
                     .all(|it| it.mix.share(OpKind::Delete) == 0.0 && it.expiring_share() == 0.0),
@@ -203,12 +208,25 @@ impl<'a> NamespaceState<'a> {
             purged_caches: case.purged_caches(index),
             bounded_edges: bounded_edges(case),
             hot_keys: case.hot_keys(index),
+            sizes: keys.take(KEPT_SIZES).map(|key| namespace.catalogue.size(key, stream)).collect(),
             tally,
             counts_answer_bytes: namespace
                 .price
                 .as_ref()
                 .is_some_and(|price| price.charges(price::CostItem::Egress)),
         }
+    }
+
+    /// The size of a key's value.
+    #[inline]
+    pub(crate) fn size(&self, key: KeyId) -> Bytes {
+        self.sizes.get(key.index()).copied().unwrap_or_else(|| self.spec.catalogue.size(key, self.stream))
+    }
+
+    /// The current leader, if the policy has one.
+    #[inline]
+    pub(crate) fn leader(&self) -> Option<u16> {
+        self.placement.leader.or(self.spec.capabilities.leader)
     }
 
     /// Whether a location is simulated now.
@@ -233,7 +251,7 @@ impl<'a> NamespaceState<'a> {
     /// The newest version that the replica which orders writes has stored or is about to store.
     pub(crate) fn newest(&self, key: KeyId, now: Time) -> Version {
         let Some(in_flight_writes) = &self.in_flight_writes else { return Version::new(0, true) };
-        let leader = self.spec.policy.leader(&self.placement).unwrap_or(0);
+        let leader = self.leader().unwrap_or(0);
         let held = self.replicas.read(leader, key, now);
         in_flight_writes.newest(key).map_or(held, |newest| newest.max(held))
     }

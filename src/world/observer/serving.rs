@@ -85,7 +85,8 @@ impl NamespaceState<'_> {
         let edge_answers = serving.add_tier(self.edge_caches(location), edge, key, is_fresh, now);
         let upper = upper.map(|upper| &upper.rules);
         let upper_answers = from_upper.add_tier(self.upper_caches(location), upper, key, is_fresh, now);
-        let are_replicas_fresh = self.versions_at_nearest(location, key, now, stream).any(is_fresh);
+        let holds_fresh = |replica| is_fresh(self.replicas.version_at(replica, key, now));
+        let are_replicas_fresh = self.is_fresh_at_nearest((location, key), stream, holds_fresh);
         if !edge_answers {
             serving.fresh &= from_upper.fresh && (upper_answers || are_replicas_fresh);
         }
@@ -95,15 +96,14 @@ impl NamespaceState<'_> {
         serving
     }
 
-    /// The versions at the R nearest replicas that a read from a location asks. R is the number of answers that it
-    /// waits for.
-    fn versions_at_nearest(
+    /// Whether one of the R nearest replicas that a read from a location asks has a fresh version. R is the number of answers
+    /// that it waits for.
+    fn is_fresh_at_nearest(
         &self,
-        location: LocationIx,
-        key: KeyId,
-        now: Time,
+        (location, key): (LocationIx, KeyId),
         stream: RngStream,
-    ) -> impl Iterator<Item = Version> + '_ {
+        is_fresh: impl Fn(u16) -> bool,
+    ) -> bool {
         let placement = &*self.placement;
         let at = match &self.spec.upper {
             Some(upper) => upper.at[usize::from(upper.serving[location.index()])],
@@ -111,8 +111,12 @@ impl NamespaceState<'_> {
         };
         let coordinator = self.spec.policy.coordinator(ExchangeKind::Read, at, placement);
         let exchange = Exchange::new(key, ExchangeKind::Read, coordinator, stream);
-        let (asked, r) = self.spec.policy.read_plan(&exchange, placement);
-        let nearest = asked.into_iter().take(usize::from(r));
-        nearest.map(move |replica| self.replicas.version_at(replica, key, now))
+        let (mut asked, mut fresh) = (0, 0);
+        let r = self.spec.policy.asked(&exchange, placement, |replica| {
+            (asked, fresh) = (asked + 1, fresh + u16::from(is_fresh(replica)));
+        });
+        // Which replicas are nearest rarely matters.
+        let nearest = || self.spec.policy.read_plan(&exchange, placement).0.into_iter().take(usize::from(r));
+        fresh > 0 && (asked - fresh < r || nearest().any(&is_fresh))
     }
 }

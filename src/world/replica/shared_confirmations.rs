@@ -3,6 +3,7 @@
 use crate::World;
 use crate::event::ExchangeId;
 use crate::namespace::confirmations::Entry;
+use edgelag_core::model::replication::Coupling;
 
 impl World<'_> {
     /// Whether a request that has reached `entry` must wait there until the confirmation in progress ends.
@@ -19,9 +20,13 @@ impl World<'_> {
     /// Ends the confirmation that a read has requested, when its answer leaves the confirming member or has timed out.
     /// The reads that have waited share the next one: each is simulated as an exchange of its own, but the answer to the
     /// first ends the confirmation.
+    #[inline]
     pub(crate) fn end_confirmation(&mut self, id: ExchangeId) {
+        let spec = self.namespaces[self.exchanges[id].namespace.index()].spec;
         // Two, if the member of the requester has become the leader since.
-        while self.end_one_confirmation(id) {}
+        while spec.capabilities.coupled == Some(Coupling::SharedConfirmations)
+            && self.end_one_confirmation(id)
+        {}
     }
 
     /// Returns whether the read had requested a confirmation.
@@ -30,9 +35,8 @@ impl World<'_> {
         let running = &self.exchanges[id];
         let namespace = running.namespace.index();
         let state = &mut self.namespaces[namespace];
-        let Some((entry, waiting)) = state.confirmations.end(id) else { return false };
-        let (timed_out, waiting): (Vec<_>, Vec<_>) =
-            waiting.into_iter().partition(|&id| self.exchanges[id].is_answered);
+        let Some((entry, mut waiting)) = state.confirmations.end(id) else { return false };
+        let timed_out: Vec<_> = waiting.extract_if(.., |id| self.exchanges[*id].is_answered).collect();
         if let Some(&first) = waiting.first() {
             state.confirmations.begin(entry, first, now);
         }
@@ -40,7 +44,7 @@ impl World<'_> {
             self.exchanges[id].pending -= 1;
             self.end_exchange(id);
         }
-        for id in waiting {
+        for id in waiting.drain(..) {
             match entry {
                 Entry::Leader => self.coordinate(id),
                 Entry::Replica(_) => {
@@ -49,6 +53,7 @@ impl World<'_> {
                 }
             }
         }
+        self.namespaces[namespace].confirmations.spare.push(waiting);
         true
     }
 }

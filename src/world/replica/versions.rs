@@ -109,7 +109,7 @@ impl World<'_> {
             self.exchanges[id];
         let clients = &self.context.trial.case.populations[put.by.index()];
         let of_row = self.tiers.ttl_overrides.as_ref().and_then(|it| it.of_value(rng_stream));
-        let of_clients = || Some(clients.expires.as_ref()?.sample(&mut Purpose::Expiry.of(rng_stream).rng()));
+        let of_clients = || Some(clients.expires.as_ref()?.first_of(Purpose::Expiry.of(rng_stream)));
         if let Some(ttl) = of_row.or_else(of_clients).filter(|_| !version.is_absent()) {
             let expires = self.context.now() + ttl;
             self.namespaces[namespace.index()].replicas.set_expiry(key, version, expires);

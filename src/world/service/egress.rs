@@ -49,7 +49,7 @@ impl Stations<'_> {
         let now = context.now();
         let state = &namespaces[value.namespace.index()];
         let Some(station) = self.at(from).filter(|_| !value.is_absent) else { return Ok(Span::ZERO) };
-        let bytes: Bytes = state.spec.catalogue.size(value.key, state.stream);
+        let bytes: Bytes = state.size(value.key);
         if let Some(bandwidth) = station.spec.bandwidth {
             station.link_free = station.link_free.max(now) + bandwidth.transmission_time(bytes);
             let goes_down = context.faults.as_ref().and_then(|faults| faults.goes_down(from, now));

@@ -5,7 +5,9 @@ use edgelag_core::base::Time;
 
 /// The length of an interval is 2 to the power of this number in nanoseconds, about 8 ms.
 const INTERVAL_BITS: u32 = 23;
-/// Number of intervals that are counted ahead, about 17 s.
+/// With more than 2 to the power of this number of servers, intervals are longer in proportion, so that services touch fewer.
+const MANY_SERVERS_BITS: u32 = 12;
+/// Number of intervals that are counted ahead, at least 17 s.
 const AHEAD: usize = 1 << 11;
 
 /// The services of one location in the near future.
@@ -23,9 +25,10 @@ impl Load {
     /// Adds a service. Returns whether a request may have to wait.
     #[inline]
     pub(crate) fn add(&mut self, from: Time, to: Time) -> bool {
-        let [first, last] = [from, to].map(|time| time.ordinal() >> INTERVAL_BITS);
+        let bits = INTERVAL_BITS + (self.servers >> MANY_SERVERS_BITS | 1).ilog2();
+        let [first, last] = [from, to].map(|time| time.ordinal() >> bits);
         let mut may_wait = last - first >= AHEAD as u64;
-        for interval in first..=last.min(first + AHEAD as u64) {
+        for interval in first..last.min(first + AHEAD as u64) + 1 {
             let (number, services) = &mut self.counts[interval as usize % AHEAD];
             let is_counted = *number == interval as u32;
             // A service much later has taken the place.

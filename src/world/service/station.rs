@@ -146,7 +146,7 @@ impl<'a> Stations<'a> {
         rng_stream: RngStream,
     ) -> Option<Span> {
         let station = self.stations.get(at.index())?.as_ref()?;
-        Some(station.spec.station.as_ref()?.service.of(work)?.sample(&mut rng_stream.rng()))
+        Some(station.spec.station.as_ref()?.service.of(work)?.first_of(rng_stream))
     }
 
     /// Counts services that were computed ahead.
@@ -271,7 +271,7 @@ impl Stations<'_> {
         let Some(station) = self.at(at) else { return };
         let service = station.spec.station.as_ref().and_then(|spec| spec.service.of(task.work));
         let Some(service) = service else { return };
-        let normal = service.sample(&mut task.rng_stream.rng());
+        let normal = service.first_of(task.rng_stream);
         let duration = context.faults.as_ref().map_or(normal, |faults| faults.slowed_service(at, normal));
         let may_wait = station.load.as_mut().is_some_and(|load| load.add(now, now + duration));
         let job = JobId(station.in_service.insert(InService { job: Some(task.job), begun: now }) as u32);

@@ -94,7 +94,7 @@ impl BoundedCaches {
             cache.record_use(Object::new(namespace, key));
         }
         if is_counted {
-            let bytes = state.spec.catalogue.size(key, state.stream).as_u64();
+            let bytes = state.size(key).as_u64();
             state.tally.bounded_cache(place.tier as usize, location).count(bytes, is_served);
         }
     }
@@ -152,7 +152,7 @@ impl World<'_> {
         let Some(bounded) = bounded_caches.get_mut(place) else { return };
         let object = Object::new(namespace, key);
         let state = &mut namespaces[namespace.index()];
-        let size = state.spec.catalogue.size(key, state.stream);
+        let size = state.size(key);
         let Some(cache) = state.cache_at(place) else { return };
         match cache.entry(key) {
             None => bounded.remove(object),
@@ -229,7 +229,7 @@ impl Tiers {
             {
                 for object in cache.objects() {
                     let state = &mut namespaces[object.namespace().index()];
-                    let bytes = state.spec.catalogue.size(object.key(), state.stream).as_u64();
+                    let bytes = state.size(object.key()).as_u64();
                     let tally = state.tally.bounded_cache(tier, LocationIx::from_position(at));
                     tally.entries += 1;
                     tally.bytes += bytes;

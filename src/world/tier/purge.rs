@@ -78,7 +78,7 @@ impl<'a> Message<'a> {
             self.rng_stream(trial, Purpose::PurgeTransit),
         );
         let added = self.rules.delay.as_ref();
-        let added = added.map(|delay| delay.sample(&mut self.rng_stream(trial, Purpose::PurgeDelay).rng()));
+        let added = added.map(|delay| delay.first_of(self.rng_stream(trial, Purpose::PurgeDelay)));
         self.write.at + transit.unwrap_or_default() + added.unwrap_or_default()
     }
 }

@@ -71,7 +71,7 @@ impl<'a> Trial<'a> {
         to: LocationIx,
         rng_stream: RngStream,
     ) -> Option<Span> {
-        (from != to).then(|| self.links.delay(leg, from, to, &mut rng_stream.rng()))
+        (from != to).then(|| self.links.delay(leg, from, to, rng_stream))
     }
 
     /// The purpose of the draw for the delay of an answer: that of its request, if both take half of one round trip.
@@ -102,7 +102,7 @@ impl<'a> Trial<'a> {
         exchange: RngStream,
     ) -> Span {
         let at = namespace.placement.at[usize::from(replica)];
-        self.links.delay(leg, coordinator, at, &mut Purpose::ToReplica.nth(exchange, replica).rng())
+        self.links.delay(leg, coordinator, at, Purpose::ToReplica.nth(exchange, replica))
     }
 
     /// The network delay from a replica to the coordinator of an exchange.
@@ -116,12 +116,8 @@ impl<'a> Trial<'a> {
         exchange: RngStream,
     ) -> Span {
         let at = namespace.placement.at[usize::from(replica)];
-        self.links.delay(
-            leg,
-            at,
-            coordinator,
-            &mut self.way_back(Purpose::FromReplica, leg, (at, coordinator)).nth(exchange, replica).rng(),
-        )
+        let purpose = self.way_back(Purpose::FromReplica, leg, (at, coordinator));
+        self.links.delay(leg, at, coordinator, purpose.nth(exchange, replica))
     }
 
     /// The network delay of a message between two participants of an exchange.
@@ -144,7 +140,7 @@ impl<'a> Trial<'a> {
             (Node::Replica(from), Node::Replica(to)) => {
                 let [start, end] = [from, to].map(|replica| namespace.placement.at[usize::from(replica)]);
                 let rng_stream = Purpose::Between.nth(rng_stream, from).substream(u64::from(to));
-                self.links.delay(leg, start, end, &mut rng_stream.rng())
+                self.links.delay(leg, start, end, rng_stream)
             }
             _ => unreachable!("a coordinator does not write to itself"),
         }

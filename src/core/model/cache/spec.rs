@@ -86,7 +86,7 @@ impl Ttl {
     #[inline]
     pub(super) fn draw(&self, rng_stream: RngStream, key: KeyId, now: Time) -> Span {
         let Some(random) = &self.random else { return self.mean };
-        random.sample(&mut rng_stream.substream(u64::from(key.0)).substream(now.label()).rng())
+        random.first_of(rng_stream.substream(u64::from(key.0)).substream(now.label()))
     }
 }
 

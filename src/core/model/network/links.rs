@@ -204,8 +204,9 @@ impl<'a> TrialNetwork<'a> {
 
     /// Draws the travel time of one message.
     #[inline]
-    pub fn delay(&self, leg: Leg, from: LocationIx, to: LocationIx, rng: &mut Rng) -> Span {
-        self.delay_of(leg, from, to).delay(rng)
+    pub fn delay(&self, leg: Leg, from: LocationIx, to: LocationIx, rng_stream: RngStream) -> Span {
+        let LinkDelay { base, random } = self.delay_of(leg, from, to);
+        random.map_or(base, |random| base + random.first_of(rng_stream))
     }
 
     /// The delay of one leg between two locations, for repeated use.

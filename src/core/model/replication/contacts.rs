@@ -73,12 +73,13 @@ pub(super) struct Contact {
     pub(super) to: u16,
 }
 
-/// The contacts of one period, cached until another period is requested.
+/// The contacts of the last two periods that were requested.
 #[derive(Debug, Default)]
 pub struct Contacts {
     period: Option<i64>,
     /// Sorted by time.
     contacts: Vec<Contact>,
+    previous: (Option<i64>, Vec<Contact>),
 }
 
 impl ContactsSpec {
@@ -142,6 +143,10 @@ impl Contacts {
 
     /// Each period has its own random stream, so the result does not depend on the order of the queries.
     fn draw(&mut self, spec: &ContactsSpec, replicas: u16, period: i64, rng_stream: RngStream) {
+        if self.period != Some(period) {
+            std::mem::swap(&mut self.period, &mut self.previous.0);
+            std::mem::swap(&mut self.contacts, &mut self.previous.1);
+        }
         if self.period == Some(period) {
             return;
         }

@@ -131,7 +131,5 @@ impl FanOut {
 
 /// Draws the additional delay of a write to a replica.
 pub(super) fn lag(lag: Option<&Dist<Span>>, exchange: &Exchange, replica: u16) -> Span {
-    lag.map_or(Span::ZERO, |lag| {
-        lag.sample(&mut exchange.rng_stream.named("lag").substream(u64::from(replica)).rng())
-    })
+    lag.map_or(Span::ZERO, |lag| lag.first_of(exchange.rng_stream.named("lag").substream(u64::from(replica))))
 }

@@ -204,7 +204,7 @@ impl Stores {
         if !repair.missed.occurs(rng_stream.bits()) {
             return Span::ZERO;
         }
-        let queue = repair.after.as_ref().map(|after| after.sample(&mut rng_stream.rng()));
+        let queue = repair.after.as_ref().map(|after| after.first_of(rng_stream));
         let crawler = repair.crawler.map(|period| {
             let key_stream = namespace.named("crawler").substream(u64::from(exchange.key.0));
             let phase = key_stream.rng().random_range(0..period.as_nanos());

@@ -145,7 +145,7 @@ impl Keys {
         }
         match self.same_size {
             Some(size) => size,
-            None => self.size.sample(&mut namespace.substream(u64::from(key.0)).rng()),
+            None => self.size.first_of(namespace.substream(u64::from(key.0))),
         }
     }
 

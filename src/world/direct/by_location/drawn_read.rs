@@ -37,7 +37,7 @@ impl<'a> Access<'a> {
     }
 
     fn draw(self, purpose: Purpose, read: RngStream) -> Span {
-        self.0.map_or(Span::ZERO, |delay| delay.sample(&mut purpose.of(read).rng()))
+        self.0.map_or(Span::ZERO, |delay| delay.first_of(purpose.of(read)))
     }
 
     /// The time from the client to the location.
