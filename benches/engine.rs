@@ -52,7 +52,7 @@ impl Queue {
     }
 
     fn run(mut self) -> Queue {
-        while let Some(event) = self.pending.pop() {
+        while let Some(&event) = self.pending.pop() {
             match event {
                 Event::Arrives => {
                     self.waiting.push_back(self.pending.now());

@@ -108,7 +108,8 @@ impl Results {
 
     /// Computes the results of one case. `failure_metrics` must cover all cases, so that all report the same metrics.
     pub fn of_case(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Results {
-        let summary = Summary::of_case(outcome, failure_metrics);
+        let (summary, curves) =
+            parallel::join(|| Summary::of_case(outcome, failure_metrics), || curves(outcome));
         let gates = match outcome.case.gates.is_empty() {
             true => Vec::new(),
             false => evaluate_gates(outcome.case, outcome.trials.len() as u32, &rows_for_gates(outcome)),
@@ -117,7 +118,7 @@ impl Results {
             theory: beside_theory(outcome.case, &summary.rows),
             summary,
             gates,
-            curves: curves(outcome),
+            curves,
             maps: maps(outcome),
             case_runs: vec![CaseRun::of(outcome)],
             stale_key: StaleKey::of(outcome),

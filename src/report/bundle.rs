@@ -2,6 +2,7 @@
 
 use super::parts::page_parts;
 use super::{Manifest, PAGE, PageContent, Report, ResultFile, ScenarioInput, why};
+use edgelag_core::base::parallel;
 use edgelag_core::case::Axis;
 use edgelag_experiment::{Comparison, Results, SearchResult};
 use edgelag_scenario::Scenario;
@@ -70,12 +71,12 @@ impl<'a> Bundle<'a> {
     pub fn files(&self, with_png: bool) -> (Vec<ResultFile>, Vec<u8>) {
         let scenario = self.scenario;
         let report = self.report();
-        let (mut files, charts) = report.files(with_png);
+        let explained =
+            || self.results.typical_read(scenario).map(|read| why::typical_read(self.name, scenario, &read));
+        let ((mut files, charts), explained) =
+            parallel::join(|| report.files(with_png), || (!self.partial).then(explained));
         let mut parts = page_parts(&report, charts);
-        if !self.partial
-            && let Some(read) = &self.results.typical_read(scenario)
-        {
-            let (explanation, part) = why::typical_read(self.name, scenario, read);
+        if let Some((explanation, part)) = explained.flatten() {
             files.extend(explanation);
             parts.extend(part);
         }

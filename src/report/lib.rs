@@ -75,6 +75,7 @@ pub use theory::NOTE as DEVIATION_NOTE;
 pub use validation::{measured_name, validation, validation_chart, validation_json};
 pub use verification::Verification;
 
+use edgelag_core::base::parallel;
 use edgelag_core::case::Axis;
 use edgelag_experiment::{Comparison, Results, SearchResult};
 
@@ -123,7 +124,8 @@ impl std::ops::Deref for Report<'_> {
 impl Report<'_> {
     /// All tables and charts, in the order of writing, and a part of the page for each chart.
     pub fn files(&self, with_png: bool) -> (Vec<ResultFile>, Vec<Part>) {
-        let (charts, parts) = drawn::charts(self, with_png);
-        (tables::tables(self).into_iter().chain(charts).collect(), parts)
+        let ((charts, parts), tables) =
+            parallel::join(|| drawn::charts(self, with_png), || tables::tables(self));
+        (tables.into_iter().chain(charts).collect(), parts)
     }
 }

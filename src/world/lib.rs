@@ -151,6 +151,7 @@ impl<'a> World<'a> {
     }
 
     /// Handles the next event or arrival, whichever comes first. Returns `false` if neither remains.
+    #[inline(always)]
     fn step(&mut self) -> bool {
         let (arrival, event) = (self.clients.arrivals.next(), self.context.pending.next());
         let arrives = arrival.is_some_and(|arrival| event.is_none_or(|event| arrival < event));
@@ -168,7 +169,7 @@ impl<'a> World<'a> {
     }
 
     fn handle_next_event(&mut self) {
-        if let Some(event) = self.context.pending.pop() {
+        if let Some(&event) = self.context.pending.pop() {
             self.context.events += u64::from(event.is_counted());
             self.handle_event(event);
         }

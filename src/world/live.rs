@@ -200,7 +200,7 @@ impl Live<'_> {
         if arrival.is_none_or(|arrival| context.pending.next().is_some_and(|event| event <= arrival)) {
             return self.world.step();
         }
-        let Some(drawn) = clients.arrivals.pop(context.trial) else { return false };
+        let drawn = clients.arrivals.pop(context.trial);
         let NextArrival { arrival: Arrival { at, key, kind, .. }, population, location } = drawn;
         let namespace = context.trial.case.populations[population.index()].namespace;
         if self.written.contains(&(namespace, key)) {

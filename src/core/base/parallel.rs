@@ -2,7 +2,7 @@
 
 use thiserror::Error;
 
-pub use threads::{Pool, map};
+pub use threads::{Pool, join, map};
 
 /// The operating system refuses to start threads.
 #[derive(Debug, Error)]
@@ -11,6 +11,7 @@ pub struct ThreadError(String);
 
 #[cfg(not(target_arch = "wasm32"))]
 mod threads {
+    pub use rayon::join;
     use rayon::prelude::*;
 
     use super::ThreadError;
@@ -65,5 +66,10 @@ mod threads {
     /// The results for all items, in their order.
     pub fn map<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync + Send) -> Vec<R> {
         items.iter().map(work).collect()
+    }
+
+    /// The results of both functions.
+    pub fn join<A, B>(one: impl FnOnce() -> A, other: impl FnOnce() -> B) -> (A, B) {
+        (one(), other())
     }
 }

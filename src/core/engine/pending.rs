@@ -60,6 +60,7 @@ impl<E: Copy> Pending<E> {
         self.insert(at, priority, RANKED | u64::from(rank), event);
     }
 
+    #[inline(always)]
     fn insert(&mut self, at: Time, priority: Priority, sequence: u64, event: E) {
         self.len += 1;
         let key = Key::new(at.max(self.now), priority, sequence);
@@ -86,7 +87,7 @@ impl<E: Copy> Pending<E> {
     }
 
     /// Removes the next event and moves the clock to it.
-    pub fn pop(&mut self) -> Option<E> {
+    pub fn pop(&mut self) -> Option<&E> {
         if self.window.len() == 0 {
             self.heap.refill(&mut self.window);
         }
@@ -132,13 +133,13 @@ mod tests {
         for event in 0..1000 {
             pending.at(at, Priority(3), event);
         }
-        assert_eq!(pending.pop(), Some(0));
+        assert_eq!(pending.pop(), Some(&0));
         // More events than the window holds, so the anchor moves back beyond the last emptied bucket.
         for event in 1000..2000 {
             pending.after(Span::ZERO, Priority(1), event);
         }
         assert_eq!(pending.next(), Some((at, Priority(1))));
-        let order: Vec<u32> = std::iter::from_fn(|| pending.pop()).collect();
+        let order: Vec<u32> = std::iter::from_fn(|| pending.pop().copied()).collect();
         assert_eq!(order, (1000..2000).chain(1..1000).collect::<Vec<u32>>());
     }
 
@@ -180,7 +181,7 @@ mod tests {
         fn pop(&mut self) {
             self.compare_next();
             let first = self.sorted.pop_first().map(|(key, ())| key);
-            assert_eq!(self.pending.pop(), first.map(|(_, _, event)| event));
+            assert_eq!(self.pending.pop().copied(), first.map(|(_, _, event)| event));
             if let Some((at, ..)) = first {
                 assert_eq!(self.pending.now(), at);
             }

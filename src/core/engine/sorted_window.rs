@@ -4,7 +4,7 @@ use super::key::Key;
 
 /// Maximum number of events in the window. An insertion moves about half as many keys. Slots are numbered by a byte,
 /// including one extra slot in use before the window is truncated.
-pub(super) const WINDOW_CAPACITY: usize = 128;
+pub(super) const WINDOW_CAPACITY: usize = 64;
 const _: () = assert!(WINDOW_CAPACITY < 1 << u8::BITS);
 
 /// Keys in descending order, so the next event is last. Events stay in their slots; only keys move.
@@ -29,10 +29,10 @@ impl<E: Copy> SortedWindow<E> {
         self.keys.last().copied()
     }
 
-    pub(super) fn pop(&mut self) -> Option<(Key, E)> {
+    pub(super) fn pop(&mut self) -> Option<(Key, &E)> {
         let key = self.keys.pop()?;
         self.free.push(key.slot() as u8);
-        Some((key, self.slots[key.slot()]))
+        Some((key, &self.slots[key.slot()]))
     }
 
     /// Inserts an event in order. Moves keys one by one: a binary search with one block move was twice as slow,

@@ -125,9 +125,12 @@ impl NamespaceTally {
     }
 
     /// The counts of the bounded caches of a tier at a location.
+    #[inline]
     pub fn bounded_cache(&mut self, tier: usize, location: LocationIx) -> &mut BoundedCacheTally {
         let caches = &mut self.bounded_caches[tier];
-        caches.resize(caches.len().max(self.locations.len()), BoundedCacheTally::default());
+        if caches.len() < self.locations.len() {
+            caches.resize(self.locations.len(), BoundedCacheTally::default());
+        }
         &mut caches[location.index()]
     }
 

@@ -100,6 +100,7 @@ impl Timeline {
     }
 
     /// The slice that contains `begun`.
+    #[inline]
     pub fn at(&mut self, begun: Time) -> &mut Slice {
         let index = self.index(begun);
         &mut self.slices[index]

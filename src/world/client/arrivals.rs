@@ -19,13 +19,14 @@ use edgelag_core::model::workload::{ArrivalProcess, Arrivals, Mix, OpKind};
 
 const _: () = assert!(size_of::<Arrival>() <= 24);
 
-/// Reads whose keys are drawn together, as one list for each property. The processor overlaps the steps of such short loops.
+/// Operations that are drawn together, as one list for each property. The processor overlaps the steps of short loops over them.
 #[derive(Default)]
-pub(crate) struct KeylessReads {
-    /// Their indices in the block of their stream.
-    places: Vec<usize>,
+pub(crate) struct Batch {
     times: Vec<Time>,
+    rng_streams: Vec<RngStream>,
+    /// The generators that draw what each operation does.
     rngs: Vec<Rng>,
+    kinds: Vec<OpKind>,
     keys: Vec<KeyId>,
 }
 
@@ -74,7 +75,7 @@ const DRAWN_AHEAD: usize = 4096;
 /// Number of operations that are merged at a time.
 const MERGED_AT_ONCE: usize = 64;
 /// Minimum and maximum number of operations that one stream draws at a time.
-const BLOCK: std::ops::RangeInclusive<usize> = 4..=32;
+const BLOCK: std::ops::RangeInclusive<usize> = 8..=64;
 
 /// The label of the random stream for arrival times. Operations have their sequence number, from 0, as label.
 const ARRIVALS: u64 = u64::MAX;
@@ -114,13 +115,8 @@ impl ArrivalStream {
     }
 
     /// About `count` further reads; none at the end.
-    pub(crate) fn next_reads(
-        &mut self,
-        trial: &Trial,
-        count: usize,
-        keyless: &mut KeylessReads,
-    ) -> &[Arrival] {
-        self.draw(trial, (count, Selection { wanted: Part::Reads.wanted(), reads_of: None }), keyless);
+    pub(crate) fn next_reads(&mut self, trial: &Trial, count: usize, batch: &mut Batch) -> &[Arrival] {
+        self.draw(trial, (count, Selection { wanted: Part::Reads.wanted(), reads_of: None }), batch);
         &self.block
     }
 
@@ -130,7 +126,7 @@ impl ArrivalStream {
     }
 
     /// Replaces the block with about `count` wanted operations; with none at the end.
-    fn draw(&mut self, trial: &Trial, (count, selection): (usize, Selection), keyless: &mut KeylessReads) {
+    fn draw(&mut self, trial: &Trial, (count, selection): (usize, Selection), batch: &mut Batch) {
         self.block.clear();
         self.next = 0;
         if let Some(replay) = &mut self.replay {
@@ -139,13 +135,15 @@ impl ArrivalStream {
         }
         let namespace = trial.case.populations[self.population.index()].namespace;
         let mut steps = 0u64;
-        while self.block.len() < count.div_ceil(2) || self.continues_instant() {
-            let goes_on = self.draw_some(trial, count, selection.wanted, keyless);
+        while (self.block.len() < count.div_ceil(2) || self.continues_instant())
+            && self.draw_times(count, batch)
+        {
+            self.add(trial, selection.wanted, batch);
             if selection.reads_of.is_some() {
                 self.block.retain(|operation| selection.includes(namespace, operation.kind, operation.key));
             }
             steps += 1;
-            if !goes_on || steps.is_multiple_of(EVENTS_BETWEEN_CHECKS / 64) && trial.is_cancelled() {
+            if steps.is_multiple_of(EVENTS_BETWEEN_CHECKS / 64) && trial.is_cancelled() {
                 break;
             }
         }
@@ -155,27 +153,27 @@ impl ArrivalStream {
         }
     }
 
-    /// Adds the wanted operations of the next steps of the arrival process to the block. Returns false at its end.
-    fn draw_some(
-        &mut self,
-        trial: &Trial,
-        steps: usize,
-        wanted: fn(OpKind) -> bool,
-        keyless: &mut KeylessReads,
-    ) -> bool {
-        let KeylessReads { places, times, rngs, keys } = keyless;
+    /// Adds the wanted operations of a batch with times to the block.
+    fn add(&mut self, trial: &Trial, wanted: fn(OpKind) -> bool, batch: &mut Batch) {
+        let Batch { times, rng_streams, rngs, kinds, keys } = batch;
         let namespace =
             &trial.case.namespaces[trial.case.populations[self.population.index()].namespace.index()];
         let (stream, choice, location) =
             (self.stream(trial), &trial.keys[self.population.index()], self.location);
         let (mix, only_key, wants_reads) = (&stream.mix, stream.key(), wanted(OpKind::Read));
-        let mut goes_on = true;
-        for _ in 0..steps {
-            let next = self.next_arrival();
-            goes_on = next.is_some();
-            let Some((at, Some(rng_stream))) = next else { continue };
-            let mut rng = Purpose::What.of(rng_stream).rng();
-            if mix.sample(&mut rng) != OpKind::Read {
+        rngs.clear();
+        rngs.extend(rng_streams.iter().map(|&rng_stream| Purpose::What.of(rng_stream).rng()));
+        kinds.clear();
+        mix.sample_each(rngs, kinds);
+        keys.clear();
+        keys.resize(times.len(), only_key.unwrap_or(KeyId(0)));
+        // Most operations are reads. The others are drawn again, one by one.
+        if only_key.is_none() && wants_reads {
+            choice.of(OpKind::Read).sample_each(location, times, rngs, keys);
+        }
+        let all = times.iter().zip(rng_streams).zip(rngs).zip(kinds).zip(keys);
+        for ((((&at, &mut rng_stream), rng), &mut kind), &mut key) in all {
+            if kind != OpKind::Read {
                 self.block.extend(draw(
                     mix,
                     only_key,
@@ -185,23 +183,9 @@ impl ArrivalStream {
                     wanted,
                 ));
             } else if wants_reads {
-                places.push(self.block.len());
-                times.push(at);
-                rngs.push(rng);
-                self.block.push(Arrival { at, rng_stream, key: KeyId(0), sub: 0, kind: OpKind::Read });
+                self.block.push(Arrival { at, rng_stream, key, sub: draw_sub_cache(namespace, rng), kind });
             }
         }
-        keys.resize(places.len(), KeyId(0));
-        match only_key {
-            Some(key) => keys.fill(key),
-            None => choice.of(OpKind::Read).sample_each(location, times, rngs, keys),
-        }
-        for ((place, mut rng), key) in places.drain(..).zip(rngs.drain(..)).zip(keys) {
-            let read = &mut self.block[place];
-            (read.key, read.sub) = (*key, draw_sub_cache(namespace, &mut rng));
-        }
-        times.clear();
-        goes_on
     }
 
     /// Whether the next operation may begin at the same instant as the last one of the block.
@@ -209,17 +193,19 @@ impl ArrivalStream {
         self.block.last().is_some_and(|last| last.at == self.current.arrivals.next())
     }
 
-    /// The next step of the arrival process: its time, and the random stream of the operation that begins then, if any.
-    #[inline]
-    fn next_arrival(&mut self) -> Option<(Time, Option<RngStream>)> {
+    /// Draws the times and random streams of the operations in the next steps of the arrival process. Returns false at its end.
+    fn draw_times(&mut self, steps: usize, Batch { times, rng_streams, .. }: &mut Batch) -> bool {
         while self.current.arrivals.next() >= self.current.until {
-            self.current = *self.after_zero.take()?;
+            let Some(next) = self.after_zero.take() else { return false };
+            self.current = *next;
         }
-        let ArrivalTimes { rng_stream, arrivals, sequence, .. } = &mut self.current;
-        let next = (arrivals.next(), arrivals.arrives().then(|| rng_stream.substream(*sequence)));
-        *sequence += u64::from(next.1.is_some());
-        arrivals.step();
-        Some(next)
+        let ArrivalTimes { rng_stream, arrivals, sequence, until } = &mut self.current;
+        arrivals.take(steps, *until, times);
+        let first = *sequence;
+        *sequence += times.len() as u64;
+        rng_streams.clear();
+        rng_streams.extend((first..*sequence).map(|number| rng_stream.substream(number)));
+        true
     }
 }
 
@@ -307,7 +293,7 @@ pub(crate) struct ArrivalQueue {
     selection: Selection,
     /// Number of operations that each stream draws at a time.
     block_len: usize,
-    keyless: KeylessReads,
+    batch: Batch,
     /// The next operations in order. The first `removed` of them have been removed from the queue.
     merged: Vec<NextArrival>,
     removed: usize,
@@ -333,11 +319,11 @@ impl ArrivalQueue {
 
     fn select(trial: &Trial, arrival_streams: Vec<ArrivalStream>, selection: Selection) -> ArrivalQueue {
         let block_len = (DRAWN_AHEAD / arrival_streams.len().max(1)).clamp(*BLOCK.start(), *BLOCK.end());
-        let (heap, keyless, merged, ttls) = Default::default();
+        let (heap, batch, merged, ttls) = Default::default();
         let mut queue =
-            ArrivalQueue { arrival_streams, heap, selection, block_len, keyless, merged, removed: 0, ttls };
+            ArrivalQueue { arrival_streams, heap, selection, block_len, batch, merged, removed: 0, ttls };
         for index in 0..queue.arrival_streams.len() {
-            queue.arrival_streams[index].draw(trial, (block_len, selection), &mut queue.keyless);
+            queue.arrival_streams[index].draw(trial, (block_len, selection), &mut queue.batch);
             if let Some(first) = queue.arrival_streams[index].block.first() {
                 queue.heap.push(Reverse(Head::new(first, index)));
             }
@@ -352,17 +338,25 @@ impl ArrivalQueue {
         self.merged.get(self.removed).map(|next| (next.arrival.at, next.arrival.turn()))
     }
 
-    /// Removes the next operation.
-    pub(crate) fn pop(&mut self, trial: &Trial) -> Option<NextArrival> {
-        let first = *self.merged.get(self.removed)?;
+    /// The next operations, if none of them has been removed since they were merged.
+    #[inline]
+    pub(crate) fn just_merged(&self) -> &[NextArrival] {
+        if self.removed == 0 { &self.merged } else { &[] }
+    }
+
+    /// Removes the next operation, which must exist.
+    #[inline]
+    pub(crate) fn pop(&mut self, trial: &Trial) -> NextArrival {
+        let first = self.merged[self.removed];
         self.removed += 1;
         if self.removed == self.merged.len() {
             self.merge(trial);
         }
-        Some(first)
+        first
     }
 
     /// Removes and returns the TTLs that a trace row sets for an operation, if any.
+    #[inline]
     pub(crate) fn take_ttls(&mut self, rng_stream: RngStream) -> Option<RowTtls> {
         if self.ttls.is_empty() { None } else { self.ttls.remove(&rng_stream.bits()) }
     }
@@ -384,7 +378,7 @@ impl ArrivalQueue {
             }
             stream.next += 1;
             if stream.next == stream.block.len() {
-                stream.draw(trial, (self.block_len, self.selection), &mut self.keyless);
+                stream.draw(trial, (self.block_len, self.selection), &mut self.batch);
             }
             match stream.block.get(stream.next) {
                 Some(next) => top.0 = Head::new(next, index),

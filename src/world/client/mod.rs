@@ -62,7 +62,7 @@ impl Clients {
     }
 
     /// Removes a stored operation.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn take(&mut self, id: OpId) -> Operation {
         self.ops.remove(id)
     }

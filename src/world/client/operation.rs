@@ -6,12 +6,13 @@ use crate::context::Context;
 use crate::event::{Event, NO_WAITER};
 use crate::faults::Dropped;
 use crate::requests::{Arrival, Client, JudgedRead, NO_ANSWER_YET, Operation, Phase, RowTtls, first_phase};
-use crate::trace::{RequestTrace, StepKind};
+use crate::tier::capacity::CachePlace;
+use crate::trace::{RequestTrace, StepKind, Tier};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
 use edgelag_core::base::{Failure, LocationIx, PopulationIx, Span, Time};
 use edgelag_core::case::Population;
-use edgelag_core::model::cache::Snapshot;
+use edgelag_core::model::cache::{Object, Snapshot};
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::{Source, Verdict};
@@ -19,9 +20,39 @@ use edgelag_core::truth::{Source, Verdict};
 impl World<'_> {
     /// Begins the next operation of the arrival queue.
     pub(crate) fn arrive(&mut self) {
-        let Some(next) = self.clients.arrivals.pop(self.context.trial) else { return };
+        if self.tiers.bounded_caches.is_some() && !self.clients.arrivals.just_merged().is_empty() {
+            self.prefetch_bounded();
+        }
+        let next = self.clients.arrivals.pop(self.context.trial);
         let ttls = self.clients.arrivals.take_ttls(next.arrival.rng_stream);
         self.enter(next, ttls);
+    }
+
+    /// Prefetches what the next operations need at caches of limited capacity, which rarely fit into those of the processor. The
+    /// loops are short, so that it overlaps their loads.
+    fn prefetch_bounded(&mut self) {
+        let World { clients, namespaces, tiers, context, .. } = self;
+        let Some(bounded_caches) = &mut tiers.bounded_caches else { return };
+        let mut loaded = 0;
+        // Most often, one stream has all of them.
+        let is_same_cache = |a: &NextArrival, b: &NextArrival| {
+            (a.population, a.location, a.arrival.sub) == (b.population, b.location, b.arrival.sub)
+        };
+        for next in clients.arrivals.just_merged().chunk_by(is_same_cache) {
+            let NextArrival { arrival: Arrival { sub, .. }, population, location: at } = next[0];
+            let (namespace, keys) = (
+                context.trial.case.populations[population.index()].namespace,
+                next.iter().map(|it| it.arrival.key),
+            );
+            if let Some((cache, _)) = namespaces[namespace.index()].edge_cache(at, sub)
+                && let Some(bounded) = bounded_caches.get_mut(CachePlace { tier: Tier::Edge, at, sub })
+            {
+                loaded = keys.fold(loaded, |all, key| {
+                    all ^ cache.load(key) ^ bounded.load(Object::new(namespace, key))
+                });
+            }
+        }
+        std::hint::black_box(loaded);
     }
 
     /// An operation enters at the location of its user. Simple cache hits are answered immediately. `ttls` are the times

@@ -84,7 +84,7 @@ impl World<'_> {
     }
 
     /// Answers a read from an entry of its edge cache, if there is one that needs no refresh, and judges it. Returns whether it did.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn serve_ahead(&mut self, operation: &Operation) -> bool {
         let &Operation { namespace, location, key, sub, rng_stream, client, invoked, .. } = operation;
         if !self.clients.end_ahead[client.population.index()]
@@ -128,7 +128,7 @@ impl World<'_> {
     }
 
     /// Judges and counts a read, whose client has the answer at `read.at`.
-    #[inline]
+    #[inline(always)]
     fn count_ahead(
         &mut self,
         (namespace, location, key): (NamespaceIx, LocationIx, KeyId),

@@ -182,14 +182,15 @@ struct Way<'w> {
 }
 
 impl Way<'_> {
+    #[inline(always)]
     fn course(mut self, begun: Time, answers: &mut Vec<ReplicaAnswer>) -> Option<Course> {
         let NamespaceState { spec, placement, replicas, .. } = self.state;
         let Request { from, key, rng_stream, .. } = self.request;
         let coordinator = spec.policy.coordinator(ExchangeKind::Read, from, placement);
         let mut exchange =
             Exchange::new(key, ExchangeKind::Read, coordinator, Purpose::Policy.of(rng_stream));
-        let up = self.hop(Leg::Request, (from, coordinator), Purpose::CoordinatorUp.of(rng_stream));
-        let Some(reached) = self.arrives(up, begun) else { return Some(Course::LOST) };
+        let up = self.hop(Leg::Request, (from, coordinator), Purpose::CoordinatorUp, begun);
+        let Some(reached) = up else { return Some(Course::LOST) };
         if self.faults.is_some()
             && (!self.state.is_up(Node::Coordinator, coordinator)
                 || self.state.lease_expired(&exchange, reached)
@@ -224,20 +225,22 @@ impl Way<'_> {
         let read_at = first.iter().map(|it| it.read_at).min().unwrap_or(asked);
         let replied = first.last().map_or(asked, |last| last.at);
         course.replied = replied;
-        let down = self.hop(
-            Leg::Response,
-            (coordinator, from),
-            self.trial.way_back(Purpose::CoordinatorDown, Leg::Response, (coordinator, from)).of(rng_stream),
-        );
-        if let Some(at) = self.arrives(down, replied) {
+        let down = self.trial.way_back(Purpose::CoordinatorDown, Leg::Response, (coordinator, from));
+        if let Some(at) = self.hop(Leg::Response, (coordinator, from), down, replied) {
             course.at = at;
             course.snapshot = Snapshot::of_replica(version.unwrap_or(exchange.version), read_at);
         }
         Some(course)
     }
 
-    fn hop(&self, leg: Leg, ends: (LocationIx, LocationIx), rng_stream: RngStream) -> Hop {
-        Hop { ends, delay: self.trial.hop(leg, ends.0, ends.1, rng_stream), rng_stream }
+    /// When a message between the requester and the coordinator arrives that is sent at `at`; `None` if it is lost.
+    #[inline]
+    fn hop(&self, leg: Leg, ends: (LocationIx, LocationIx), purpose: Purpose, at: Time) -> Option<Time> {
+        if ends.0 == ends.1 && self.faults.is_none() {
+            return Some(at);
+        }
+        let rng_stream = purpose.of(self.request.rng_stream);
+        self.arrives(Hop { ends, delay: self.trial.hop(leg, ends.0, ends.1, rng_stream), rng_stream }, at)
     }
 
     /// When a message arrives that is sent at `at`; `None` if it is lost.
@@ -268,6 +271,9 @@ impl Way<'_> {
             if !self.state.is_up(trip.to, coordinator) {
                 return None;
             }
+        }
+        if !self.stations.owns(to) {
+            return Some(reached);
         }
         let rng_stream = Purpose::Service.nth(rng_stream, replica);
         Some(self.serve(to, reached, rng_stream.substream(ServiceKind::ReplicaRead as u64)))

@@ -170,7 +170,7 @@ impl<'a> NamespaceState<'a> {
 
     /// The answer from an entry of an edge cache, which records whether a purge has removed the value from the upper cache
     /// since. An upper cache that served the value past its TTL remains the cause.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn as_edge_hit(&self, location: LocationIx, key: KeyId, snapshot: Snapshot) -> Snapshot {
         let is_purged = self.spec.upper.as_ref().is_some_and(|upper| upper.rules.purge.is_some());
         if !is_purged || snapshot.relayed_at <= snapshot.read_at || snapshot.past_ttl {

@@ -24,7 +24,7 @@ impl NamespaceState<'_> {
     }
 
     /// Judges a read of `key` that began at `invoked` and returns a version at `at`.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn verdict(&mut self, key: KeyId, version: Version, invoked: Time, at: Time) -> Verdict {
         let verdict = match &mut self.truth {
             Truth::Live(ledger) => ledger.judge(key, version, invoked, at),

@@ -66,7 +66,7 @@ impl BoundedCaches {
     }
 
     #[inline]
-    fn get_mut(&mut self, place: CachePlace) -> Option<&mut BoundedCache> {
+    pub(crate) fn get_mut(&mut self, place: CachePlace) -> Option<&mut BoundedCache> {
         self.tiers[place.tier as usize].get_mut(place.at.index())?.get_mut(usize::from(place.sub))
     }
 

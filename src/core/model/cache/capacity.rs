@@ -69,6 +69,12 @@ impl BoundedCache {
         }
     }
 
+    /// Prefetches what a use of an object changes. No branch depends on the loaded values.
+    #[inline]
+    pub fn load(&self, object: Object) -> u64 {
+        self.arena.load(object)
+    }
+
     /// Whether an object is cached.
     pub fn contains(&self, object: Object) -> bool {
         self.arena.find(object).is_some()

@@ -44,7 +44,7 @@ const REMOVED: u64 = u64::MAX;
 const MIN_LINES: usize = 8;
 
 impl Entries {
-    #[inline]
+    #[inline(always)]
     pub(super) fn get(&self, key: KeyId) -> Option<Entry> {
         if self.lines.is_empty() {
             return None;
@@ -103,6 +103,12 @@ impl Entries {
         *self.slot_mut(free) = EMPTY;
     }
 
+    /// Prefetches the line at which the search for a key begins.
+    #[inline]
+    pub(super) fn load(&self, key: KeyId) -> u32 {
+        self.lines.get(home(key, self.lines.len())).map_or(0, |line| line.0[0].key)
+    }
+
     /// The number of cache lines.
     pub(super) fn lines(&self) -> usize {
         self.lines.len()
@@ -151,7 +157,7 @@ impl Entries {
     }
 
     /// The slot of the key, or the empty slot where it would be inserted.
-    #[inline]
+    #[inline(always)]
     fn find(&self, key: KeyId) -> usize {
         if self.lines.len() == 1 {
             return 0;

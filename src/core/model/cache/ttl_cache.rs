@@ -92,7 +92,7 @@ impl<F: Copy> Fetches<F> {
 
 impl<F: Copy + PartialEq> Cache<F> {
     /// Looks up a key at `now` according to the rules of the tier.
-    #[inline]
+    #[inline(always)]
     pub fn look_up(&self, key: KeyId, now: Time, rules: &TierSpec) -> Lookup {
         let Some(entry) = self.entries.get(key) else { return Lookup::Miss };
         if now < entry.expires.before(rules.refresh_ahead) {
@@ -149,6 +149,12 @@ impl<F: Copy + PartialEq> Cache<F> {
     #[inline]
     pub fn entry(&self, key: KeyId) -> Option<Entry> {
         self.entries.get(key)
+    }
+
+    /// Prefetches the entry of a key. No branch depends on the loaded value.
+    #[inline]
+    pub fn load(&self, key: KeyId) -> u64 {
+        self.entries.load(key).into()
     }
 
     /// Sets the expiry of an entry.

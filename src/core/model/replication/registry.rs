@@ -53,6 +53,7 @@ macro_rules! registry {
 
         impl Policy {
             /// The location that coordinates an operation which enters at `location`.
+            #[inline]
             pub fn coordinator(&self, kind: ExchangeKind, location: LocationIx, placement: &Placement) -> LocationIx {
                 match self {
                     $(Policy::$policy(policy) => policy.coordinator(kind, location, placement),)*

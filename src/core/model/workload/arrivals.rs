@@ -104,6 +104,26 @@ impl Arrivals {
         self.arrives
     }
 
+    /// Advances by at most this many steps, but not past `until`. Replaces `times` with the starts of their operations.
+    pub fn take(&mut self, steps: usize, until: Time, times: &mut Vec<Time>) {
+        times.clear();
+        if let Spacing::Poisson { mean_nanos } = self.spacing {
+            // Local variables stay in registers.
+            let (mut next, mut rng) = (self.next, self.rng.clone());
+            while times.len() < steps && next < until {
+                times.push(next);
+                next = next + Span::from_nanos_f64(mean_nanos * standard_exponential(&mut rng));
+            }
+            return (self.next, self.rng) = (next, rng);
+        }
+        for _ in 0..steps {
+            if self.next < until {
+                times.extend(self.arrives.then_some(self.next));
+                self.step();
+            }
+        }
+    }
+
     /// Advances to the next arrival.
     #[inline]
     pub fn step(&mut self) {

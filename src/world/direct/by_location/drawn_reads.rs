@@ -1,6 +1,6 @@
 //! The reads of a group of locations, drawn in advance and sorted by key.
 
-use crate::client::arrivals::{ArrivalStream, KeylessReads};
+use crate::client::arrivals::{ArrivalStream, Batch};
 use crate::direct::by_location::drawn_read::{Access, DrawnRead};
 use crate::requests::Arrival;
 use crate::trial::{EVENTS_BETWEEN_CHECKS, Trial};
@@ -10,7 +10,7 @@ use crate::trial::{EVENTS_BETWEEN_CHECKS, Trial};
 pub(crate) struct DrawnReads {
     pub(crate) reads: Vec<DrawnRead>,
     buffer: Vec<DrawnRead>,
-    keyless: KeylessReads,
+    batch: Batch,
 }
 
 /// Number of reads that are drawn together.
@@ -36,7 +36,7 @@ impl DrawnReads {
                 sub,
                 origin,
             };
-            while let reads = arrivals.next_reads(trial, BLOCK, &mut self.keyless)
+            while let reads = arrivals.next_reads(trial, BLOCK, &mut self.batch)
                 && !reads.is_empty()
             {
                 let checks = self.reads.len() as u64 / EVENTS_BETWEEN_CHECKS;

@@ -96,6 +96,13 @@ impl Arena {
         self.slot_of(object).filter(|&at| self.node(at).is_cached)
     }
 
+    /// Prefetches the first object in the group of an object.
+    #[inline]
+    pub(in super::super) fn load(&self, object: Object) -> u64 {
+        let at = (self.groups[self.group(object)].0 as usize).min(self.nodes.len().wrapping_sub(1));
+        self.nodes.get(at).map_or(0, |node| node.weight)
+    }
+
     /// The slot of a ghost.
     pub(super) fn ghost(&self, object: Object) -> Option<Slot> {
         self.slot_of(object).filter(|&at| !self.node(at).is_cached)
@@ -149,9 +156,23 @@ impl Arena {
         at
     }
 
+    /// Adds an object at the end of its group. Those that have stayed longest are used most, and are found first.
     fn add_to_group(&mut self, at: Slot) {
-        let group = self.group(self.object(at));
-        self.node_mut(at).next_in_group = std::mem::replace(&mut self.groups[group], at);
+        self.node_mut(at).next_in_group = NO_SLOT;
+        *self.link_to(self.object(at), NO_SLOT) = at;
+    }
+
+    /// The link that leads to a slot in the group of an object.
+    fn link_to(&mut self, object: Object, to: Slot) -> &mut Slot {
+        let group = self.group(object);
+        let mut previous = self.groups[group];
+        if previous == to {
+            return &mut self.groups[group];
+        }
+        while self.node(previous).next_in_group != to {
+            previous = self.node(previous).next_in_group;
+        }
+        &mut self.node_mut(previous).next_in_group
     }
 
     /// Doubles the number of groups. No slot may be free.
@@ -161,25 +182,12 @@ impl Arena {
         (0..self.nodes.len() as u32).for_each(|at| self.add_to_group(Slot(at)));
     }
 
-    fn remove_from_group(&mut self, at: Slot) {
-        let (group, next) = (self.group(self.object(at)), self.node(at).next_in_group);
-        let mut previous = self.groups[group];
-        if previous == at {
-            self.groups[group] = next;
-            return;
-        }
-        while self.node(previous).next_in_group != at {
-            previous = self.node(previous).next_in_group;
-        }
-        self.node_mut(previous).next_in_group = next;
-    }
-
     /// Frees the slot of an object that is in no list.
     pub(super) fn release(&mut self, at: Slot) {
         if self.node(at).is_cached {
             self.make_ghost(at);
         }
-        self.remove_from_group(at);
+        *self.link_to(self.object(at), at) = self.node(at).next_in_group;
         self.node_mut(at).newer = self.free;
         self.free = at;
     }
