@@ -4,6 +4,7 @@
 //! - A read at the replicas is computed when it begins (`reads.rs`).
 //! - A read is judged when its location answers it, unless something depends on the arrival of the answer
 //!   (`World::answer`).
+//! - Probes whose answer is certain are only counted.
 //! - Servers are assumed to be free. If a request may have waited, the general execution repeats the trial
 //!   (`service/load.rs`).
 
@@ -21,7 +22,7 @@ use crate::service::station::Service;
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
 use edgelag_core::base::Time;
-use edgelag_core::case::Case;
+use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::replication::Coupling;
 use edgelag_core::observe::Observations;
 
@@ -56,6 +57,15 @@ pub(crate) fn run(
     Ok((!world.must_repeat()).then(|| world.finish()))
 }
 
+/// Whether every read of a namespace is answered, and with all writes that had committed when it began.
+fn is_certainly_fresh(namespace: &Namespace) -> bool {
+    let Namespace { capabilities, local, edge, upper, timeout, has_faults, change_stream, conflicts, .. } =
+        namespace;
+    let has_caches = local.is_some() || edge.is_some() || upper.is_some();
+    let has_one_order = change_stream.is_none() && !conflicts.merges();
+    capabilities.reads_are_fresh && has_one_order && !has_caches && !has_faults && timeout.is_none()
+}
+
 impl World<'_> {
     /// Whether only the general execution can give the right result.
     pub(crate) fn must_repeat(&self) -> bool {
@@ -69,6 +79,7 @@ impl World<'_> {
         for state in &mut self.namespaces {
             state.confirms_ahead = state.spec.capabilities.coupled == Some(Coupling::SharedConfirmations);
             state.reads_ahead = !state.confirms_ahead && Obstacle::of(case, state.spec).is_none();
+            state.skips_probes = is_certainly_fresh(state.spec);
         }
         for state in self.namespaces.iter().filter(|state| state.reads_ahead) {
             state.spec.placement.at.iter().for_each(|&at| self.stations.count_load(at));

@@ -54,9 +54,16 @@ impl Observers {
 
     /// Sends a probe from each probing location. `delay` is the index of the delay that has passed since the commit.
     pub(super) fn send_probes(&mut self, world: &World, id: ProbedWriteId, delay: u16) {
-        let ProbedWrite { namespace, key, stream, .. } = self.probes[id.0 as usize];
-        for &location in &world.context.trial.case.namespaces[namespace.index()].visibility.from {
-            if is_simulated(world, location) {
+        let ProbedWrite { namespace, key, stream, writer, .. } = self.probes[id.0 as usize];
+        let state = &world.namespaces[namespace.index()];
+        for &location in state.spec.visibility.from.iter().filter(|&&at| is_simulated(world, at)) {
+            if state.skips_probes {
+                self.tallies[namespace.index()].location(location).probed(
+                    usize::from(delay),
+                    location == writer,
+                    true,
+                );
+            } else {
                 let stream = stream
                     .substream(u64::from(delay))
                     .substream(world.context.trial.streams.location(location));

@@ -11,6 +11,8 @@ pub struct Capabilities {
     pub reaches_all: bool,
     /// How reads are answered.
     pub reads: ReadPath,
+    /// Whether replicas answer each read with every write that had committed when it began, as long as nothing fails.
+    pub reads_are_fresh: bool,
     /// Why reads and writes must be simulated together in order of time; `None` if they can be separated.
     pub coupled: Option<Coupling>,
     /// Whether older versions must be recorded.
@@ -97,6 +99,7 @@ impl Capabilities {
     pub(super) const DEFAULT: Capabilities = Capabilities {
         reaches_all: true,
         reads: ReadPath::Collected,
+        reads_are_fresh: false,
         coupled: None,
         keeps_history: false,
         keeps_message_order: false,

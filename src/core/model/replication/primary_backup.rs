@@ -263,6 +263,7 @@ impl PrimaryBackup {
     pub(super) fn capabilities(&self) -> Capabilities {
         Capabilities {
             reads: ReadPath::Local,
+            reads_are_fresh: self.read_from == ReadFrom::Primary,
             coupled: self.bounds.map(|_| Coupling::Waits),
             keeps_history: self.bounds.is_some_and(|bounds| bounds.needs_history()),
             keeps_message_order: self.fan_out.keeps_order(),

@@ -46,7 +46,12 @@ impl Single {
     pub(super) fn receive(&self, _: Node, _: Message, _: &mut Exchange, _: &mut PolicyContext) {}
 
     pub(super) fn capabilities(&self) -> Capabilities {
-        Capabilities { reads: ReadPath::Local, orders_writes: true, ..Capabilities::DEFAULT }
+        Capabilities {
+            reads: ReadPath::Local,
+            reads_are_fresh: true,
+            orders_writes: true,
+            ..Capabilities::DEFAULT
+        }
     }
 
     #[inline]

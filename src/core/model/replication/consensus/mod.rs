@@ -297,6 +297,10 @@ impl Consensus {
                 ConsensusRead::ReadIndex | ConsensusRead::Log => ReadPath::AfterStep,
                 ConsensusRead::Follower | ConsensusRead::Past(_) => ReadPath::OtherVersion,
             },
+            reads_are_fresh: matches!(
+                self.spec.reads,
+                ConsensusRead::Lease | ConsensusRead::ReadIndex | ConsensusRead::Log
+            ),
             coupled: match self.spec.reads {
                 ConsensusRead::Follower => Some(Coupling::Waits),
                 ConsensusRead::Past(_) => Some(Coupling::Past),

@@ -280,10 +280,12 @@ impl Quorum {
 
     pub(super) fn capabilities(&self) -> Capabilities {
         let is_plain = self.hedge.is_none() && self.read_repair != ReadRepair::Blocking && !self.sloppy;
+        let forgets_deletes = self.anti_entropy.as_ref().is_some_and(|it| it.tombstones.is_some());
         let reaches_replicas = self.writes_to == WritesTo::All || self.anti_entropy.is_some();
         Capabilities {
             reaches_all: reaches_replicas && !self.sloppy && !self.has_ring,
             reads: if is_plain { ReadPath::Collected } else { ReadPath::AfterStep },
+            reads_are_fresh: self.is_strict() && !self.sloppy && !forgets_deletes,
             coupled: (self.read_repair != ReadRepair::None).then_some(Coupling::Repairs),
             merges: matches!(self.coordinator, CoordinatorPlace::Nearest)
                 && self.writes_to == WritesTo::All
@@ -295,10 +297,13 @@ impl Quorum {
     /// Whether reads can miss the writes that a replica never receives after a fault. Reads of a strict quorum find each
     /// write at another replica.
     pub(super) fn keeps_gaps(&self) -> bool {
-        let is_strict = self.regions.is_none() && self.r + self.w > self.n;
         let repairs =
             self.hints.is_some() || self.anti_entropy.is_some() || self.read_repair != ReadRepair::None;
-        !is_strict && !repairs
+        !self.is_strict() && !repairs
+    }
+
+    fn is_strict(&self) -> bool {
+        self.regions.is_none() && self.r + self.w > self.n
     }
 
     /// Whether a write consists only of W acknowledgements from all replicas, and a read of one round.
