@@ -105,11 +105,10 @@ const COMPRESSION_LEVEL: u8 = 1;
 
 /// Serialises a trial.
 pub fn encode(case: CaseId, trial: u32, observations: &Observations) -> Vec<u8> {
-    let reason = "what is counted can be written into memory";
-    let bytes = postcard::to_stdvec(observations).expect(reason);
+    let bytes = observations.to_bytes();
     let packed = compress_to_vec(&bytes, COMPRESSION_LEVEL);
     let record = SerializedTrial { case, trial, length: bytes.len() as u64, packed: &packed };
-    postcard::to_stdvec(&record).expect(reason)
+    postcard::to_stdvec(&record).expect("bytes can be written into memory")
 }
 
 /// Whether the dimensions of a trial from a file match its case; otherwise results cannot be computed.
@@ -141,5 +140,5 @@ pub fn decode(bytes: &[u8]) -> Option<(CaseId, u32, Observations)> {
     let SerializedTrial { case, trial, length, packed } = postcard::from_bytes(bytes).ok()?;
     let uncompressed =
         decompress_to_vec_with_limit(packed, usize::try_from(length.min(MAX_BYTES)).ok()?).ok()?;
-    Some((case, trial, postcard::from_bytes(&uncompressed).ok()?))
+    Some((case, trial, Observations::from_bytes(&uncompressed)?))
 }

@@ -50,6 +50,16 @@ pub struct Observations {
 }
 
 impl Observations {
+    /// The measurements in the format of `postcard`. Histograms have thousands of counts, so this belongs into an optimised package.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        postcard::to_stdvec(self).expect("counts can be written into memory")
+    }
+
+    /// Reads what [`Observations::to_bytes`] has written; `None` if the bytes are invalid.
+    pub fn from_bytes(bytes: &[u8]) -> Option<Observations> {
+        postcard::from_bytes(bytes).ok()
+    }
+
     /// Whether the dimensions match those of another trial, so that both can be combined. Data read from a file may
     /// be invalid.
     pub fn fits(&self, other: &Observations, faults: usize) -> bool {
