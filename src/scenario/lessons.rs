@@ -20,7 +20,7 @@ pub struct Lesson {
     pub title: String,
     /// Duration in minutes.
     pub minutes: u8,
-    /// The guarantee that breaks, from the map of consistency models.
+    /// The guarantee that the story breaks or claims, from the map of consistency models.
     pub guarantee: String,
     /// The situation.
     pub story: String,

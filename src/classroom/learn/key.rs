@@ -16,7 +16,7 @@ pub(super) fn print_key(numbers: RangeInclusive<usize>) -> Result<(), CliError> 
         let right = lesson.prediction.describe(lesson.prediction.right());
         print_paragraphs(&format!("Answer: {right}{}", accepted(&lesson.prediction)))?;
         print_paragraphs(&format!("Solution of the task: `{}`", lesson.solution.join("` and `")))?;
-        print_paragraphs(&format!("The story broke this guarantee: {}.", lesson.guarantee))?;
+        print_paragraphs(&format!("Guarantee at stake: {}.", lesson.guarantee))?;
         let wrong =
             lesson.wrong_answers.iter().map(|wrong| format!("- {}: {}\n", wrong.answer, wrong.because));
         print(&format!("Common wrong answers:\n{}\n", wrong.collect::<String>()))?;

@@ -31,10 +31,11 @@ pub(super) fn solve(lesson: &Lesson, folder: &Path, answers: &mut Answers) -> Re
     let named = named_keys(&lesson.change);
     let short: Vec<String> = named.iter().map(|key| format!("`{}=`", short(key))).collect();
     print_paragraphs(&format!(
-        "Type {} and the new value{}. A time needs a unit: `30s`. Or change {} in an editor, and press Enter. You can also type `hint`, \
-         `solution` or `skip`. A gate is a condition of the task; all must pass.",
+        "Type {} and the new value. {}Times need a unit: `30s`.\n\n\
+         Or edit {} and press Enter. You can also type `hint`, `solution` or `skip`.\n\n\
+         The conditions of the task are called gates. All must pass.",
         short.join(" or "),
-        if named.len() > 1 { "; each stays until you replace it" } else { "" },
+        if named.len() > 1 { "Earlier changes stay. " } else { "" },
         display_path(&path)
     ))?;
     answers.update(lesson.name, |answer| _ = answer.solved.get_or_insert(false))?;

@@ -31,7 +31,7 @@ pub(super) fn walk(number: usize) -> Result<(), CliError> {
         print_message(&format!("stopped; to start this lesson again: edgelag learn {number}"));
         return Ok(());
     }
-    print_paragraphs(&format!("{}\nThe story broke this guarantee: {}.", lesson.summary, lesson.guarantee))?;
+    print_paragraphs(&format!("{}\nGuarantee at stake: {}.", lesson.summary, lesson.guarantee))?;
     print(&match number < lessons().len() {
         true => format!("Next: edgelag learn {}\n", number + 1),
         false => "This was the last lesson. To describe your own system: edgelag new my.toml\n".to_owned(),
@@ -94,7 +94,7 @@ fn run(lesson: &Lesson, options: Options) -> Result<Vec<LessonFigure>, CliError>
 
 /// Shows the three moments of one read, and the command for all its events.
 fn explain(lesson: &Lesson, folder: &Path) -> Result<bool, CliError> {
-    if ask("Press Enter to see a bad case in one simulation, which starts at 0 s.")?.is_none() {
+    if ask("Press Enter to look inside one simulation. It starts at 0 s.")?.is_none() {
         return Ok(false);
     }
     write(folder, ORIGINAL, lesson.scenario.as_bytes())?;

@@ -266,7 +266,7 @@ class Lessons {
     return [
       h("h2", {}, this.isSolved && this.passes ? "Task solved ✓" : "Summary"),
       ...paragraphs(lesson.summary),
-      h("p", {}, "The story broke this guarantee: ", h("b", {}, lesson.guarantee)),
+      h("p", {}, "Guarantee at stake: ", h("b", {}, lesson.guarantee)),
       next &&
         h("button", { type: "button", id: "next", onclick: () => this.onNext(next.name) }, `Next: ${next.title}`),
     ].filter(Boolean);

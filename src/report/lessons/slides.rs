@@ -80,7 +80,7 @@ fn slides(number: usize, lesson: &Lesson, figures: &[LessonFigure], pictures: [O
         }
         section {
             (paragraphs(&lesson.summary))
-            p .guarantee { "The story broke this guarantee: " b { (lesson.guarantee) } }
+            p .guarantee { "Guarantee at stake: " b { (lesson.guarantee) } }
         }
     }
 }

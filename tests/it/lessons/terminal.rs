@@ -25,7 +25,7 @@ fn a_student_walks_through_a_lesson() {
         "The TTL must be much shorter",
         "unknown key `tl`",
         "All gates pass",
-        "The story broke this guarantee: linearizability",
+        "Guarantee at stake: linearizability",
     ] {
         assert!(words.contains(expected), "`{expected}` is not in: {words}");
     }
@@ -48,7 +48,7 @@ fn settings_can_be_typed_in_short() {
     let quorum = "namespace.profiles.replication.quorum";
     for expected in [
         "█ 76 % That is close enough.",
-        "Type `r=` or `w=` and the new value; each stays until you replace it.",
+        "Type `r=` or `w=` and the new value. Earlier changes stay.",
         // Two settings are possible.
         "error: expected `key.path=value`",
         &format!("With {quorum}.r=3: pass fresh_at_commit"),
