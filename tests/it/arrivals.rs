@@ -39,12 +39,13 @@ fn three(clients: &str) -> String {
 /// All arrival times before the horizon.
 fn instants(process: &ArrivalProcess, rng_stream: RngStream, horizon: Time) -> Vec<Time> {
     let mut arrivals = Arrivals::new(process, rng_stream, Time::ZERO, horizon);
-    let next = || {
-        let (at, arrives) = (arrivals.next(), arrivals.arrives());
-        arrivals.step();
-        (at < horizon).then_some((at, arrives))
-    };
-    std::iter::from_fn(next).filter_map(|(at, arrives)| arrives.then_some(at)).collect()
+    let mut times = Vec::new();
+    while arrivals.next() < horizon {
+        let mut next = Vec::new();
+        arrivals.take(100, horizon, &mut next);
+        times.append(&mut next);
+    }
+    times
 }
 
 fn stream_at<'c>(case: &'c Case, name: &str) -> &'c edgelag_core::case::Stream {

@@ -156,6 +156,32 @@ fn executions_agree_on_who_may_retry() {
     assert_same(&general, &run(&scenario, Execution::Direct, 1), 0, text);
 }
 
+/// Probes cause no events if the policy guarantees their answer. The general execution simulates them, and finds the same.
+#[test]
+fn only_probes_with_a_certain_answer_are_skipped() {
+    for (policy, is_certain) in [
+        ("quorum = { r = 2, w = 2 }", true),
+        ("quorum = { r = 1, w = 2 }", false),
+        ("quorum = { r = 2, w = 2 }\ntimeout = \"30ms\"", false),
+        ("quorum = { r = 2, w = 2 }\ncache.edge.ttl = \"1s\"", false),
+        ("primary-backup = { primary = \"FRA\", read_from = \"primary\" }", true),
+        ("primary-backup = { primary = \"FRA\" }", false),
+        ("consensus = { leader = \"FRA\" }", true),
+        ("consensus = { leader = \"FRA\", reads = \"local\" }", false),
+    ] {
+        let [with, without] = ["\"0s\"", ""].map(|delays| {
+            format!(
+                "trials = 1\nhorizon = \"10s\"\n[namespace.kv]\nkeys.count = 5\nreplicas = [\"FRA\", \"SIN\", \"SJC\"]\n\
+                 replication.{policy}\nvisibility.delays = [{delays}]\n[client.users]\nat = [\"LHR\", \"NRT\"]\n\
+                 namespace = \"kv\"\narrivals.poisson = \"10/s\"\nmix = {{ read = 0.5, write = 0.5 }}\n"
+            )
+        });
+        let [direct, unprobed] = [&with, &without].map(|text| run(&load(text), Execution::Direct, 1));
+        assert_eq!(direct.events == unprobed.events, is_certain, "{policy}");
+        assert_same(&run(&load(&with), Execution::General, 1), &direct, 0, &with);
+    }
+}
+
 /// So many operations that some of the same clients begin in the same nanosecond: writes before reads.
 #[test]
 fn executions_agree_on_operations_of_one_instant() {

@@ -103,6 +103,7 @@ fn forged_pictures_are_left_out() {
     for forged in [
         r#"<svg id="forged" onload="x()"></svg>"#,
         r#"<svg id="forged"><rect x="0"STYLE="fill:url(//a.example)"/></svg>"#,
+        r#"<svg id="forged"><text xlink:HREF="//a.example"/></svg>"#,
         r#"<svg id="forged"></svg><title></svg>"#,
         r#"<svg id="forged" a="></svg>"#,
         r#"<svg id="forged"><script></script></svg>"#,

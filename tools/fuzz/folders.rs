@@ -112,7 +112,7 @@ impl Folders {
     /// Reports violations: a panic, a signal, which also ends commands at their time limit, or a change outside the
     /// folder.
     fn wrong(&self, output: &Output) -> Option<String> {
-        let told = String::from_utf8_lossy(&output.stderr);
+        let stderr = String::from_utf8_lossy(&output.stderr);
         let top: Vec<String> = fs::read_dir(&self.root)
             .expect("it is there")
             .map(|entry| entry.expect("it can be read").file_name().to_string_lossy().into_owned())
@@ -120,7 +120,7 @@ impl Folders {
             .collect();
         match output.status.code() {
             // 5: `merge` has left out damaged trials, and says so.
-            None | Some(6..) => Some(format!("{}: {told}", output.status)),
+            None | Some(6..) => Some(format!("{}: {stderr}", output.status)),
             _ if !top.is_empty() => Some(format!("it wrote {}", top.join(", "))),
             _ if fs::read(self.root.join("secret")).is_ok_and(|is| is == OUTSIDE.as_bytes()) => None,
             _ => Some("it changed a file outside".to_owned()),

@@ -98,12 +98,6 @@ impl Arrivals {
         self.next
     }
 
-    /// Whether an operation begins at [`Arrivals::next`]. If the rate is low for long, a step may end without one.
-    #[inline]
-    pub fn arrives(&self) -> bool {
-        self.arrives
-    }
-
     /// Advances by at most this many steps, but not past `until`. Replaces `times` with the starts of their operations.
     pub fn take(&mut self, steps: usize, until: Time, times: &mut Vec<Time>) {
         times.clear();
@@ -125,8 +119,7 @@ impl Arrivals {
     }
 
     /// Advances to the next arrival.
-    #[inline]
-    pub fn step(&mut self) {
+    fn step(&mut self) {
         let gap = match &mut self.spacing {
             Spacing::Poisson { mean_nanos } => {
                 Span::from_nanos_f64(*mean_nanos * standard_exponential(&mut self.rng))
