@@ -46,13 +46,7 @@ pub(super) fn history(args: &HistoryArgs) -> Result<(), CliError> {
 /// Runs one trial and records all its operations.
 pub(super) fn record<'a>(scenario: &'a Scenario, args: &TrialArgs) -> Result<(&'a Case, Trial), CliError> {
     let case = select_case(scenario, args.case.as_deref())?;
-    if args.trial >= case.trials {
-        let count = pluralize(case.trials as usize, "trial");
-        return Err(CliError::user(format!(
-            "trial {} does not exist: the scenario has {count}, numbered from 0",
-            args.trial
-        )));
-    }
+    check_trial(args.trial, case)?;
     check_order(case)?;
     check_size(scenario, case)?;
     let (_, trial) = record_trial(case, args.trial).map_err(CliError::user)?;
@@ -122,4 +116,12 @@ pub(super) fn check_size(scenario: &Scenario, case: &Case) -> Result<(), CliErro
         format_memory(needed),
         format_memory(limit)
     )))
+}
+
+pub(super) fn check_trial(trial: u32, case: &Case) -> Result<(), CliError> {
+    if trial < case.trials {
+        return Ok(());
+    }
+    let count = pluralize(case.trials as usize, "trial");
+    Err(CliError::user(format!("trial {trial} does not exist: the scenario has {count}, numbered from 0")))
 }

@@ -9,7 +9,7 @@ use std::process::ExitCode;
 
 use super::args::{Format, WhyArgs};
 use super::execution::{self, cores};
-use super::export::{check_order, check_size, select_case};
+use super::export::{check_order, check_size, check_trial, select_case};
 use super::failure::CliError;
 use super::output::{display_path, pluralize, print_json, print_message, print_results};
 use super::progress::Progress;
@@ -23,6 +23,7 @@ use edgelag_experiment::why;
 use edgelag_experiment::why::{ChangePlan, Explanation, SelectedRead, Selection, TrialContext, pick};
 use edgelag_report::why::Why;
 use edgelag_scenario::SingleCase;
+use edgelag_scenario::text::parse_quantity;
 use edgelag_world::{History, OnProgress, record_trial};
 pub(super) use input::ExplainInput;
 
@@ -106,7 +107,7 @@ pub fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
         args,
         trial_context: &trial_context,
         signals: &signals,
-        threads: cores(),
+
         max_trials: if args.all_changes { u64::MAX } else { recorded.max_trials() },
     };
     let Some(reads) = tester.explain(&recorded.history, picks, &on_explained)? else {
@@ -158,20 +159,12 @@ fn record<'a>(args: &WhyArgs, input: &'a ExplainInput) -> Result<Recorded<'a>, C
     last.ok_or_else(|| CliError::user("the scenario has no case"))
 }
 
-fn check_trial(trial: u32, case: &Case) -> Result<(), CliError> {
-    if trial < case.trials {
-        return Ok(());
-    }
-    let count = pluralize(case.trials as usize, "trial");
-    Err(CliError::user(format!("trial {trial} does not exist: the scenario has {count}, numbered from 0")))
-}
-
 /// Tests changes for the selected reads of a trial.
 struct Tester<'a> {
     args: &'a WhyArgs,
     trial_context: &'a TrialContext<'a>,
     signals: &'a Signals,
-    threads: usize,
+
     /// The maximum number of trials for each read.
     max_trials: u64,
 }
@@ -194,7 +187,7 @@ impl Tester<'_> {
                 progress.add(fraction);
                 self.signals.exit_code().is_none()
             };
-            let tried = execution::on_threads(self.threads, || {
+            let tried = execution::on_threads(cores(), || {
                 why::test_changes(self.trial_context, &facts, &plan, on_progress)
             })?;
             progress.finish();
@@ -215,9 +208,5 @@ impl Tester<'_> {
 
 /// Parses a time of the command line.
 pub fn time(text: &str) -> Result<Span, String> {
-    use serde::Deserialize;
-    use serde::de::IntoDeserializer;
-    use serde::de::value::{Error, StrDeserializer};
-    let text: StrDeserializer<Error> = text.into_deserializer();
-    Span::deserialize(text).map_err(|error| error.to_string().replace("\nhelp: ", "; "))
+    parse_quantity(text).map_err(|error| error.replace("\nhelp: ", "; "))
 }

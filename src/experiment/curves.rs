@@ -8,6 +8,7 @@ mod visibility;
 use std::collections::BTreeSet;
 
 use super::effective_sample::EffectiveSample;
+use super::per_trial::per_trial;
 use super::{CaseTrials, EVERYWHERE};
 use edgelag_core::base::math::{log10, pow};
 use edgelag_core::case::Namespace;
@@ -128,22 +129,15 @@ pub fn curves(outcome: &CaseTrials) -> Vec<Curves> {
     let namespaces = outcome.case.namespaces.iter().enumerate();
     namespaces
         .map(|(index, namespace)| {
-            let tallies: Vec<&NamespaceTally> =
-                outcome.trials.iter().map(|trial| &trial.namespaces[index]).collect();
-            let all: Vec<&LocationTally> = tallies.iter().map(|tally| &tally.all).collect();
+            let tallies = per_trial(&outcome.trials, |trial| &trial.namespaces[index]);
+            let all = per_trial(&tallies, |tally| &tally.all);
             let sample = EffectiveSample::of(outcome, index);
             let locations = outcome.case.locations.iter().enumerate().filter_map(|(at, location)| {
                 let location_tallies: Option<Vec<&LocationTally>> =
                     tallies.iter().map(|tally| tally.locations[at].as_deref()).collect();
-                let name = &location.name;
-                location_tallies.map(|location_tallies| {
-                    of_location(
-                        (&outcome.case.label, namespace, name),
-                        &location_tallies,
-                        sample.at(&location_tallies),
-                        &tallies,
-                    )
-                })
+                let location_tallies = location_tallies?;
+                let place = (&*outcome.case.label, namespace, &*location.name);
+                Some(of_location(place, &location_tallies, sample.at(&location_tallies), &tallies))
             });
             Curves {
                 case: outcome.case.label.clone(),
@@ -256,26 +250,20 @@ fn overdue(tallies: &[&NamespaceTally], sample: &EffectiveSample) -> Vec<CurvePo
 /// For each point of the grid, the number of values up to it and of all values, for each trial.
 fn counts_on_grid(trials: &[&Distribution]) -> Vec<(u64, Vec<(u64, u64)>)> {
     let grid = grid(trials);
-    let by_trial: Vec<(Vec<u64>, u64)> =
-        trials.iter().map(|trial| (trial.counts_up_to(&grid), trial.count())).collect();
+    let by_trial = per_trial(trials, |trial| (trial.counts_up_to(&grid), trial.count()));
     let at = |(index, &nanos)| (nanos, by_trial.iter().map(|(up_to, all)| (up_to[index], *all)).collect());
     grid.iter().enumerate().map(at).collect()
 }
 
 fn overdue_of_location(tallies: &[&LocationTally], sample: &EffectiveSample) -> Vec<CurvePoint> {
     let share_at = |step: Option<usize>| {
-        let counts: Vec<(u64, u64)> = tallies
-            .iter()
-            .map(|tally| {
-                let up_to = step.map_or(0, |step| tally.overdue.count_up_to(step));
-                let reads = tally.op(OpKind::Read).judged.reads;
-                (reads - (tally.overdue.count() - up_to), reads)
-            })
-            .collect();
-        point(
-            step.map_or(0.0, |step| LogHistogram::at(step).as_secs_f64()),
-            sample.share("stale_rate", &counts),
-        )
+        let counts = per_trial(tallies, |tally| {
+            let up_to = step.map_or(0, |step| tally.overdue.count_up_to(step));
+            let reads = tally.op(OpKind::Read).judged.reads;
+            (reads - (tally.overdue.count() - up_to), reads)
+        });
+        let at = step.map_or(0.0, |step| LogHistogram::at(step).as_secs_f64());
+        point(at, sample.share("stale_rate", &counts))
     };
     // Only fresh reads are counted at 0.
     let steps: BTreeSet<usize> =
@@ -301,9 +289,8 @@ fn behind(
     limits: impl Iterator<Item = usize>,
 ) -> Vec<CurvePoint> {
     let share_at = |versions: usize| {
-        let counts =
-            |tally: &&LocationTally| (tally.behind_up_to(versions), tally.op(OpKind::Read).judged.reads);
-        point(versions as f64, sample.share("stale_rate", &tallies.iter().map(counts).collect::<Vec<_>>()))
+        let counts = per_trial(tallies, |it| (it.behind_up_to(versions), it.op(OpKind::Read).judged.reads));
+        point(versions as f64, sample.share("stale_rate", &counts))
     };
     std::iter::once(0).chain(limits).filter_map(share_at).collect()
 }
@@ -320,8 +307,7 @@ fn propagation(tallies: &[&NamespaceTally], sample: &EffectiveSample) -> Vec<Cur
 
 fn propagation_of_location(tallies: &[&LocationTally], sample: &EffectiveSample) -> Vec<CurvePoint> {
     let share_at = |step: usize| {
-        let of = |tally: &&LocationTally| (tally.propagation.count_up_to(step), tally.propagation.count());
-        let counts: Vec<(u64, u64)> = tallies.iter().map(of).collect();
+        let counts = per_trial(tallies, |it| (it.propagation.count_up_to(step), it.propagation.count()));
         point(LogHistogram::at(step).as_secs_f64(), sample.share("propagation_unfinished", &counts))
     };
     steps(tallies, |tally| &tally.propagation).into_iter().filter_map(share_at).collect()
@@ -331,9 +317,6 @@ fn causes(tallies: &[&LocationTally], sample: &EffectiveSample) -> Vec<CausePoin
     Cause::ALL
         .into_iter()
         .filter_map(|cause| {
-            let counts = |total: &dyn Fn(&LocationTally) -> u64| -> Vec<(u64, u64)> {
-                tallies.iter().map(|tally| (tally.causes[cause as usize], total(tally))).collect()
-            };
             // These causes need failures or local caches, which few scenarios have.
             let is_rare = matches!(
                 cause,
@@ -342,8 +325,10 @@ fn causes(tallies: &[&LocationTally], sample: &EffectiveSample) -> Vec<CausePoin
             if is_rare && tallies.iter().all(|tally| tally.causes[cause as usize] == 0) {
                 return None;
             }
-            let reads = counts(&|tally| tally.op(OpKind::Read).judged.reads);
-            let stale = counts(&|tally| tally.op(OpKind::Read).judged.stale);
+            let reads =
+                per_trial(tallies, |it| (it.causes[cause as usize], it.op(OpKind::Read).judged.reads));
+            let stale =
+                per_trial(tallies, |it| (it.causes[cause as usize], it.op(OpKind::Read).judged.stale));
             Some(CausePoint {
                 cause,
                 of_reads: sample.share("stale_rate", &reads)?,

@@ -58,12 +58,27 @@ fn label(kind: &str, location: &str) -> String {
 }
 
 /// The faults that affect a namespace.
-pub(super) fn fault_intervals(outcome: &CaseTrials, index: NamespaceIx) -> Vec<FaultInterval> {
+pub(super) fn fault_intervals<'t>(outcome: &'t CaseTrials, index: NamespaceIx) -> Vec<FaultInterval> {
     let case = outcome.case;
     let namespace = &case.namespaces[index.index()];
     let mut fault_intervals = Vec::new();
     for (at, fault) in affecting_faults(case, index) {
-        add_intervals(outcome, at, fault, namespace, &mut fault_intervals);
+        let location = location_text(case, fault, namespace);
+        let periods = |trial: &'t Observations| trial.faults.iter().filter(|it| usize::from(it.fault) == at);
+        // The time of a scheduled fault may be uncertain.
+        let is_in_all_trials = matches!(fault.schedule, Schedule::At { .. })
+            && outcome.trials.windows(2).all(|pair| periods(&pair[0]).eq(periods(&pair[1])));
+        let trials =
+            outcome.numbers.iter().zip(&outcome.trials).take(if is_in_all_trials { 1 } else { usize::MAX });
+        for (&number, trial) in trials {
+            fault_intervals.extend(periods(trial).map(|period| FaultInterval {
+                trial: (!is_in_all_trials).then_some(number),
+                location: location.clone(),
+                kind: fault.kind,
+                from: period.from as f64 / 1e9,
+                to: period.until as f64 / 1e9,
+            }));
+        }
     }
     fault_intervals
 }
@@ -82,31 +97,6 @@ pub(super) fn random_fault_durations(case: &Case, index: NamespaceIx) -> impl It
         Schedule::Drawn { rate, lasting } if rate.as_per_second() > 0.0 => Some(lasting),
         _ => None,
     })
-}
-
-fn add_intervals<'t>(
-    outcome: &'t CaseTrials,
-    index: usize,
-    fault: &Fault,
-    namespace: &Namespace,
-    fault_intervals: &mut Vec<FaultInterval>,
-) {
-    let location = location_text(outcome.case, fault, namespace);
-    let periods = |trial: &'t Observations| trial.faults.iter().filter(|it| usize::from(it.fault) == index);
-    // The time of a scheduled fault may be uncertain.
-    let is_in_all_trials = matches!(fault.schedule, Schedule::At { .. })
-        && outcome.trials.windows(2).all(|pair| periods(&pair[0]).eq(periods(&pair[1])));
-    let trials =
-        outcome.numbers.iter().zip(&outcome.trials).take(if is_in_all_trials { 1 } else { usize::MAX });
-    for (&number, trial) in trials {
-        fault_intervals.extend(periods(trial).map(|period| FaultInterval {
-            trial: (!is_in_all_trials).then_some(number),
-            location: location.clone(),
-            kind: fault.kind,
-            from: period.from as f64 / 1e9,
-            to: period.until as f64 / 1e9,
-        }));
-    }
 }
 
 /// The location of a fault in words.

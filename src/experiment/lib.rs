@@ -11,6 +11,7 @@ mod gates;
 mod leaders;
 mod levers;
 mod map;
+mod per_trial;
 mod precision;
 pub mod recording;
 mod recovery;

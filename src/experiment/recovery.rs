@@ -16,9 +16,9 @@ use edgelag_core::stats::{CensoredDuration, Estimate, SampledEstimate, sampled_c
 
 /// The recovery of one namespace from one fault in one trial.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub(super) struct FaultRecovery {
+struct FaultRecovery {
     /// The position of the fault in the case's list.
-    pub(super) fault: u16,
+    fault: u16,
     /// The time from the end of the fault until the failure rate is back to the baseline.
     failures: CensoredDuration,
     /// The same for the rate of stale reads.
@@ -40,7 +40,7 @@ impl FaultRecovery {
 }
 
 /// The recoveries of a namespace from the faults that affect it, by trial.
-pub(super) fn fault_recoveries(outcome: &CaseTrials, namespace: usize) -> Vec<Vec<FaultRecovery>> {
+fn fault_recoveries(outcome: &CaseTrials, namespace: usize) -> Vec<Vec<FaultRecovery>> {
     let affecting = affecting_faults(outcome.case, NamespaceIx::from_position(namespace));
     let affecting: Vec<u16> = affecting.map(|(at, _)| at as u16).collect();
     let trials = outcome.trials.iter();
@@ -136,8 +136,9 @@ pub(super) struct RecoveryMetric {
 
 /// The metrics of recovery over all faults: the share of faults with a complete recovery, the recovery time, and the
 /// surge of requests to the origin after the fault that causes the largest one.
-pub(super) fn recovery_metrics(case: &Case, trials: &[Vec<FaultRecovery>]) -> Vec<RecoveryMetric> {
-    let surges = by_fault(case, trials).into_iter().filter_map(|(_, trials)| origin_surge(&trials));
+pub(super) fn recovery_metrics(outcome: &CaseTrials, namespace: usize) -> Vec<RecoveryMetric> {
+    let trials = fault_recoveries(outcome, namespace);
+    let surges = by_fault(outcome.case, &trials).into_iter().filter_map(|(_, trials)| origin_surge(&trials));
     let largest = surges.max_by(|a, b| a.sampled.estimate.value.total_cmp(&b.sampled.estimate.value));
     let trials: Vec<Vec<&FaultRecovery>> = trials.iter().map(|trial| trial.iter().collect()).collect();
     recovered_and_times(&trials).chain(largest).collect()
@@ -172,7 +173,7 @@ fn by_fault<'t>(case: &Case, trials: &'t [Vec<FaultRecovery>]) -> Vec<(usize, Ve
 
 /// The share of faults with a complete recovery. Faults of one trial are not independent, so only trials count as
 /// observations.
-fn recovered(trials: &[Vec<&FaultRecovery>]) -> Vec<RecoveryMetric> {
+fn recovered(trials: &[Vec<&FaultRecovery>]) -> Option<RecoveryMetric> {
     let count = |trial: &Vec<&FaultRecovery>| {
         let recovered =
             trial.iter().filter(|recovery| matches!(recovery.recovery(), CensoredDuration::Complete(_)));
@@ -180,10 +181,7 @@ fn recovered(trials: &[Vec<&FaultRecovery>]) -> Vec<RecoveryMetric> {
     };
     let sample = EffectiveSample::of_trials(trials.iter().filter(|trial| !trial.is_empty()).count());
     let sampled = sample.sampled_share("recovered", &trials.iter().map(count).collect::<Vec<_>>());
-    sampled
-        .map(|sampled| RecoveryMetric { metric: "recovered", stat: "rate", unit: "1", sampled })
-        .into_iter()
-        .collect()
+    sampled.map(|sampled| RecoveryMetric { metric: "recovered", stat: "rate", unit: "1", sampled })
 }
 
 /// Statistics of recovery times that are censored by the next fault or the horizon.

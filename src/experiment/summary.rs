@@ -4,7 +4,6 @@ mod answers;
 mod capacity;
 mod cost;
 mod failures;
-mod faults;
 mod find;
 mod server_load;
 mod sessions;
@@ -12,7 +11,8 @@ mod updates;
 
 use super::effective_sample::EffectiveSample;
 use super::futures::mean_over_futures;
-use super::recovery::fault_recoveries;
+use super::per_trial::per_trial;
+use super::recovery::{RecoveryMetric, recovery_metrics};
 use super::system_limits::BeyondLimits;
 use super::{CaseTrials, InFutures};
 use answers::per_second;
@@ -163,8 +163,7 @@ impl<'a> Table<'a> {
         index: usize,
         rows: &'a mut Vec<Row>,
     ) -> (Table<'a>, Vec<&'a NamespaceTally>) {
-        let tallies: Vec<&NamespaceTally> =
-            outcome.trials.iter().map(|trial| &trial.namespaces[index]).collect();
+        let tallies = per_trial(&outcome.trials, |trial| &trial.namespaces[index]);
         let case = outcome.case;
         let namespace = &case.namespaces[index];
         let mut table = Table {
@@ -178,32 +177,22 @@ impl<'a> Table<'a> {
             at: None,
             rows,
         };
-        let all: Vec<&LocationTally> = tallies.iter().map(|tally| &tally.all).collect();
-        table.location_metrics(&all, &LATENCIES);
+        table.location_metrics(&per_trial(&tallies, |tally| &tally.all), &LATENCIES);
         table.capacity(&tallies, None);
         table.overall_metrics(&tallies);
         if case.loses_writes() && !table.merges {
             table.lost_writes(&tallies);
         }
         table.cost(outcome, index);
-        table.recovery(case, &fault_recoveries(outcome, index));
+        for RecoveryMetric { metric, stat, unit, sampled } in recovery_metrics(outcome, index) {
+            table.add(ANY, metric, stat, unit, Some(sampled));
+        }
         (table, tallies)
     }
 }
 
 impl Table<'_> {
     fn add(
-        &mut self,
-        op: OpKind,
-        metric: &'static str,
-        stat: &'static str,
-        unit: &'static str,
-        sampled: Option<SampledEstimate>,
-    ) {
-        self.add_row(op.name(), metric, stat, unit, sampled);
-    }
-
-    fn add_row(
         &mut self,
         op: &'static str,
         metric: &'static str,
@@ -216,8 +205,7 @@ impl Table<'_> {
 
     /// Adds a share from the hits and the total of each trial.
     fn share(&mut self, op: &'static str, metric: &'static str, counts: &[(u64, u64)]) {
-        let sampled = self.sample.sampled_share(metric, counts);
-        self.add_row(op, metric, "rate", "1", sampled);
+        self.add(op, metric, "rate", "1", self.sample.sampled_share(metric, counts));
     }
 
     /// Adds the metrics that exist for single locations and for all locations together.
@@ -229,15 +217,12 @@ impl Table<'_> {
             if tallies.iter().all(|tally| tally.op(op).latency.count() == 0) {
                 continue;
             }
-            let answered: Vec<(u64, u64)> =
-                tallies.iter().map(|tally| (tally.op(op).latency.count(), 1)).collect();
-            self.add(op, "operations", "rate", "1/s", per_second(&answered, self.seconds));
+            let answered = per_trial(tallies, |tally| tally.op(op).latency.count());
+            self.add(op.name(), "operations", "rate", "1/s", per_second(&answered, self.seconds));
             if matches!(op, OpKind::Read | OpKind::Update | OpKind::List) {
                 self.staleness(op, tallies);
             }
-            let distributions: Vec<&Distribution> =
-                tallies.iter().map(|tally| &tally.op(op).latency).collect();
-            self.durations(op, "latency", &distributions, latencies);
+            self.durations(op, "latency", &per_trial(tallies, |tally| &tally.op(op).latency), latencies);
         }
         self.lists(tallies);
         self.updates(tallies);
@@ -246,25 +231,21 @@ impl Table<'_> {
     }
 
     fn staleness(&mut self, op: OpKind, tallies: &[&LocationTally]) {
-        let judged: Vec<_> = tallies.iter().map(|tally| tally.op(op).judged).collect();
-        let stale: Vec<(u64, u64)> = judged.iter().map(|j| (j.stale, j.reads)).collect();
-        self.share(op.name(), "stale_rate", &stale);
-        let ahead: Vec<(u64, u64)> = judged.iter().map(|j| (j.ahead, j.reads)).collect();
-        self.share(op.name(), "ahead_rate", &ahead);
-        let behind: Vec<(f64, u64)> = judged.iter().map(|j| (j.behind as f64, j.reads)).collect();
+        let (judged, op) = (per_trial(tallies, |tally| tally.op(op).judged), op.name());
+        self.share(op, "stale_rate", &per_trial(&judged, |j| (j.stale, j.reads)));
+        self.share(op, "ahead_rate", &per_trial(&judged, |j| (j.ahead, j.reads)));
+        let behind = per_trial(&judged, |j| (j.behind as f64, j.reads));
         self.add(op, "behind", "mean", "1", sampled_ratio(&behind));
-        let overdue: Vec<(f64, u64)> = judged.iter().map(|j| (j.overdue as f64 / 1e9, j.stale)).collect();
+        let overdue = per_trial(&judged, |j| (j.overdue as f64 / 1e9, j.stale));
         self.add(op, "overdue", "mean", "s", sampled_ratio(&overdue));
     }
 
     /// Adds how the versions in lists differ from those that reads would return.
     fn lists(&mut self, tallies: &[&LocationTally]) {
-        let shares = |count: fn(&LocationTally) -> u64| -> Vec<(u64, u64)> {
-            tallies.iter().map(|tally| (count(tally), tally.op(OpKind::List).judged.reads)).collect()
-        };
-        let list = OpKind::List.name();
-        self.share(list, "newer_than_read", &shares(|tally| tally.lists.newer));
-        self.share(list, "older_than_read", &shares(|tally| tally.lists.older));
+        let list = OpKind::List;
+        let listed = |tally: &LocationTally| tally.op(list).judged.reads;
+        self.share(list.name(), "newer_than_read", &per_trial(tallies, |it| (it.lists.newer, listed(it))));
+        self.share(list.name(), "older_than_read", &per_trial(tallies, |it| (it.lists.older, listed(it))));
     }
 
     fn tiers(&mut self, tallies: &[&LocationTally]) {
@@ -274,50 +255,41 @@ impl Table<'_> {
         if tallies.iter().map(reads).sum::<u64>() == 0 {
             return;
         }
-        let counts = |count: &dyn Fn(&LocationTally) -> (u64, u64)| -> Vec<(u64, u64)> {
-            tallies.iter().map(|tally| count(tally)).collect()
-        };
-        let origin = counts(&|tally| (tally.origin_requests, 1));
-        let bytes = counts(&|tally| (tally.origin_bytes, 1));
         let read = OpKind::Read.name();
-        self.share(read, "local_hit_ratio", &counts(&|tally| (tally.local.hits, tally.local.requests)));
-        self.share(read, "hit_ratio", &counts(&|tally| (tally.edge.hits, tally.edge.requests)));
-        self.share(read, "coalesced_ratio", &counts(&|tally| (tally.edge.coalesced, tally.edge.requests)));
-        self.share(read, "upper_hit_ratio", &counts(&|tally| (tally.upper.hits, tally.upper.requests)));
-        self.add(OpKind::Read, "origin_requests", "rate", "1/s", per_second(&origin, self.seconds));
-        self.add(OpKind::Read, "origin_bytes", "rate", "B/s", per_second(&bytes, self.seconds));
+        self.share(read, "local_hit_ratio", &per_trial(tallies, |it| (it.local.hits, it.local.requests)));
+        self.share(read, "hit_ratio", &per_trial(tallies, |it| (it.edge.hits, it.edge.requests)));
+        self.share(read, "coalesced_ratio", &per_trial(tallies, |it| (it.edge.coalesced, it.edge.requests)));
+        self.share(read, "upper_hit_ratio", &per_trial(tallies, |it| (it.upper.hits, it.upper.requests)));
+        let requests = per_trial(tallies, |tally| tally.origin_requests);
+        self.add(read, "origin_requests", "rate", "1/s", per_second(&requests, self.seconds));
+        let bytes = per_trial(tallies, |tally| tally.origin_bytes);
+        self.add(read, "origin_bytes", "rate", "B/s", per_second(&bytes, self.seconds));
     }
 
     /// Adds the metrics that exist only over all locations.
     fn overall_metrics(&mut self, tallies: &[&NamespaceTally]) {
-        let overdue: Vec<&Distribution> = tallies.iter().map(|tally| &tally.overdue).collect();
+        let overdue = per_trial(tallies, |tally| &tally.overdue);
         self.quantiles(OpKind::Read, "overdue", &overdue, &LATENCIES[..4]);
         self.maximum(OpKind::Read, "overdue", &overdue);
         self.answers(tallies);
         self.origin_peak(tallies);
         self.session_times(tallies);
         for (at, metric) in PROPAGATION.into_iter().enumerate() {
-            let shares: Vec<&Distribution> =
-                tallies.iter().map(|tally| &tally.propagation.shares[at]).collect();
+            let shares = per_trial(tallies, |tally| &tally.propagation.shares[at]);
             self.durations(OpKind::Write, metric, &shares, &LATENCIES[..4]);
         }
-        let unfinished: Vec<(u64, u64)> = tallies
-            .iter()
-            .map(|tally| &tally.propagation)
-            .map(|propagation| (propagation.unfinished, propagation.unfinished + propagation.writes))
-            .collect();
+        let propagation = per_trial(tallies, |tally| &tally.propagation);
+        let unfinished = per_trial(&propagation, |it| (it.unfinished, it.unfinished + it.writes));
         self.share(OpKind::Write.name(), "propagation_unfinished", &unfinished);
         self.siblings(tallies);
         for (tier, metric) in PURGES.into_iter().enumerate() {
-            let purges: Vec<(u64, u64)> = tallies.iter().map(|tally| (tally.purges[tier], 1)).collect();
-            if purges.iter().any(|&(sent, _)| sent > 0) {
-                self.add(OpKind::Write, metric, "rate", "1/s", per_second(&purges, self.seconds));
+            let purges = per_trial(tallies, |tally| tally.purges[tier]);
+            if purges.iter().any(|&sent| sent > 0) {
+                self.add(OpKind::Write.name(), metric, "rate", "1/s", per_second(&purges, self.seconds));
             }
         }
-        let kept: Vec<(u64, u64)> = tallies.iter().map(|tally| tally.updates_kept).collect();
-        self.share(OpKind::Update.name(), "increments_kept", &kept);
-        let outranked: Vec<(u64, u64)> =
-            tallies.iter().map(|tally| (tally.outranked.hits, tally.outranked.of)).collect();
+        self.share(OpKind::Update.name(), "increments_kept", &per_trial(tallies, |tally| tally.updates_kept));
+        let outranked = per_trial(tallies, |tally| (tally.outranked.hits, tally.outranked.of));
         self.share(OpKind::Write.name(), "outranked_writes", &outranked);
         self.visibility(tallies);
     }
@@ -329,8 +301,7 @@ impl Table<'_> {
         if samples == 0 {
             return;
         }
-        let at_once: Vec<(u64, u64)> =
-            tallies.iter().map(|tally| (tally.thresholds.at_once, total(tally))).collect();
+        let at_once = per_trial(tallies, |tally| (tally.thresholds.at_once, total(tally)));
         self.share(OpKind::Read.name(), "fresh_at_commit", &at_once);
         // Writes that are visible immediately count as zeros, because their share varies between trials.
         let all: Vec<Distribution> = tallies.iter().map(|tally| tally.thresholds.all()).collect();
@@ -341,7 +312,7 @@ impl Table<'_> {
             let has_interval = sampled.estimate.interval.is_some_and(|(_, hi)| hi > 0.0);
             let without_interval = Estimate { interval: None, ..sampled.estimate };
             let sampled = if has_interval { sampled } else { SampledEstimate::of_all(without_interval) };
-            self.add(OpKind::Read, "t_visibility", stat, "s", Some(sampled.in_unit(NANOS)));
+            self.add(OpKind::Read.name(), "t_visibility", stat, "s", Some(sampled.in_unit(NANOS)));
         }
     }
 
@@ -352,8 +323,8 @@ impl Table<'_> {
         trials: &[&Distribution],
         stats: &[(&'static str, f64)],
     ) {
-        let sums: Vec<(f64, u64)> = trials.iter().map(|d| (d.sum() as f64 / 1e9, d.count())).collect();
-        self.add(op, metric, "mean", "s", sampled_ratio(&sums));
+        let sums = per_trial(trials, |d| (d.sum() as f64 / 1e9, d.count()));
+        self.add(op.name(), metric, "mean", "s", sampled_ratio(&sums));
         self.quantiles(op, metric, trials, stats);
         self.maximum(op, metric, trials);
     }
@@ -370,20 +341,16 @@ impl Table<'_> {
             if let Some(control) = self.control.as_ref().filter(|_| metric == "latency") {
                 sampled = control.apply(op, self.at, share, sampled);
             }
-            self.add(op, metric, stat, "s", Some(sampled.in_unit(NANOS)));
+            self.add(op.name(), metric, stat, "s", Some(sampled.in_unit(NANOS)));
         }
     }
 
     /// Adds the observed maximum, which has no confidence interval.
     fn maximum(&mut self, op: OpKind, metric: &'static str, trials: &[&Distribution]) {
         let n = trials.iter().map(|trial| trial.count()).sum();
-        let estimate = trials.iter().filter_map(|trial| trial.max()).max().map(|max| Estimate {
-            value: max as f64 / 1e9,
-            interval: None,
-            trials: trials.len() as u32,
-            n,
-        });
-        self.add(op, metric, "max", "s", estimate.map(SampledEstimate::of_all));
+        let max = trials.iter().filter_map(|trial| trial.max()).max();
+        let estimate = max.map(|max| Estimate::without_interval(max as f64 / 1e9, trials.len(), n));
+        self.add(op.name(), metric, "max", "s", estimate.map(SampledEstimate::of_all));
     }
 }
 

@@ -85,9 +85,7 @@ fn latency(outcome: &CaseTrials, measured: &Observation) -> Option<Estimate> {
     });
     let trials: Vec<&Distribution> =
         trials.map(|tally| Some(&tally?.op(operation).latency)).collect::<Option<_>>()?;
-    let nanos = pooled_quantiles(&trials, &[share]).pop()?;
-    let interval = nanos.interval.map(|(low, high)| (low / 1e9, high / 1e9));
-    Some(Estimate { value: nanos.value / 1e9, interval, ..nanos })
+    Some(pooled_quantiles(&trials, &[share]).pop()?.in_unit(1e9))
 }
 
 /// The verdict on all values. A simulation fits if nothing differs, and if at least half of the values of each metric,

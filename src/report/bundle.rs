@@ -1,7 +1,7 @@
 //! The files of a results folder.
 
 use super::parts::page_parts;
-use super::{Manifest, PAGE, PageContent, Report, ResultFile, ScenarioInput, why};
+use super::{PAGE, PageContent, Report, ResultFile, ScenarioInput, why};
 use edgelag_core::base::parallel;
 use edgelag_core::case::Axis;
 use edgelag_experiment::{Comparison, Results, SearchResult};
@@ -80,25 +80,8 @@ impl<'a> Bundle<'a> {
             files.extend(explanation);
             parts.extend(part);
         }
-        let names = files.iter().map(|(name, _)| name.as_str()).chain([PAGE]).map(str::to_owned).collect();
-        let manifest = Manifest {
-            scenario: self.name,
-            title: &scenario.title,
-            question: &scenario.question,
-            warnings: self.warnings,
-            command: self.command,
-            resolved: &scenario.resolved,
-            variants: &scenario.variants,
-            inputs: self.inputs,
-            partial: self.partial,
-            cases: &scenario.cases,
-            case_runs: &self.results.case_runs,
-            gates: &self.results.gates,
-            parts,
-            files: names,
-            pictures: &files,
-        };
-        let manifest = manifest.to_json();
+        let names: Vec<String> = files.iter().map(|(name, _)| name.clone()).chain([PAGE.into()]).collect();
+        let manifest = self.manifest(&scenario.cases, &parts, &names, &files);
         let content = PageContent::read(&manifest).expect("the page reads what was just written");
         files.push((PAGE.to_owned(), content.to_html()));
         (files, manifest)

@@ -51,7 +51,7 @@ fn write_block(block: &[&Compared], text: &mut String) {
     for key_metric in &KEY_METRICS {
         let matching_row = block.iter().find(|row| [row.a.op, row.a.metric, row.a.stat] == key_metric.key);
         let Some(row) = matching_row else { continue };
-        let verdict = verdict(row, key_metric.quantity);
+        let verdict = with_remark(finding(row, key_metric.quantity), row, [&row.a.case, &row.b.case]);
         let has_details =
             matches!(row.verdict, DifferenceVerdict::A | DifferenceVerdict::B | DifferenceVerdict::Differ)
                 || row.difference.additional_trials.is_some();
@@ -67,11 +67,6 @@ fn write_block(block: &[&Compared], text: &mut String) {
 
 fn block_of(row: &Compared) -> (&str, &str) {
     (&row.b.case, &row.b.namespace)
-}
-
-/// The verdict and, if failures distort the difference, a remark on them.
-fn verdict(row: &Compared, quantity: Quantity) -> String {
-    with_remark(finding(row, quantity), row, [&row.a.case, &row.b.case])
 }
 
 /// The verdict as in `comparison.csv`, such as `b better`, or `differ; a answers only 41.6 % of the writes`.

@@ -24,7 +24,7 @@ pub(super) fn costs(report: &Report) -> Vec<String> {
             } else {
                 percent(share)
             };
-            format!("{} {share_text}", part_label(row.op))
+            format!("{} {share_text}", row.op.replace("origin_", "origin "))
         };
         let breakdown = parts.iter().map(describe_part).collect::<Vec<_>>().join(", ");
         let amount = format_estimate(&total.estimate, dollars);
@@ -51,11 +51,6 @@ pub(super) fn parts<'r>(report: &'r Report, total: &'r Row) -> impl Iterator<Ite
 pub(super) fn has_traffic(report: &Report, total: &Row) -> bool {
     parts(report, total)
         .any(|part| [CostItem::Egress, CostItem::OriginBytes].map(CostItem::name).contains(&part.op))
-}
-
-/// The display name of a part of a bill.
-pub(super) fn part_label(part: &str) -> String {
-    part.replace("origin_", "origin ")
 }
 
 /// The display name of a namespace, or of all namespaces.

@@ -58,13 +58,11 @@ fn line(case: &Case, record: &Record, write_end: WriteEnd) -> Vec<String> {
     let &Record { client, namespace, key, kind, begun, version, .. } = record;
     let population = &case.populations[client.population.index()].name;
     let home = &case.locations[client.home.index()].name;
-    let ended = match (record.outcome, write_end) {
-        (Outcome::Write { committed }, WriteEnd::Commit) if committed != Time::NEVER => committed,
-        _ => record.ended,
-    };
-    let status = match (record.outcome, write_end) {
-        (Outcome::Write { committed }, WriteEnd::Commit) if committed != Time::NEVER => Status::Done,
-        _ => record.status(),
+    let (ended, status) = match (record.outcome, write_end) {
+        (Outcome::Write { committed }, WriteEnd::Commit) if committed != Time::NEVER => {
+            (committed, Status::Done)
+        }
+        _ => (record.ended, record.status()),
     };
     let ok = match status {
         Status::Done => "ok",

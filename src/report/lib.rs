@@ -60,7 +60,7 @@ pub use history::{WriteEnd, write_history};
 pub use junit::junit;
 pub use lessons::{LessonFigure, LessonTheory, lesson_figures, lesson_slides};
 pub use live_metrics::live_metrics;
-pub use manifest::{Manifest, manifest_json};
+pub use manifest::manifest_json;
 pub use markdown::markdown;
 pub use overview::overview;
 pub use page::{

@@ -3,7 +3,7 @@
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 
-use super::format::format_estimate;
+use super::format::{format_estimate, join_names};
 use super::key_metrics::{KEY_METRICS, format_quantity};
 use edgelag_experiment::{CaseTrials, Summary, summarise_overall};
 use edgelag_scenario::text::escape;
@@ -56,8 +56,7 @@ fn rows<'a>(
 
 /// The case, the namespace and the number of finished trials.
 fn group_label(case_trials: &CaseTrials, namespace: &str) -> String {
-    let parts = [case_trials.case.label.as_str(), namespace].into_iter().filter(|part| !part.is_empty());
-    let name = escape(&parts.collect::<Vec<_>>().join(" · "));
+    let name = escape(&join_names(&case_trials.case.label, namespace));
     match (case_trials.trials.len(), case_trials.case.trials as usize) {
         (done, planned) if done <= planned => format!("{name} · {done} of {planned} trials"),
         // `--until` adds trials.

@@ -3,84 +3,59 @@
 use serde_json::{Value, json};
 
 use super::parts::Part;
-use super::{ResultFile, ScenarioInput};
+use super::{Bundle, ResultFile};
 use edgelag_core::base::Time;
 use edgelag_core::case::{Case, Population, TraceCounts};
 use edgelag_experiment::{CaseRun, GateResult, GateVerdict, overall_verdict};
 use edgelag_scenario::Variant;
 use edgelag_world::{Execution, Obstacle};
 
-/// The description of a run.
-#[derive(Clone, Debug)]
-pub struct Manifest<'a> {
-    /// The name of the scenario, from its file name.
-    pub scenario: &'a str,
-    /// The title; may be empty.
-    pub title: &'a str,
-    /// The question of the scenario in one line; may be empty.
-    pub question: &'a str,
-    /// The warnings about the scenario.
-    pub warnings: &'a [String],
-    /// The command that repeats the run in the folder of the scenario.
-    pub command: &'a str,
-    /// The resolved text of the scenario; empty if there are several.
-    pub resolved: &'a str,
-    /// The variants of a comparison; otherwise empty.
-    pub variants: &'a [Variant],
-    /// The files that the scenario names.
-    pub inputs: &'a [ScenarioInput],
-    /// Whether trials are missing.
-    pub partial: bool,
-    /// The requested cases.
-    pub cases: &'a [Case],
-    /// The finished trials by case.
-    pub case_runs: &'a [CaseRun],
-    /// The verdicts of the gates; empty without gates.
-    pub gates: &'a [GateResult],
-    /// What the page shows.
-    pub parts: Vec<Part>,
-    /// The names of the other files in the folder.
-    pub files: Vec<String>,
-    /// Files that contain the pictures of the parts.
-    pub pictures: &'a [ResultFile],
-}
-
-impl Manifest<'_> {
+impl Bundle<'_> {
     /// The content of `run.json`. It does not depend on time, thread count or machine.
-    pub fn to_json(&self) -> Vec<u8> {
-        let cases: Vec<Value> = self.case_runs.iter().map(|run| case(run, run.case(self.cases))).collect();
+    ///
+    /// `asked` are the cases that were to run, `parts` what the page shows, and `files` the names of the other files in
+    /// the folder. `pictures` contains the pictures of the parts.
+    pub fn manifest(
+        &self,
+        asked: &[Case],
+        parts: &[Part],
+        files: &[String],
+        pictures: &[ResultFile],
+    ) -> Vec<u8> {
+        let Bundle { scenario, results, .. } = self;
+        let cases: Vec<Value> = results.case_runs.iter().map(|run| case(run, run.case(asked))).collect();
         let mut manifest = json!({
             "edgelag": env!("CARGO_PKG_VERSION"),
-            "scenario": self.scenario,
-            "title": self.title,
-            "question": self.question,
+            "scenario": self.name,
+            "title": scenario.title,
+            "question": scenario.question,
             "command": self.command,
             "partial": self.partial,
-            "cases_asked": self.cases.len(),
-            "trials_asked": self.cases.iter().map(|case| u64::from(case.trials)).sum::<u64>(),
-            "seed": self.case_runs.first().map(|run| run.case(self.cases).seed),
+            "cases_asked": asked.len(),
+            "trials_asked": asked.iter().map(|case| u64::from(case.trials)).sum::<u64>(),
+            "seed": results.case_runs.first().map(|run| run.case(asked).seed),
             "generators": { "rand": "0.10.4", "rand_distr": "0.6.0", "generator": "SplitMix64" },
             "cases": cases,
-            "parts": self.parts,
-            "files": self.files,
+            "parts": parts,
+            "files": files,
         });
         if !self.warnings.is_empty() {
             manifest["warnings"] = json!(self.warnings);
         }
-        if !self.resolved.is_empty() {
-            manifest["resolved"] = self.resolved.into();
+        if !scenario.resolved.is_empty() {
+            manifest["resolved"] = scenario.resolved.as_str().into();
         }
-        if !self.variants.is_empty() {
+        if !scenario.variants.is_empty() {
             let variant = |variant: &Variant| json!({ "name": variant.name, "resolved": variant.resolved });
-            manifest["variants"] = self.variants.iter().map(variant).collect();
+            manifest["variants"] = scenario.variants.iter().map(variant).collect();
         }
         if !self.inputs.is_empty() {
             manifest["inputs"] = json!(self.inputs);
         }
-        if let Some(verdict) = overall_verdict(self.gates) {
-            manifest["gates"] = gates(verdict, self.gates);
+        if let Some(verdict) = overall_verdict(&results.gates) {
+            manifest["gates"] = gates(verdict, &results.gates);
         }
-        manifest_json(manifest, self.pictures)
+        manifest_json(manifest, pictures)
     }
 }
 

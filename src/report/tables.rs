@@ -43,26 +43,19 @@ fn comparison(Comparison { rows }: &Comparison) -> ResultFile {
 
 fn summary(report: &Report) -> ResultFile {
     let rows = report.summary.rows.iter().map(|row| {
-        let key = vec![row.op.to_owned(), row.metric.to_owned(), row.stat.to_owned()];
-        line(
-            report,
-            [&row.case, &row.namespace, &row.location],
-            key,
-            &row.estimate,
-            Some(row.unit),
-            csv_number,
-        )
+        let key = [row.op, row.metric, row.stat].map(str::to_owned).to_vec();
+        let place = [&*row.case, &row.namespace, &row.location];
+        line(report, place, key, csv_estimate(&row.estimate, Some(row.unit), csv_number))
     });
     csv("summary.csv", rows)
 }
 
 fn trials(report: &Report) -> ResultFile {
     let rows = report.summary.trials.iter().map(|(trial, row)| {
-        let mut line = [report.scenario, &row.case, &row.namespace, &row.location].map(csv_text).to_vec();
-        line.extend([row.op, row.metric, row.stat].map(str::to_owned));
-        line.extend([trial.to_string(), csv_number(row.estimate.value), row.unit.to_owned()]);
-        line.push(row.estimate.n.to_string());
-        line
+        let key = [row.op, row.metric, row.stat].map(str::to_owned).to_vec();
+        let Estimate { value, n, .. } = row.estimate;
+        let values = vec![trial.to_string(), csv_number(value), row.unit.to_owned(), n.to_string()];
+        line(report, [&row.case, &row.namespace, &row.location], key, values)
     });
     csv("trials.csv", rows)
 }
@@ -137,7 +130,7 @@ fn timelines_of_sites(report: &Report) -> impl Iterator<Item = Vec<String>> {
             let [from, to] = [point.from, point.to].map(csv_number);
             let key = vec![from, to, point.metric.to_owned()];
             let group = [&*site.case, EVERY_NAMESPACE, &site.location];
-            line(report, group, key, &point.estimate, Some(point.unit), csv_number_short)
+            line(report, group, key, csv_estimate(&point.estimate, Some(point.unit), csv_number_short))
         })
     })
 }
@@ -169,20 +162,11 @@ fn curve_line(
     unit: Option<&str>,
 ) -> Vec<String> {
     let format_value = if curves.location == EVERYWHERE { csv_number } else { csv_number_short };
-    line(report, [&curves.case, &curves.namespace, &curves.location], key, estimate, unit, format_value)
+    let place = [&*curves.case, &curves.namespace, &curves.location];
+    line(report, place, key, csv_estimate(estimate, unit, format_value))
 }
 
-/// A row: scenario, case, namespace, location, key columns, value, unit, interval (empty if there is none), trials and n.
-fn line(
-    report: &Report,
-    [case, namespace, location]: [&str; 3],
-    mut key: Vec<String>,
-    estimate: &Estimate,
-    unit: Option<&str>,
-    format_value: fn(f64) -> String,
-) -> Vec<String> {
-    let mut line = vec![csv_text(report.scenario), csv_text(case), csv_text(namespace), csv_text(location)];
-    line.append(&mut key);
-    line.append(&mut csv_estimate(estimate, unit, format_value));
-    line
+/// A row: scenario, case, namespace, location, key columns and values.
+fn line(report: &Report, place: [&str; 3], key: Vec<String>, values: Vec<String>) -> Vec<String> {
+    [report.scenario].into_iter().chain(place).map(csv_text).chain(key).chain(values).collect()
 }

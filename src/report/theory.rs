@@ -2,7 +2,7 @@
 
 use super::cost::namespace_label;
 use super::csv_table::csv;
-use super::format::{csv_number, csv_text, format_estimate, formatter};
+use super::format::{csv_number, csv_text, format_estimate, formatter, join_names};
 use super::grid::Grid;
 use super::key_metrics::name_of;
 use super::{Report, ResultFile};
@@ -75,7 +75,5 @@ fn metric(row: &Row) -> String {
 fn label(row: &Row) -> String {
     let place =
         if row.location == EVERYWHERE { namespace_label(&row.namespace) } else { row.location.as_str() };
-    let metric = metric(row);
-    let parts = [row.case.as_str(), place, metric.as_str()];
-    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" · ")
+    join_names(&join_names(&row.case, place), &metric(row))
 }

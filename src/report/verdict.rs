@@ -20,19 +20,14 @@ pub(super) fn verdict(report: &Report) -> Vec<String> {
         1 => String::new(),
         _ => format!("{namespace}: "),
     };
-    let statements: Vec<(&str, Vec<String>)> = match has_cases {
-        false => report
-            .curves
-            .iter()
-            .take(MAX_NAMESPACES)
-            .map(|curves| (&*curves.namespace, describe(report, curves)))
-            .collect(),
-        true => {
-            namespaces.iter().take(MAX_NAMESPACES).map(|name| (*name, compare_cases(report, name))).collect()
-        }
+    let statements = |namespace: &str| match report.curves.iter().find(|it| it.namespace == namespace) {
+        Some(curves) if !has_cases => describe(report, curves),
+        _ => compare_cases(report, namespace),
     };
-    let lines =
-        statements.iter().flat_map(|(namespace, lines)| lines.iter().map(|line| prefix(namespace) + line));
+    let lines = namespaces
+        .iter()
+        .take(MAX_NAMESPACES)
+        .flat_map(|namespace| statements(namespace).into_iter().map(|line| prefix(namespace) + &line));
     lines.chain(few_trials(report, &namespaces).filter(|_| has_cases)).collect()
 }
 
@@ -266,14 +261,10 @@ fn available(report: &Report, namespace: &str) -> String {
 /// Names the cases that answer too few operations. If they answer their reads, the latency of reads is comparable.
 fn unavailable(report: &Report, namespace: &str) -> Vec<String> {
     let all = || low_availabilities(&report.summary).into_iter().filter(|row| row.namespace == namespace);
-    let mut cases: Vec<&Row> = Vec::new();
-    for low in all() {
-        if !cases.iter().any(|row| row.case == low.case) {
-            cases.push(low);
-        }
-    }
+    let mut seen = std::collections::BTreeSet::new();
+    let cases = all().filter(|low| seen.insert(&low.case));
     let fails_reads = |row: &&Row| all().any(|low| low.case == row.case && low.op == "read");
-    let (unranked, mut partly_ranked): (Vec<&Row>, Vec<&Row>) = cases.into_iter().partition(fails_reads);
+    let (unranked, mut partly_ranked): (Vec<&Row>, Vec<&Row>) = cases.partition(fails_reads);
     partly_ranked.retain(|row| !report.is_beyond_limits(&row.case, namespace));
     let groups = [("Not ranked", unranked), ("Ranked only by read latency", partly_ranked)];
     let line = |(title, rows): (&str, Vec<&Row>)| {

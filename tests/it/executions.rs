@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use edgelag_core::observe::Observations;
 use edgelag_experiment as experiment;
-use edgelag_report::{Bundle, Manifest};
+use edgelag_report::Bundle;
 use edgelag_scenario::Scenario;
 use edgelag_world::inspect::run_by_location;
 use edgelag_world::{Execution, Obstacle, run_trial};
@@ -33,26 +33,9 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
     let outcomes =
         experiment::run(&scenario.cases, threads, execution, &|_| true).unwrap_or_else(|why| panic!("{why}"));
     let results = experiment::Results::of(&outcomes);
-    let report = Bundle::new(scenario, &results).report();
-    let resolved = &scenario.resolved;
-    let manifest = Manifest {
-        warnings: &[],
-        scenario: "case",
-        title: "",
-        question: "",
-        command: "",
-        resolved,
-        variants: &[],
-        inputs: &[],
-        partial: false,
-        cases: &scenario.cases,
-        case_runs: &results.case_runs,
-        gates: &[],
-        parts: Vec::new(),
-        files: Vec::new(),
-        pictures: &[],
-    };
-    let mut manifest: Value = serde_json::from_slice(&manifest.to_json()).expect("it is written as JSON");
+    let bundle = Bundle::new(scenario, &results);
+    let manifest = bundle.manifest(&scenario.cases, &[], &[], &[]);
+    let mut manifest: Value = serde_json::from_slice(&manifest).expect("it is written as JSON");
     for case in manifest["cases"].as_array_mut().expect("there are cases") {
         assert_eq!(case["execution"], execution.name());
         case.as_object_mut()
@@ -60,7 +43,7 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
             .retain(|name, _| !["execution", "message_by_message", "events"].contains(&name.as_str()));
     }
     let events = outcomes[0].trials.iter().map(|trial| trial.events).sum();
-    Left { files: report.files(false).0, manifest, events }
+    Left { files: bundle.report().files(false).0, manifest, events }
 }
 
 #[track_caller]

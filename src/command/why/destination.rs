@@ -13,8 +13,9 @@ use crate::report::create_page;
 use crate::rerun;
 use crate::why::time;
 use edgelag_core::base::Span;
+use edgelag_experiment::Results;
 use edgelag_report::why::is_ours;
-use edgelag_report::{Manifest, PAGE, Part, ResultFile, manifest_json};
+use edgelag_report::{Bundle, PAGE, Part, ResultFile, manifest_json};
 
 /// A results folder to which the explanation is added.
 pub(crate) struct Destination {
@@ -104,7 +105,18 @@ impl Destination {
                 manifest["parts"] = run_parts.chain(new_parts).collect();
                 manifest_json(manifest, &files)
             }
-            None => manifest_without_run(input, args, parts, (all_names, &files))?,
+            // The folder has no finished run.
+            None => {
+                let (loaded, results) = (&input.loaded, Results::default());
+                let (name, command, inputs) = (&loaded.name, &command(input, args), &loaded.stored_inputs()?);
+                let bundle = Bundle::new(&loaded.scenario, &results);
+                Bundle { name, command, inputs, partial: true, ..bundle }.manifest(
+                    &[],
+                    &parts,
+                    &all_names,
+                    &files,
+                )
+            }
         };
         let page = create_page(self.folder.directory(), &manifest)?;
         let new_files: Vec<ResultFile> = files.into_iter().chain([page]).collect();
@@ -130,35 +142,6 @@ fn matches_scenario(manifest: &Value, input: &ExplainInput) -> bool {
             .iter()
             .map(resolved)
             .eq(scenario.variants.iter().map(|variant| Some(variant.resolved.clone())))
-}
-
-/// The manifest for a folder without a finished run.
-fn manifest_without_run(
-    input: &ExplainInput,
-    args: &WhyArgs,
-    parts: Vec<Part>,
-    (files, pictures): (Vec<String>, &[ResultFile]),
-) -> Result<Vec<u8>, CliError> {
-    let scenario = &input.loaded.scenario;
-    let inputs = input.loaded.stored_inputs()?;
-    let manifest = Manifest {
-        scenario: &input.loaded.name,
-        title: &scenario.title,
-        question: &scenario.question,
-        warnings: &[],
-        command: &command(input, args),
-        resolved: &scenario.resolved,
-        variants: &scenario.variants,
-        inputs: &inputs,
-        partial: true,
-        cases: &[],
-        case_runs: &[],
-        gates: &[],
-        parts,
-        files,
-        pictures,
-    };
-    Ok(manifest.to_json())
 }
 
 /// The command line that explains the same reads.

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use super::{VisibilityPoint, counts_on_grid};
 use crate::effective_sample::EffectiveSample;
+use crate::per_trial::per_trial;
 use edgelag_core::case::Namespace;
 use edgelag_core::observe::{Fraction, LocationTally, NamespaceTally, Thresholds};
-use edgelag_core::stats::Distribution;
 
 /// For reads at all locations.
 pub(super) fn everywhere(
@@ -14,11 +14,10 @@ pub(super) fn everywhere(
     tallies: &[&NamespaceTally],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
-    let all: Vec<&LocationTally> = tallies.iter().map(|tally| &tally.all).collect();
+    let all = per_trial(tallies, |tally| &tally.all);
     let mut points = thresholds(namespace, tallies, sample);
     points.extend(probes(namespace, &all, sample));
-    let ages: Vec<Vec<(f64, Fraction)>> = all.iter().map(|tally| tally.by_age.iter().collect()).collect();
-    points.extend(by_age(&ages, sample));
+    points.extend(by_age(&per_trial(&all, |tally| tally.by_age.iter().collect()), sample));
     points
 }
 
@@ -29,9 +28,7 @@ pub(super) fn of_location(
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
     let mut points = probes(namespace, tallies, sample);
-    let ages: Vec<Vec<(f64, Fraction)>> =
-        tallies.iter().map(|tally| tally.by_age.pairs().collect()).collect();
-    points.extend(by_age(&ages, sample));
+    points.extend(by_age(&per_trial(tallies, |tally| tally.by_age.pairs().collect()), sample));
     points
 }
 
@@ -43,10 +40,8 @@ fn probes(
     let mut points = Vec::new();
     for (index, from) in ["own", "elsewhere"].into_iter().enumerate() {
         for (at, delay) in namespace.visibility.delays.iter().enumerate() {
-            let probe_counts =
-                |tally: &&LocationTally| tally.probes.get(at).map_or((0, 0), |of| counts(of[index]));
-            let probe_counts: Vec<(u64, u64)> = tallies.iter().map(probe_counts).collect();
-            points.extend(sample.share("fresh_at_commit", &probe_counts).map(|fresh| VisibilityPoint {
+            let probes = per_trial(tallies, |it| it.probes.get(at).map_or((0, 0), |of| counts(of[index])));
+            points.extend(sample.share("fresh_at_commit", &probes).map(|fresh| VisibilityPoint {
                 source: "probe",
                 from,
                 at: delay.as_secs_f64(),
@@ -81,15 +76,11 @@ fn thresholds(
     tallies: &[&NamespaceTally],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
-    let counts = |up_to: &dyn Fn(&Thresholds) -> u64| -> Vec<(u64, u64)> {
-        let thresholds = tallies.iter().map(|tally| &tally.thresholds);
-        thresholds
-            .map(|thresholds| {
-                (thresholds.at_once + up_to(thresholds), thresholds.at_once + thresholds.later.count())
-            })
-            .collect()
+    let thresholds = per_trial(tallies, |tally| &tally.thresholds);
+    let counts = |up_to: &dyn Fn(&Thresholds) -> u64| {
+        per_trial(&thresholds, |it| (it.at_once + up_to(it), it.at_once + it.later.count()))
     };
-    let later: Vec<&Distribution> = tallies.iter().map(|tally| &tally.thresholds.later).collect();
+    let later = per_trial(&thresholds, |thresholds| &thresholds.later);
     let with_those_at_once = |(nanos, counts): (u64, Vec<(u64, u64)>)| {
         let at_once = tallies.iter().map(|tally| tally.thresholds.at_once);
         (nanos, at_once.zip(counts).map(|(at_once, (up_to, all))| (at_once + up_to, at_once + all)).collect())

@@ -1,33 +1,32 @@
 //! Metrics of what reads return: nothing at all, or old values of hot and of other keys.
 
-use super::Table;
+use super::{Table, per_trial};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::NamespaceTally;
-use edgelag_core::stats::{Estimate, SampledEstimate, sampled_ratio};
+use edgelag_core::stats::{SampledEstimate, sampled_ratio};
 
 impl Table<'_> {
     /// Adds the share of reads that found nothing, and the stale rates of the hottest keys and of all others.
     pub(super) fn answers(&mut self, tallies: &[&NamespaceTally]) {
         let read = OpKind::Read;
-        let counts = |count: &dyn Fn(&NamespaceTally) -> (u64, u64)| -> Vec<(u64, u64)> {
-            tallies.iter().map(|tally| count(tally)).collect()
-        };
+
         if tallies.iter().any(|tally| tally.answers.hot_keys.of > 0) {
-            let hot = counts(&|tally| (tally.answers.hot_keys.hits, tally.answers.hot_keys.of));
-            let others = counts(&|tally| {
+            let hot = per_trial(tallies, |tally| (tally.answers.hot_keys.hits, tally.answers.hot_keys.of));
+            let others = per_trial(tallies, |tally| {
                 let (judged, hot) = (tally.all.op(read).judged, tally.answers.hot_keys);
                 (judged.stale.saturating_sub(hot.hits), judged.reads.saturating_sub(hot.of))
             });
             self.share(read.name(), "hot_keys_stale_rate", &hot);
             self.share(read.name(), "other_keys_stale_rate", &others);
         }
-        let not_found = counts(&|tally| (tally.answers.not_found, tally.all.op(read).judged.reads));
+        let not_found =
+            per_trial(tallies, |tally| (tally.answers.not_found, tally.all.op(read).judged.reads));
         self.share(read.name(), "not_found", &not_found);
     }
 
     /// Adds the share of committed writes that disk losses destroyed.
     pub(super) fn lost_writes(&mut self, tallies: &[&NamespaceTally]) {
-        let lost: Vec<(u64, u64)> = tallies.iter().map(|tally| (tally.lost_writes, tally.commits)).collect();
+        let lost = per_trial(tallies, |tally| (tally.lost_writes, tally.commits));
         self.share(OpKind::Write.name(), "lost_writes", &lost);
     }
 
@@ -36,17 +35,16 @@ impl Table<'_> {
         let Some(width) = tallies.first().map(|tally| tally.timeline.width().as_secs_f64()) else { return };
         let peak = |tally: &&NamespaceTally| {
             let slices = tally.timeline.iter().filter(|(from, ..)| *from >= self.warmup);
-            Some((slices.map(|(_, _, slice)| slice.origin).max()?, 1))
+            slices.map(|(_, _, slice)| slice.origin).max()
         };
-        let Some(peaks) = tallies.iter().map(peak).collect::<Option<Vec<(u64, u64)>>>() else { return };
-        self.add(OpKind::Read, "origin_peak", "rate", "1/s", per_second(&peaks, width));
+        let Some(peaks) = tallies.iter().map(peak).collect::<Option<Vec<u64>>>() else { return };
+        self.add(OpKind::Read.name(), "origin_peak", "rate", "1/s", per_second(&peaks, width));
     }
 }
 
 /// Converts the counts of trials to a rate per second; n is the sum of the counts.
-pub(super) fn per_second(counts: &[(u64, u64)], seconds: f64) -> Option<SampledEstimate> {
-    let rates: Vec<(f64, u64)> = counts.iter().map(|&(count, one)| (count as f64 / seconds, one)).collect();
-    let n = counts.iter().map(|&(count, _)| count).sum();
-    sampled_ratio(&rates)
-        .map(|sampled| SampledEstimate { estimate: Estimate { n, ..sampled.estimate }, ..sampled })
+pub(super) fn per_second(counts: &[u64], seconds: f64) -> Option<SampledEstimate> {
+    let mut sampled = sampled_ratio(&per_trial(counts, |&count| (count as f64 / seconds, 1)))?;
+    sampled.estimate.n = counts.iter().sum();
+    Some(sampled)
 }

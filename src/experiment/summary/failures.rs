@@ -93,7 +93,7 @@ impl Table<'_> {
         };
         if self.failure_metrics.is_hedged {
             let hedges = counts(&|tally| tally.op(op).hedges);
-            self.add(op, "hedges", "mean", "1", self.sample.sampled_mean("hedges", &hedges));
+            self.add(op.name(), "hedges", "mean", "1", self.sample.sampled_mean("hedges", &hedges));
         }
         if !self.failure_metrics.any {
             return;
@@ -102,7 +102,7 @@ impl Table<'_> {
         self.share(op.name(), "availability", &answered);
         if self.failure_metrics.is_retried {
             let retries = counts(&|tally| tally.op(op).retries);
-            self.add(op, "retries", "mean", "1", self.sample.sampled_mean("retries", &retries));
+            self.add(op.name(), "retries", "mean", "1", self.sample.sampled_mean("retries", &retries));
         }
         let reported = self.failure_metrics.kinds;
         for failure in Failure::ALL.into_iter().filter(|&failure| reported[failure as usize]) {

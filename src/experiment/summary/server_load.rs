@@ -1,11 +1,11 @@
 //! Metrics of the servers and the outgoing link of a location, over all namespaces.
 
-use super::{ANY, CaseTrials, EVERY_NAMESPACE, NANOS, Row, RowKey, per_second};
+use super::{ANY, CaseTrials, EVERY_NAMESPACE, NANOS, Row, RowKey, per_second, per_trial};
 use crate::TimelinePoint;
 use crate::effective_sample::EffectiveSample;
 use edgelag_core::case::Site;
 use edgelag_core::observe::{SiteSlice, SiteTally};
-use edgelag_core::stats::{Distribution, Estimate, SampledEstimate, ratio, sampled_quantiles, sampled_ratio};
+use edgelag_core::stats::{Estimate, SampledEstimate, ratio, sampled_quantiles, sampled_ratio};
 
 /// Adds the estimates of all locations with servers or a limited link.
 pub(super) fn add_rows(outcome: &CaseTrials, rows: &mut Vec<Row>) {
@@ -16,8 +16,7 @@ pub(super) fn add_rows(outcome: &CaseTrials, rows: &mut Vec<Row>) {
         let tallies = outcome.trials.iter().filter_map(|trial| trial.sites.get(at)?.as_deref());
         let location = case.locations[at].name.as_str();
         let key = RowKey { case: &case.label, namespace: EVERY_NAMESPACE, location };
-        let table = Table { key, seconds, rows };
-        table.add_site(site, &tallies.collect::<Vec<_>>());
+        add_site(key, site, &tallies.collect::<Vec<_>>(), seconds, rows);
     }
 }
 
@@ -57,56 +56,31 @@ pub(crate) fn timelines(outcome: &CaseTrials) -> Vec<SiteTimeline> {
     timelines
 }
 
-struct Table<'a> {
-    key: RowKey<'a>,
-    /// Measured simulated time of one trial.
-    seconds: f64,
-    rows: &'a mut Vec<Row>,
-}
-
-impl Table<'_> {
-    fn add(
-        &mut self,
-        metric: &'static str,
-        stat: &'static str,
-        unit: &'static str,
-        sampled: Option<SampledEstimate>,
-    ) {
-        self.rows.extend(sampled.map(|sampled| self.key.row(ANY, metric, stat, unit, sampled)));
-    }
-
-    fn add_site(mut self, site: &Site, tallies: &[&SiteTally]) {
-        if let Some(station) = &site.station {
-            let per_time = |of: &dyn Fn(&SiteTally) -> f64| -> Vec<(f64, u64)> {
-                tallies.iter().map(|tally| (of(tally) / (self.seconds * NANOS), 1)).collect()
-            };
-            let busy = per_time(&|tally| tally.busy as f64 / f64::from(station.servers));
-            let queued = per_time(&|tally| tally.queued as f64);
-            self.add("utilisation", "rate", "1", sampled_ratio(&busy));
-            self.waits(tallies);
-            self.add("queue_length", "mean", "1", sampled_ratio(&queued));
-            let longest = tallies.iter().map(|tally| tally.most_queued).max().unwrap_or(0);
-            let estimate = Estimate::without_interval(longest as f64, tallies.len(), tallies.len() as u64);
-            self.add("queue_length", "max", "1", Some(SampledEstimate::of_all(estimate)));
-            if station.queue.is_some() {
-                let refused: Vec<(u64, u64)> = tallies
-                    .iter()
-                    .map(|tally| (tally.refused, tally.refused + tally.waits.count()))
-                    .collect();
-                let refused = EffectiveSample::of_site(tallies).sampled_share("overloaded", &refused);
-                self.add("overloaded", "rate", "1", refused);
-            }
-        }
-        let egress: Vec<(u64, u64)> = tallies.iter().map(|tally| (tally.egress, 1)).collect();
-        self.add("egress", "rate", "B/s", per_second(&egress, self.seconds));
-    }
-
-    fn waits(&mut self, tallies: &[&SiteTally]) {
-        let waits: Vec<&Distribution> = tallies.iter().map(|tally| &tally.waits).collect();
-        let sums: Vec<(f64, u64)> = waits.iter().map(|d| (d.sum() as f64 / NANOS, d.count())).collect();
-        self.add("queue_wait", "mean", "s", sampled_ratio(&sums));
+/// Adds the estimates of one location. `seconds` is the measured simulated time of one trial.
+fn add_site(key: RowKey, site: &Site, tallies: &[&SiteTally], seconds: f64, rows: &mut Vec<Row>) {
+    let mut add = |metric, stat, unit, sampled: Option<SampledEstimate>| {
+        rows.extend(sampled.map(|sampled| key.row(ANY, metric, stat, unit, sampled)));
+    };
+    if let Some(station) = &site.station {
+        let per_time = |nanos: f64| (nanos / (seconds * NANOS), 1);
+        let busy = per_trial(tallies, |tally| per_time(tally.busy as f64 / f64::from(station.servers)));
+        add("utilisation", "rate", "1", sampled_ratio(&busy));
+        let waits = per_trial(tallies, |tally| &tally.waits);
+        let sums = per_trial(&waits, |waits| (waits.sum() as f64 / NANOS, waits.count()));
+        add("queue_wait", "mean", "s", sampled_ratio(&sums));
         for (stat, quantile) in ["p50", "p99"].into_iter().zip(sampled_quantiles(&waits, &[0.5, 0.99])) {
-            self.add("queue_wait", stat, "s", Some(quantile.in_unit(NANOS)));
+            add("queue_wait", stat, "s", Some(quantile.in_unit(NANOS)));
+        }
+        let queued = per_trial(tallies, |tally| per_time(tally.queued as f64));
+        add("queue_length", "mean", "1", sampled_ratio(&queued));
+        let longest = tallies.iter().map(|tally| tally.most_queued).max().unwrap_or(0);
+        let estimate = Estimate::without_interval(longest as f64, tallies.len(), tallies.len() as u64);
+        add("queue_length", "max", "1", Some(SampledEstimate::of_all(estimate)));
+        if station.queue.is_some() {
+            let refused = per_trial(tallies, |tally| (tally.refused, tally.refused + tally.waits.count()));
+            let refused = EffectiveSample::of_site(tallies).sampled_share("overloaded", &refused);
+            add("overloaded", "rate", "1", refused);
         }
     }
+    add("egress", "rate", "B/s", per_second(&per_trial(tallies, |tally| tally.egress), seconds));
 }

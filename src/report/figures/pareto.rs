@@ -1,9 +1,9 @@
 //! The objective against each gated metric, with the Pareto front.
 
-use super::sweep::{distinct_gates, metric_of};
+use super::sweep::{distinct_gates, metric_of, quantity, scale_of};
 use super::{axis, figure};
 use crate::Report;
-use crate::chart::{Axis, Figure, Lines, Panel, PointName, ReferenceLine, Scale, Series, Shape, Tint, Unit};
+use crate::chart::{Axis, Figure, Lines, Panel, PointName, ReferenceLine, Scale, Series, Shape, Tint};
 use crate::colours::Colours;
 use crate::format::formatter;
 use crate::gates::by_badness;
@@ -101,11 +101,7 @@ fn series(solved: &SearchResult, gate_result: &GateResult, colours: &Colours) ->
 fn panel(solved: &SearchResult, gate_result: &GateResult, colours: &Colours) -> Panel {
     let rows = &gate_result.gate.rows;
     let axis_of = |text: &str, rows: &Selection| {
-        let (scale, unit) = match (rows.metric.unit, rows.stat) {
-            ("s", _) => (Scale::Log, Unit::Seconds),
-            ("1", "rate") => (Scale::Linear, Unit::Share),
-            _ => (Scale::Linear, Unit::Number),
-        };
+        let (scale, unit) = scale_of(quantity(rows.metric.unit, rows.stat));
         let suffix = match rows.metric.unit {
             "USD" => ", USD per month".to_owned(),
             unit @ ("1/s" | "B" | "B/s") => format!(", {unit}"),

@@ -118,11 +118,19 @@ pub(super) fn metric_of(gate: &str) -> String {
     gate[..end].trim().to_owned()
 }
 
-fn quantity(unit: &str, stat: &str) -> Quantity {
+pub(super) fn quantity(unit: &str, stat: &str) -> Quantity {
     match (unit, stat) {
         ("s", _) => Quantity::Seconds,
         ("1", "rate") => Quantity::Share,
         _ => Quantity::Count,
+    }
+}
+
+pub(super) fn scale_of(quantity: Quantity) -> (Scale, Unit) {
+    match quantity {
+        Quantity::Share => (Scale::Linear, Unit::Share),
+        Quantity::Seconds => (Scale::Log, Unit::Seconds),
+        Quantity::Count | Quantity::Dollars => (Scale::Linear, Unit::Number),
     }
 }
 
@@ -168,11 +176,7 @@ fn panel(report: &Report, x_axis: usize, spec: PanelSpec) -> Option<Panel> {
         series.points.sort_by(|a, b| a.0.total_cmp(&b.0));
         series.band.sort_by(|a, b| a.0.total_cmp(&b.0));
     }
-    let (scale, unit) = match spec.quantity {
-        Quantity::Share => (Scale::Linear, Unit::Share),
-        Quantity::Seconds => (Scale::Log, Unit::Seconds),
-        Quantity::Count | Quantity::Dollars => (Scale::Linear, Unit::Number),
-    };
+    let (scale, unit) = scale_of(spec.quantity);
     let lines = lines(axis_of(swept_axis), axis(&spec.title, scale, unit), series)?;
     Some(Panel::Lines(Lines { reference_lines: spec.reference_lines, ..lines }))
 }

@@ -90,11 +90,8 @@ fn shaded_periods(report: &Report) -> (Vec<ShadedPeriod>, String) {
 
 /// The time slices of the timeline.
 fn slices(report: &Report) -> Vec<(f64, f64)> {
-    let mut slices: Vec<(f64, f64)> = Vec::new();
-    for point in report.curves.first().iter().flat_map(|curves| &curves.timeline) {
-        if slices.last() != Some(&(point.from, point.to)) {
-            slices.push((point.from, point.to));
-        }
-    }
+    let points = report.curves.first().into_iter().flat_map(|curves| &curves.timeline);
+    let mut slices: Vec<(f64, f64)> = points.map(|point| (point.from, point.to)).collect();
+    slices.dedup();
     slices
 }

@@ -19,9 +19,7 @@ pub(super) fn diagram(context: &ReadContext, title: &str) -> SpaceTime {
     let facts = context.facts;
     let (event, older) = context.missed_event();
     let arrows = builder.arrows();
-    let mut events = builder.events();
-    events.sort_by_key(|event| event.0);
-    let events: Vec<Event> = events.into_iter().map(|(_, event)| event).collect();
+    let events = builder.events();
     SpaceTime {
         title: title.to_owned(),
         subtitle: format!(
@@ -62,6 +60,9 @@ fn rows(context: &ReadContext) -> Vec<LocationIx> {
     rows
 }
 
+/// An event with its location and time, before it has a row.
+type LocatedEvent = (LocationIx, Time, EventShape, String);
+
 struct DiagramBuilder<'a> {
     context: &'a ReadContext<'a>,
     rows: Vec<LocationIx>,
@@ -96,25 +97,17 @@ impl DiagramBuilder<'_> {
         LocationLine { name: self.context.location_name(location).to_owned(), role: join_with_and(&roles) }
     }
 
-    fn event(
-        &self,
-        location: LocationIx,
-        at: Time,
-        shape: EventShape,
-        text: String,
-    ) -> Option<(Time, Event)> {
-        let row = self.row_index(location)?;
-        Some((at, Event { row, at: at.as_secs_f64(), text, shape }))
+    /// The events at the drawn locations, in order of time.
+    fn events(&self) -> Vec<Event> {
+        let mut events = [self.write_events(), self.cache_events(), self.read_events()].concat();
+        events.sort_by_key(|&(_, at, ..)| at);
+        let drawn = events.into_iter().filter_map(|(location, at, shape, text)| {
+            Some(Event { row: self.row_index(location)?, at: at.as_secs_f64(), text, shape })
+        });
+        drawn.collect()
     }
 
-    fn events(&self) -> Vec<(Time, Event)> {
-        let mut events = self.write_events();
-        events.extend(self.cache_events());
-        events.extend(self.read_events());
-        events.into_iter().flatten().collect()
-    }
-
-    fn write_events(&self) -> Vec<Option<(Time, Event)>> {
+    fn write_events(&self) -> Vec<LocatedEvent> {
         let ReadHistory { value_path, snapshot, missed, holders, .. } = self.facts();
         let name = |location| self.context.location_name(location);
         let MissedWrite { record, coordinator, committed, is_expiry, .. } = missed;
@@ -125,8 +118,8 @@ impl DiagramBuilder<'_> {
             false => format!("version {number} commits at the coordinator in {}", name(*coordinator)),
         };
         let mut events = vec![
-            self.event(record.location, record.begun, EventShape::Dot, begins),
-            self.event(*coordinator, *committed, EventShape::Diamond, commits),
+            (record.location, record.begun, EventShape::Dot, begins),
+            (*coordinator, *committed, EventShape::Diamond, commits),
         ];
         let late = holders.iter().filter(|holder| {
             let read_too_early = value_path.answers.iter().any(|answer| answer.at == holder.at)
@@ -136,69 +129,54 @@ impl DiagramBuilder<'_> {
         });
         events.extend(late.map(|holder| {
             let text = format!("version {number} reaches the replica in {}", name(holder.at));
-            self.event(holder.at, holder.since.unwrap_or_default(), EventShape::Dot, text)
+            (holder.at, holder.since.unwrap_or_default(), EventShape::Dot, text)
         }));
         events.extend(missed.purges.iter().filter_map(|&(location, arrives)| {
             let arrives = arrives.filter(|&arrives| arrives <= self.end())?;
-            Some(self.event(
-                location,
-                arrives,
-                EventShape::Dot,
-                format!("the purge reaches {}", name(location)),
-            ))
+            Some((location, arrives, EventShape::Dot, format!("the purge reaches {}", name(location))))
         }));
         events
     }
 
     /// The value's path from the replica through the caches.
-    fn cache_events(&self) -> Vec<Option<(Time, Event)>> {
+    fn cache_events(&self) -> Vec<LocatedEvent> {
         let ReadHistory { read, value_path, snapshot, .. } = self.facts();
         let name = |location| self.context.location_name(location);
         let returned = self.context.format_version(read.version);
-        let replica_event = |location: LocationIx, at| {
-            self.event(
-                location,
-                at,
-                EventShape::Dot,
-                format!("the replica in {} returns {returned}", name(location)),
-            )
-        };
         let answer = value_path.answers.iter().find(|answer| answer.version == snapshot.version);
-        let mut events: Vec<_> = match (answer, value_path.replied) {
-            (Some(answer), _) => vec![replica_event(answer.at, answer.read_at)],
-            (None, Some((location, at))) => vec![replica_event(location, at)],
-            (None, None) => Vec::new(),
-        };
+        let replied = answer.map(|answer| (answer.at, answer.read_at)).or(value_path.replied);
+        let mut events = Vec::from_iter(replied.map(|(location, at)| {
+            (location, at, EventShape::Dot, format!("the replica in {} returns {returned}", name(location)))
+        }));
         let store_event = |entry: &CacheEntry, tier: &str| {
             let text = format!("the {tier} cache in {} stores {returned}", name(entry.at));
-            self.event(entry.at, entry.since, EventShape::Dot, text)
+            (entry.at, entry.since, EventShape::Dot, text)
         };
         events.extend(value_path.upper.iter().map(|entry| store_event(entry, "upper")));
         events.extend(value_path.edge.iter().map(|entry| store_event(entry, "edge")));
         events
     }
 
-    fn read_events(&self) -> Vec<Option<(Time, Event)>> {
+    fn read_events(&self) -> Vec<LocatedEvent> {
         let ReadHistory { read, served, later_read, .. } = self.facts();
         let client_location = self.context.client_location();
         let returned = self.context.format_version(read.version);
         let begins = format!("the stale read in {client_location} begins (returns {returned})");
-        let mut events =
-            vec![self.event(read.location, read.begun, EventShape::Ring(Freshness::Old), begins)];
+        let mut events = vec![(read.location, read.begun, EventShape::Ring(Freshness::Old), begins)];
         events.extend(served.detours.iter().map(|detour| {
             let kind = if matches!(detour.why, RedirectionReason::Hedged { .. }) { "hedged " } else { "" };
             let text = format!("the {kind}read reaches {}", self.context.location_name(detour.to));
-            self.event(detour.to, detour.arrived, EventShape::Dot, text)
+            (detour.to, detour.arrived, EventShape::Dot, text)
         }));
         if read.ended > read.begun {
             let text = format!("the answer reaches {client_location}");
-            events.push(self.event(read.location, read.ended, EventShape::Dot, text));
+            events.push((read.location, read.ended, EventShape::Dot, text));
         }
         if let Some(later_read) = later_read {
             let missed = self.context.missed_value();
             let text =
                 format!("the first later read in {client_location} that returns {missed} or newer begins");
-            events.push(self.event(read.location, later_read.begun, EventShape::Ring(Freshness::New), text));
+            events.push((read.location, later_read.begun, EventShape::Ring(Freshness::New), text));
         }
         events
     }
@@ -227,18 +205,7 @@ impl DiagramBuilder<'_> {
                 false if value_traces.contains(&Some(trace_id)) => self.value_message_age(payload),
                 false => self.first_delivery(payload, to, arrives),
             };
-            let (Some(age), Some(from), Some(to)) = (age, self.row_index(from), self.row_index(to)) else {
-                continue;
-            };
-            if from != to {
-                arrows.push(Arrow {
-                    from,
-                    to,
-                    sent: step.at.as_secs_f64(),
-                    arrives: arrives.as_secs_f64(),
-                    age,
-                });
-            }
+            arrows.extend(age.and_then(|age| self.arrow((from, step.at), (to, arrives), age)));
         }
         arrows
     }
@@ -246,14 +213,23 @@ impl DiagramBuilder<'_> {
     /// The messages of a read that was served at another location.
     fn detours(&self) -> Vec<Arrow> {
         let ReadHistory { read, served, .. } = self.facts();
-        let outbound = served.detours.iter().map(|it| ((it.from, it.to), (it.sent, it.arrived), None));
-        let answer = ((served.at, read.location), (served.left, read.ended), Some(self.age(read.version)));
-        let paths = outbound.chain(std::iter::once(answer)).filter(|((from, to), ..)| from != to);
-        let arrow = |((from, to), (sent, arrives), age): ((_, _), (Time, Time), _)| {
-            let (from, to) = (self.row_index(from)?, self.row_index(to)?);
-            Some(Arrow { from, to, sent: sent.as_secs_f64(), arrives: arrives.as_secs_f64(), age })
-        };
-        paths.filter_map(arrow).collect()
+        let outbound =
+            served.detours.iter().map(|it| self.arrow((it.from, it.sent), (it.to, it.arrived), None));
+        let age = Some(self.age(read.version));
+        let answer = self.arrow((served.at, served.left), (read.location, read.ended), age);
+        outbound.chain([answer]).flatten().collect()
+    }
+
+    /// The arrow of a message, if it goes from one drawn location to another.
+    fn arrow(
+        &self,
+        from: (LocationIx, Time),
+        to: (LocationIx, Time),
+        age: Option<Freshness>,
+    ) -> Option<Arrow> {
+        let (sent, arrives) = (from.1.as_secs_f64(), to.1.as_secs_f64());
+        let (from, to) = (self.row_index(from.0)?, self.row_index(to.0)?);
+        (from != to).then_some(Arrow { from, to, sent, arrives, age })
     }
 
     /// The age of the value in a message of the missed write, `Some(None)` if it contains no value; `None` if the

@@ -158,9 +158,11 @@ pub(crate) fn merged<'s>(
     files: &Files,
 ) -> Result<(Document, Settings<'s>), Failure> {
     let mut document = layered(name, Document::from_bytes(name, bytes)?, files, &mut Vec::new())?;
-    let (defining, others): (Vec<_>, Vec<_>) = settings
-        .iter()
-        .partition(|(_, text)| variants::is_variant_setting(text) || systems::lists_systems(text));
+    let defines_sides = |(_, assignment): &&(String, String)| {
+        let table = assignment.split(['.', '=']).next().unwrap_or_default();
+        [variants::VARIANTS, systems::COMPARE].contains(&table.trim())
+    };
+    let (defining, others): (Vec<_>, Vec<_>) = settings.iter().partition(defines_sides);
     apply(&mut document, defining)?;
     Ok((document, others))
 }

@@ -17,24 +17,21 @@ pub(crate) fn only_system(
     if base.get("fault").is_some() || namespace_has(&base, "outages") {
         notes.push(format!("`{name}` runs without its own faults: the scenario defines them"));
     }
-    let parts = system_parts(&mut base).map_err(|error| failure(&base, error))?;
-    let mut root = Table::default();
+    let namespace = take_namespace(&mut base).map_err(|error| failure(&base, error))?;
     let mut stored = Table::default();
-    for name in namespaces(workload) {
-        let (key_span, node) = (parts.namespace.span.clone(), parts.namespace.clone());
-        stored.put(Entry { key: name.to_owned(), key_span, node });
+    namespaces(workload).into_iter().for_each(|name| stored.put(entry(name, namespace.clone())));
+    let mut root = Table::from_iter([table_entry("namespace", stored, &namespace.span)]);
+    if let Some(site) = base.take("site") {
+        root.put(entry("site", site));
     }
-    root.put(table_entry("namespace", stored, &parts.namespace.span));
-    for (key, node) in [("site", parts.site), ("locations", parts.own_locations)] {
-        if let Some(node) = node {
-            root.put(Entry { key: key.to_owned(), key_span: node.span.clone(), node });
+    for (table, key) in [("locations", "own"), ("network", "legs")] {
+        if let Some(node) = base.take(&format!("{table}.{key}")) {
+            root.put(table_entry(table, Table::from_iter([entry(key, node.clone())]), &node.span));
         }
     }
-    if let Some(legs) = parts.legs {
-        let entry = Entry { key: "legs".to_owned(), key_span: legs.span.clone(), node: legs.clone() };
-        root.put(table_entry("network", Table::from_iter([entry]), &legs.span));
-    }
-    if let Some(token) = parts.token {
+    // The session token belongs to the client library of the system.
+    let clients = table_keys(&base, "client");
+    if let Some(token) = clients.iter().find_map(|client| base.take(&format!("client.{client}.token"))) {
         root.put(clients_with_token(workload, &token));
     }
     base.replace_root(root);
@@ -43,26 +40,16 @@ pub(crate) fn only_system(
 
 /// The namespaces that a workload defines, or else those that its clients name. Some appear several times.
 fn namespaces(workload: &Document) -> Vec<&str> {
-    let entries = |name: &str| workload.get(name).and_then(Node::as_table).into_iter().flatten();
-    let defined: Vec<&str> = entries("namespace").map(|entry| entry.key.as_str()).collect();
+    let defined: Vec<&str> = workload.entries("namespace").map(|entry| entry.key.as_str()).collect();
     if !defined.is_empty() {
         return defined;
     }
-    let named = entries("client").filter_map(|client| client.node.as_table()?.get("namespace"));
+    let named = workload.entries("client").filter_map(|client| client.node.as_table()?.get("namespace"));
     named.filter_map(Node::as_str).collect()
 }
 
-/// What a system defines, for a workload with any namespaces and clients.
-struct SystemParts {
-    namespace: Node,
-    site: Option<Node>,
-    own_locations: Option<Node>,
-    legs: Option<Node>,
-    /// The session token of its client library.
-    token: Option<Node>,
-}
-
-fn system_parts(system: &mut Document) -> Result<SystemParts, Diagnostic> {
+/// Takes the only namespace of a system, without the keys that belong to a workload.
+fn take_namespace(system: &mut Document) -> Result<Node, Diagnostic> {
     let names = table_keys(system, "namespace");
     let [name] = &names[..] else {
         let place = system.get("namespace").map_or(0..0, |node| node.span.clone());
@@ -73,31 +60,24 @@ fn system_parts(system: &mut Document) -> Result<SystemParts, Diagnostic> {
     if let Value::Table(table) = &mut namespace.value {
         table.retain(|key| SYSTEM_KEYS.contains(&key));
     }
-    let clients = table_keys(system, "client");
-    let token = clients.iter().find_map(|client| system.take(&format!("client.{client}.token")));
-    let own = system.take("locations.own");
-    let own_locations = own.map(|own| {
-        let span = own.span.clone();
-        let entry = Entry { key: "own".to_owned(), key_span: span.clone(), node: own };
-        Node { span, value: Value::Table(Table::from_iter([entry])) }
-    });
-    let legs = system.take(LEGS);
-    Ok(SystemParts { namespace, site: system.take("site"), own_locations, legs, token })
+    Ok(namespace)
+}
+
+fn entry(key: &str, node: Node) -> Entry {
+    Entry { key: key.to_owned(), key_span: node.span.clone(), node }
 }
 
 fn table_entry(key: &str, table: Table, span: &SourceRange) -> Entry {
-    let node = Node { span: span.clone(), value: Value::Table(table) };
-    Entry { key: key.to_owned(), key_span: span.clone(), node }
+    entry(key, Node { span: span.clone(), value: Value::Table(table) })
 }
 
 /// Gives the session token to all clients that have sessions.
 fn clients_with_token(workload: &Document, token: &Node) -> Entry {
-    let clients = workload.get("client").and_then(Node::as_table).into_iter().flatten();
+    let clients = workload.entries("client");
     let with_sessions =
         clients.filter(|client| client.node.as_table().is_some_and(|table| table.get("sessions").is_some()));
     let with_token = with_sessions.map(|client| {
-        let token = Entry { key: "token".to_owned(), key_span: token.span.clone(), node: token.clone() };
-        table_entry(&client.key, Table::from_iter([token]), &client.key_span)
+        table_entry(&client.key, Table::from_iter([entry("token", token.clone())]), &client.key_span)
     });
     table_entry("client", with_token.collect(), &token.span)
 }

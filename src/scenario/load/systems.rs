@@ -14,11 +14,6 @@ use edgelag_core::model::replication::CustomPolicies;
 /// The table that lists the systems.
 pub(crate) const COMPARE: &str = "compare";
 
-/// Whether an assignment lists the systems.
-pub(crate) fn lists_systems(assignment: &str) -> bool {
-    assignment.split(['.', '=']).next().is_some_and(|path| path.trim() == COMPARE)
-}
-
 /// The systems to compare.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -34,12 +34,6 @@ pub(crate) struct Draft<'a> {
     pub(crate) files: &'a Files<'a>,
 }
 
-/// Whether an assignment defines or changes a single variant.
-pub(crate) fn is_variant_setting(assignment: &str) -> bool {
-    let path = assignment.split(['.', '=']).next().unwrap_or_default();
-    path.trim() == VARIANTS
-}
-
 /// The variants of a scenario. Each one starts from the scenario, layered over the system of the variant's own
 /// `extends` if it has one. The variant's edits follow, then the settings.
 pub(crate) fn load_variants(

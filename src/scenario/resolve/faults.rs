@@ -41,6 +41,8 @@ const NOTICED_AFTER: Span = Span::from_nanos(1_000_000_000);
 /// What the resolution of faults depends on.
 struct FaultContext<'a, 'p> {
     places: &'a mut Locations<'p>,
+    /// The number of locations with clients, caches or replicas.
+    used: usize,
     /// The names of all namespaces.
     namespaces: Vec<&'a str>,
     horizon: Time,
@@ -56,10 +58,10 @@ pub(crate) fn faults<'a>(
 ) -> Drafts {
     check_table_names(specs.keys(), errors);
     let used = places.used.len();
-    let mut context = FaultContext { places, namespaces, horizon };
+    let mut context = FaultContext { places, used, namespaces, horizon };
     let mut drafts = Vec::new();
     for (name, spec) in specs {
-        let (kind, effect) = context.resolve_effect(&spec.what, used, errors);
+        let (kind, effect) = context.resolve_effect(&spec.what, errors);
         let schedule = context.resolve_schedule(spec, name, errors);
         check_unused_options(spec, kind, errors);
         check_failover_time(spec, errors);
@@ -114,16 +116,11 @@ fn check_failover_time(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
 
 impl FaultContext<'_, '_> {
     /// Resolves names of locations, at least one of which must be among the first `used`: systems may use different ones.
-    fn locations(
-        &mut self,
-        names: &Spanned<LocationNames>,
-        used: usize,
-        errors: &mut Vec<Diagnostic>,
-    ) -> Vec<LocationIx> {
+    fn locations(&mut self, names: &Spanned<LocationNames>, errors: &mut Vec<Diagnostic>) -> Vec<LocationIx> {
         let (indices, unused): (Vec<LocationIx>, Vec<LocationIx>) =
-            self.places.names(names, errors).into_iter().partition(|location| location.index() < used);
+            self.places.names(names, errors).into_iter().partition(|location| location.index() < self.used);
         if !indices.is_empty() {
-            self.places.truncate(used);
+            self.places.truncate(self.used);
             return indices;
         }
         errors.extend(unused.iter().map(|location| {
@@ -137,36 +134,31 @@ impl FaultContext<'_, '_> {
     fn resolve_effect(
         &mut self,
         spec: &Spanned<FaultKindSpec>,
-        used: usize,
         errors: &mut Vec<Diagnostic>,
     ) -> (&'static str, Option<DraftEffect>) {
         let mut invalid = Vec::new();
         let (kind, effect, problem) = match spec.get_ref() {
             FaultKindSpec::LinkDown(ends) => {
-                let effect = self.link(
-                    &ends.from,
-                    &ends.to,
-                    (used, &mut invalid),
-                    (ends.one_way, LinkImpairment::Down),
-                );
+                let effect =
+                    self.link(&ends.from, &ends.to, &mut invalid, (ends.one_way, LinkImpairment::Down));
                 ("link-down", effect, None)
             }
             FaultKindSpec::LinkSlow(slow) => {
                 let (added, factor, problem) = parse_slowdown("link", slow.added, slow.factor);
                 let harm = LinkImpairment::Slow { added, factor };
-                let effect = self.link(&slow.from, &slow.to, (used, &mut invalid), (slow.one_way, harm));
+                let effect = self.link(&slow.from, &slow.to, &mut invalid, (slow.one_way, harm));
                 ("link-slow", effect, problem)
             }
             FaultKindSpec::LinkLossy(lossy) => {
                 let harm = LinkImpairment::Lossy(lossy.share);
-                let effect = self.link(&lossy.from, &lossy.to, (used, &mut invalid), (lossy.one_way, harm));
+                let effect = self.link(&lossy.from, &lossy.to, &mut invalid, (lossy.one_way, harm));
                 ("link-lossy", effect, None)
             }
             FaultKindSpec::CutOff(cut) => {
-                ("cut-off", DraftEffect::CutOff(self.locations(&cut.at, used, &mut invalid)), None)
+                ("cut-off", DraftEffect::CutOff(self.locations(&cut.at, &mut invalid)), None)
             }
             FaultKindSpec::SiteDown(site) => {
-                let at = self.locations(&site.at, used, &mut invalid);
+                let at = self.locations(&site.at, &mut invalid);
                 let (disk, clients, caches_only) = (site.disk, site.clients, site.caches_only);
                 let error = problem_if(
                     caches_only && disk == Disk::Lost,
@@ -177,16 +169,16 @@ impl FaultContext<'_, '_> {
             }
             FaultKindSpec::SiteSlow(slow) => {
                 let (added, factor, problem) = parse_slowdown("site", slow.added, slow.factor);
-                let at = self.locations(&slow.at, used, &mut invalid);
+                let at = self.locations(&slow.at, &mut invalid);
                 ("site-slow", DraftEffect::Other(FaultEffect::Slow { at, added, factor }), problem)
             }
             FaultKindSpec::Clock(clock) => {
-                let at = self.locations(&clock.at, used, &mut invalid);
+                let at = self.locations(&clock.at, &mut invalid);
                 let (effect, problem) = resolve_clock_fault(clock, at);
                 ("clock", DraftEffect::Other(effect), problem)
             }
             FaultKindSpec::PurgeLoss(loss) => {
-                let to = loss.to.as_ref().map(|names| self.locations(names, used, &mut invalid));
+                let to = loss.to.as_ref().map(|names| self.locations(names, &mut invalid));
                 ("purge-loss", DraftEffect::Other(FaultEffect::Purges { to, share: loss.share }), None)
             }
             FaultKindSpec::StoreDown(StoreSpec { namespaces }) => {
@@ -208,12 +200,11 @@ impl FaultContext<'_, '_> {
         &mut self,
         from: &Option<Spanned<LocationNames>>,
         to: &Option<Spanned<LocationNames>>,
-        (used, errors): (usize, &mut Vec<Diagnostic>),
+        errors: &mut Vec<Diagnostic>,
         (one_way, harm): (bool, LinkImpairment),
     ) -> DraftEffect {
-        let mut end = |end: &Option<Spanned<LocationNames>>| {
-            end.as_ref().map(|names| self.locations(names, used, errors))
-        };
+        let mut end =
+            |end: &Option<Spanned<LocationNames>>| end.as_ref().map(|names| self.locations(names, errors));
         let (from, to) = (end(from), end(to));
         DraftEffect::Link { from, to, one_way, harm }
     }

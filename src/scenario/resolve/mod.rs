@@ -34,7 +34,7 @@ use crate::resolve::checked_traces::KnownTraces;
 use crate::resolve::client_keys::set_client_keys;
 use crate::resolve::faults::faults;
 use crate::resolve::flash_crowds::flash_crowd;
-use crate::resolve::gates::{gates, objective};
+use crate::resolve::gates::{KnownNames, objective, parse_gates};
 use crate::resolve::joint_reads::keys_per_read;
 use crate::resolve::locations::Locations;
 use crate::resolve::namespaces::{NamedLocations, NamespaceContext};
@@ -161,7 +161,7 @@ pub(crate) fn resolve(
     check_change_streams(&case, file, &mut errors);
     check_capacities(&case, file.site.values(), &mut places, &mut errors);
     Diagnostics::check(errors)?;
-    case.gates = gates(&file.gates, document, &case)?;
+    case.gates = parse_gates(&file.gates, document, &KnownNames::new(&case))?;
     case.objective = file.solve.as_ref().map(|spec| objective(spec, document, &case)).transpose()?;
     Ok(case)
 }

@@ -31,5 +31,6 @@ pub use document::{Document, split_assignment};
 pub(crate) use name::SimilarNames;
 pub use name::{check_name, escape, is_hidden, quoted};
 pub(crate) use path::parse_path;
+pub use reader::parse_quantity;
 pub use source::{Failure, Files, Located, SourceMap};
 pub use tree::{Entry, Node, Table, Value};

@@ -109,7 +109,7 @@ pub(crate) fn take(root: &mut Node, path: &[Segment]) -> Option<Node> {
         };
     }
     match &mut node.value {
-        Value::Table(table) => table.position(&last.key).map(|i| table.remove(i)),
+        Value::Table(table) => table.take(&last.key),
         Value::Array(items) => {
             let index = last.key.parse().ok().filter(|&i: &usize| i < items.len())?;
             Some(items.remove(index))

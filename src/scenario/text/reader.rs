@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde::Deserializer;
-use serde::de::value::StrDeserializer;
+use serde::de::DeserializeOwned;
+use serde::de::value::{self, StrDeserializer};
 use serde::de::{
     DeserializeSeed, EnumAccess, IntoDeserializer, MapAccess, SeqAccess, Unexpected, VariantAccess, Visitor,
 };
@@ -31,22 +32,6 @@ impl<'a> Reader<'a> {
         Entries { table, skipped: self.skipped, next: 0 }
     }
 
-    fn mismatch(self, expected: impl Into<String>) -> ReadError {
-        ReadError::mismatch(expected, self.node.value.kind()).at(&self.node.span)
-    }
-
-    /// Unknown keys are errors in every struct, even without `deny_unknown_fields`.
-    fn check_keys(self, table: &Table, known: &'static [&'static str]) -> ReadResult<()> {
-        for (index, entry) in table.iter().enumerate() {
-            if !self.skipped.is_lost(index) && !known.contains(&entry.key.as_str()) {
-                let name = entry.key.clone();
-                let error = ReadError::new(Kind::UnknownKey { name, known });
-                return Err(error.at(&entry.key_span).within(index, false));
-            }
-        }
-        Ok(())
-    }
-
     /// The only entry of a table that selects one of several alternatives.
     fn alternative(self, table: &'a Table, known: &'static [&'static str]) -> ReadResult<Alternative<'a>> {
         let mut present = (0..).zip(table).filter(|&(index, _)| !self.skipped.is_lost(index));
@@ -55,18 +40,30 @@ impl<'a> Reader<'a> {
             return Err(error.at(&self.node.span));
         };
         if let Some((second, other)) = present.next() {
-            for (index, entry) in [(index, entry), (second, other)] {
-                if !known.contains(&entry.key.as_str()) {
-                    let name = entry.key.clone();
-                    let error = ReadError::new(Kind::UnknownKey { name, known });
-                    return Err(error.at(&entry.key_span).within(index, false));
-                }
-            }
+            check_key((index, entry), known)?;
+            check_key((second, other), known)?;
             let error = ReadError::new(Kind::SeveralChoices(entry.key_span.clone()));
             return Err(error.at(&other.key_span));
         }
         Ok(Alternative { entry, index, skipped: self.skipped.at(index) })
     }
+}
+
+/// Parses a quantity with its unit, such as `30s`, outside of a document.
+///
+/// # Errors
+/// The problem, followed by its advice on lines that begin with `help: `.
+pub fn parse_quantity<T: DeserializeOwned>(text: &str) -> Result<T, String> {
+    T::deserialize(StrDeserializer::<value::Error>::new(text)).map_err(|error| error.to_string())
+}
+
+/// Unknown keys are errors in every struct, even without `deny_unknown_fields`.
+fn check_key((index, entry): (usize, &Entry), known: &'static [&'static str]) -> ReadResult<()> {
+    if known.contains(&entry.key.as_str()) {
+        return Ok(());
+    }
+    let error = ReadError::new(Kind::UnknownKey { name: entry.key.clone(), known });
+    Err(error.at(&entry.key_span).within(index, false))
 }
 
 fn expected_choices(known: &[&str]) -> String {
@@ -118,7 +115,8 @@ impl<'de> Deserializer<'de> for Reader<'_> {
             let found = self.node.value.kind().to_owned();
             return Err(ReadError::new(Kind::NoTable { keys: fields, found }).at(&self.node.span));
         };
-        self.check_keys(table, fields)?;
+        let mut present = (0..).zip(table).filter(|&(index, _)| !self.skipped.is_lost(index));
+        present.try_for_each(|entry| check_key(entry, fields))?;
         visitor.visit_map(self.entries(table)).map_err(|error| error.at(&self.node.span))
     }
 
@@ -131,7 +129,7 @@ impl<'de> Deserializer<'de> for Reader<'_> {
         let result = match &self.node.value {
             Value::String(text) => visitor.visit_enum(BareChoice(text)),
             Value::Table(table) => visitor.visit_enum(self.alternative(table, variants)?),
-            _ => Err(self.mismatch(expected_choices(variants))),
+            _ => Err(ReadError::mismatch(expected_choices(variants), self.node.value.kind())),
         };
         result.map_err(|error| error.at(&self.node.span))
     }
@@ -276,8 +274,7 @@ impl<'de> EnumAccess<'de> for BareChoice<'_> {
     type Variant = Self;
 
     fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> ReadResult<(V::Value, Self)> {
-        let name: StrDeserializer<'_, ReadError> = self.0.into_deserializer();
-        Ok((seed.deserialize(name)?, self))
+        Ok((seed.deserialize(StrDeserializer::<ReadError>::new(self.0))?, self))
     }
 }
 

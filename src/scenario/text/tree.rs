@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::de::DeserializeOwned;
-use serde::ser::{Serialize, SerializeMap, Serializer};
+use serde::ser::{Serialize, Serializer};
 use toml::value::Datetime;
 
 use super::diagnostic::{Diagnostics, SourceRange};
@@ -155,7 +155,7 @@ impl Table {
 
     /// Removes and returns the value of `key`.
     pub(crate) fn take(&mut self, key: &str) -> Option<Node> {
-        self.position(key).map(|index| self.remove(index))
+        self.position(key).map(|index| self.entries.remove(index).node)
     }
 
     pub(crate) fn entry(&self, index: usize) -> &Entry {
@@ -181,10 +181,6 @@ impl Table {
             Some(index) => self.entries[index] = entry,
             None => self.entries.push(entry),
         }
-    }
-
-    pub(crate) fn remove(&mut self, index: usize) -> Node {
-        self.entries.remove(index).node
     }
 
     pub(crate) fn retain(&mut self, keep: impl Fn(&str) -> bool) {
@@ -259,11 +255,7 @@ impl Serialize for Node {
             Value::Datetime(date) => date.serialize(serializer),
             Value::Array(items) => serializer.collect_seq(items),
             Value::Table(table) => {
-                let mut map = serializer.serialize_map(Some(table.len()))?;
-                for entry in table {
-                    map.serialize_entry(&entry.key, &entry.node)?;
-                }
-                map.end()
+                serializer.collect_map(table.iter().map(|entry| (&entry.key, &entry.node)))
             }
         }
     }

@@ -173,14 +173,15 @@ fn draw_zigzags(scene: &mut Scene, layout: &DiagramLayout) {
 fn draw_arrow(scene: &mut Scene, layout: &DiagramLayout, arrow: &Arrow) {
     let from = point(layout.axis.x(arrow.sent), layout.lines[arrow.from]);
     let to = point(layout.axis.x(arrow.arrives), layout.lines[arrow.to]);
-    let ink = arrow.age.map_or(GREY, colour);
-    let width = if arrow.age.is_some() { 1.8 } else { 1.0 };
-    let dash = if arrow.age == Some(Freshness::Old) { OLD_VALUE } else { &[] };
-    scene.dashed(vec![from, to], dash, ink, width);
-    draw_arrow_head(scene, from, to, ink);
+    draw_message(scene, from, to, arrow.age);
 }
 
-fn draw_arrow_head(scene: &mut Scene, from: Point, to: Point, ink: Colour) {
+/// An arrow in the style of the value that it carries.
+fn draw_message(scene: &mut Scene, from: Point, to: Point, age: Option<Freshness>) {
+    let ink = age.map_or(GREY, colour);
+    let width = if age.is_some() { 1.8 } else { 1.0 };
+    let dash = if age == Some(Freshness::Old) { OLD_VALUE } else { &[] };
+    scene.dashed(vec![from, to], dash, ink, width);
     let length = hypot(to.x - from.x, to.y - from.y);
     if length < 1.0 {
         return;
@@ -267,17 +268,11 @@ fn draw_legend(scene: &mut Scene, diagram: &SpaceTime, y: f64) -> f64 {
         scene.text(point(x + 18.0, y), Anchor::Start, SMALL, INK, text);
         x += SMALL.width(text) + 36.0;
     }
-    let (from, to) = (point(x, y - 4.0), point(x + 26.0, y - 4.0));
-    scene.line(from, to, GREY, 1.0);
-    draw_arrow_head(scene, from, to, GREY);
-    let text = "request or acknowledgement";
-    scene.text(point(x + 32.0, y), Anchor::Start, SMALL, INK, text);
-    x += 32.0 + SMALL.width(text) + 22.0;
-    let (from, to) = (point(x, y - 4.0), point(x + 26.0, y - 4.0));
-    let ink = colour(Freshness::Old);
-    scene.dashed(vec![from, to], OLD_VALUE, ink, 1.8);
-    draw_arrow_head(scene, from, to, ink);
-    scene.text(point(x + 32.0, y), Anchor::Start, SMALL, INK, "old value sent");
+    for (age, text) in [(None, "request or acknowledgement"), (Some(Freshness::Old), "old value sent")] {
+        draw_message(scene, point(x, y - 4.0), point(x + 26.0, y - 4.0), age);
+        scene.text(point(x + 32.0, y), Anchor::Start, SMALL, INK, text);
+        x += 32.0 + SMALL.width(text) + 22.0;
+    }
     y
 }
 

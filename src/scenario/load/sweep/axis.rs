@@ -1,10 +1,6 @@
 //! The keys that a sweep varies, with their values as numbers.
 
-use serde::Deserialize;
-use serde::de::IntoDeserializer;
-use serde::de::value::{Error, StrDeserializer};
-
-use crate::text::{Node, Value};
+use crate::text::{Node, Value, parse_quantity};
 use edgelag_core::base::{Bytes, Rate, Span};
 use edgelag_core::case::Axis;
 
@@ -21,10 +17,6 @@ pub(crate) fn axis(path: &str, name: &str, values: Vec<String>, nodes: &[Node]) 
 
 /// A value in its base unit.
 pub(crate) fn number(node: &Node) -> Option<(f64, &'static str)> {
-    fn parse<T: for<'de> Deserialize<'de>>(text: &str) -> Option<T> {
-        let text: StrDeserializer<Error> = text.into_deserializer();
-        T::deserialize(text).ok()
-    }
     match &node.value {
         Value::Integer(number) => Some((*number as f64, "1")),
         Value::Float(number) => Some((*number, "1")),
@@ -32,9 +24,9 @@ pub(crate) fn number(node: &Node) -> Option<(f64, &'static str)> {
             let percent = text.trim().strip_suffix('%').and_then(|number| number.trim().parse::<f64>().ok());
             percent
                 .map(|percent| (percent / 100.0, "1"))
-                .or_else(|| parse(text).map(|span: Span| (span.as_secs_f64(), "s")))
-                .or_else(|| parse(text).map(|rate: Rate| (rate.as_per_second(), "1/s")))
-                .or_else(|| parse(text).map(|bytes: Bytes| (bytes.as_u64() as f64, "B")))
+                .or_else(|| parse_quantity(text).ok().map(|span: Span| (span.as_secs_f64(), "s")))
+                .or_else(|| parse_quantity(text).ok().map(|rate: Rate| (rate.as_per_second(), "1/s")))
+                .or_else(|| parse_quantity(text).ok().map(|bytes: Bytes| (bytes.as_u64() as f64, "B")))
         }
         _ => None,
     }

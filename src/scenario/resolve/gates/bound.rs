@@ -2,11 +2,8 @@
 
 use std::ops::Range;
 
-use serde::Deserialize;
-use serde::de::IntoDeserializer;
-use serde::de::value::{Error, StrDeserializer};
-
 use super::TextError;
+use crate::text::parse_quantity;
 use edgelag_core::base::{Bytes, Rate, Span};
 use edgelag_core::case::metrics::Metric;
 
@@ -33,11 +30,6 @@ pub(crate) fn bound(text: &str, at: Range<usize>, metric: &Metric, stat: &str) -
         let text_error = TextError::new(at, lines.next().unwrap_or_default());
         lines.fold(text_error, |text_error, help| text_error.help(help.replace('"', "")))
     })
-}
-
-fn parse_quantity<T: for<'de> Deserialize<'de>>(text: &str) -> Result<T, String> {
-    let text: StrDeserializer<Error> = text.into_deserializer();
-    T::deserialize(text).map_err(|error| error.to_string())
 }
 
 /// Parses a number or a percentage. Shares must be between 0 and 1.

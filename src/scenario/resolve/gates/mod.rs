@@ -12,7 +12,6 @@ use std::ops::Range;
 
 use crate::text::{Diagnostic, Diagnostics, Document};
 use edgelag_core::base::Spanned;
-use edgelag_core::case::Case;
 use edgelag_core::case::gates::Gate;
 use parse::gate;
 use syntax::normalise_spaces;
@@ -46,19 +45,10 @@ impl TextError {
     }
 }
 
-/// Parses the gates of a case and checks that it has what they name.
+/// Parses the gates of a scenario and checks their names against those that are known.
 ///
 /// # Errors
 /// All errors that can be found.
-pub(crate) fn gates(
-    texts: &[Spanned<String>],
-    document: &Document,
-    case: &Case,
-) -> Result<Vec<Gate>, Diagnostics> {
-    parse_gates(texts, document, &KnownNames::new(case))
-}
-
-/// The same with the names that are known.
 pub(crate) fn parse_gates(
     texts: &[Spanned<String>],
     document: &Document,
