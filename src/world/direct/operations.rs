@@ -14,7 +14,6 @@ use crate::trace::Tier;
 use crate::trial::streams::Purpose;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Time};
 use edgelag_core::model::cache::{Lookup, Snapshot};
-use edgelag_core::model::site::ServiceKind;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::Source;
 
@@ -89,7 +88,7 @@ impl World<'_> {
         let &Operation { namespace, location, key, sub, rng_stream, client, invoked, .. } = operation;
         if !self.clients.end_ahead[client.population.index()]
             || client.kind != OpKind::Read
-            || self.stations.serves(location, ServiceKind::Hit)
+            || self.stations.delays_hits(location)
             || self.clients.retried.first_attempt_start(rng_stream).is_some()
             || self
                 .context

@@ -131,11 +131,13 @@ impl<'a> Stations<'a> {
         self.may_have_queued
     }
 
-    /// Whether this kind of work takes time at a location.
+    /// Whether a hit takes time at a location: at a server, or on the link.
     #[inline]
-    pub(crate) fn serves(&self, at: LocationIx, work: ServiceKind) -> bool {
+    pub(crate) fn delays_hits(&self, at: LocationIx) -> bool {
         let station = self.stations.get(at.index()).and_then(Option::as_ref);
-        station.is_some_and(|station| station.servers(work).is_some())
+        station.is_some_and(|station| {
+            station.servers(ServiceKind::Hit).is_some() || station.spec.bandwidth.is_some()
+        })
     }
 
     /// Draws a service time at a location; `None` if this kind of work takes no time there.

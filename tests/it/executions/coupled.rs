@@ -81,6 +81,14 @@ pub(super) fn scenario(index: u64) -> String {
             if what.contains("lossy") { String::new() } else { format!("noticed_after = {noticed}\n") };
         text += &format!("[fault.some]\n{what}\nat = {at}\nfor = {long}\n{noticed}");
     }
+    let edge = [
+        "bandwidth = \"10kB/s\"",
+        "servers = 2\nservice.hit.constant = \"1ms\"",
+        "servers = 2\nservice.fill.constant = \"1ms\"",
+    ];
+    if index.is_multiple_of(4) {
+        text += &format!("[site.edge]\nat = \"edges\"\n{}\n", edge[index as usize / 4 % edge.len()]);
+    }
     let existing = text.split("existing = ").nth(1).and_then(|rest| rest.split(' ').next()).unwrap_or("1");
     // A source and its receiver start with the same values.
     if choices.between(0, 2) == 0 && existing != "0.5" {
