@@ -165,6 +165,17 @@ fn only_probes_with_a_certain_answer_are_skipped() {
     }
 }
 
+/// Confirmations of the leader end in the same nanosecond in which further reads arrive, which may or may not share the next one.
+#[test]
+fn executions_agree_on_who_shares_a_confirmation() {
+    let text = "trials = 40\nhorizon = \"300ns\"\nnetwork = { rtt.constant = \"40ns\", jitter.exponential.mean = \"30ns\" }\n\
+                [namespace.kv]\nkeys.count = 3\nreplicas = [\"GRU\", \"LHR\", \"SIN\", \"IAD\", \"NRT\"]\n\
+                replication.consensus = { leader = \"GRU\", reads = \"read-index\" }\n\
+                [client.users]\nat = [\"FRA\", \"GRU\"]\nnamespace = \"kv\"\narrivals.poisson = \"2e8/s\"\n";
+    let scenario = load(text);
+    assert_same(&run(&scenario, Execution::General, 1), &run(&scenario, Execution::Direct, 1), 0, text);
+}
+
 /// So many operations that some of the same clients begin in the same nanosecond: writes before reads.
 #[test]
 fn executions_agree_on_operations_of_one_instant() {

@@ -54,10 +54,10 @@ impl<E: Copy> Pending<E> {
         self.insert(at, priority, self.scheduled, event);
     }
 
-    /// Schedules `event` after all others of its priority at that instant. Several ranked events come in the order of `rank`,
-    /// whichever was inserted first.
-    pub fn at_ranked(&mut self, at: Time, priority: Priority, rank: u32, event: E) {
-        self.insert(at, priority, RANKED | u64::from(rank), event);
+    /// Schedules `event` after all others of its priority at that instant. Several ranked events come in the order of `rank`
+    /// and `part`, whichever was inserted first.
+    pub fn at_ranked(&mut self, at: Time, priority: Priority, (rank, part): (u32, u8), event: E) {
+        self.insert(at, priority, RANKED | u64::from(rank) << u8::BITS | u64::from(part), event);
     }
 
     #[inline(always)]

@@ -44,7 +44,7 @@ impl World<'_> {
         running.exchange.responses = majority as u16 - 1;
         running.pending += 1;
         let event = Event::MessageAtMember(id, Node::Coordinator, Message::LeaderConfirmed);
-        self.context.at(decides, priority::READ_ANSWER, event);
+        self.context.pending.at_ranked(decides, priority::READ_ANSWER, (running.rank, 1), event);
         true
     }
 }

@@ -97,7 +97,7 @@ impl World<'_> {
             Requester::Change(_) => {}
         }
         let (rank, event) = (self.exchanges.requests, Event::ReadAnswered(requester, now));
-        self.context.pending.at_ranked(at, priority::READ_ANSWER, rank, event);
+        self.context.pending.at_ranked(at, priority::READ_ANSWER, (rank, 0), event);
         true
     }
 

@@ -69,7 +69,10 @@ impl Confirmations {
         let is_requested = |(_, confirmation): &(Entry, Confirmation)| {
             confirmation.requested_by == read || confirmation.repeated_by.contains(&read)
         };
-        let (entry, confirmation) = self.running.swap_remove(self.running.iter().position(is_requested)?);
+        // If it has requested two, the reads at the follower move on first, so that all share the leader's next confirmation.
+        let requested = self.running.iter().enumerate().filter(|(_, it)| is_requested(it));
+        let (index, _) = requested.min_by_key(|(_, (entry, _))| *entry == Entry::Leader)?;
+        let (entry, confirmation) = self.running.swap_remove(index);
         Some((entry, confirmation.waiting))
     }
 }
@@ -84,5 +87,21 @@ impl NamespaceState<'_> {
                 false => Entry::Leader,
             }
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A follower has become the leader while its read was on the way.
+    #[test]
+    fn the_confirmation_of_the_follower_ends_first() {
+        let (follower, read) = (Entry::Replica(LocationIx(1)), ExchangeId(0));
+        for entries in [[follower, Entry::Leader], [Entry::Leader, follower]] {
+            let mut confirmations = Confirmations::default();
+            entries.into_iter().for_each(|entry| confirmations.begin(entry, read, Time::ZERO));
+            assert_eq!(confirmations.end(read).map(|(entry, _)| entry), Some(follower));
+        }
     }
 }

@@ -139,7 +139,14 @@ impl World<'_> {
         let running = &mut self.exchanges[id];
         running.pending += 1;
         running.exchange.sent(to, message);
-        self.context.at(at, priority::of(exchange.kind), Event::MessageAtMember(id, to, message));
+        let (turn, event) = (priority::of(exchange.kind), Event::MessageAtMember(id, to, message));
+        match (message, delivery, from) {
+            // The direct execution schedules these earlier, so their order must not depend on when they are scheduled.
+            (Message::LeaderConfirmed, Delivery::Independent, Node::Replica(voter)) => {
+                self.context.pending.at_ranked(at, turn, (running.rank, 1 + voter as u8), event);
+            }
+            _ => self.context.at(at, turn, event),
+        }
         if self.context.tracer.is_some() {
             let ends = state.endpoints_of(trip, coordinator);
             self.context.note_sent(subject, ends, Some(at.since(now)), Payload::Member(message));

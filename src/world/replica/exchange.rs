@@ -274,7 +274,12 @@ impl World<'_> {
             ExchangeKind::Write => self.after(delay, priority::WRITE, Event::ReplyAtRequester(id)),
             ExchangeKind::Read => {
                 let at = self.context.now() + delay.unwrap_or_default();
-                self.context.pending.at_ranked(at, priority::READ_ANSWER, rank, Event::ReplyAtRequester(id));
+                self.context.pending.at_ranked(
+                    at,
+                    priority::READ_ANSWER,
+                    (rank, 0),
+                    Event::ReplyAtRequester(id),
+                );
             }
         }
     }
