@@ -301,7 +301,7 @@ fn write_percentiles(latencies: &mut [(Span, [f64; 2])], seconds: f64, percentil
             if below >= last {
                 break;
             }
-            sum += latency.as_nanos() as i64 as f64 * ((below + rate).min(last) - below.max(first)).max(0.0);
+            sum += latency.as_nanos() as f64 * ((below + rate).min(last) - below.max(first)).max(0.0);
             below += rate;
         }
         let is_cached = cached > 0.0 && (cached / total - share).abs() < CACHED_MARGIN + margin;

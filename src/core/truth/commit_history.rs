@@ -90,7 +90,7 @@ impl CommitReader {
 
     /// Prefetches the data for judging a key. No branch depends on the loaded value, so the processor can load the
     /// data of many keys in parallel.
-    pub fn load(&self, key: KeyId) -> u64 {
+    pub fn prefetch(&self, key: KeyId) -> u64 {
         let KeyRange { start, search_hint } = self.key_ranges[self.commit_history.written.rank_or_zero(key)];
         let commits = &self.commit_history.commits;
         let at = (start + search_hint) as usize;

@@ -45,6 +45,8 @@ pub(crate) struct ArrivalStream {
     block: Vec<Arrival>,
     /// Index of the next operation in the block.
     next: usize,
+    /// Number of steps of the arrival process so far, for checks whether the trial was cancelled.
+    steps: u64,
     /// The trace that is replayed, if any.
     replay: Option<Box<Replay>>,
     /// The additional fields of each operation in the block, if they are from a trace.
@@ -104,6 +106,7 @@ impl ArrivalStream {
             after_zero,
             block: Vec::new(),
             next: 0,
+            steps: 0,
             replay: None,
             trace_fields: Vec::new(),
         }
@@ -125,7 +128,7 @@ impl ArrivalStream {
         &trial.case.populations[self.population.index()].streams[self.stream as usize]
     }
 
-    /// Replaces the block with about `count` wanted operations; with none at the end.
+    /// Replaces the block with about `count` wanted operations; with none at the end, or if the trial was cancelled.
     fn draw(&mut self, trial: &Trial, (count, selection): (usize, Selection), batch: &mut Batch) {
         self.block.clear();
         self.next = 0;
@@ -134,7 +137,6 @@ impl ArrivalStream {
             return replay.read(trial, (count, selection), &mut self.block, &mut self.trace_fields);
         }
         let namespace = trial.case.populations[self.population.index()].namespace;
-        let mut steps = 0u64;
         while (self.block.len() < count.div_ceil(2) || self.continues_instant())
             && self.draw_times(count, batch)
         {
@@ -142,8 +144,9 @@ impl ArrivalStream {
             if selection.reads_of.is_some() {
                 self.block.retain(|operation| selection.includes(namespace, operation.kind, operation.key));
             }
-            steps += 1;
-            if steps.is_multiple_of(EVENTS_BETWEEN_CHECKS / 64) && trial.is_cancelled() {
+            self.steps += count as u64;
+            if self.steps % EVENTS_BETWEEN_CHECKS < count as u64 && trial.is_cancelled() {
+                self.block.clear();
                 break;
             }
         }
@@ -164,7 +167,7 @@ impl ArrivalStream {
         rngs.clear();
         rngs.extend(rng_streams.iter().map(|&rng_stream| Purpose::What.of(rng_stream).rng()));
         kinds.clear();
-        mix.sample_each(rngs, kinds);
+        kinds.extend(rngs.iter_mut().map(|rng| mix.sample(rng)));
         keys.clear();
         keys.resize(times.len(), only_key.unwrap_or(KeyId(0)));
         // Most operations are reads. The others are drawn again, one by one.

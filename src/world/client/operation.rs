@@ -48,7 +48,7 @@ impl World<'_> {
                 && let Some(bounded) = bounded_caches.get_mut(CachePlace { tier: Tier::Edge, at, sub })
             {
                 loaded = keys.fold(loaded, |all, key| {
-                    all ^ cache.load(key) ^ bounded.load(Object::new(namespace, key))
+                    all ^ cache.prefetch(key) ^ bounded.prefetch(Object::new(namespace, key))
                 });
             }
         }

@@ -57,7 +57,7 @@ pub(crate) fn run(
     Ok((!world.must_repeat()).then(|| world.finish()))
 }
 
-/// Whether every read of a namespace is answered, and with all writes that had committed when it began.
+/// Whether every probe of a namespace is answered with its write. Quotas and servers do not affect probes.
 fn is_certainly_fresh(namespace: &Namespace) -> bool {
     let Namespace { capabilities, local, edge, upper, timeout, has_faults, change_stream, conflicts, .. } =
         namespace;

@@ -239,9 +239,9 @@ impl<'a> NamespaceState<'a> {
 
     /// Loads the recorded history of a key into the processor's cache, for a read that soon begins at a location.
     #[inline]
-    pub(crate) fn load_past(&self, location: LocationIx, key: KeyId) -> u64 {
+    pub(crate) fn prefetch_past(&self, location: LocationIx, key: KeyId) -> u64 {
         let Truth::Past(commit_reader) = &self.truth else { return 0 };
-        commit_reader.load(key) ^ self.replicas.load(self.placement.nearest_to(location), key)
+        commit_reader.prefetch(key) ^ self.replicas.prefetch(self.placement.nearest_to(location), key)
     }
 
     /// The version at the nearest replica that may store a key.

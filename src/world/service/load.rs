@@ -5,7 +5,7 @@ use edgelag_core::base::Time;
 
 /// The length of an interval is 2 to the power of this number in nanoseconds, about 8 ms.
 const INTERVAL_BITS: u32 = 23;
-/// With more than 2 to the power of this number of servers, intervals are longer in proportion, so that services touch fewer.
+/// Each doubling of the servers beyond 2 to the power of this number doubles the intervals, so that services touch fewer.
 const MANY_SERVERS_BITS: u32 = 12;
 /// Number of intervals that are counted ahead, at least 17 s.
 const AHEAD: usize = 1 << 11;

@@ -71,8 +71,8 @@ impl BoundedCache {
 
     /// Prefetches what a use of an object changes. No branch depends on the loaded values.
     #[inline]
-    pub fn load(&self, object: Object) -> u64 {
-        self.arena.load(object)
+    pub fn prefetch(&self, object: Object) -> u64 {
+        self.arena.prefetch(object)
     }
 
     /// Whether an object is cached.

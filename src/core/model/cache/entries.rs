@@ -105,7 +105,7 @@ impl Entries {
 
     /// Prefetches the line at which the search for a key begins.
     #[inline]
-    pub(super) fn load(&self, key: KeyId) -> u32 {
+    pub(super) fn prefetch(&self, key: KeyId) -> u32 {
         self.lines.get(home(key, self.lines.len())).map_or(0, |line| line.0[0].key)
     }
 

@@ -153,8 +153,8 @@ impl<F: Copy + PartialEq> Cache<F> {
 
     /// Prefetches the entry of a key. No branch depends on the loaded value.
     #[inline]
-    pub fn load(&self, key: KeyId) -> u64 {
-        self.entries.load(key).into()
+    pub fn prefetch(&self, key: KeyId) -> u64 {
+        self.entries.prefetch(key).into()
     }
 
     /// Sets the expiry of an entry.

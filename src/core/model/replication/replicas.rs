@@ -329,7 +329,7 @@ impl Replicas {
 
     /// Loads the memory that a read of a key at a replica will need. The code has no branches that depend on loaded
     /// data, so the processor can overlap the loads for many keys.
-    pub fn load(&self, replica: u16, key: KeyId) -> u64 {
+    pub fn prefetch(&self, replica: u16, key: KeyId) -> u64 {
         match self {
             Replicas::Live(live) => {
                 live.held[key.index() * live.count + usize::from(replica)].number().into()

@@ -108,7 +108,8 @@ impl Arrivals {
                 times.push(next);
                 next = next + Span::from_nanos_f64(mean_nanos * standard_exponential(&mut rng));
             }
-            return (self.next, self.rng) = (next, rng);
+            (self.next, self.rng) = (next, rng);
+            return;
         }
         for _ in 0..steps {
             if self.next < until {

@@ -139,15 +139,6 @@ impl Mix {
         OpKind::ALL[kind.unwrap_or_else(|| self.last())]
     }
 
-    /// Draws a type with each generator, as [`Mix::sample`] does, and appends them to `kinds`.
-    pub fn sample_each(&self, rngs: &mut [Rng], kinds: &mut Vec<OpKind>) {
-        match self.cumulative[0] {
-            // The result is certain, but the draw uses a number.
-            1.0 => kinds.extend(rngs.iter_mut().map(|rng| (rng.random::<f64>(), OpKind::Read).1)),
-            _ => kinds.extend(rngs.iter_mut().map(|rng| self.sample(rng))),
-        }
-    }
-
     /// The share of one type, 0 to 1.
     pub fn share(&self, kind: OpKind) -> f64 {
         let at = kind as usize;

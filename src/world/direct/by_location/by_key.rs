@@ -142,7 +142,7 @@ impl GroupReads<'_> {
             let arrivals = &arrival_streams[usize::from(reads[0].origin)];
             let namespace = trial.case.populations[arrivals.population.index()].namespace;
             let key = KeyId(reads[0].number - numbering.first_read_by(trial, arrivals));
-            self.world.namespaces[namespace.index()].load_past(arrivals.location, key)
+            self.world.namespaces[namespace.index()].prefetch_past(arrivals.location, key)
         };
         let reads_by_key = reads.chunk_by(|one, next| one.number == next.number);
         black_box(reads_by_key.map(load).fold(0, |all, value| all ^ value));

@@ -3,7 +3,7 @@
 use crate::client::arrivals::{ArrivalStream, Batch};
 use crate::direct::by_location::drawn_read::{Access, DrawnRead};
 use crate::requests::Arrival;
-use crate::trial::{EVENTS_BETWEEN_CHECKS, Trial};
+use crate::trial::Trial;
 
 /// The reads of a group, and buffers for drawing and sorting them. Their memory is reused for the next group.
 #[derive(Default)]
@@ -39,11 +39,7 @@ impl DrawnReads {
             while let reads = arrivals.next_reads(trial, BLOCK, &mut self.batch)
                 && !reads.is_empty()
             {
-                let checks = self.reads.len() as u64 / EVENTS_BETWEEN_CHECKS;
                 self.reads.extend(reads.iter().map(drawn));
-                if self.reads.len() as u64 / EVENTS_BETWEEN_CHECKS > checks && trial.is_cancelled() {
-                    return;
-                }
             }
         }
     }

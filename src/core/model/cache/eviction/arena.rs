@@ -98,7 +98,7 @@ impl Arena {
 
     /// Prefetches the first object in the group of an object.
     #[inline]
-    pub(in super::super) fn load(&self, object: Object) -> u64 {
+    pub(in super::super) fn prefetch(&self, object: Object) -> u64 {
         let at = (self.groups[self.group(object)].0 as usize).min(self.nodes.len().wrapping_sub(1));
         self.nodes.get(at).map_or(0, |node| node.weight)
     }
