@@ -8,6 +8,8 @@ mod traces;
 use std::ops::Range;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use edgelag_core::base::Failure;
+use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::Observations;
 use edgelag_experiment as experiment;
 use edgelag_report::Bundle;
@@ -174,6 +176,18 @@ fn executions_agree_on_who_shares_a_confirmation() {
                 [client.users]\nat = [\"FRA\", \"GRU\"]\nnamespace = \"kv\"\narrivals.poisson = \"2e8/s\"\n";
     let scenario = load(text);
     assert_same(&run(&scenario, Execution::General, 1), &run(&scenario, Execution::Direct, 1), 0, text);
+}
+
+/// With such short tombstones, old values return. Users who have seen the delete would wait for it forever.
+#[test]
+fn tokens_of_forgotten_deletes_time_out() {
+    let text = "trials = 1\nhorizon = \"20s\"\n[namespace.kv]\nkeys.count = 200\nreplicas = [\"FRA\", \"SIN\"]\n\
+                replication.gossip = { every = \"100ms\", tombstones = \"0s\" }\n[client.users]\nat = \"FRA\"\n\
+                namespace = \"kv\"\narrivals.poisson = \"20/s\"\nmix = { read = 0.7, delete = 0.3 }\n\
+                sessions.users = 1\ntoken.when_behind = \"wait\"\n";
+    let trial =
+        run_trial(&load(text).cases[0], 0, Execution::Direct, 1, &|_| true).expect("it exceeds no limit");
+    assert!(trial.namespaces[0].all.op(OpKind::Read).failed[Failure::TimedOut as usize] > 0);
 }
 
 /// So many operations that some of the same clients begin in the same nanosecond: writes before reads.

@@ -120,7 +120,10 @@ impl NamedLocations {
         let upper_at = upper.iter().flat_map(|upper| &upper.at);
         let readers = context.populations.iter().flat_map(|clients| &clients.at);
         let replicas_reject = any_bounded_queue(context.sites, placement.at.iter());
-        let may_not_answer = !spec.outages.is_empty() || replicas_reject;
+        // A token can require a delete that no replica has any longer.
+        let forgets_deletes = matches!(&policy, Policy::Gossip(it) if it.contacts().tombstones.is_some());
+        let has_tokens = context.populations.iter().any(|clients| clients.token.is_some());
+        let may_not_answer = !spec.outages.is_empty() || replicas_reject || has_tokens && forgets_deletes;
         let quota = spec.quota.as_ref().map(|quota| *quota.get_ref());
         let updates = spec.updates.as_ref().map(|updates| *updates.get_ref()).unwrap_or_default();
         context.clients_of(name).for_each(|(spec, clients)| check_think(spec, clients, &updates, errors));
@@ -128,7 +131,7 @@ impl NamedLocations {
             || has_faults
             || quota.is_some()
             || matches!(updates, UpdatesSpec::CompareAndSet(_))
-            || replicas_reject
+            || may_not_answer
             || any_bounded_queue(context.sites, upper_at.chain(readers))
             || context.populations.iter().any(|clients| clients.can_time_out());
         let visibility_context = VisibilityContext {

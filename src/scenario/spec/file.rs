@@ -168,7 +168,8 @@ pub(crate) struct NamespaceSpec {
     #[serde(default)]
     pub(crate) visibility: VisibilitySpec,
     /// Timeout of requests to the replicas, the upper tier, or another location. The default is 5s if a request can
-    /// stay unanswered (outages, bounded queues, or faults that lose messages or stop sites or stores), otherwise none.
+    /// stay unanswered (outages, bounded queues, faults that lose messages or stop sites or stores, or tokens with `tombstones`),
+    /// otherwise none.
     pub(crate) timeout: Option<Spanned<Span>>,
     /// Outages of replicas at fixed times.
     #[serde(default)]

@@ -57,7 +57,8 @@ impl Gossip {
         epidemic::receive((&self.0, Homes::all(context.placement.count())), at, message, exchange, context);
     }
 
-    pub(super) const fn contacts(&self) -> &ContactsSpec {
+    /// The settings of the contacts between replicas.
+    pub const fn contacts(&self) -> &ContactsSpec {
         &self.0
     }
 
