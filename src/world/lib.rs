@@ -153,7 +153,10 @@ impl<'a> World<'a> {
     /// Handles the next event or arrival, whichever comes first. Returns `false` if neither remains.
     #[inline(always)]
     fn step(&mut self) -> bool {
-        let (arrival, event) = (self.clients.arrivals.next(), self.context.pending.next());
+        // A write that follows a read in the rows of one instant waits for those steps of the read that take no time.
+        let in_turn =
+            |(at, turn)| (at, if at == self.context.reads_begun { priority::READ_BEGINS } else { turn });
+        let (arrival, event) = (self.clients.arrivals.next().map(in_turn), self.context.pending.next());
         let arrives = arrival.is_some_and(|arrival| event.is_none_or(|event| arrival < event));
         let next = if arrives { arrival } else { event };
         self.judge_computed(next.map_or(Time::NEVER, |(at, _)| at));

@@ -3,13 +3,12 @@
 mod coupled;
 pub(crate) mod draw;
 mod limited;
+mod shortcuts;
 mod traces;
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use edgelag_core::base::Failure;
-use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::Observations;
 use edgelag_experiment as experiment;
 use edgelag_report::Bundle;
@@ -139,55 +138,6 @@ fn executions_agree_on_who_may_retry() {
     let scenario = load(text);
     let general = run(&scenario, Execution::General, 1);
     assert_same(&general, &run(&scenario, Execution::Direct, 1), 0, text);
-}
-
-/// Probes cause no events if the policy guarantees their answer. The general execution simulates them, and finds the same.
-#[test]
-fn only_probes_with_a_certain_answer_are_skipped() {
-    for (policy, is_certain) in [
-        ("quorum = { r = 2, w = 2 }", true),
-        ("quorum = { r = 1, w = 2 }", false),
-        ("quorum = { r = 2, w = 2 }\ntimeout = \"30ms\"", false),
-        ("quorum = { r = 2, w = 2 }\ncache.edge.ttl = \"1s\"", false),
-        ("primary-backup = { primary = \"FRA\", read_from = \"primary\" }", true),
-        ("primary-backup = { primary = \"FRA\" }", false),
-        ("consensus = { leader = \"FRA\" }", true),
-        ("consensus = { leader = \"FRA\", reads = \"local\" }", false),
-    ] {
-        let [with, without] = ["\"0s\"", ""].map(|delays| {
-            format!(
-                "trials = 1\nhorizon = \"10s\"\n[namespace.kv]\nkeys.count = 5\nreplicas = [\"FRA\", \"SIN\", \"SJC\"]\n\
-                 replication.{policy}\nvisibility.delays = [{delays}]\n[client.users]\nat = [\"LHR\", \"NRT\"]\n\
-                 namespace = \"kv\"\narrivals.poisson = \"10/s\"\nmix = {{ read = 0.5, write = 0.5 }}\n"
-            )
-        });
-        let [direct, unprobed] = [&with, &without].map(|text| run(&load(text), Execution::Direct, 1));
-        assert_eq!(direct.events == unprobed.events, is_certain, "{policy}");
-        assert_same(&run(&load(&with), Execution::General, 1), &direct, 0, &with);
-    }
-}
-
-/// Confirmations of the leader end in the same nanosecond in which further reads arrive, which may or may not share the next one.
-#[test]
-fn executions_agree_on_who_shares_a_confirmation() {
-    let text = "trials = 40\nhorizon = \"300ns\"\nnetwork = { rtt.constant = \"40ns\", jitter.exponential.mean = \"30ns\" }\n\
-                [namespace.kv]\nkeys.count = 3\nreplicas = [\"GRU\", \"LHR\", \"SIN\", \"IAD\", \"NRT\"]\n\
-                replication.consensus = { leader = \"GRU\", reads = \"read-index\" }\n\
-                [client.users]\nat = [\"FRA\", \"GRU\"]\nnamespace = \"kv\"\narrivals.poisson = \"2e8/s\"\n";
-    let scenario = load(text);
-    assert_same(&run(&scenario, Execution::General, 1), &run(&scenario, Execution::Direct, 1), 0, text);
-}
-
-/// With such short tombstones, old values return. Users who have seen the delete would wait for it forever.
-#[test]
-fn tokens_of_forgotten_deletes_time_out() {
-    let text = "trials = 1\nhorizon = \"20s\"\n[namespace.kv]\nkeys.count = 200\nreplicas = [\"FRA\", \"SIN\"]\n\
-                replication.gossip = { every = \"100ms\", tombstones = \"0s\" }\n[client.users]\nat = \"FRA\"\n\
-                namespace = \"kv\"\narrivals.poisson = \"20/s\"\nmix = { read = 0.7, delete = 0.3 }\n\
-                sessions.users = 1\ntoken.when_behind = \"wait\"\n";
-    let trial =
-        run_trial(&load(text).cases[0], 0, Execution::Direct, 1, &|_| true).expect("it exceeds no limit");
-    assert!(trial.namespaces[0].all.op(OpKind::Read).failed[Failure::TimedOut as usize] > 0);
 }
 
 /// So many operations that some of the same clients begin in the same nanosecond: writes before reads.

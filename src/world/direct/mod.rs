@@ -38,7 +38,7 @@ pub(crate) struct Ahead {
     services: Vec<Service>,
     /// When the answers to the confirmation computed last arrive.
     confirmations: Vec<Time>,
-    /// Whether a computed read may have come before or after a change of the same instant.
+    /// Whether a computed read may have come before or after a change of the same instant, or its answers in another order.
     is_ambiguous: bool,
 }
 
@@ -75,7 +75,10 @@ impl World<'_> {
     /// From now on, computes reads immediately where possible.
     fn look_ahead(&mut self) {
         let case = self.context.trial.case;
-        self.clients.end_ahead = case.populations.iter().map(|clients| !clients.acts_on_answers()).collect();
+        // Rows with TTLs change what caches store. And a write that is lost later changes why a read was stale.
+        let is_plain = self.tiers.ttl_overrides.is_none() && !case.loses_writes();
+        self.clients.end_ahead =
+            case.populations.iter().map(|clients| is_plain && !clients.acts_on_answers()).collect();
         for state in &mut self.namespaces {
             state.confirms_ahead = state.spec.capabilities.coupled == Some(Coupling::SharedConfirmations);
             state.reads_ahead = !state.confirms_ahead && Obstacle::of(case, state.spec).is_none();

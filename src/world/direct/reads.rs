@@ -154,6 +154,12 @@ impl World<'_> {
             self.ahead.answers.iter().any(|it| recent.is_late(it.replica, request.key, it.read_at))
         };
         self.ahead.is_ambiguous |= state.replicas.recent().is_some_and(changed_late);
+        // Services change the order of simultaneous answers.
+        let held = |it: &ReplicaAnswer| state.replicas.read(it.replica, request.key, it.read_at);
+        let are_tied =
+            |[a, b]: &[ReplicaAnswer; 2]| (a.at, a.read_at) == (b.at, b.read_at) && held(a) != held(b);
+        self.ahead.is_ambiguous |=
+            self.stations.are_any() && self.ahead.answers.array_windows().any(are_tied);
         course
     }
 

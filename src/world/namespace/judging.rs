@@ -15,12 +15,11 @@ use edgelag_core::truth::{Cause, Source, Verdict, cause};
 
 impl NamespaceState<'_> {
     /// Whether the verdict on reads that have begun and return this version can no longer change: the version has
-    /// committed, replicas do not merge, and no disk has been lost.
+    /// committed, and replicas do not merge.
     #[inline]
     pub(crate) fn has_settled(&self, key: KeyId, version: Version) -> bool {
         let Truth::Live(ledger) = &self.truth else { return matches!(self.truth, Truth::Past(_)) };
-        self.membership.as_ref().is_none_or(|it| it.lost_writes.is_empty())
-            && ledger.has_committed(key, version)
+        ledger.has_committed(key, version)
     }
 
     /// Judges a read of `key` that began at `invoked` and returns a version at `at`.

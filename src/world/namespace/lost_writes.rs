@@ -22,10 +22,6 @@ struct LostRange {
 }
 
 impl LostWrites {
-    pub(crate) fn is_empty(&self) -> bool {
-        self.ranges_by_key.is_empty()
-    }
-
     /// A disk with version `up_to` is destroyed; the newest version that another replica has is `after`.
     fn add(&mut self, key: KeyId, after: Version, up_to: Version) {
         let ranges = self.ranges_by_key.entry(key).or_default();

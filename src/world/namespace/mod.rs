@@ -187,7 +187,8 @@ impl<'a> NamespaceState<'a> {
             confirms_ahead: false,
             skips_probes: false,
             repairs: namespace.capabilities.coupled == Some(Coupling::Repairs),
-            always_has_values: !initial_versions(namespace, stream).any(Version::is_absent)
+            always_has_values: namespace.change_stream.is_none()
+                && !initial_versions(namespace, stream).any(Version::is_absent)
                 && clients
                     .clone()
                     .all(|it| it.mix.share(OpKind::Delete) == 0.0 && it.expiring_share() == 0.0),

@@ -8,13 +8,14 @@ use super::{assert_same, assert_same_if_valid, draw, limited, run};
 use crate::lab::load_with_file;
 use crate::random::{CITIES, Choices};
 
-/// A random trace of a scenario, with times so coarse that many rows coincide. At the same instant, writes come first.
+/// A random trace of a scenario, with times so coarse that many rows coincide. At the same instant, writes mostly come first.
 fn trace(choices: &mut Choices, names_locations: bool) -> String {
     let (rows, keys) = (choices.between(20, 400), choices.one_of(&[1, 1, 2]));
     let mut rows: Vec<(u64, bool, u64)> = (0..rows)
         .map(|_| (choices.between(0, 60) * 5, choices.between(0, 9) > 0, choices.between(0, keys - 1)))
         .collect();
-    rows.sort_unstable();
+    let is_mixed = rows.len().is_multiple_of(3);
+    rows.sort_by_key(|&(time, is_read, key)| (time, is_read && !is_mixed, key));
     let mut text = format!("time,key,op{}\n", if names_locations { ",location" } else { "" });
     for (time, is_read, key) in rows {
         let write = if time % 3 == 0 { "delete" } else { "set" };

@@ -118,8 +118,8 @@ impl FaultEffect {
                 (affected.contains(&namespace) && replicas.contains(&at)).then_some(Disk::Kept)
             }
             FaultEffect::Replicas(affected, down, disk) => {
-                let is_down = down.iter().any(|&replica| replicas[usize::from(replica)] == at);
-                (*affected == namespace && is_down).then_some(*disk)
+                let is_here = |&replica: &u16| replicas[usize::from(replica)] == at;
+                (*affected == namespace && down.iter().any(is_here)).then_some(*disk)
             }
             _ => None,
         }

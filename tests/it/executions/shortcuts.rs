@@ -1,0 +1,141 @@
+//! Cases at the limits of what the direct execution computes ahead.
+
+use edgelag_core::base::Failure;
+use edgelag_core::model::workload::OpKind;
+use edgelag_world::{Execution, run_trial};
+
+use super::{assert_same, run};
+use crate::lab::{load, load_with_file};
+
+#[track_caller]
+fn agree(text: &str, trace: &str) {
+    let scenario = load_with_file(text, trace);
+    assert_same(&run(&scenario, Execution::General, 1), &run(&scenario, Execution::Direct, 1), 0, text);
+}
+
+/// Probes cause no events if the policy guarantees their answer. The general execution simulates them, and finds the same.
+#[test]
+fn only_probes_with_a_certain_answer_are_skipped() {
+    for (policy, is_certain) in [
+        ("quorum = { r = 2, w = 2 }", true),
+        ("quorum = { r = 1, w = 2 }", false),
+        ("quorum = { r = 2, w = 2 }\ntimeout = \"30ms\"", false),
+        ("quorum = { r = 2, w = 2 }\ncache.edge.ttl = \"1s\"", false),
+        ("primary-backup = { primary = \"FRA\", read_from = \"primary\" }", true),
+        ("primary-backup = { primary = \"FRA\" }", false),
+        ("consensus = { leader = \"FRA\" }", true),
+        ("consensus = { leader = \"FRA\", reads = \"local\" }", false),
+    ] {
+        let [with, without] = ["\"0s\"", ""].map(|delays| {
+            format!(
+                "trials = 1\nhorizon = \"10s\"\n[namespace.kv]\nkeys.count = 5\nreplicas = [\"FRA\", \"SIN\", \"SJC\"]\n\
+                 replication.{policy}\nvisibility.delays = [{delays}]\n[client.users]\nat = [\"LHR\", \"NRT\"]\n\
+                 namespace = \"kv\"\narrivals.poisson = \"10/s\"\nmix = {{ read = 0.5, write = 0.5 }}\n"
+            )
+        });
+        let [direct, unprobed] = [&with, &without].map(|text| run(&load(text), Execution::Direct, 1));
+        assert_eq!(direct.events == unprobed.events, is_certain, "{policy}");
+        assert_same(&run(&load(&with), Execution::General, 1), &direct, 0, &with);
+    }
+}
+
+/// Confirmations of the leader end in the same nanosecond in which further reads arrive, which may or may not share the next one.
+#[test]
+fn executions_agree_on_who_shares_a_confirmation() {
+    let text = "trials = 40\nhorizon = \"300ns\"\nnetwork = { rtt.constant = \"40ns\", jitter.exponential.mean = \"30ns\" }\n\
+                [namespace.kv]\nkeys.count = 3\nreplicas = [\"GRU\", \"LHR\", \"SIN\", \"IAD\", \"NRT\"]\n\
+                replication.consensus = { leader = \"GRU\", reads = \"read-index\" }\n\
+                [client.users]\nat = [\"FRA\", \"GRU\"]\nnamespace = \"kv\"\narrivals.poisson = \"2e8/s\"\n";
+    let scenario = load(text);
+    assert_same(&run(&scenario, Execution::General, 1), &run(&scenario, Execution::Direct, 1), 0, text);
+}
+
+/// With such short tombstones, old values return. Users who have seen the delete would wait for it forever.
+#[test]
+fn tokens_of_forgotten_deletes_time_out() {
+    let text = "trials = 1\nhorizon = \"20s\"\n[namespace.kv]\nkeys.count = 200\nreplicas = [\"FRA\", \"SIN\"]\n\
+                replication.gossip = { every = \"100ms\", tombstones = \"0s\" }\n[client.users]\nat = \"FRA\"\n\
+                namespace = \"kv\"\narrivals.poisson = \"20/s\"\nmix = { read = 0.7, delete = 0.3 }\n\
+                sessions.users = 1\ntoken.when_behind = \"wait\"\n";
+    let trial =
+        run_trial(&load(text).cases[0], 0, Execution::Direct, 1, &|_| true).expect("it exceeds no limit");
+    assert!(trial.namespaces[0].all.op(OpKind::Read).failed[Failure::TimedOut as usize] > 0);
+}
+
+/// By hand: the first read stores the key for 60 s instead of 2 s, so both others are hits.
+#[test]
+fn reads_of_a_trace_set_their_ttl() {
+    let text = "trials = 1\nhorizon = \"20s\"\nclient.c = { at = \"FRA\", namespace = \"kv\", trace.file = \"t.csv\" }\n\
+                namespace.kv = { replicas = [\"IAD\"], replication.single = {}, cache.edge.ttl = \"2s\" }\n";
+    let scenario = load_with_file(text, "time,key,op,ttl\n0,k,read,60\n5,k,read,60\n10,k,read,60\n");
+    for execution in [Execution::Direct, Execution::General] {
+        let trial = run_trial(&scenario.cases[0], 0, execution, 1, &|_| true).expect("it exceeds no limit");
+        assert_eq!(trial.namespaces[0].all.edge.hits, 2, "{execution:?}");
+    }
+}
+
+/// The read takes no time, so it has ended when the next row begins.
+#[test]
+fn a_read_does_not_miss_the_write_in_the_next_row() {
+    for policy in ["single = {}", "quorum = { r = 1, w = 1 }"] {
+        let text = format!(
+            "trials = 1\nhorizon = \"1s\"\nnetwork.rtt.constant = \"40ms\"\n\
+             client.c = {{ at = \"FRA\", namespace = \"kv\", trace.file = \"t.csv\" }}\n\
+             namespace.kv = {{ replicas = [\"FRA\"], replication.{policy} }}\n"
+        );
+        let scenario = load_with_file(&text, "time,key,op\n0.1,k,read\n0.1,k,delete\n");
+        for execution in [Execution::Direct, Execution::General] {
+            let trial =
+                run_trial(&scenario.cases[0], 0, execution, 1, &|_| true).expect("it exceeds no limit");
+            let tally = &trial.namespaces[0];
+            assert_eq!((tally.all.op(OpKind::Read).judged.stale, tally.answers.not_found), (0, 0), "{text}");
+        }
+    }
+}
+
+/// Replicas send no bytes for a value that has expired, also if it came from another namespace.
+#[test]
+fn values_of_a_source_expire() {
+    let text = "trials = 1\nhorizon = \"5s\"\nnamespace.a = { replicas = [\"IAD\"], replication.single = {}, keys.count = 1 }\n\
+                client.w = { at = \"IAD\", namespace = \"a\", arrivals.poisson = \"10/s\", mix.write = 1, expires = \"50ms\" }\n\
+                client.r = { at = \"FRA\", namespace = \"b\", arrivals.poisson = \"50/s\" }\n\
+                site.all = { at = [\"IAD\", \"FRA\", \"NRT\"], servers = 100, service.replica_read = \"1ms\" }\n\
+                [namespace.b]\nreplicas = [\"IAD\", \"FRA\", \"NRT\"]\nreplication.quorum = { r = 2, w = 1 }\n\
+                keys.count = 1\nsource.namespace = \"a\"\n";
+    agree(text, "");
+}
+
+/// The disk is lost while stale answers are on their way to the clients, which changes their cause.
+#[test]
+fn writes_are_lost_before_answers_arrive() {
+    let text = "trials = 1\nhorizon = \"2s\"\n\
+                client.w = { at = \"IAD\", namespace = \"kv\", arrivals.poisson = \"20/s\", mix.write = 1 }\n\
+                client.r = { at = \"FRA\", namespace = \"kv\", arrivals.every = \"2ms\", access = \"50ms\" }\n\
+                [namespace.kv]\nreplicas = [\"IAD\", \"FRA\"]\nkeys.count = 1\n\
+                replication.primary-backup = { primary = \"IAD\", lag = \"5s\" }\n\
+                outages = [{ replicas = [\"IAD\"], at = \"1s\", for = \"100ms\", disk = \"lost\" }]\n";
+    agree(text, "");
+}
+
+/// Three answers arrive together, and the one that has passed a server comes last.
+#[test]
+fn a_service_changes_the_order_of_simultaneous_answers() {
+    let text = "trials = 10\nhorizon = \"500ms\"\nnetwork.rtt.constant = \"10ms\"\n\
+                namespace.kv = { replicas = [\"NRT\", \"SYD\", \"FRA\", \"LHR\"], replication.quorum = { r = 3, w = 1 } }\n\
+                client.c = { at = [\"LHR\", \"IAD\"], namespace = \"kv\", trace = { file = \"t.csv\", unit = \"ms\" } }\n\
+                site.one = { at = \"NRT\", servers = 30, service.replica_read = \"0ms\" }\n";
+    agree(text, "time,key,op\n275.2,k,delete\n275.5,k,read\n");
+}
+
+/// The namespace with the lag has no third replica.
+#[test]
+fn outages_concern_only_the_replicas_of_their_namespace() {
+    let text = "trials = 1\nhorizon = \"1s\"\n\
+                client.a = { at = \"IAD\", namespace = \"a\", arrivals.poisson = \"50/s\", mix.write = 1 }\n\
+                client.b = { at = \"IAD\", namespace = \"b\", arrivals.poisson = \"50/s\" }\n\
+                [namespace.a]\nreplicas = [\"IAD\", \"FRA\"]\nkeys.count = 1\n\
+                replication.primary-backup = { primary = \"IAD\", lag = \"50ms\" }\n\
+                [namespace.b]\nreplicas = [\"IAD\", \"FRA\", \"NRT\"]\nreplication.quorum = { r = 1, w = 1 }\nkeys.count = 1\n\
+                outages = [{ replicas = [\"NRT\"], at = \"500ms\", for = \"100ms\" }]\n";
+    agree(text, "");
+}
