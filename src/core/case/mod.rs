@@ -307,6 +307,7 @@ impl Case {
                 || namespace.may_fail
                 || namespace.capabilities.coupled.is_some()
                 || in_steps
+                || namespace.policy.forgets_deletes()
                 || namespace.change_stream.is_some()
         };
         clients.next().is_some()

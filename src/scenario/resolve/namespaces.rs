@@ -121,9 +121,9 @@ impl NamedLocations {
         let readers = context.populations.iter().flat_map(|clients| &clients.at);
         let replicas_reject = any_bounded_queue(context.sites, placement.at.iter());
         // A token can require a delete that no replica has any longer.
-        let forgets_deletes = matches!(&policy, Policy::Gossip(it) if it.contacts().tombstones.is_some());
         let has_tokens = context.populations.iter().any(|clients| clients.token.is_some());
-        let may_not_answer = !spec.outages.is_empty() || replicas_reject || has_tokens && forgets_deletes;
+        let may_not_answer =
+            !spec.outages.is_empty() || replicas_reject || has_tokens && policy.forgets_deletes();
         let quota = spec.quota.as_ref().map(|quota| *quota.get_ref());
         let updates = spec.updates.as_ref().map(|updates| *updates.get_ref()).unwrap_or_default();
         context.clients_of(name).for_each(|(spec, clients)| check_think(spec, clients, &updates, errors));

@@ -135,6 +135,11 @@ impl World<'_> {
     fn recount_replies(&mut self, read: UnfinishedRead) {
         if self.stations.are_any() {
             let UnfinishedRead { request, computed, .. } = read;
+            // The count cannot be undone if a write has followed the read in the same instant.
+            let recent = self.namespaces[request.namespace.index()].replicas.recent();
+            let follows =
+                |it: &ReplicaAnswer| recent.is_some_and(|all| all.is_late(it.replica, request.key, computed));
+            self.ahead.is_ambiguous |= self.ahead.answers.iter().any(follows);
             self.count_replies(request, (computed, Time::NEVER), false);
             self.count_replies(request, (Time::MIN, self.context.now()), true);
         }

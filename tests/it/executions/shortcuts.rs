@@ -127,6 +127,28 @@ fn a_service_changes_the_order_of_simultaneous_answers() {
     agree(text, "time,key,op\n275.2,k,delete\n275.5,k,read\n");
 }
 
+/// Followed writes must notice that a replica takes an old value back.
+#[test]
+fn followed_deletes_are_forgotten() {
+    let text = "trials = 20\nhorizon = \"500ms\"\nnetwork.rtt.constant = \"10ms\"\n\
+                [namespace.kv]\nreplicas = [\"LHR\", \"IAD\", \"NRT\"]\nkeys.count = 2\n\
+                replication.gossip = { every = \"20ms\", tombstones = \"4ms\" }\n\
+                cache.edge = { ttl = \"30ms\", purge = { delay = \"0ms\", lease = true } }\n\
+                [client.c]\nat = [\"NRT\", \"SYD\"]\nnamespace = \"kv\"\narrivals.every = \"4ms\"\n\
+                mix = { read = 0.7, write = 0.2, delete = 0.1 }\n";
+    agree(text, "");
+}
+
+/// The value is deleted after the read has begun, but before the replica can send it.
+#[test]
+fn a_delete_follows_a_read_in_the_same_instant() {
+    let text = "trials = 1\nhorizon = \"1s\"\nnetwork.rtt.constant = \"4ms\"\n\
+                namespace.kv = { replicas = [\"IAD\"], replication.stores.ack = \"all\" }\n\
+                client.c = { at = [\"LHR\", \"IAD\"], namespace = \"kv\", trace.file = \"t.csv\" }\n\
+                site.store = { at = \"IAD\", servers = 1000, service.replica_write = \"0ms\" }\n";
+    agree(text, "time,key,op,location\n0.1,k,read,LHR\n0.1,k,delete,IAD\n");
+}
+
 /// The namespace with the lag has no third replica.
 #[test]
 fn outages_concern_only_the_replicas_of_their_namespace() {

@@ -57,8 +57,7 @@ impl Gossip {
         epidemic::receive((&self.0, Homes::all(context.placement.count())), at, message, exchange, context);
     }
 
-    /// The settings of the contacts between replicas.
-    pub const fn contacts(&self) -> &ContactsSpec {
+    pub(super) const fn contacts(&self) -> &ContactsSpec {
         &self.0
     }
 

@@ -187,6 +187,15 @@ impl Policy {
         }
     }
 
+    /// Whether replicas can forget a delete, and take an older value back.
+    pub fn forgets_deletes(&self) -> bool {
+        match self {
+            Policy::Quorum(quorum) => quorum.forgets_deletes(),
+            Policy::Gossip(gossip) => gossip.contacts().tombstones.is_some(),
+            _ => false,
+        }
+    }
+
     /// The approximate number of replicas, nearest first, that have a write before its client receives the response.
     pub fn awaited(&self, replicas: u16) -> u16 {
         match self {

@@ -280,12 +280,11 @@ impl Quorum {
 
     pub(super) fn capabilities(&self) -> Capabilities {
         let is_plain = self.hedge.is_none() && self.read_repair != ReadRepair::Blocking && !self.sloppy;
-        let forgets_deletes = self.anti_entropy.as_ref().is_some_and(|it| it.tombstones.is_some());
         let reaches_replicas = self.writes_to == WritesTo::All || self.anti_entropy.is_some();
         Capabilities {
             reaches_all: reaches_replicas && !self.sloppy && !self.has_ring,
             reads: if is_plain { ReadPath::Collected } else { ReadPath::AfterStep },
-            reads_are_fresh: self.is_strict() && !self.sloppy && !forgets_deletes,
+            reads_are_fresh: self.is_strict() && !self.sloppy && !self.forgets_deletes(),
             coupled: (self.read_repair != ReadRepair::None).then_some(Coupling::Repairs),
             merges: matches!(self.coordinator, CoordinatorPlace::Nearest)
                 && self.writes_to == WritesTo::All
@@ -300,6 +299,10 @@ impl Quorum {
         let repairs =
             self.hints.is_some() || self.anti_entropy.is_some() || self.read_repair != ReadRepair::None;
         !self.is_strict() && !repairs
+    }
+
+    pub(super) fn forgets_deletes(&self) -> bool {
+        self.anti_entropy.as_ref().is_some_and(|contacts| contacts.tombstones.is_some())
     }
 
     fn is_strict(&self) -> bool {
