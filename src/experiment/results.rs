@@ -42,8 +42,6 @@ pub struct CaseRun {
     pub trials: u32,
     /// The combined fingerprint of the trials.
     pub fingerprint: u64,
-    /// The total number of events.
-    pub events: u64,
 }
 
 /// The estimates of all outcomes.
@@ -91,7 +89,6 @@ impl CaseRun {
             execution: outcome.execution,
             trials: trials.len() as u32,
             fingerprint: trials.iter().fold(0, |sum: u64, trial| sum.rotate_left(1) ^ trial.fingerprint),
-            events: trials.iter().map(|trial| trial.events).sum(),
         }
     }
 }

@@ -84,7 +84,6 @@ fn case(run: &CaseRun, case: &Case) -> Value {
         "horizon_s": case.horizon.since(Time::ZERO).as_secs_f64(),
         "trials": run.trials,
         "trials_asked": case.trials,
-        "events": run.events,
         "fingerprint": format!("{:016x}", run.fingerprint),
         "locations": case.locations.len(),
         "namespaces": case.namespaces.iter().map(|n| n.name.clone()).collect::<Vec<_>>(),
