@@ -160,9 +160,15 @@ pub fn each_trial(
     let (single_threaded, remaining) = jobs.split_at(jobs.len() - jobs.len() % threads.max(1));
     // All trials run to the end, so that the reported error does not depend on the number of threads.
     let overruns = Mutex::new(Vec::new());
-    let run_all = |jobs: &[TrialId], threads| {
+    let run_all = |jobs: &[TrialId]| {
         parallel::map(jobs, |&job| {
-            match run_job(&plan.cases[job.case], job.trial, plan.execution, threads, on_progress) {
+            let case = &plan.cases[job.case];
+            // Each group of keys draws all arrivals, so more groups than threads would take longer.
+            let threads = match case.needs_time_order() {
+                true => (threads / jobs.len()).max(1),
+                false => threads.div_ceil(jobs.len()),
+            };
+            match run_job(case, job.trial, plan.execution, threads, on_progress) {
                 Ok(observations) => on_finished(job, observations),
                 Err(TrialError::Cancelled) => {}
                 Err(TrialError::Overrun(overrun)) => {
@@ -171,8 +177,8 @@ pub fn each_trial(
             }
         });
     };
-    pool.install(|| run_all(single_threaded, 1));
-    pool.install(|| run_all(remaining, threads.div_ceil(remaining.len().max(1))));
+    pool.install(|| run_all(single_threaded));
+    pool.install(|| run_all(remaining));
     let overruns = overruns.into_inner().unwrap_or_else(PoisonError::into_inner);
     match overruns.into_iter().min_by_key(|(job, _)| *job) {
         Some((_, first)) => Err(first.into()),

@@ -36,7 +36,8 @@ use crate::direct::Ahead;
 use crate::replica::Exchanges;
 use crate::tier::Tiers;
 use crate::trial::{EVENTS_BETWEEN_CHECKS, Part};
-use client::arrivals::{ArrivalQueue, all_arrival_streams};
+use client::arrivals::ArrivalQueue;
+use client::selection::Selection;
 use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
 use edgelag_core::engine::Priority;
 use edgelag_core::model::replication::{Message, Node};
@@ -80,8 +81,7 @@ struct World<'a> {
 
 impl<'a> World<'a> {
     fn new(trial: &'a Trial<'a>, part: Part) -> World<'a> {
-        let arrivals = ArrivalQueue::new(trial, all_arrival_streams(trial, part.wanted()), part.wanted());
-        World::with_arrivals(trial, part, arrivals)
+        World::with_selection(trial, part, Selection::Part(part))
     }
 
     /// Creates a world in which everything that happens to one key is the same as in the whole trial. Leaves out the
@@ -90,16 +90,16 @@ impl<'a> World<'a> {
         if !trial.case.keys_are_independent() {
             return World::new(trial, Part::Everything);
         }
-        let arrivals = ArrivalQueue::of_key(trial, namespace, key);
-        World { observers: None, ..World::with_arrivals(trial, Part::Everything, arrivals) }
+        let selection = Selection::ReadsOf(namespace, key);
+        World { observers: None, ..World::with_selection(trial, Part::Everything, selection) }
     }
 
-    fn with_arrivals(trial: &'a Trial<'a>, part: Part, arrivals: ArrivalQueue) -> World<'a> {
+    fn with_selection(trial: &'a Trial<'a>, part: Part, selection: Selection) -> World<'a> {
         let case = trial.case;
         let namespaces = (0..case.namespaces.len()).map(NamespaceIx::from_position);
         let mut world = World {
             namespaces: namespaces.map(|namespace| NamespaceState::new(trial, namespace, part)).collect(),
-            clients: Clients::new(case, arrivals),
+            clients: Clients::new(case, ArrivalQueue::of(trial, selection)),
             recorder: Recorder::of_sessions(case),
             stations: Stations::new(trial),
             observers: Observers::of_case(case, part),
@@ -119,7 +119,7 @@ impl<'a> World<'a> {
         World {
             context: Context::new(trial, part),
             namespaces: Vec::new(),
-            clients: Clients::new(trial.case, ArrivalQueue::new(trial, Vec::new(), part.wanted())),
+            clients: Clients::new(trial.case, ArrivalQueue::new(trial, Vec::new(), Selection::Part(part))),
             recorder: None,
             tiers: Tiers::default(),
             exchanges: Exchanges::default(),
@@ -153,7 +153,7 @@ impl<'a> World<'a> {
     /// Handles the next event or arrival, whichever comes first. Returns `false` if neither remains.
     #[inline(always)]
     fn step(&mut self) -> bool {
-        // A write that follows a read in the rows of one instant waits for those steps of the read that take no time.
+        // Rows of a trace with the same time begin in order. So a write after a read must let the read take its steps of this instant.
         let in_turn =
             |(at, turn)| (at, if at == self.context.reads_begun { priority::READ_BEGINS } else { turn });
         let (arrival, event) = (self.clients.arrivals.next().map(in_turn), self.context.pending.next());

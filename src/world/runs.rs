@@ -14,7 +14,7 @@ use edgelag_core::model::price::CostItem;
 use edgelag_core::observe::{FaultPeriod, Observations};
 
 /// Runs one trial of a case. The direct execution uses up to `threads` threads of the pool if reads cannot influence
-/// writes; otherwise only the current thread is used.
+/// writes, or keys one another; otherwise only the current thread is used.
 ///
 /// # Errors
 /// If `on_progress` returns `false`, or if the trial exceeds a limit.

@@ -1,13 +1,9 @@
 //! The executions differ only in time and memory, not in any byte of the results.
 
-mod coupled;
 pub(crate) mod draw;
-mod limited;
+mod settings;
 mod shortcuts;
-mod traces;
-
-use std::ops::Range;
-use std::sync::atomic::{AtomicU32, Ordering};
+mod template;
 
 use edgelag_core::observe::Observations;
 use edgelag_experiment as experiment;
@@ -18,7 +14,7 @@ use edgelag_world::{Execution, Obstacle, run_trial};
 use serde_json::Value;
 
 use crate::edgelag::{Folder, SMALL};
-use crate::lab::{load, try_load};
+use crate::lab::load;
 
 /// Number of random scenarios to compare.
 const SCENARIOS: u64 = 400;
@@ -41,7 +37,7 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
         assert_eq!(case["execution"], execution.name());
         case.as_object_mut()
             .expect("a case is a table")
-            .retain(|name, _| !["execution", "message_by_message", "events"].contains(&name.as_str()));
+            .retain(|name, _| !["execution", "message_by_message"].contains(&name.as_str()));
     }
     let events = outcomes[0].trials.iter().map(|trial| trial.events).sum();
     Left { files: bundle.report().files(false).0, manifest, events }
@@ -53,45 +49,6 @@ fn assert_same(a: &Left, b: &Left, index: u64, text: &str) {
     for ((name, a), (_, b)) in a.files.iter().zip(&b.files) {
         assert!(a == b, "{name} differs in scenario {index}:\n{text}");
     }
-}
-
-/// Whether a scenario ends after a few million events. Some send hints again every few nanoseconds.
-fn ends_soon(scenario: &Scenario) -> bool {
-    let reports = AtomicU32::new(0);
-    let on_progress = |_| reports.fetch_add(1, Ordering::Relaxed) < 200;
-    let outcomes = experiment::run(&scenario.cases, 1, Execution::General, &on_progress);
-    outcomes.is_ok() && reports.into_inner() <= 200
-}
-
-/// Compares both executions of a random scenario with a file. Returns the results; `None` if the scenario is invalid or
-/// takes too long.
-#[track_caller]
-fn assert_same_if_valid(text: &str, file: &str, index: u64) -> Option<Left> {
-    let scenario = try_load(text, file).ok().filter(ends_soon)?;
-    let general = run(&scenario, Execution::General, 1);
-    assert_same(&general, &run(&scenario, Execution::Direct, 1), index, text);
-    Some(general)
-}
-
-/// Updates, timeouts, retries, faults, servers, quotas, sessions and tokens, with many coincidences.
-#[test]
-#[ignore = "slow: 15 s"]
-fn executions_agree_on_whatever_couples_operations() {
-    agree_on_coupled(10_000..10_200, 120);
-}
-
-/// More of the same.
-#[test]
-#[ignore = "release: 70 s"]
-fn executions_agree_on_a_thousand_more_couplings() {
-    agree_on_coupled(12_000..13_500, 1_000);
-}
-
-fn agree_on_coupled(indices: Range<u64>, at_least: usize) {
-    let compared = indices.filter_map(|index| assert_same_if_valid(&coupled::scenario(index), "", index));
-    let events: Vec<u64> = compared.map(|general| general.events).collect();
-    assert!(events.len() > at_least, "only {} scenarios are valid", events.len());
-    assert!(events.iter().sum::<u64>() > 1_000 * at_least as u64, "they have too few events");
 }
 
 /// A flash crowd needs about 18 servers for two seconds, and hardly ever 50. With fewer and fewer servers, more and more
@@ -124,6 +81,21 @@ fn trials_with_waiting_requests_are_repeated() {
         (0..8).filter(is_repeated).count()
     });
     assert!(repeated.is_sorted() && repeated[0] == 0 && repeated[4] == 8, "{repeated:?}");
+}
+
+/// Each of two crowds needs about 24 of the 44 servers. Only together they make requests wait, which neither of the threads
+/// that simulate their keys can see.
+#[test]
+fn groups_of_keys_share_the_servers() {
+    let text = "trials = 1\nhorizon = \"100s\"\n\
+                namespace.kv = { keys.count = 2, replicas = [\"FRA\"], replication.single = {} }\n\
+                site.all = { at = \"replicas\", servers = 44, service.replica_read = \"40ms\" }\n\
+                [client.users]\nat = \"FRA\"\nnamespace = \"kv\"\narrivals.poisson = \"5/s\"\n\
+                flash.one = { key = 0, at = \"10s\", for = \"500ms\", ramp = \"0s\", extra = \"600/s\" }\n\
+                flash.two = { key = 1, at = \"10s\", for = \"500ms\", ramp = \"0s\", extra = \"600/s\" }\n";
+    let scenario = load(text);
+    assert_eq!(scenario.cases[0].key_groups(2), 2);
+    assert_same(&run(&scenario, Execution::General, 1), &run(&scenario, Execution::Direct, 2), 0, text);
 }
 
 /// About ten reads of a location are in progress when it goes down. All fail at once, and the budget allows ten retries, so
@@ -171,41 +143,6 @@ fn both_executions_give_the_same_bytes() {
     assert!(events > 1_000_000, "{events} events are too few");
 }
 
-/// The same with bounded caches.
-#[test]
-#[ignore = "release: 12 s"]
-fn executions_agree_on_evictions() {
-    let (mut compared, mut evictions) = (0, 0);
-    for index in 0..SCENARIOS {
-        let Some(general) = assert_same_if_valid(&limited::scenario(index), "", index) else { continue };
-        compared += 1;
-        evictions += u64::from(left_evictions(&general));
-    }
-    assert!(compared > 150 && evictions > 30, "{compared} were compared, of which {evictions} evict");
-}
-
-/// The same with local caches in front of the edge caches.
-#[test]
-#[ignore = "release: 17 s"]
-fn executions_agree_on_local_caches() {
-    let mut compared = 0;
-    for index in 0..SCENARIOS {
-        let text = draw::scenario(index);
-        let unit = if text.contains("ns\"") { "ns" } else { "ms" };
-        let entries = if index % 2 == 0 { ", entries = 2" } else { "" };
-        let local = format!("cache.local = {{ ttl = \"12{unit}\", sub_caches = 2{entries} }}\ncache.edge");
-        let text = text.replace("cache.edge", &local);
-        if !text.contains("cache.local") {
-            continue;
-        }
-        let scenario = load(&text);
-        let general = run(&scenario, Execution::General, 1);
-        assert_same(&general, &run(&scenario, Execution::Direct, 1), index, &text);
-        compared += 1;
-    }
-    assert!(compared > 200, "{compared} were compared");
-}
-
 /// The same with caches that serve only fresh entries. Direct execution then serves all reads of most keys without
 /// storing an entry.
 #[test]
@@ -219,12 +156,6 @@ fn executions_agree_on_simple_caches() {
     }
 }
 
-fn left_evictions(left: &Left) -> bool {
-    let summary = left.files.iter().find(|(name, _)| name == "summary.csv").expect("it is written");
-    let text = String::from_utf8_lossy(&summary.1).into_owned();
-    text.lines().any(|row| row.contains(",evictions,rate,") && !row.contains(",evictions,rate,0,"))
-}
-
 /// One trial on two threads, which divide the locations.
 #[test]
 fn results_do_not_depend_on_threads_within_a_trial() {
@@ -233,46 +164,6 @@ fn results_do_not_depend_on_threads_within_a_trial() {
         let scenario = load(&text);
         let alone = run(&scenario, Execution::Direct, 1);
         assert_same(&alone, &run(&scenario, Execution::Direct, 2), index, &text);
-    }
-}
-
-/// The same if clients read or write keys by their own popularity.
-#[test]
-#[ignore = "slow: 6 s"]
-fn executions_agree_on_the_keys_of_clients() {
-    let choices = [
-        "keys = { popularity.zipf = 0.7, shuffled = true }",
-        "write_keys.popularity = \"uniform\"",
-        "write_keys = { popularity.hot-spot = { keys = 0.3, operations = 0.9 }, shuffled = true }",
-        "keys.popularity.latest = { zipf = 1.0, every = \"40ms\" }\nwrite_keys.popularity.zipf = 1.5",
-    ];
-    for index in 3_000..3_100 {
-        let keys = choices[index as usize % choices.len()];
-        let text = draw::scenario(index).replace("\nmix = ", &format!("\n{keys}\nmix = "));
-        let scenario = load(&text);
-        let general = run(&scenario, Execution::General, 1);
-        assert_same(&general, &run(&scenario, Execution::Direct, 1), index, &text);
-    }
-}
-
-/// The same if written values expire, with caches that know it and with others.
-#[test]
-#[ignore = "release: 12 s"]
-fn executions_agree_on_expired_values() {
-    for index in 4_000..4_200 {
-        let text = draw::scenario(index);
-        let unit = if text.contains("ns\"") { "ns" } else { "ms" };
-        let expires = match index % 3 {
-            0 => format!("expires = {{ uniform = {{ min = \"1{unit}\", max = \"90{unit}\" }} }}"),
-            _ => format!("expires = \"20{unit}\""),
-        };
-        let (writes, ignorant) = ("\nmix = { read = 0.9, write", "cache.serves_expired = true\ncache.edge");
-        let text = text.replace(writes, &format!("\n{expires}{writes}"));
-        let text = text.replace("\nmix = { write", &format!("\n{expires}\nmix = {{ write"));
-        let text = if index % 2 == 0 { text.replace("cache.edge", ignorant) } else { text };
-        let scenario = load(&text);
-        let general = run(&scenario, Execution::General, 1);
-        assert_same(&general, &run(&scenario, Execution::Direct, 1), index, &text);
     }
 }
 

@@ -2,6 +2,7 @@
 
 pub mod change_stream;
 pub mod client_keys;
+mod coupling;
 mod futures;
 pub mod gates;
 mod location_groups;
@@ -18,13 +19,13 @@ pub mod traffic;
 use std::sync::Arc;
 
 use crate::base::{LocationIx, NamespaceIx, Probability, Span, Time};
-use crate::model::cache::{Capacity, LocalSpec, PurgeBy, PurgeSpec, TierSpec};
+use crate::model::cache::{Capacity, LocalSpec, PurgeSpec, TierSpec};
 use crate::model::conflicts::{ConflictsSpec, UpdatesSpec};
 use crate::model::faults::Fault;
 use crate::model::network::Network;
 use crate::model::price::Price;
 use crate::model::quota::QuotaSpec;
-use crate::model::replication::{Capabilities, CatchUp, Placement, Policy, ReadPath};
+use crate::model::replication::{Capabilities, CatchUp, Placement, Policy};
 use crate::model::topology::Location;
 use crate::model::workload::{ArrivalProcess, Keys, OpKind};
 
@@ -196,11 +197,6 @@ impl Case {
         self.horizon.since(self.begins())
     }
 
-    /// Clients whose writes depend on earlier reads. If there are any, writes cannot be simulated before reads.
-    pub fn clients_with_dependent_writes(&self) -> impl Iterator<Item = &Population> {
-        self.populations.iter().filter(|population| population.mix.share(OpKind::Update) > 0.0)
-    }
-
     /// Locations where a namespace's edge caches store anything: where its clients read, or write through the cache.
     fn edge_caches(&self, namespace: NamespaceIx) -> Vec<LocationIx> {
         let Some(edge) = &self.namespaces[namespace.index()].edge else { return Vec::new() };
@@ -226,15 +222,6 @@ impl Case {
             purged.extend((0..upper.at.len() as u16).map(CacheGroup::Upper));
         }
         purged
-    }
-
-    /// Whether requests for one key can evict others. Reads then cannot be simulated key by key. For simplicity, this
-    /// includes all local caches.
-    pub fn keys_interact(&self) -> bool {
-        let mut purges = self.namespaces.iter().flat_map(Namespace::purges);
-        purges.any(|purge| purge.by != PurgeBy::Key)
-            || self.limits_caches()
-            || self.namespaces.iter().any(|namespace| namespace.local.is_some())
     }
 
     /// Clients in closed loops: when they start the next operation depends on the last answer.
@@ -276,53 +263,6 @@ impl Case {
     /// Clients with sessions. Their operations are simulated in order of time across all locations.
     pub fn session_clients(&self) -> impl Iterator<Item = &Population> {
         self.populations.iter().filter(|population| population.sessions.is_some())
-    }
-
-    /// Whether reads and writes have to be simulated together, in order of time.
-    pub fn needs_time_order(&self) -> bool {
-        self.clients_with_dependent_writes().next().is_some() || self.couples_operations()
-    }
-
-    /// Whether a key can be simulated without the reads of all other keys.
-    pub fn keys_are_independent(&self) -> bool {
-        // The write of an update begins after its read, and can then delay the writes of other keys.
-        let has_updates = self.clients_with_dependent_writes().next().is_some();
-        let keeps_order = |namespace: &Namespace| namespace.capabilities.keeps_message_order;
-        let delays_others = has_updates && self.namespaces.iter().any(keeps_order);
-        !(self.keys_interact() || self.couples_operations() || delays_others)
-    }
-
-    /// Whether anything except updates requires that reads and writes are simulated in order of time.
-    fn couples_operations(&self) -> bool {
-        let latency_dependent = self.populations.iter().filter(|population| population.depends_on_latency());
-        let clients = self.closed_loop_clients().chain(self.session_clients());
-        let is_coupled = |trace: &Trace| trace.coupling().is_some();
-        let traces =
-            self.populations.iter().filter(|population| population.trace.as_ref().is_some_and(is_coupled));
-        let mut clients = clients.chain(latency_dependent).chain(traces);
-        let needs_order = |namespace: &Namespace| {
-            let by_clock = !matches!(namespace.conflicts, ConflictsSpec::Arrival);
-            let in_steps = !matches!(namespace.capabilities.reads, ReadPath::Local | ReadPath::Collected);
-            by_clock
-                || namespace.may_fail
-                || namespace.capabilities.coupled.is_some()
-                || in_steps
-                || namespace.policy.forgets_deletes()
-                || namespace.change_stream.is_some()
-        };
-        clients.next().is_some()
-            || self.populations.iter().any(|clients| clients.keys_per_read > 1 || clients.list_keys())
-            || !self.sites.is_empty()
-            || self.namespaces.iter().any(needs_order)
-            || self.writes_share_capacity()
-    }
-
-    /// Whether requests at a location may have to wait for servers, judged by the mean load.
-    pub fn may_queue(&self, at: LocationIx) -> bool {
-        let station = self.station(at);
-        // The number of busy servers is about Poisson distributed. It is hardly ever six standard deviations above the mean.
-        station.is_some_and(|it| f64::from(it.servers) < it.mean_busy + 6.0 * it.mean_busy.sqrt() + 6.0)
-            || station.is_some() && self.closed_loop_clients().next().is_some()
     }
 
     /// Expected number of operations of a trial, with isolated writes, but without the operations of closed loops, whose

@@ -79,13 +79,11 @@ impl Observations {
     }
 
     /// Adds the measurements of another part of the same trial.
-    pub fn merge(&mut self, other: Observations) {
+    pub fn merged(mut self, other: Observations) -> Observations {
         self.fingerprint = self.fingerprint.wrapping_add(other.fingerprint);
         self.events += other.events;
-        // A trial with servers or links has a single part.
-        if self.sites.is_empty() {
-            self.sites = other.sites;
-        }
+        self.sites.merge(&other.sites);
         self.namespaces.merge(&other.namespaces);
+        self
     }
 }

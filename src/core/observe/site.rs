@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::merge_fields;
 use super::timeline::SLICES;
 use crate::base::Time;
 use crate::stats::{Distribution, Resolution};
@@ -28,6 +29,8 @@ pub struct SiteTally {
     slice: u64,
     measured: (Time, Time),
 }
+// Only trials without queues have several parts.
+merge_fields! { SiteTally { busy, waits, egress, slices, .. } }
 
 /// One slice of time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -37,6 +40,7 @@ pub struct SiteSlice {
     /// See [`SiteTally::queued`].
     pub queued: u128,
 }
+merge_fields! { SiteSlice { busy, queued } }
 
 impl SiteTally {
     /// Creates empty counts.

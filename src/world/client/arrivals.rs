@@ -12,7 +12,7 @@ use crate::requests::{Arrival, RowTtls, draw_sub_cache};
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::streams::Purpose;
 use crate::trial::{EVENTS_BETWEEN_CHECKS, Part, Trial};
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, RngStream, Time};
+use edgelag_core::base::{KeyId, LocationIx, PopulationIx, Rng, RngStream, Time};
 use edgelag_core::case::{Namespace, Stream};
 use edgelag_core::engine::Priority;
 use edgelag_core::model::workload::{ArrivalProcess, Arrivals, Mix, OpKind};
@@ -119,7 +119,7 @@ impl ArrivalStream {
 
     /// About `count` further reads; none at the end.
     pub(crate) fn next_reads(&mut self, trial: &Trial, count: usize, batch: &mut Batch) -> &[Arrival] {
-        self.draw(trial, (count, Selection { wanted: Part::Reads.wanted(), reads_of: None }), batch);
+        self.draw(trial, (count, Selection::Part(Part::Reads)), batch);
         &self.block
     }
 
@@ -140,8 +140,8 @@ impl ArrivalStream {
         while (self.block.len() < count.div_ceil(2) || self.continues_instant())
             && self.draw_times(count, batch)
         {
-            self.add(trial, selection.wanted, batch);
-            if selection.reads_of.is_some() {
+            self.add(trial, selection, batch);
+            if !matches!(selection, Selection::Part(_)) {
                 self.block.retain(|operation| selection.includes(namespace, operation.kind, operation.key));
             }
             self.steps += count as u64;
@@ -157,36 +157,29 @@ impl ArrivalStream {
     }
 
     /// Adds the wanted operations of a batch with times to the block.
-    fn add(&mut self, trial: &Trial, wanted: fn(OpKind) -> bool, batch: &mut Batch) {
+    fn add(&mut self, trial: &Trial, selection: Selection, batch: &mut Batch) {
         let Batch { times, rng_streams, rngs, kinds, keys } = batch;
         let namespace =
             &trial.case.namespaces[trial.case.populations[self.population.index()].namespace.index()];
         let (stream, choice, location) =
             (self.stream(trial), &trial.keys[self.population.index()], self.location);
-        let (mix, only_key, wants_reads) = (&stream.mix, stream.key(), wanted(OpKind::Read));
+        let (mix, only_key, wants_reads) = (&stream.mix, stream.key(), selection.wants(OpKind::Read));
         rngs.clear();
         rngs.extend(rng_streams.iter().map(|&rng_stream| Purpose::What.of(rng_stream).rng()));
         kinds.clear();
         kinds.extend(rngs.iter_mut().map(|rng| mix.sample(rng)));
         keys.clear();
         keys.resize(times.len(), only_key.unwrap_or(KeyId(0)));
-        // Most operations are reads. The others are drawn again, one by one.
+        // Most operations are reads. The keys of the others are drawn again, one by one.
         if only_key.is_none() && wants_reads {
             choice.of(OpKind::Read).sample_each(location, times, rngs, keys);
         }
         let all = times.iter().zip(rng_streams).zip(rngs).zip(kinds).zip(keys);
         for ((((&at, &mut rng_stream), rng), &mut kind), &mut key) in all {
-            if kind != OpKind::Read {
-                self.block.extend(draw(
-                    mix,
-                    only_key,
-                    (namespace, choice),
-                    (location, at),
-                    rng_stream,
-                    wanted,
-                ));
-            } else if wants_reads {
+            if kind == OpKind::Read && wants_reads {
                 self.block.push(Arrival { at, rng_stream, key, sub: draw_sub_cache(namespace, rng), kind });
+            } else if selection.wants(kind) {
+                self.block.push(draw(mix, only_key, (namespace, choice), (location, at), rng_stream));
             }
         }
     }
@@ -217,7 +210,7 @@ impl ArrivalStream {
 pub(crate) fn arrival_streams(
     trial: &Trial,
     inside: impl Fn(LocationIx) -> bool,
-    wanted: fn(OpKind) -> bool,
+    selection: Selection,
     replay: impl Fn(PopulationIx) -> Option<Replay>,
 ) -> Vec<ArrivalStream> {
     let mut arrival_streams = Vec::new();
@@ -229,7 +222,7 @@ pub(crate) fn arrival_streams(
                 .extend(replay.map(|replay| ArrivalStream::replayed(trial, population, first, replay)));
         }
         let has_wanted =
-            |mix: &Mix| OpKind::ALL.into_iter().any(|kind| wanted(kind) && mix.share(kind) > 0.0);
+            |mix: &Mix| OpKind::ALL.into_iter().any(|kind| selection.wants(kind) && mix.share(kind) > 0.0);
         for (at, stream) in clients.streams.iter().enumerate() {
             let arrives = !matches!(stream.process, ArrivalProcess::Replayed(_));
             if arrives && inside(stream.location) && has_wanted(&stream.mix) {
@@ -240,28 +233,18 @@ pub(crate) fn arrival_streams(
     arrival_streams
 }
 
-/// The arrival streams with operations of the wanted kinds at all locations.
-pub(crate) fn all_arrival_streams(trial: &Trial, wanted: fn(OpKind) -> bool) -> Vec<ArrivalStream> {
-    arrival_streams(trial, |_| true, wanted, |population| Replay::of(trial, population))
-}
-
-/// Draws an operation that begins at this location and time: its kind, its key unless `key` is given, and its sub-cache. Returns `None`
-/// if the kind is not wanted.
+/// Draws an operation that begins at this location and time: its kind, its key unless `key` is given, and its sub-cache.
 pub(crate) fn draw(
     mix: &Mix,
     key: Option<KeyId>,
     (namespace, keys): (&Namespace, &ClientKeys),
     (location, at): (LocationIx, Time),
     rng_stream: RngStream,
-    wanted: impl Fn(OpKind) -> bool,
-) -> Option<Arrival> {
+) -> Arrival {
     let mut rng = Purpose::What.of(rng_stream).rng();
     let kind = mix.sample(&mut rng);
-    if !wanted(kind) {
-        return None;
-    }
     let key = key.unwrap_or_else(|| keys.of(kind).sample(location, at, &mut rng));
-    Some(Arrival { at, rng_stream, key, sub: draw_sub_cache(namespace, &mut rng), kind })
+    Arrival { at, rng_stream, key, sub: draw_sub_cache(namespace, &mut rng), kind }
 }
 
 /// An operation that begins soon, with its population and location.
@@ -305,22 +288,18 @@ pub(crate) struct ArrivalQueue {
 }
 
 impl ArrivalQueue {
-    /// Creates a queue of the wanted operations of the arrival streams.
+    /// Creates a queue of the selected operations at all locations.
+    pub(crate) fn of(trial: &Trial, selection: Selection) -> ArrivalQueue {
+        let all = arrival_streams(trial, |_| true, selection, |population| Replay::of(trial, population));
+        ArrivalQueue::new(trial, all, selection)
+    }
+
+    /// Creates a queue of the selected operations of the arrival streams.
     pub(crate) fn new(
         trial: &Trial,
         arrival_streams: Vec<ArrivalStream>,
-        wanted: fn(OpKind) -> bool,
+        selection: Selection,
     ) -> ArrivalQueue {
-        ArrivalQueue::select(trial, arrival_streams, Selection { wanted, reads_of: None })
-    }
-
-    /// Creates a queue of all operations except the reads of other keys.
-    pub(crate) fn of_key(trial: &Trial, namespace: NamespaceIx, key: KeyId) -> ArrivalQueue {
-        let selection = Selection { wanted: |_| true, reads_of: Some((namespace, key)) };
-        ArrivalQueue::select(trial, all_arrival_streams(trial, selection.wanted), selection)
-    }
-
-    fn select(trial: &Trial, arrival_streams: Vec<ArrivalStream>, selection: Selection) -> ArrivalQueue {
         let block_len = (DRAWN_AHEAD / arrival_streams.len().max(1)).clamp(*BLOCK.start(), *BLOCK.end());
         let (heap, batch, merged, ttls) = Default::default();
         let mut queue =

@@ -62,8 +62,7 @@ impl World<'_> {
         let clients = &case.populations[population.index()];
         let namespace = &case.namespaces[clients.namespace.index()];
         let keys = &self.context.trial.keys[population.index()];
-        let arrival = draw(&clients.mix, None, (namespace, keys), (home, now), rng_stream, |_| true);
-        let Some(arrival) = arrival else { return };
+        let arrival = draw(&clients.mix, None, (namespace, keys), (home, now), rng_stream);
         self.clients.closed_loops.waiting.insert(rng_stream.bits(), id);
         let location = match &mut self.recorder {
             Some(recorder) => recorder.begin(case, population, home, &arrival),

@@ -80,9 +80,9 @@ impl World<'_> {
             let rng_stream = Purpose::JointRead.nth(arrival.rng_stream, nth);
             let key_choice = &self.context.trial.keys[population.index()];
             let place = (location, arrival.at);
-            let read = draw(&clients.mix, None, (namespace, key_choice), place, rng_stream, |_| true);
+            let read = draw(&clients.mix, None, (namespace, key_choice), place, rng_stream);
             // The request reaches one cache of its location.
-            reads.extend(read.map(|read| Arrival { sub: arrival.sub, ..read }));
+            reads.push(Arrival { sub: arrival.sub, ..read });
         }
         self.clients.joint_reads.begin(arrival.rng_stream, &reads);
         for (nth, read) in reads.into_iter().enumerate() {

@@ -4,7 +4,8 @@
 //! - A read at the replicas is computed when it begins (`reads.rs`).
 //! - A read is judged when its location answers it, unless something depends on the arrival of the answer
 //!   (`World::answer`).
-//! - Probes whose answer is certain are only counted.
+//! - Probes and followed writes whose result is certain are only counted.
+//! - Threads share the locations (`by_location/`), or else groups of keys (`Case::key_groups`).
 //! - Servers are assumed to be free. If a request may have waited, the general execution repeats the trial
 //!   (`service/load.rs`).
 
@@ -15,13 +16,14 @@ pub(crate) mod operations;
 pub(crate) mod reads;
 
 use crate::World;
+use crate::client::selection::Selection;
 use crate::direct::late_answers::{ReplicaAnswer, UnfinishedReads};
 use crate::direct::operations::ComputedReads;
 use crate::execution::Obstacle;
 use crate::service::station::Service;
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
-use edgelag_core::base::Time;
+use edgelag_core::base::{LocationIx, Time, parallel};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::replication::Coupling;
 use edgelag_core::observe::Observations;
@@ -51,7 +53,24 @@ pub(crate) fn run(
     if !trial.case.needs_time_order() {
         return by_location::run(trial, Case::MAX_READS_BY_KEY, threads, on_progress).map(Some);
     }
-    let mut world = World::new(trial, Part::Everything);
+    let count = trial.case.key_groups(threads) as u32;
+    if count > 1 {
+        let groups: Vec<u32> = (0..count).collect();
+        let on_progress = |done: f64| on_progress(done / f64::from(count));
+        let parts = parallel::map(&groups, |&group| {
+            let mut world =
+                World::with_selection(trial, Part::Everything, Selection::KeyGroup { group, count });
+            (0..trial.case.sites.len())
+                .for_each(|at| world.stations.count_load(LocationIx::from_position(at), count));
+            run_ahead(world, &on_progress)
+        });
+        let parts: Option<Vec<Observations>> = parts.into_iter().collect::<Result<_, _>>()?;
+        return Ok(parts.and_then(|parts| parts.into_iter().reduce(Observations::merged)));
+    }
+    run_ahead(World::new(trial, Part::Everything), on_progress)
+}
+
+fn run_ahead(mut world: World, on_progress: &OnProgress) -> Result<Option<Observations>, TrialError> {
     world.look_ahead();
     world.run(on_progress)?;
     Ok((!world.must_repeat()).then(|| world.finish()))
@@ -82,10 +101,10 @@ impl World<'_> {
         for state in &mut self.namespaces {
             state.confirms_ahead = state.spec.capabilities.coupled == Some(Coupling::SharedConfirmations);
             state.reads_ahead = !state.confirms_ahead && Obstacle::of(case, state.spec).is_none();
-            state.skips_probes = is_certainly_fresh(state.spec);
+            state.is_always_fresh = is_certainly_fresh(state.spec);
         }
         for state in self.namespaces.iter().filter(|state| state.reads_ahead) {
-            state.spec.placement.at.iter().for_each(|&at| self.stations.count_load(at));
+            state.spec.placement.at.iter().for_each(|&at| self.stations.count_load(at, 1));
         }
         self.update_steady();
     }

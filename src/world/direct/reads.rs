@@ -73,13 +73,13 @@ impl World<'_> {
         Some(course)
     }
 
-    /// Whether the only replica that a read asks has at least this version.
+    /// Whether the only replica that a read asks has at least this version, and will keep it.
     pub(crate) fn has_version(&self, request: Request, required: Version) -> bool {
         let Request { namespace, from, key, rng_stream } = request;
         let NamespaceState { spec, placement, replicas, .. } = &self.namespaces[namespace.index()];
         let coordinator = spec.policy.coordinator(ExchangeKind::Read, from, placement);
         let exchange = Exchange::new(key, ExchangeKind::Read, coordinator, Purpose::Policy.of(rng_stream));
-        let mut has_version = spec.capabilities.reads == ReadPath::Local;
+        let mut has_version = spec.capabilities.reads == ReadPath::Local && !spec.policy.forgets_deletes();
         spec.policy.asked(&exchange, placement, |replica| {
             has_version &= replicas.version_at(replica, key, Time::NEVER) >= required;
         });

@@ -55,8 +55,8 @@ pub(crate) struct NamespaceState<'a> {
     pub(crate) reads_ahead: bool,
     /// Whether confirmations of the leadership are computed when they begin.
     pub(crate) confirms_ahead: bool,
-    /// Whether probes are counted as fresh without being simulated. Always false in the general execution.
-    pub(crate) skips_probes: bool,
+    /// Whether observers count each location as fresh without simulating it. Always false in the general execution.
+    pub(crate) is_always_fresh: bool,
     /// Whether reads send writes to replicas that lack them.
     pub(crate) repairs: bool,
     /// Whether all keys have values at all times.
@@ -185,7 +185,7 @@ impl<'a> NamespaceState<'a> {
             replicas,
             reads_ahead: false,
             confirms_ahead: false,
-            skips_probes: false,
+            is_always_fresh: false,
             repairs: namespace.capabilities.coupled == Some(Coupling::Repairs),
             always_has_values: namespace.change_stream.is_none()
                 && !initial_versions(namespace, stream).any(Version::is_absent)

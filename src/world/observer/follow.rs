@@ -232,8 +232,14 @@ impl Observers {
         let FollowedWrites { writes, by_key, .. } = &mut self.followed_writes[namespace.index()];
         let mut ids = by_key.get(&key).into_iter().flatten();
         if let Some(&write) = ids.find(|&&id| writes[id as usize].write.version == version) {
-            writes[write as usize].committed = world.context.now();
-            self.schedule_checks(world, FollowedWriteId { namespace, write }, |_| true);
+            let (now, followed) = (world.context.now(), &mut writes[write as usize]);
+            followed.committed = now;
+            if world.namespaces[namespace.index()].is_always_fresh {
+                followed.readers.fill(ReaderState { since: now, settled: true, ..NOT_CHECKED });
+                self.finish_if_settled(world, FollowedWriteId { namespace, write });
+            } else {
+                self.schedule_checks(world, FollowedWriteId { namespace, write }, |_| true);
+            }
             self.release_applied(world, namespace, key);
         }
         self.probe(world, namespace, (key, version), from, stream);

@@ -57,7 +57,7 @@ impl Observers {
         let ProbedWrite { namespace, key, stream, writer, .. } = self.probes[id.0 as usize];
         let state = &world.namespaces[namespace.index()];
         for &location in state.spec.visibility.from.iter().filter(|&&at| is_simulated(world, at)) {
-            if state.skips_probes {
+            if state.is_always_fresh {
                 self.tallies[namespace.index()].location(location).probed(
                     usize::from(delay),
                     location == writer,

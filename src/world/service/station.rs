@@ -119,10 +119,11 @@ impl<'a> Stations<'a> {
         Stations { stations: case.sites.iter().map(station).collect(), ..Stations::default() }
     }
 
-    /// Counts all services at a location from now on, because some are computed ahead.
-    pub(crate) fn count_load(&mut self, at: LocationIx) {
-        if let Some(station) = self.at(at) {
-            station.load = station.spec.station.as_ref().map(|spec| Load::new(spec.servers));
+    /// Counts all services at a location from now on, because some are computed ahead, or because each of several `groups`
+    /// of keys has only its share of the servers.
+    pub(crate) fn count_load(&mut self, at: LocationIx, groups: u32) {
+        if let Some(station) = self.at(at).filter(|station| station.load.is_none()) {
+            station.load = station.spec.station.as_ref().map(|spec| Load::new(spec.servers / groups));
         }
     }
 

@@ -11,7 +11,6 @@ use edgelag_core::base::{LocationIx, RngStream, Span};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::network::{Leg, TrialNetwork};
 use edgelag_core::model::replication::{Message, Node};
-use edgelag_core::model::workload::OpKind;
 
 /// One trial of a case.
 pub(crate) struct Trial<'a> {
@@ -212,15 +211,4 @@ pub(crate) enum Part {
     Writes,
     /// Only reads, based on the log of the writes.
     Reads,
-}
-
-impl Part {
-    /// Returns a function that says whether operations of a kind are simulated.
-    pub(crate) fn wanted(self) -> fn(OpKind) -> bool {
-        match self {
-            Part::Everything => |_| true,
-            Part::Writes => |kind| kind != OpKind::Read,
-            Part::Reads => |kind| kind == OpKind::Read,
-        }
-    }
 }

@@ -1,4 +1,5 @@
-//! Cases at the limits of what the direct execution computes ahead.
+//! Cases at the limits of what the direct execution computes ahead. Unless a test says otherwise, the general execution is
+//! the reference.
 
 use edgelag_core::base::Failure;
 use edgelag_core::model::workload::OpKind;
@@ -62,6 +63,16 @@ fn tokens_of_forgotten_deletes_time_out() {
     assert!(trial.namespaces[0].all.op(OpKind::Read).failed[Failure::TimedOut as usize] > 0);
 }
 
+/// A replica has the delete that a token requires when the read begins, but takes an old value back before it arrives.
+#[test]
+fn replicas_forget_what_a_token_requires() {
+    let text = "trials = 20\nhorizon = \"600ms\"\n[namespace.kv]\nkeys.count = 20\nreplicas = [\"FRA\", \"LHR\", \"NRT\"]\n\
+                replication.gossip = { every = \"20ms\", tombstones = \"10ms\" }\n\
+                [client.c]\nat = [\"LHR\", \"IAD\"]\nnamespace = \"kv\"\narrivals.every = \"2ms\"\n\
+                mix = { read = 0.7, write = 0.2, delete = 0.1 }\nsessions.users = 2\ntoken.when_behind = \"wait\"\n";
+    agree(text, "");
+}
+
 /// By hand: the first read stores the key for 60 s instead of 2 s, so both others are hits.
 #[test]
 fn reads_of_a_trace_set_their_ttl() {
@@ -115,6 +126,22 @@ fn writes_are_lost_before_answers_arrive() {
                 replication.primary-backup = { primary = \"IAD\", lag = \"5s\" }\n\
                 outages = [{ replicas = [\"IAD\"], at = \"1s\", for = \"100ms\", disk = \"lost\" }]\n";
     agree(text, "");
+}
+
+/// Threads share the keys of the scenario that edgelag was made for. But they must not if one key influences another.
+#[test]
+fn only_independent_keys_are_divided() {
+    let groups =
+        |more: &str| load(&format!("extends = \"preset:workers-kv\"\n{more}")).cases[0].key_groups(4);
+    assert_eq!(groups(""), 4);
+    for joins in [
+        "namespace.kv.replication.quorum = { r = 1, w = 1, hints.rate = \"100/s\" }",
+        "namespace.kv.replication.quorum = { r = 1, w = 1, reads_to = \"nearest\", hedge.quantile = 0.9 }",
+        "namespace.kv.quota.writes = \"1000/s\"",
+        "client.users.sessions.users = 2",
+    ] {
+        assert_eq!(groups(joins), 1, "{joins}");
+    }
 }
 
 /// Three answers arrive together, and the one that has passed a server comes last.

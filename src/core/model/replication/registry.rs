@@ -242,6 +242,11 @@ impl Policy {
         matches!(self, Policy::Quorum(quorum) if matches!(quorum.hedge, Some(HedgeAfter::Quantile(_))))
     }
 
+    /// Whether hints wait for one another, because their rate is limited.
+    pub fn paces_hints(&self) -> bool {
+        matches!(self, Policy::Quorum(quorum) if quorum.hints.as_ref().is_some_and(|hints| hints.rate.is_some()))
+    }
+
     /// The replicas that a read contacts, in the coordinator's order of preference, and the number of responses it
     /// waits for.
     pub fn read_plan(&self, exchange: &Exchange, placement: &Placement) -> (Vec<u16>, u16) {

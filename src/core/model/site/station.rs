@@ -62,3 +62,11 @@ pub struct StationSpec {
     /// Mean number of busy servers, estimated from the rates of clients.
     pub mean_busy: f64,
 }
+
+impl StationSpec {
+    /// The servers, as a multiple of those that are hardly ever all busy. The number of busy servers is about Poisson
+    /// distributed, so these are six standard deviations more than the mean.
+    pub fn headroom(&self) -> f64 {
+        f64::from(self.servers) / (self.mean_busy + 6.0 * self.mean_busy.sqrt() + 6.0)
+    }
+}

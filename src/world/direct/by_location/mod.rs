@@ -11,7 +11,7 @@ pub(crate) mod plain_reads;
 use crate::client::arrivals::{ArrivalQueue, ArrivalStream, arrival_streams};
 use crate::client::replay::Replay;
 use crate::client::replayed_reads::ReplayedReads;
-use crate::context::Context;
+use crate::client::selection::Selection;
 use crate::direct::by_location::drawn_reads::DrawnReads;
 use crate::direct::by_location::phases::TrialLog;
 use crate::event::{Event, WriteThroughId};
@@ -45,7 +45,7 @@ pub(crate) fn run(
     let mut served = vec![Vec::new(); log.namespaces.len()];
     for reads in results {
         let (read_observations, served_in_groups) = reads.finish();
-        observations.merge(read_observations);
+        observations = observations.merged(read_observations);
         served.iter_mut().zip(served_in_groups).for_each(|(all, more)| all.extend(more));
     }
     for (namespace, served) in served.iter().enumerate() {
@@ -105,11 +105,11 @@ impl<'a> GroupReads<'a> {
 
     /// The reads that clients begin in a group of locations.
     fn arrival_streams(&self, group: &[LocationIx]) -> Vec<ArrivalStream> {
-        let Context { trial, part, .. } = self.world.context;
+        let trial = self.world.context.trial;
         arrival_streams(
             trial,
             |location| group.contains(&location),
-            part.wanted(),
+            Selection::Part(Part::Reads),
             |population| {
                 let reads = self.replayed_reads[population.index()].as_ref()?;
                 Some(Replay::of_rows(trial, population, reads.of_group(group)?))
@@ -160,14 +160,14 @@ impl<'a> GroupReads<'a> {
     ) -> Result<(), TrialError> {
         let events = self.enter_group(group, log);
         let arrival_streams = self.arrival_streams(group);
-        let wanted = self.world.context.part.wanted();
         if !self.world.context.trial.case.replays_at_several(group)
             && by_key::fits(self.world.context.trial, &arrival_streams, self.max_reads_by_key)
         {
             return self.run_by_key(arrival_streams, events, on_progress);
         }
         events.iter().for_each(|it| self.world.context.at(it.at, it.turn, it.event));
-        self.world.clients.arrivals = ArrivalQueue::new(self.world.context.trial, arrival_streams, wanted);
+        self.world.clients.arrivals =
+            ArrivalQueue::new(self.world.context.trial, arrival_streams, Selection::Part(Part::Reads));
         self.world.run(on_progress)?;
         self.world.tiers.count_bounded_caches(&mut self.world.namespaces);
         Ok(())
