@@ -136,8 +136,6 @@ fn sessions(steps: &[SessionOp], all: Vec<Step>) -> Vec<Vec<Step>> {
         }
     }
     sessions.retain(|own| own.len() > 1);
-    // If several writes of a measured history have the same version, the one of the client that appears last counts.
-    sessions.sort_by_cached_key(|own| own.iter().map(|step| step.index).min());
     sessions
 }
 

@@ -65,7 +65,8 @@ fn missing_versions(operations: &[&Record]) -> Option<FxHashMap<u64, u64>> {
     let (mut known, mut unknown) = (FxHashSet::default(), FxHashMap::<_, Vec<u64>>::default());
     for it in operations {
         match it.version {
-            Some(version) => known.extend(it.writes().then_some((it.key, version))),
+            Some(version) if it.writes() && !known.insert((it.key, version)) => return None,
+            Some(_) => {}
             None if it.end == Record::NEVER => unknown.entry((it.key, it.value)).or_default().push(it.line),
             None => return None,
         }
