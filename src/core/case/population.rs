@@ -40,8 +40,6 @@ pub struct Population {
     pub expires: Option<Dist<Span>>,
     /// One-way delay between a client and its location.
     pub access_delay: Option<Dist<Span>>,
-    /// Whether a hit of an edge cache answers a read at once: without access delay, session token or local cache.
-    pub hits_at_once: bool,
     /// Their user sessions, if simulated.
     pub sessions: Option<Sessions>,
     /// The session token of their users, if they have one.

@@ -96,16 +96,6 @@ impl AgeBins {
         AGES.below(age.as_nanos())
     }
 
-    /// The greatest age in a bin; [`Span::MAX`] for the last one.
-    pub fn end(bin: usize) -> Span {
-        AGES.bounds.get(bin).map_or(Span::MAX, |&bound| Span::from_nanos(bound))
-    }
-
-    /// Adds counts to one bin.
-    pub fn add(&mut self, bin: usize, counts: Fraction) {
-        self.bins[bin].merge(&counts);
-    }
-
     /// The bins, each with the geometric mean of its bounds in seconds.
     pub fn iter(&self) -> impl Iterator<Item = (f64, Fraction)> + '_ {
         self.bins.iter().enumerate().map(move |(at, &fraction)| (middle(at as f64), fraction))

@@ -245,10 +245,6 @@ fn population(
         expires: spec.expires.as_ref().map(|expires| expires.get_ref().clone()),
         keys_per_read,
         keys_per_list: spec.keys_per_list.as_ref().map_or(KEYS_PER_LIST, |keys| *keys.get_ref()),
-        hits_at_once: spec.access.is_none()
-            && spec.token.is_none()
-            && namespace_spec.cache.local.is_none()
-            && keys_per_read == 1,
         access_delay: spec.access.clone(),
         sessions,
         token: spec.token.as_ref().map(|token| *token.get_ref()),

@@ -23,7 +23,7 @@ use crate::execution::Obstacle;
 use crate::service::station::Service;
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
-use edgelag_core::base::{LocationIx, Time, parallel};
+use edgelag_core::base::{Time, parallel};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::replication::Coupling;
 use edgelag_core::observe::Observations;
@@ -58,10 +58,9 @@ pub(crate) fn run(
         let groups: Vec<u32> = (0..count).collect();
         let on_progress = |done: f64| on_progress(done / f64::from(count));
         let parts = parallel::map(&groups, |&group| {
-            let mut world =
-                World::with_selection(trial, Part::Everything, Selection::KeyGroup { group, count });
-            (0..trial.case.sites.len())
-                .for_each(|at| world.stations.count_load(LocationIx::from_position(at), count));
+            let selection = Selection::KeyGroup { group, count };
+            let mut world = World::with_selection(trial, Part::Everything, selection);
+            world.stations.count_load(|_| true, count);
             run_ahead(world, &on_progress)
         });
         let parts: Option<Vec<Observations>> = parts.into_iter().collect::<Result<_, _>>()?;
@@ -103,9 +102,8 @@ impl World<'_> {
             state.reads_ahead = !state.confirms_ahead && Obstacle::of(case, state.spec).is_none();
             state.is_always_fresh = is_certainly_fresh(state.spec);
         }
-        for state in self.namespaces.iter().filter(|state| state.reads_ahead) {
-            state.spec.placement.at.iter().for_each(|&at| self.stations.count_load(at, 1));
-        }
+        let ahead = self.namespaces.iter().filter(|state| state.reads_ahead);
+        self.stations.count_load(|at| ahead.clone().any(|state| state.spec.placement.at.contains(&at)), 1);
         self.update_steady();
     }
 

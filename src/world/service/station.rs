@@ -119,10 +119,11 @@ impl<'a> Stations<'a> {
         Stations { stations: case.sites.iter().map(station).collect(), ..Stations::default() }
     }
 
-    /// Counts all services at a location from now on, because some are computed ahead, or because each of several `groups`
-    /// of keys has only its share of the servers.
-    pub(crate) fn count_load(&mut self, at: LocationIx, groups: u32) {
-        if let Some(station) = self.at(at).filter(|station| station.load.is_none()) {
+    /// Counts all services at some locations from now on: because some are computed ahead, or because each of several
+    /// `groups` of keys has only its share of the servers. The first share at a location stays.
+    pub(crate) fn count_load(&mut self, is_counted: impl Fn(LocationIx) -> bool, groups: u32) {
+        for at in (0..self.stations.len()).map(LocationIx::from_position).filter(|&at| is_counted(at)) {
+            let Some(station) = self.at(at).filter(|station| station.load.is_none()) else { continue };
             station.load = station.spec.station.as_ref().map(|spec| Load::new(spec.servers / groups));
         }
     }

@@ -52,7 +52,7 @@ fn follows_its_own_account(trace: &Trace, policy: &str, admission: Option<Admiss
             Limit::Bytes(_) => held.values().sum::<u64>(),
             Limit::Entries(_) => held.len() as u64,
         };
-        assert_eq!((room.used(), room.entries()), (counted, held.len() as u64), "{policy}");
+        assert_eq!((room.used(), room.objects().count()), (counted, held.len()), "{policy}");
         assert!(counted <= limit.amount(), "{policy} holds {counted}");
     }
     assert_eq!(room.objects().map(name).collect::<BTreeSet<_>>(), held.into_keys().collect());
@@ -130,7 +130,7 @@ fn objects_larger_than_the_cache_evict_nothing() {
         let mut evicted = Vec::new();
         (1..=10).for_each(|key| assert!(room.store(object(key), Bytes::new(1), 0, &mut evicted)));
         assert!(!room.store(object(11), Bytes::new(11), 0, &mut evicted));
-        assert!(evicted.is_empty() && room.entries() == 10);
+        assert!(evicted.is_empty() && room.objects().count() == 10);
         assert!(room.store(object(12), Bytes::new(10), 0, &mut evicted));
         assert_eq!((evicted.len(), room.used()), (10, 10), "{policy}");
     }
@@ -147,7 +147,7 @@ fn a_probability_admits_its_share() {
     let mut rng = RngStream::of_trial(3, 0).rng();
     let stores = |&key: &u32| room.store(object(key), Bytes::new(1), rng.random(), &mut Vec::new());
     let stored = (1..=10_000).filter(stores).count();
-    assert_eq!(stored as u64, room.entries());
+    assert_eq!(stored, room.objects().count());
     // Four standard deviations of a binomial count: 4 √(10,000 · 0.3 · 0.7) = 183.
-    assert!(room.entries().abs_diff(3_000) < 183, "{}", room.entries());
+    assert!(room.objects().count().abs_diff(3_000) < 183, "{}", room.objects().count());
 }

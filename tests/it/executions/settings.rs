@@ -186,7 +186,7 @@ fn executions_agree_on_rare_combinations() {
 }
 
 /// Calls `found` with each key and each named value of a schema, as `Definition.key` or `Definition=value`. With a
-/// `value`, only with those that it has.
+/// `value`, only with those that it has. `found` returns whether to visit what the key contains.
 fn visit(
     schema: &Value,
     name: &str,
@@ -263,7 +263,11 @@ fn the_compared_scenarios_have_every_setting() {
     assert!(missing.len() > 300, "the schema has only {} settings", missing.len());
     for (drawn, _) in ALWAYS.filter_map(Drawn::new) {
         let document: Value = toml::from_str(&drawn.lines.join("\n")).expect("it was loaded");
-        visit(&schema, "", Some(&document), &mut |setting| missing.remove(&setting) || true, &schema);
+        let mut found = |setting| {
+            missing.remove(&setting);
+            true
+        };
+        visit(&schema, "", Some(&document), &mut found, &schema);
         if missing.is_empty() {
             return;
         }

@@ -107,11 +107,6 @@ impl BoundedCache {
         }
     }
 
-    /// The number of cached objects.
-    pub fn entries(&self) -> u64 {
-        self.arena.count() as u64
-    }
-
     /// The cached objects, in arbitrary order.
     pub fn objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.arena.objects()

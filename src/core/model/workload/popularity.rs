@@ -121,26 +121,6 @@ impl Popularity {
         }
     }
 
-    /// For each key, the cumulative share of operations up to it, ending at 1; `None` if popularity changes with time.
-    pub fn cumulative(&self) -> Option<Vec<f64>> {
-        let weight = |key: u32| match &self.choice {
-            Choice::Uniform => Some(1.0),
-            Choice::Zipf(rank) => Some(rank.weight(key + 1)),
-            Choice::HotSpot { hot, .. } if *hot == self.count => Some(1.0),
-            Choice::HotSpot { hot, share } if key < *hot => Some(share / f64::from(*hot)),
-            Choice::HotSpot { hot, share } => Some((1.0 - share) / f64::from(self.count - hot)),
-            Choice::Latest { .. } => None,
-        };
-        let mut cumulative = Vec::with_capacity(self.count as usize);
-        let mut sum = 0.0;
-        for key in 0..self.count {
-            sum += weight(key)?;
-            cumulative.push(sum);
-        }
-        cumulative.iter_mut().for_each(|share| *share /= sum);
-        Some(cumulative)
-    }
-
     /// The share of operations on a key at `now`.
     pub fn share(&self, key: KeyId, now: Time) -> f64 {
         let of_rank = |rank: &Zipf, at: u32| rank.weight(at + 1) * rank.largest_share();

@@ -63,22 +63,16 @@ pub(in super::super) struct Arena {
     /// The maximum total weight of the cached objects.
     limit: u64,
     used_weight: u64,
-    count: usize,
 }
 
 impl Arena {
     pub(in super::super) fn new(limit: u64) -> Arena {
-        Arena { nodes: Vec::new(), free: NO_SLOT, groups: vec![NO_SLOT], limit, used_weight: 0, count: 0 }
+        Arena { nodes: Vec::new(), free: NO_SLOT, groups: vec![NO_SLOT], limit, used_weight: 0 }
     }
 
     /// The total weight of the cached objects.
     pub(in super::super) fn used_weight(&self) -> u64 {
         self.used_weight
-    }
-
-    /// The number of cached objects.
-    pub(in super::super) fn count(&self) -> usize {
-        self.count
     }
 
     pub(in super::super) fn limit(&self) -> u64 {
@@ -152,7 +146,6 @@ impl Arena {
             false => self.add_to_group(at),
         }
         self.used_weight += weight;
-        self.count += 1;
         at
     }
 
@@ -198,7 +191,6 @@ impl Arena {
         node.is_cached = false;
         let weight = node.weight;
         self.used_weight -= weight;
-        self.count -= 1;
     }
 
     /// All cached objects.

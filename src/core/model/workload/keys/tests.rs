@@ -60,34 +60,29 @@ fn the_latest_keys_are_the_most_popular() {
 
 /// By hand: 1, 1/2 and 1/3 of 11/6; two of four keys with 90 %.
 #[test]
-fn cumulative_shares_match_the_distribution() {
-    let cumulative_shares = |text: &str| toml::from_str::<Keys>(text).unwrap().popularity().cumulative();
+fn the_share_of_each_key_matches_the_distribution() {
     for (text, expected) in [
-        ("count = 4", vec![0.25, 0.5, 0.75, 1.0]),
-        ("count = 3\npopularity.zipf = 1.0", vec![6.0 / 11.0, 9.0 / 11.0, 1.0]),
-        ("count = 4\npopularity.hot-spot = { keys = '50%', operations = '90%' }", vec![0.45, 0.9, 0.95, 1.0]),
-    ] {
-        let actual = cumulative_shares(text).unwrap();
-        assert!(actual.iter().zip(&expected).all(|(a, b)| (a - b).abs() < 1e-15), "{text}: {actual:?}");
-    }
-    assert!(cumulative_shares("count = 4\npopularity.latest = { zipf = 1.0, every = '1s' }").is_none());
-}
-
-/// Shares per key agree with the cumulative shares or, if popularity changes, with samples. This also holds before time
-/// zero: at -3.5 s the newest key is the same as at 6.5 s, ten keys later.
-#[test]
-fn the_share_of_each_key_matches_the_samples() {
-    for text in [
-        "count = 40\npopularity.zipf = 0.9",
-        "count = 40\npopularity.hot-spot = { keys = '20%', operations = '90%' }",
+        ("count = 4", vec![0.25; 4]),
+        ("count = 3\npopularity.zipf = 1.0", vec![6.0 / 11.0, 3.0 / 11.0, 2.0 / 11.0]),
+        (
+            "count = 4\npopularity.hot-spot = { keys = '50%', operations = '90%' }",
+            vec![0.45, 0.45, 0.05, 0.05],
+        ),
     ] {
         let keys: Keys = toml::from_str(text).unwrap();
-        let mut sum = 0.0;
-        for (key, cumulative) in (0..).zip(keys.popularity().cumulative().unwrap()) {
-            sum += keys.popularity().share(KeyId(key), Time::ZERO);
-            assert!((sum - cumulative).abs() < 1e-12, "{text}: {key}");
+        for (key, expected) in (0..).zip(expected) {
+            assert!(
+                (keys.popularity().share(KeyId(key), Time::ZERO) - expected).abs() < 1e-15,
+                "{text}: {key}"
+            );
         }
     }
+}
+
+/// If popularity changes, shares per key agree with samples. This also holds before time zero: at -3.5 s the newest key is
+/// the same as at 6.5 s, ten keys later.
+#[test]
+fn the_share_of_each_key_matches_the_samples() {
     let text = "count = 10\npopularity.latest = { zipf = 1.0, every = '1s' }";
     let keys: Keys = toml::from_str(text).unwrap();
     let later = Time::ZERO + Span::from_nanos(6_500_000_000);

@@ -34,14 +34,9 @@ const EMPTY: KeySlot = KeySlot { number: NO_KEY, hash: 0 };
 const MIN_SLOTS: usize = 16;
 
 impl TraceKeys {
-    /// The number of a key; a new key receives the next number.
-    pub fn number(&mut self, name: &[u8], size: Option<Bytes>) -> KeyId {
-        self.number_hashed(name, hash(name), size)
-    }
-
-    /// The same for a name with a known [`hash`].
+    /// The number of a key whose name has this [`hash`]; a new key receives the next number.
     #[inline]
-    pub(super) fn number_hashed(&mut self, name: &[u8], hash: u32, size: Option<Bytes>) -> KeyId {
+    pub(super) fn number(&mut self, name: &[u8], hash: u32, size: Option<Bytes>) -> KeyId {
         if self.count() * 4 >= self.slots.len() * 3 {
             self.rehash((self.slots.len() * 2).max(MIN_SLOTS));
         }

@@ -37,7 +37,7 @@ impl RowBlock {
         keys.prefetch(self.rows.iter().map(|(_, name)| name.hash));
         let mut start = 0;
         for &(ref row, KeyName { end, hash }) in &self.rows {
-            each(row, keys.number_hashed(&self.names[start..end], hash, row.size));
+            each(row, keys.number(&self.names[start..end], hash, row.size));
             start = end;
         }
         self.rows.clear();
