@@ -6,7 +6,7 @@ use rustc_hash::FxHashMap;
 
 use crate::event::{ChangeId, Event, Requester};
 use crate::id_slab::IdSlab;
-use crate::observer::follow::StartedWrite;
+use crate::observer::followed_writes::StartedWrite;
 use crate::requests::{CommittedWrite, Request};
 use crate::session::history::Record;
 use crate::trace::{RequestTrace, StepKind};

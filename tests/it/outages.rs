@@ -6,7 +6,7 @@ use edgelag_experiment::{self as experiment, Results};
 use edgelag_report::Bundle;
 use edgelag_world::{Execution, Outcome, record_trial};
 
-use crate::lab::{agrees, agrees_within, load, load_with_file, millis, run};
+use crate::lab::{agrees, agrees_within, load, load_with_file, millis, run, run_all};
 use crate::policies::draw::{Draw, EDGES};
 use crate::scenario_text::scenario;
 
@@ -55,6 +55,27 @@ fn no_hints_are_stored_beyond_the_hint_window() {
 fn hints_expire() {
     assert_eq!(behind("expire_after = \"20s\""), [1, 0]);
     assert_eq!(behind(""), [0, 0]);
+}
+
+/// By hand. The reader's replica is down from 1 s to 6 s, which it notices at 1.5 s; then it reads from the primary. Back up,
+/// the replica has caught up after five round trips of 40 ms. If it serves until then, the reader loses the write again.
+#[test]
+fn propagation_follows_the_replica_that_a_location_reads() {
+    for (written, serves, seconds) in
+        [(1.2, false, 0.3), (2.0, false, 0.0), (1.2, true, 5.0), (2.0, true, 4.2)]
+    {
+        let text = format!(
+            "trials = 1\nhorizon = \"9s\"\nnetwork.rtt.constant = \"40ms\"\n\
+             client.w = {{ at = \"FRA\", namespace = \"kv\", trace = {{ file = \"t.csv\", start = \"0\" }} }}\n\
+             client.r = {{ at = \"IAD\", namespace = \"kv\", arrivals.every = \"1s\" }}\n\
+             [namespace.kv]\nreplicas = [\"FRA\", \"IAD\"]\nreplication.primary-backup.primary = \"FRA\"\n\
+             keys.count = 1\nvisibility.writes = 1\ncatch_up.serves = {serves}\n\
+             outages = [{{ replicas = [\"IAD\"], at = \"1s\", for = \"5s\", noticed_after = \"500ms\" }}]\n"
+        );
+        let found = run_all(&load_with_file(&text, &format!("time,key,op\n{written},k,set\n"))).remove(0);
+        let measured = found.write("propagation_100", "mean").value;
+        assert!((measured - seconds).abs() < 1e-4, "{measured} s instead of {seconds} s:\n{text}");
+    }
 }
 
 /// One of three replicas is down for 100 of 150 s. Coordinators notice it after 20 s. Until then, a third of the

@@ -1,5 +1,6 @@
 //! The presets: each can be combined with any workload, names its sources, and reproduces published figures.
 
+mod consistency;
 mod sources;
 
 use std::collections::BTreeMap;
@@ -143,53 +144,6 @@ fn every_system_has_a_preset() {
         }
     }
     assert!(uses.values().all(|&uses| uses == 1), "a preset that stands for no system, or for two: {uses:?}");
-}
-
-/// Strong consistency: no read misses a write that was acknowledged before the read began.
-#[test]
-fn strongly_consistent_presets_are_never_stale() {
-    let strong = [
-        "etcd",
-        "zookeeper-sync",
-        "spanner",
-        "firestore",
-        "cockroachdb",
-        "cockroachdb-global",
-        "foundationdb",
-        "dynamodb-mrsc",
-        "dynamodb-mrsc-witness",
-        "deno-kv-strong",
-        "cosmos-strong",
-        "riak",
-        "dynamo-quorum",
-        "netlify-blobs-strong",
-        "consul",
-        "consul-consistent",
-    ];
-    for name in strong {
-        let found = show(name, &["trials=2", "warmup=2s", "horizon=32s"]);
-        assert_eq!(found.read("stale_rate", "rate").value, 0.0, "{name}");
-    }
-}
-
-/// The weaker modes of the same systems have stale reads, so the previous test can detect them.
-#[test]
-fn weakly_consistent_presets_are_stale() {
-    for name in [
-        "etcd-serializable",
-        "zookeeper",
-        "spanner-stale",
-        "cockroachdb-follower",
-        "deno-kv",
-        "cassandra-one",
-        "scylladb",
-        "yugabytedb-follower",
-        "aurora-global",
-        "elasticache-global",
-    ] {
-        let found = show(name, &["trials=2", "warmup=20s", "horizon=50s"]);
-        assert!(found.read("stale_rate", "rate").value > 0.001, "{name}");
-    }
 }
 
 /// The maximum time in seconds until the last location serves a write: a TTL that counts from the origin, a period,

@@ -1,8 +1,8 @@
 //! Measures how writes spread. A sample of the writes is followed until all locations that read would serve them.
 
-use rustc_hash::FxHashMap;
-use slab::Slab;
-
+use super::followed_writes::{
+    FollowedWrite, FollowedWrites, NOT_CHECKED, ReaderState, ServedSince, StartedWrite,
+};
 use super::{Observers, scheduled_event};
 use crate::World;
 use crate::event::{ExchangeId, FollowedWriteId, ObserverEvent, Requester};
@@ -11,159 +11,7 @@ use crate::trial::Part;
 use crate::trial::streams::Purpose;
 use crate::write_log::ScheduledEvent;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Time, Version};
-use edgelag_core::case::Visibility;
 use edgelag_core::model::replication::{Applied, Exchange};
-
-/// The followed writes of a namespace.
-#[derive(Default)]
-pub(super) struct FollowedWrites {
-    writes: Slab<FollowedWrite>,
-    /// For each key, the writes that a change of the key can affect.
-    by_key: FxHashMap<KeyId, Vec<u32>>,
-    /// The watched locations, as indices into [`Visibility::readers`].
-    watched: Vec<u16>,
-    /// Results for writes that were simulated before the reads.
-    served_since: Vec<ServedSince>,
-}
-
-/// The time from which a location serves a followed write.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct ServedSince {
-    /// The index of the write among the observed writes of its namespace.
-    pub(crate) write: u32,
-    /// The location, as an index into [`Visibility::readers`].
-    pub(crate) reader: u16,
-    pub(crate) since: Time,
-}
-
-/// A write that its coordinator has started.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct StartedWrite {
-    pub(crate) key: KeyId,
-    pub(crate) version: Version,
-    pub(crate) stream: RngStream,
-    /// The location that sent the write to the coordinator.
-    pub(crate) from: LocationIx,
-    /// Start of the client's operation. If the client had already timed out, the time at which the coordinator started
-    /// the write.
-    pub(crate) began: Time,
-}
-
-/// A sampled write that is followed.
-#[derive(Clone)]
-pub(crate) struct FollowedWrite {
-    pub(super) write: StartedWrite,
-    /// The commit time; [`Time::NEVER`] if pending.
-    pub(super) committed: Time,
-    /// When each replica first had this version or a newer one.
-    pub(super) applied: Vec<Time>,
-    /// The state of each watched location.
-    readers: Vec<ReaderState>,
-}
-
-/// Whether a location serves a followed write.
-#[derive(Clone, Copy, Debug)]
-struct ReaderState {
-    /// Since when it serves the write without interruption; [`Time::NEVER`] if it does not serve it now.
-    since: Time,
-    /// Whether it can no longer return to an older version.
-    settled: bool,
-    /// Whether a check is scheduled for the current instant.
-    is_due: bool,
-    /// Time of the check that is scheduled for the next expiry of a cache entry.
-    next_check: Time,
-}
-
-const NOT_CHECKED: ReaderState =
-    ReaderState { since: Time::NEVER, settled: false, is_due: false, next_check: Time::NEVER };
-
-impl FollowedWrite {
-    /// Whether all replicas have this version or a newer one.
-    fn is_applied(&self, now: Time) -> bool {
-        self.applied.iter().all(|&at| at <= now)
-    }
-}
-
-impl FollowedWrites {
-    /// Watches the reading locations that `is_watched` selects.
-    pub(super) fn watch(&mut self, visibility: &Visibility, is_watched: impl Fn(LocationIx) -> bool) {
-        self.watched.clear();
-        let readers = visibility.readers.iter().enumerate();
-        self.watched.extend(readers.filter(|&(_, &reader)| is_watched(reader)).map(|(at, _)| at as u16));
-    }
-
-    /// Removes all writes.
-    pub(super) fn restart(&mut self) {
-        self.writes.clear();
-        self.by_key.clear();
-    }
-
-    /// Number of writes that have committed, but have not spread to all watched locations.
-    pub(super) fn unfinished(&self) -> u64 {
-        self.writes.iter().filter(|(_, followed)| followed.committed != Time::NEVER).count() as u64
-    }
-
-    pub(super) fn into_writes(self) -> Vec<FollowedWrite> {
-        self.writes.into_iter().map(|(_, followed)| followed).collect()
-    }
-
-    /// Removes and returns the results for writes that were simulated before the reads.
-    pub(super) fn take_served_since(&mut self) -> Vec<ServedSince> {
-        std::mem::take(&mut self.served_since)
-    }
-
-    /// Whether a change of the key can affect a followed write.
-    pub(super) fn follows(&self, key: KeyId) -> bool {
-        self.by_key.contains_key(&key)
-    }
-
-    fn of_key(&self, key: KeyId) -> &[u32] {
-        self.by_key.get(&key).map_or(&[], Vec::as_slice)
-    }
-
-    /// Calls `schedule` for each watched location that must be checked because the version it serves may have
-    /// `changed`. Skips locations that are settled or already due, and writes that have not committed.
-    fn mark_due(
-        &mut self,
-        write: u32,
-        now: Time,
-        changed: impl Fn(u16) -> bool,
-        mut schedule: impl FnMut(u16),
-    ) {
-        let FollowedWrites { writes, watched, .. } = self;
-        let followed = &mut writes[write as usize];
-        if followed.committed > now {
-            return;
-        }
-        for (at, (reader, &position)) in (0..).zip(followed.readers.iter_mut().zip(&*watched)) {
-            if !reader.settled && !reader.is_due && changed(position) {
-                reader.is_due = true;
-                schedule(at);
-            }
-        }
-    }
-
-    fn insert(&mut self, mut followed: FollowedWrite) -> u32 {
-        followed.readers = vec![NOT_CHECKED; self.watched.len()];
-        self.writes.insert(followed) as u32
-    }
-
-    /// From now on, changes of its key affect the write.
-    fn add_to_key(&mut self, id: u32) {
-        self.by_key.entry(self.writes[id as usize].write.key).or_default().push(id);
-    }
-
-    /// From now on, changes of its key no longer affect the write.
-    fn remove_from_key(&mut self, id: u32) {
-        let key = self.writes[id as usize].write.key;
-        if let Some(ids) = self.by_key.get_mut(&key) {
-            ids.retain(|&other| other != id);
-            if ids.is_empty() {
-                self.by_key.remove(&key);
-            }
-        }
-    }
-}
 
 impl Observers {
     /// Follows a write that its coordinator starts, if it belongs to the sample.
@@ -202,18 +50,11 @@ impl Observers {
         self.recheck_own_writes(world, namespace, key, |_| true);
         let FollowedWrites { writes, by_key, .. } = &mut self.followed_writes[namespace.index()];
         let Some(ids) = by_key.get(&key) else { return };
-        let mut reached = Vec::new();
-        for &id in ids {
-            let followed = &mut writes[id as usize];
-            let first = &mut followed.applied[usize::from(replica)];
-            let replicas = &world.namespaces[namespace.index()].replicas;
-            if *first == Time::NEVER && replicas.covers(held, followed.write.version) {
-                *first = at;
-                reached.push(id);
-            }
-        }
-        // Nothing changes for the other writes: the replica already had them, or still lacks them.
-        for write in reached {
+        let replicas = &world.namespaces[namespace.index()].replicas;
+        let mut changed = ids.clone();
+        // Nothing changes for the other writes: the replica still has them, or still lacks them.
+        changed.retain(|&id| writes[id as usize].update(replica, held, replicas, at));
+        for write in changed {
             self.schedule_checks(world, FollowedWriteId { namespace, write }, |_| true);
         }
         self.release_applied(world, namespace, key);
@@ -306,19 +147,26 @@ impl Observers {
         self.recheck_own_writes(world, namespace, key, changed);
     }
 
-    /// Schedules checks of the locations that may now serve other versions of any key.
-    pub(super) fn all_serving_changed(
-        &mut self,
-        world: &World,
-        namespace: NamespaceIx,
-        changed: impl Fn(LocationIx) -> bool,
-    ) {
+    /// Schedules checks of all locations after a fault or a change of membership: caches may be empty, locations may read
+    /// other replicas, and replicas may have lost their disks.
+    pub(crate) fn faults_change(&mut self, world: &World, namespace: NamespaceIx) {
+        let (now, replicas) = (world.context.now(), &world.namespaces[namespace.index()].replicas);
+        for (_, followed) in &mut self.followed_writes[namespace.index()].writes {
+            for replica in 0..followed.applied.len() as u16 {
+                followed.update(
+                    replica,
+                    replicas.version_at(replica, followed.write.key, now),
+                    replicas,
+                    now,
+                );
+            }
+        }
         let followed = self.followed_writes[namespace.index()].by_key.keys();
         let mut keys: Vec<KeyId> =
             followed.chain(self.missed_writes[namespace.index()].keys()).copied().collect();
         keys.sort_unstable();
         keys.dedup();
-        keys.into_iter().for_each(|key| self.serving_changed(world, namespace, key, &changed));
+        keys.into_iter().for_each(|key| self.serving_changed(world, namespace, key, |_| true));
     }
 
     /// Schedules checks of a followed write at some locations, after all other events of the current instant.

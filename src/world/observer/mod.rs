@@ -7,6 +7,7 @@
 
 pub(crate) mod exchange;
 pub(crate) mod follow;
+pub(crate) mod followed_writes;
 pub(crate) mod isolated;
 pub(crate) mod own_writes;
 pub(crate) mod probe;
@@ -30,13 +31,13 @@ use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Probability, Time};
 use edgelag_core::case::{Case, Visibility};
 use edgelag_core::model::replication::Effects;
 use edgelag_core::observe::{Merge, NamespaceTally, Observations};
-use follow::FollowedWrites;
+use followed_writes::FollowedWrites;
 use own_writes::MissedWrites;
 use probe::ProbedWrite;
 use read::ReadStep;
 use reads::{ObserverReads, ReadId};
 
-pub(crate) use follow::{FollowedWrite, ServedSince};
+pub(crate) use followed_writes::{FollowedWrite, ServedSince};
 pub use what_if::{HypotheticalRead, Question, ask};
 
 /// The state and the counts of all observers of a trial.

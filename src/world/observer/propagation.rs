@@ -1,6 +1,6 @@
 //! Records the results of followed writes: when each location serves them, and from when on reads are fresh.
 
-use super::follow::StartedWrite;
+use super::followed_writes::StartedWrite;
 use super::threshold::threshold;
 use crate::observer::FollowedWrite;
 use crate::trial::Trial;

@@ -271,16 +271,8 @@ impl Observers {
         }
     }
 
-    /// Handles the failure of a namespace's caches at a site. Reads that they handle now fail or time out. `uses_site`
-    /// selects the locations that use these caches; they may now serve other versions.
-    pub(crate) fn site_goes_down(
-        &mut self,
-        world: &World,
-        namespace: NamespaceIx,
-        site: LocationIx,
-        uses_site: impl Fn(LocationIx) -> bool,
-    ) {
-        self.all_serving_changed(world, namespace, uses_site);
+    /// Handles the failure of a namespace's caches at a site. Reads that they handle now fail or time out.
+    pub(crate) fn site_goes_down(&mut self, world: &World, namespace: NamespaceIx, site: LocationIx) {
         let affected =
             self.reads.ids_where(|read| read.namespace == namespace && read.current_location(world) == site);
         self.fetch_waiters.values_mut().for_each(|ids| ids.retain(|id| !affected.contains(id)));

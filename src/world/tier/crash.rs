@@ -24,14 +24,7 @@ impl World<'_> {
             state.clear_caches_at(site);
             self.tiers.lists.clear_at(namespace, site);
             self.context.note_for_all_keys(namespace, StepKind::Emptied { at: site });
-            let upper = state.spec.upper.as_ref();
-            let is_affected = |reader: LocationIx| {
-                let serving = upper.map(|upper| upper.at[usize::from(upper.serving[reader.index()])]);
-                reader == site || serving == Some(site)
-            };
-            self.notify_observers(|observers, world| {
-                observers.site_goes_down(world, namespace, site, is_affected)
-            });
+            self.notify_observers(|observers, world| observers.site_goes_down(world, namespace, site));
         }
         self.fail_jobs(site, caches_only);
     }
