@@ -64,7 +64,7 @@ impl History {
     /// Reads a table with the columns `client,op,key,value,start_ns,end_ns,ok` and optionally `version`, in any order.
     ///
     /// # Errors
-    /// A column is missing, a row is invalid, a version has two values, or there are more than ten million rows.
+    /// A column is missing, a row is invalid, a version has two values or two writes, or there are more than ten million rows.
     pub fn read(text: &str) -> Result<History, String> {
         // The reader counts only these line ends, and its line identifies an operation.
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
@@ -84,7 +84,7 @@ impl History {
         history.apply_versions().map(|()| history)
     }
 
-    /// Checks that each version has one value, and gives it to reads of initial and expired values.
+    /// Checks that each version has one write and one value, and gives this to reads of initial and expired values.
     fn apply_versions(&mut self) -> Result<(), String> {
         let writes = self.effective().filter(|it| it.writes());
         let reads = self.effective().filter(|it| !it.writes() && it.value != Name::EMPTY);
@@ -94,6 +94,12 @@ impl History {
                 *values.entry((it.key, version)).or_insert((it.value, it.line, it.writes()));
             if value != it.value {
                 return Err(format!("line {}: version {version} has another value in line {line}", it.line));
+            }
+            if it.writes() && line != it.line {
+                return Err(format!(
+                    "line {}: line {line} writes version {version} too; keep only one row",
+                    it.line
+                ));
             }
         }
         for read in self.operations.iter_mut().filter(|operation| !operation.writes()) {

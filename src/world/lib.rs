@@ -198,15 +198,16 @@ impl<'a> World<'a> {
             Event::RequestTimeout(exchange) => self.time_out_request(exchange),
             Event::Membership(namespace, change) => {
                 self.apply_membership_change(namespace, change);
-                self.notice_faults();
+                self.notify_observers(|observers, world| observers.faults_change(world, namespace));
+                self.update_steady();
             }
             Event::Fault(occurrence, phase) => {
                 self.change_fault(occurrence, phase);
-                self.notice_faults();
+                self.update_steady();
             }
             Event::ConnectionsResume => {
                 self.resume_connections();
-                self.notice_faults();
+                self.update_steady();
             }
             Event::RequestAtCoordinator(exchange) => self.reach_coordinator(exchange),
             Event::ReplyAtRequester(exchange) => self.receive_reply(exchange),
@@ -222,14 +223,6 @@ impl<'a> World<'a> {
             Event::ClientTimeout(timer) => self.time_out(timer),
             Event::HedgeTimer(timer) => self.hedge(timer),
             Event::ServiceDone(location, job) => self.finish_service(location, job),
-        }
-    }
-
-    /// Notifies the direct execution and the observers that something about the faults has changed.
-    fn notice_faults(&mut self) {
-        self.update_steady();
-        for namespace in self.all_namespaces() {
-            self.notify_observers(|observers, world| observers.faults_change(world, namespace));
         }
     }
 

@@ -198,6 +198,28 @@ error: isolated writes are stored unchanged, but with `conflicts = "siblings"` r
     );
 }
 
+/// Replicas would take old values back and delete them again without end.
+#[test]
+fn tombstones_of_merged_values() {
+    says(
+        &small(
+            "set",
+            "replication.gossip = { every = \"1s\", tombstones = \"1s\" }",
+            "",
+            "mix = { read = 0.9, delete = 0.1 }",
+        ),
+        r#"
+error: with `conflicts = "set"`, deletes are part of the merged value and cannot be forgotten
+  --> s.toml:13:13
+   |
+13 | conflicts = "set"
+   |             ^^^^^
+   |
+   = help: remove `tombstones` or `conflicts`
+"#,
+    );
+}
+
 #[test]
 fn a_counter_that_is_deleted() {
     says(

@@ -78,6 +78,20 @@ fn propagation_follows_the_replica_that_a_location_reads() {
     }
 }
 
+/// By hand. The write at 2 s still spreads to Tokyo when the reader's replica loses it with its disk at 5 s. That replica
+/// returns at 6 s and has copied it one round trip later.
+#[test]
+fn propagation_notices_a_lost_disk() {
+    let text = "trials = 1\nhorizon = \"12s\"\nnetwork.rtt.constant = \"40ms\"\n\
+                client.w = { at = \"FRA\", namespace = \"kv\", trace = { file = \"t.csv\", start = \"0\" } }\n\
+                client.r = { at = \"IAD\", namespace = \"kv\", arrivals.every = \"1s\" }\n\
+                [namespace.kv]\nreplicas = [\"FRA\", \"IAD\", \"NRT\"]\nreplication.primary-backup.primary = \"FRA\"\n\
+                keys.count = 1\nvisibility.writes = 1\noutages = [{ replicas = [\"NRT\"], at = \"1s\", for = \"8s\" }, \
+                { replicas = [\"IAD\"], at = \"5s\", for = \"1s\", noticed_after = \"2s\", disk = \"lost\" }]\n";
+    let found = run_all(&load_with_file(text, "time,key,op\n2,k,set\n")).remove(0);
+    assert!((found.write("propagation_100", "mean").value - 4.04).abs() < 1e-4);
+}
+
 /// One of three replicas is down for 100 of 150 s. Coordinators notice it after 20 s. Until then, a third of the
 /// reads fail, because each read asks one random replica. Afterwards no read asks the failed one.
 #[test]

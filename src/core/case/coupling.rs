@@ -7,6 +7,11 @@ use crate::model::conflicts::ConflictsSpec;
 use crate::model::replication::{Coupling, ReadPath};
 use crate::model::workload::OpKind;
 
+/// Each group of keys draws all arrivals, about a tenth of the work, so more groups would gain little.
+const MAX_KEY_GROUPS: usize = 8;
+/// Each group has state for all keys, about 12 bytes each. This limits it to about 50 MB over all groups.
+const MAX_KEYS_OF_ALL_GROUPS: usize = 4_000_000;
+
 impl Case {
     /// Clients whose writes depend on earlier reads. If there are any, writes cannot be simulated before reads.
     pub fn clients_with_dependent_writes(&self) -> impl Iterator<Item = &Population> {
@@ -27,7 +32,8 @@ impl Case {
         self.clients_with_dependent_writes().next().is_some() || self.couples_operations()
     }
 
-    /// Whether a key can be simulated without the reads of all other keys.
+    /// Whether a key can be simulated without the reads of all other keys. Unlike [`Case::key_groups`], this keeps their
+    /// writes, and cannot notice that requests would wait for servers.
     pub fn keys_are_independent(&self) -> bool {
         // The write of an update begins after its read, and can then delay the writes of other keys.
         let has_updates = self.clients_with_dependent_writes().next().is_some();
@@ -79,7 +85,9 @@ impl Case {
             || self.namespaces.iter().any(Namespace::joins_keys)
             || sites().any(|site| site.bandwidth.is_some());
         let shares = sites().filter_map(|site| Some(site.station.as_ref()?.headroom() as usize));
-        if are_joined { 1 } else { shares.fold(threads, usize::min).max(1) }
+        let keys: usize = self.namespaces.iter().map(|namespace| namespace.catalogue.count()).sum();
+        let most = threads.min(MAX_KEY_GROUPS).min(MAX_KEYS_OF_ALL_GROUPS / keys.max(1));
+        if are_joined { 1 } else { shares.fold(most, usize::min).max(1) }
     }
 }
 

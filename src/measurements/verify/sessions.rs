@@ -65,8 +65,7 @@ fn missing_versions(operations: &[&Record]) -> Option<FxHashMap<u64, u64>> {
     let (mut known, mut unknown) = (FxHashSet::default(), FxHashMap::<_, Vec<u64>>::default());
     for it in operations {
         match it.version {
-            Some(version) if it.writes() && !known.insert((it.key, version)) => return None,
-            Some(_) => {}
+            Some(version) => known.extend(it.writes().then_some((it.key, version))),
             None if it.end == Record::NEVER => unknown.entry((it.key, it.value)).or_default().push(it.line),
             None => return None,
         }

@@ -50,6 +50,12 @@ pub(crate) fn check_merging<'a>(
         let help = "remove `isolated_writes`; probes and reads measure visibility under this rule";
         report(problem, isolated.span(), help);
     }
+    if policy.forgets_deletes() {
+        let problem = format!(
+            "with `conflicts = \"{rule}\"`, deletes are part of the merged value and cannot be forgotten"
+        );
+        report(problem, conflicts.span(), "remove `tombstones` or `conflicts`");
+    }
     for (clients, population) in clients {
         if rule == "counter" && population.mix.share(OpKind::Delete) > 0.0 {
             let problem =

@@ -52,6 +52,12 @@ impl<'a> World<'a> {
             }
             FaultEffect::Slow { .. } | FaultEffect::Purges { .. } | FaultEffect::ChangeStreams(..) => {}
         }
+        let is_affected = |&it: &NamespaceIx| {
+            fault.effect.can_fail_operations() && fault.effect.affects_namespace(it, false, false)
+        };
+        for namespace in self.all_namespaces().filter(is_affected) {
+            self.notify_observers(|observers, world| observers.faults_change(world, namespace));
+        }
     }
 
     /// Applies a site fault to the replicas at its locations.

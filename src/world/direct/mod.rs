@@ -54,19 +54,19 @@ pub(crate) fn run(
         return by_location::run(trial, Case::MAX_READS_BY_KEY, threads, on_progress).map(Some);
     }
     let count = trial.case.key_groups(threads) as u32;
-    if count > 1 {
-        let groups: Vec<u32> = (0..count).collect();
-        let on_progress = |done: f64| on_progress(done / f64::from(count));
-        let parts = parallel::map(&groups, |&group| {
-            let selection = Selection::KeyGroup { group, count };
-            let mut world = World::with_selection(trial, Part::Everything, selection);
-            world.stations.count_load(|_| true, count);
-            run_ahead(world, &on_progress)
-        });
-        let parts: Option<Vec<Observations>> = parts.into_iter().collect::<Result<_, _>>()?;
-        return Ok(parts.and_then(|parts| parts.into_iter().reduce(Observations::merged)));
+    if count == 1 {
+        return run_ahead(World::new(trial, Part::Everything), on_progress);
     }
-    run_ahead(World::new(trial, Part::Everything), on_progress)
+    let parts = parallel::map(&Vec::from_iter(0..count), |&group| {
+        let mut world = World::with_selection(trial, Part::Everything, Selection::KeyGroup { group, count });
+        world.stations.count_load(|_| true, count);
+        run_ahead(world, &|done| on_progress(done / f64::from(count)))
+    });
+    match parts.into_iter().collect::<Result<Option<Vec<_>>, _>>()? {
+        Some(parts) => Ok(parts.into_iter().reduce(Observations::merged)),
+        // All servers may be enough where the share of a group was not.
+        None => run(trial, 1, &|_| on_progress(0.0)),
+    }
 }
 
 fn run_ahead(mut world: World, on_progress: &OnProgress) -> Result<Option<Observations>, TrialError> {
@@ -75,7 +75,7 @@ fn run_ahead(mut world: World, on_progress: &OnProgress) -> Result<Option<Observ
     Ok((!world.must_repeat()).then(|| world.finish()))
 }
 
-/// Whether every probe of a namespace is answered with its write. Quotas and servers do not affect probes.
+/// Whether observers find each write of a namespace everywhere from its commit on. Quotas and servers do not affect them.
 fn is_certainly_fresh(namespace: &Namespace) -> bool {
     let Namespace { capabilities, local, edge, upper, timeout, has_faults, change_stream, conflicts, .. } =
         namespace;

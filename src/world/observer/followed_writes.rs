@@ -59,7 +59,7 @@ pub(crate) struct FollowedWrite {
 pub(super) struct ReaderState {
     /// Since when it serves the write without interruption; [`Time::NEVER`] if it does not serve it now.
     pub(super) since: Time,
-    /// Whether it can no longer return to an older version.
+    /// Whether all replicas have the write, and no cache on its way an older version. It is then no longer checked.
     pub(super) settled: bool,
     /// Whether a check is scheduled for the current instant.
     pub(super) is_due: bool,

@@ -120,7 +120,7 @@ impl<'a> Stations<'a> {
     }
 
     /// Counts all services at some locations from now on: because some are computed ahead, or because each of several
-    /// `groups` of keys has only its share of the servers. The first share at a location stays.
+    /// `groups` of keys has only its share of the servers. Locations that are counted already keep their limit.
     pub(crate) fn count_load(&mut self, is_counted: impl Fn(LocationIx) -> bool, groups: u32) {
         for at in (0..self.stations.len()).map(LocationIx::from_position).filter(|&at| is_counted(at)) {
             let Some(station) = self.at(at).filter(|station| station.load.is_none()) else { continue };

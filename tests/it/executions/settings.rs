@@ -6,6 +6,7 @@ use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use edgelag_core::case::Case;
 use edgelag_core::observe::Observations;
 use edgelag_scenario::{self as scenario, Scenario};
 use edgelag_world::{Execution, run_trial};
@@ -65,7 +66,7 @@ impl Drawn {
 
     /// Leaves out all settings that the failure does not need.
     fn shortened(mut self) -> Drawn {
-        let fails = |drawn: &Drawn| drawn.load().is_ok_and(|it| compare_caught(&it) == Found::Differ);
+        let fails = |drawn: &Drawn| drawn.load().is_ok_and(|it| compare(&it) == Found::Failure);
         for depth in [2, 4, 3, 4, 5, 9, 2, 9] {
             let table = |line: &str| line.split([' ', '.']).take(depth).collect::<Vec<_>>().join(".");
             for left_out in self.lines.iter().map(|line| table(line)).collect::<BTreeSet<_>>() {
@@ -107,82 +108,101 @@ fn trace(choices: &mut Choices, cities: &[&str]) -> String {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Found {
-    /// Some scenarios send hints again every few nanoseconds.
+    /// Some scenarios send hints again every few nanoseconds, until a timeout of seconds.
     TooLong,
-    /// The executions agree. Whether the direct one has computed anything, and so has fewer events.
-    Agree {
-        computes: bool,
-    },
-    Differ,
+    /// The executions agree. Whether the direct one has saved events.
+    Agree(bool),
+    /// They differ, or one of them panics or does not end.
+    Failure,
 }
 
 fn compare(scenario: &Scenario) -> Found {
-    let case = &scenario.cases[0];
-    let mut computes = false;
+    catch_unwind(AssertUnwindSafe(|| compare_trials(&scenario.cases[0]))).unwrap_or(Found::Failure)
+}
+
+fn compare_trials(case: &Case) -> Found {
+    // Progress is reported every 16,384 events.
+    let (reports, if_longer) =
+        if case.horizon.as_nanos() < 1_000 { (20, Found::TooLong) } else { (500, Found::Failure) };
+    // Threads share the locations or the keys of a trial.
+    let threads: &[usize] = if !case.needs_time_order() || case.key_groups(3) > 1 { &[1, 3] } else { &[1] };
+    let mut saves = false;
     for trial in 0..case.trials {
-        let checks = AtomicU32::new(0);
-        let is_short = |_| checks.fetch_add(1, Ordering::Relaxed) < 20;
-        let Ok(general) = run_trial(case, trial, Execution::General, 1, &is_short) else {
-            return Found::TooLong;
-        };
-        let events = general.events;
-        let general = Observations { events: 0, ..general };
-        // Threads share the locations or the keys of a trial.
-        let is_divided = !case.needs_time_order() || case.key_groups(3) > 1;
-        for threads in [1, 3].into_iter().filter(|&threads| threads == 1 || is_divided) {
-            let Ok(direct) = run_trial(case, trial, Execution::Direct, threads, &|_| true) else {
-                return Found::Differ;
-            };
-            computes |= direct.events != events;
-            let direct = Observations { events: 0, ..direct };
-            if general.to_bytes() != direct.to_bytes() {
-                return Found::Differ;
+        let reported = AtomicU32::new(0);
+        let is_short = |_| reported.fetch_add(1, Ordering::Relaxed) < reports;
+        let Ok(general) = run_trial(case, trial, Execution::General, 1, &is_short) else { return if_longer };
+        for &threads in threads {
+            let direct = run_trial(case, trial, Execution::Direct, threads, &|_| true)
+                .expect("it has the same queues");
+            saves |= direct.events != general.events;
+            if (Observations { events: general.events, ..direct }).to_bytes() != general.to_bytes() {
+                return Found::Failure;
             }
         }
     }
-    Found::Agree { computes }
+    Found::Agree(saves)
 }
 
-/// A panic counts as a difference.
-fn compare_caught(scenario: &Scenario) -> Found {
-    catch_unwind(AssertUnwindSafe(|| compare(scenario))).unwrap_or(Found::Differ)
-}
-
-fn assert_agreement(indices: Range<u64>) {
-    let (count, mut computed) = (indices.end - indices.start, 0);
+/// Returns the compared scenarios.
+fn assert_agreement(indices: Range<u64>) -> Vec<Drawn> {
+    let (count, mut saved, mut by_key) = (indices.end - indices.start, 0, 0);
+    let mut compared = Vec::new();
     for index in indices {
         let Some((drawn, scenario)) = Drawn::new(index) else { continue };
-        match compare_caught(&scenario) {
+        match compare(&scenario) {
             Found::TooLong => {}
-            Found::Agree { computes } => {
-                computed += u64::from(computes);
+            Found::Agree(saves) => {
+                saved += u64::from(saves);
+                by_key +=
+                    u64::from(scenario.cases[0].needs_time_order() && scenario.cases[0].key_groups(3) > 1);
                 // No scenario may break tables, charts and the page. They take much longer than these trials.
                 if index % 50 == 0 {
                     run(&scenario, Execution::Direct, 1);
                 }
+                compared.push(drawn);
             }
-            Found::Differ => {
+            Found::Failure => {
                 let Drawn { lines, trace } = drawn.shortened();
                 let text = lines.join("\n");
                 panic!("scenario {index}:\n{text}\n{}", if text.contains("trace.csv") { &trace } else { "" });
             }
         }
     }
-    assert!(computed > count * 2 / 3, "the direct execution acts in only {computed} of {count} scenarios");
+    assert!(
+        saved > count * 2 / 3 && by_key > count / 20,
+        "of {count}, {saved} save events and {by_key} divide keys"
+    );
+    compared
 }
 
-/// All counts and the fingerprint are equal.
+/// All counts and the fingerprint are equal. A new setting fails here until `settings.txt` has it.
 #[test]
-#[ignore = "slow: 28 s"]
+#[ignore = "slow: 30 s"]
 fn executions_agree_on_all_settings() {
-    assert_agreement(ALWAYS);
+    let schema = include_str!("../../../scenarios/scenario.schema.json");
+    let schema: Value = serde_json::from_str(schema).expect("it is JSON");
+    let mut missing = BTreeSet::new();
+    visit(&schema, "", None, &mut |setting| missing.insert(setting), &schema);
+    assert!(missing.len() > 300, "the schema has only {} settings", missing.len());
+    for drawn in assert_agreement(ALWAYS) {
+        let document: Value = toml::from_str(&drawn.lines.join("\n")).expect("it was loaded");
+        let mut found = |setting| {
+            missing.remove(&setting);
+            true
+        };
+        visit(&schema, "", Some(&document), &mut found, &schema);
+        if missing.is_empty() {
+            return;
+        }
+    }
+    panic!("no compared scenario has {missing:#?}");
 }
 
 /// More of the same. Differences have been as rare as one in 8,000 scenarios.
 #[test]
-#[ignore = "release: 400 s"]
+#[ignore = "release: 500 s"]
 fn executions_agree_on_rare_combinations() {
-    assert_agreement(ALWAYS.end..20_000);
+    assert_agreement(ALWAYS.end..21_000);
 }
 
 /// Calls `found` with each key and each named value of a schema, as `Definition.key` or `Definition=value`. With a
@@ -251,26 +271,3 @@ const NOT_COMPARED: &[&str] = &[
     "WeightsSpec.csv",
     "ReplicationSpec.custom",
 ];
-
-/// A new setting fails here until `settings.txt` has it, so that both executions are compared with it.
-#[test]
-#[ignore = "slow: 5 s"]
-fn the_compared_scenarios_have_every_setting() {
-    let schema: Value =
-        serde_json::from_str(include_str!("../../../scenarios/scenario.schema.json")).expect("it is JSON");
-    let mut missing = BTreeSet::new();
-    visit(&schema, "", None, &mut |setting| missing.insert(setting), &schema);
-    assert!(missing.len() > 300, "the schema has only {} settings", missing.len());
-    for (drawn, _) in ALWAYS.filter_map(Drawn::new) {
-        let document: Value = toml::from_str(&drawn.lines.join("\n")).expect("it was loaded");
-        let mut found = |setting| {
-            missing.remove(&setting);
-            true
-        };
-        visit(&schema, "", Some(&document), &mut found, &schema);
-        if missing.is_empty() {
-            return;
-        }
-    }
-    panic!("no scenario has {missing:#?}");
-}

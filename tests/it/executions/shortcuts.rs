@@ -133,7 +133,7 @@ fn writes_are_lost_before_answers_arrive() {
 fn only_independent_keys_are_divided() {
     let groups =
         |more: &str| load(&format!("extends = \"preset:workers-kv\"\n{more}")).cases[0].key_groups(4);
-    assert_eq!(groups(""), 4);
+    assert_eq!([groups(""), groups("namespace.kv.keys.count = 2_000_000")], [4, 2]);
     for joins in [
         "namespace.kv.replication.quorum = { r = 1, w = 1, hints.rate = \"100/s\" }",
         "namespace.kv.replication.quorum = { r = 1, w = 1, reads_to = \"nearest\", hedge.quantile = 0.9 }",

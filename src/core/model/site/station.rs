@@ -64,8 +64,8 @@ pub struct StationSpec {
 }
 
 impl StationSpec {
-    /// The servers, as a multiple of those that are hardly ever all busy. The number of busy servers is about Poisson
-    /// distributed, so these are six standard deviations more than the mean.
+    /// The number of servers divided by the number that is enough: the mean of busy servers plus six standard deviations of
+    /// a Poisson distribution, and six more.
     pub fn headroom(&self) -> f64 {
         f64::from(self.servers) / (self.mean_busy + 6.0 * self.mean_busy.sqrt() + 6.0)
     }

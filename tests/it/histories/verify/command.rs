@@ -154,15 +154,11 @@ fn a_write_without_an_answer_gets_the_version_of_its_reads() {
     verify_rows(rows, "\n", "--require monotonic_reads").exits(1);
 }
 
-/// If c has read the second write of a, it must see the first. But it may have read the write of b, with the same version.
+/// Otherwise it would be unknown whose write a read has seen.
 #[test]
-fn writes_with_the_same_version_decide_nothing_by_the_order_of_rows() {
-    let (a, b) =
-        ("a,write,y,2,0,10,ok,1 / a,write,x,1,15,35,ok,1", "b,write,x,1,0,30,ok,1 / b,read,x,1,40,50,ok,1");
-    for first in [format!("{a} / {b}"), format!("{b} / {a}")] {
-        let rows = format!("{first} / c,read,x,1,60,70,ok,1 / c,read,y,,80,90,ok,0");
-        verify_rows(&rows, "\n", "--require monotonic_writes").exits(3);
-    }
+fn a_version_has_one_write() {
+    let rows = "a,write,x,1,15,35,ok,1 / b,write,x,1,0,30,ok,1";
+    verify_rows(rows, "\n", "").exits(2).says("line 2: line 3 writes version 1 too");
 }
 
 #[test]
