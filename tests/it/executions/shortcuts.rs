@@ -137,6 +137,7 @@ fn only_independent_keys_are_divided() {
     for joins in [
         "namespace.kv.replication.quorum = { r = 1, w = 1, hints.rate = \"100/s\" }",
         "namespace.kv.replication.quorum = { r = 1, w = 1, reads_to = \"nearest\", hedge.quantile = 0.9 }",
+        "namespace.kv.replication.multi-primary.fan_out = \"log\"",
         "namespace.kv.quota.writes = \"1000/s\"",
         "client.users.sessions.users = 2",
     ] {
