@@ -282,12 +282,12 @@ fn quorum_n_r_w() {
     assert_explanations_hold(&text("quorum-n-r-w"), &[], 3, &|_| true);
 }
 
-/// From a minute before the outage to its end, for all seventeen policies. Strongly consistent ones have no stale
-/// reads.
+/// From a minute before the outage to its end, for all seventeen policies. The six strongly consistent ones have no
+/// stale reads, nor has `etcd-serializable` in this trial.
 #[test]
 #[ignore = "release: 31 s"]
 fn policies_side_by_side() {
     let some = ["alibaba-esa", "tao", "turso-embedded", "corrosion", "cosmos-session"];
     let settings = ["warmup=190s", "horizon=255s"];
-    assert_explanations_hold(&text("policies-side-by-side"), &settings, 11, &|case| some.contains(&case));
+    assert_explanations_hold(&text("policies-side-by-side"), &settings, 10, &|case| some.contains(&case));
 }
