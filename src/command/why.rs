@@ -107,7 +107,6 @@ pub fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
         args,
         trial_context: &trial_context,
         signals: &signals,
-
         max_trials: if args.all_changes { u64::MAX } else { recorded.max_trials() },
     };
     let Some(reads) = tester.explain(&recorded.history, picks, &on_explained)? else {
@@ -164,7 +163,6 @@ struct Tester<'a> {
     args: &'a WhyArgs,
     trial_context: &'a TrialContext<'a>,
     signals: &'a Signals,
-
     /// The maximum number of trials for each read.
     max_trials: u64,
 }

@@ -153,7 +153,7 @@ impl<'a> World<'a> {
     /// Handles the next event or arrival, whichever comes first. Returns `false` if neither remains.
     #[inline(always)]
     fn step(&mut self) -> bool {
-        // Rows of a trace with the same time begin in order. So a write after a read must let the read take its steps of this instant.
+        // Rows of a trace with the same time begin in order, so a write waits for the read in the row before it.
         let in_turn =
             |(at, turn)| (at, if at == self.context.reads_begun { priority::READ_BEGINS } else { turn });
         let (arrival, event) = (self.clients.arrivals.next().map(in_turn), self.context.pending.next());

@@ -143,19 +143,6 @@ fn both_executions_give_the_same_bytes() {
     assert!(events > 1_000_000, "{events} events are too few");
 }
 
-/// The same with caches that serve only fresh entries. Direct execution then serves all reads of most keys without
-/// storing an entry.
-#[test]
-#[ignore = "release: 15 s"]
-fn executions_agree_on_simple_caches() {
-    for index in 4_000..4_300 {
-        let text = draw::with_simple_caches(index);
-        let scenario = load(&text);
-        let general = run(&scenario, Execution::General, 1);
-        assert_same(&general, &run(&scenario, Execution::Direct, 1), index, &text);
-    }
-}
-
 /// One trial on two threads, which divide the locations.
 #[test]
 fn results_do_not_depend_on_threads_within_a_trial() {

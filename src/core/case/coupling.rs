@@ -32,8 +32,7 @@ impl Case {
         self.clients_with_dependent_writes().next().is_some() || self.couples_operations()
     }
 
-    /// Whether a key can be simulated without the reads of all other keys. Unlike [`Case::key_groups`], this keeps their
-    /// writes, and cannot notice that requests would wait for servers.
+    /// Whether a key can be simulated without the reads of all other keys. Their writes are still simulated.
     pub fn keys_are_independent(&self) -> bool {
         // The write of an update begins after its read, and can then delay the writes of other keys.
         let has_updates = self.clients_with_dependent_writes().next().is_some();

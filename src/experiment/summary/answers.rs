@@ -9,7 +9,6 @@ impl Table<'_> {
     /// Adds the share of reads that found nothing, and the stale rates of the hottest keys and of all others.
     pub(super) fn answers(&mut self, tallies: &[&NamespaceTally]) {
         let read = OpKind::Read;
-
         if tallies.iter().any(|tally| tally.answers.hot_keys.of > 0) {
             let hot = per_trial(tallies, |tally| (tally.answers.hot_keys.hits, tally.answers.hot_keys.of));
             let others = per_trial(tallies, |tally| {

@@ -76,7 +76,7 @@ fn run_ahead(mut world: World, on_progress: &OnProgress) -> Result<Option<Observ
 }
 
 /// Whether observers find each write of a namespace everywhere from its commit on. Quotas and servers do not affect them.
-fn is_certainly_fresh(namespace: &Namespace) -> bool {
+fn is_always_fresh(namespace: &Namespace) -> bool {
     let Namespace { capabilities, local, edge, upper, timeout, has_faults, change_stream, conflicts, .. } =
         namespace;
     let has_caches = local.is_some() || edge.is_some() || upper.is_some();
@@ -100,7 +100,7 @@ impl World<'_> {
         for state in &mut self.namespaces {
             state.confirms_ahead = state.spec.capabilities.coupled == Some(Coupling::SharedConfirmations);
             state.reads_ahead = !state.confirms_ahead && Obstacle::of(case, state.spec).is_none();
-            state.is_always_fresh = is_certainly_fresh(state.spec);
+            state.is_always_fresh = is_always_fresh(state.spec);
         }
         let ahead = self.namespaces.iter().filter(|state| state.reads_ahead);
         self.stations.count_load(|at| ahead.clone().any(|state| state.spec.placement.at.contains(&at)), 1);

@@ -302,6 +302,8 @@ impl World<'_> {
         if fetch.is_forgotten {
             return;
         }
+        // Observers look at the cache at the end of this instant.
+        self.notify_serving_changed(&fetch);
         let now = self.context.now();
         let required = self.requirement_of_fetch(&fetch).map(|required| required.version);
         let mut is_shared = true;
@@ -327,7 +329,6 @@ impl World<'_> {
             }
         }
         self.namespaces[fetch.namespace.index()].note_fill(&mut self.context, &fetch);
-        self.notify_serving_changed(&fetch);
         match is_shared {
             true => self.answer_waiters(id, &fetch, false),
             false => self.answer_first(id, &fetch),

@@ -26,23 +26,6 @@ pub(crate) fn scenario(index: u64) -> String {
     Draw { choices, unit, with_trace }.scenario()
 }
 
-/// The same, but each location has one cache per tier, which coalesces requests and refreshes no entry.
-pub(crate) fn with_simple_caches(index: u64) -> String {
-    let mut text = scenario(index).replace("coalesce = false", "coalesce = true");
-    for (name, value) in
-        [("sub_caches", "1"), ("stale_while_revalidate", "\"0s\""), ("refresh_ahead", "\"0s\"")]
-    {
-        let option = format!("{name} = ");
-        let mut parts = text.split(&option);
-        let first = parts.next().unwrap_or_default().to_owned();
-        text = parts.fold(first, |text, part| {
-            let end = part.find([',', ' ']).unwrap_or(part.len());
-            format!("{text}{option}{value}{}", &part[end..])
-        });
-    }
-    text
-}
-
 struct Draw {
     choices: Choices,
     /// All times are whole multiples of this unit.

@@ -260,7 +260,6 @@ const NOT_COMPARED: &[&str] = &[
     ".skip_bad_rows",
     "NamespaceSpec.limits",
     "PriceSpec",
-    "Uncertain",
     "LargestSpec",
     "LocationsSpec.own",
     "DistSpec2",

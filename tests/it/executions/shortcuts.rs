@@ -128,7 +128,7 @@ fn writes_are_lost_before_answers_arrive() {
     agree(text, "");
 }
 
-/// Threads share the keys of the scenario that edgelag was made for. But they must not if one key influences another.
+/// The expected numbers of groups follow from "Threads" in `docs/src/model/execution.md`.
 #[test]
 fn only_independent_keys_are_divided() {
     let groups =
@@ -137,12 +137,22 @@ fn only_independent_keys_are_divided() {
     for joins in [
         "namespace.kv.replication.quorum = { r = 1, w = 1, hints.rate = \"100/s\" }",
         "namespace.kv.replication.quorum = { r = 1, w = 1, reads_to = \"nearest\", hedge.quantile = 0.9 }",
-        "namespace.kv.replication.multi-primary.fan_out = \"log\"",
         "namespace.kv.quota.writes = \"1000/s\"",
         "client.users.sessions.users = 2",
     ] {
         assert_eq!(groups(joins), 1, "{joins}");
     }
+}
+
+/// Delays vary so much that writes would overtake those of other keys, if the log did not keep their order.
+#[test]
+fn threads_keep_the_order_of_a_log() {
+    let text = "trials = 1\nhorizon = \"2s\"\nnetwork = { rtt.constant = \"10ms\", jitter.exponential.mean = \"50ms\" }\n\
+                [namespace.kv]\nreplicas = [\"IAD\", \"FRA\"]\nkeys.count = 10\nreplication.multi-primary.fan_out = \"log\"\n\
+                [client.c]\nat = [\"IAD\", \"FRA\"]\nnamespace = \"kv\"\narrivals.poisson = \"200/s\"\n\
+                mix = { read = 0.5, update = 0.5 }\n";
+    let scenario = load(text);
+    assert_same(&run(&scenario, Execution::General, 1), &run(&scenario, Execution::Direct, 2), 0, text);
 }
 
 /// Three answers arrive together, and the one that has passed a server comes last.

@@ -2,7 +2,7 @@
 //!
 //! | notation | meaning |
 //! |---|---|
-//! | `<a\|b\|c>` | one of these texts |
+//! | `<a\|b\|c>` | one of the three texts |
 //! | `let x = TEXT` | `$x` stands for the text, which is drawn once |
 //! | `rule x = TEXT` | `$x` stands for the text, which is drawn at each use |
 //! | `30% LINE` | the line and its indented lines, with this probability |
