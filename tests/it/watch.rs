@@ -13,13 +13,14 @@ use crate::lab;
 /// Runs a scenario and records the estimates after each trial.
 fn seen<T: Send>(
     scenario: &Scenario,
+    threads: usize,
     look: impl Fn(&[CaseTrials]) -> T + Sync,
 ) -> (Vec<T>, Vec<CaseTrials<'_>>) {
     let looks = Mutex::new(Vec::new());
     let heed = |outcomes: &[CaseTrials]| looks.lock().expect("nobody panics").push(look(outcomes));
     let plan = experiment::Plan { cases: &scenario.cases, execution: Execution::Direct, until: None };
-    let outcomes = experiment::run_plan(plan, Order::Cases, 2, &|_| true, &heed);
-    (looks.into_inner().expect("nobody panics"), outcomes.expect("two threads start"))
+    let outcomes = experiment::run_plan(plan, Order::Cases, threads, &|_| true, &heed);
+    (looks.into_inner().expect("nobody panics"), outcomes.expect("the threads start"))
 }
 
 /// Each update adds the next trial in order, and the last one equals the summary.
@@ -28,7 +29,7 @@ fn estimates_are_updated_after_each_trial() {
     let scenario = lab::load_with(SMALL, &["namespace.kv.cache.edge.ttl=\"3s\"".to_owned()]);
     let look =
         |outcomes: &[CaseTrials]| (outcomes[0].numbers.clone(), experiment::summarise_overall(outcomes));
-    let (looks, outcomes) = seen(&scenario, look);
+    let (looks, outcomes) = seen(&scenario, 2, look);
     for (done, (numbers, _)) in (1..).zip(&looks) {
         assert_eq!(numbers.len(), done);
         assert!(numbers.is_sorted());
@@ -39,11 +40,11 @@ fn estimates_are_updated_after_each_trial() {
     assert_eq!(looks[3].1.rows, all);
 }
 
-/// Intervals are shown from the second trial on.
+/// Intervals are shown from the second trial on. On one thread, because their form depends on which trials finish first.
 #[test]
 fn the_table_during_a_run_has_intervals_and_fits() {
     let scenario = lab::load(SMALL);
-    let (tables, _) = seen(&scenario, |outcomes: &[CaseTrials]| live_metrics(outcomes, 3));
+    let (tables, _) = seen(&scenario, 1, |outcomes: &[CaseTrials]| live_metrics(outcomes, 3));
     assert!(tables.iter().all(|table| table.lines().count() == 3), "{tables:?}");
     assert!(tables[0].starts_with("kv · 1 of 4 trials"), "{}", tables[0]);
     assert!(!tables[0].contains('±') && tables[1..].iter().all(|table| table.contains('±')), "{tables:?}");
