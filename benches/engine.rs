@@ -41,14 +41,21 @@ impl Queue {
     fn new(trial: u32, jobs: u64) -> Queue {
         let rng = RngStream::of_trial(5, trial).rng();
         let (pending, waiting) = (Pending::default(), VecDeque::new());
-        let mut queue = Queue { pending, rng, waiting, to_come: jobs, seconds_in_system: 0.0 };
+        let mut queue = Queue {
+            pending,
+            rng,
+            waiting,
+            to_come: jobs,
+            seconds_in_system: 0.0,
+        };
         queue.schedule(ARRIVALS, Event::Arrives);
         queue
     }
 
     fn schedule(&mut self, rate: f64, event: Event) {
         let unit = standard_exponential(&mut self.rng);
-        self.pending.after(Span::from_nanos_f64(1e9 * unit / rate), Priority(0), event);
+        self.pending
+            .after(Span::from_nanos_f64(1e9 * unit / rate), Priority(0), event);
     }
 
     fn run(mut self) -> Queue {
@@ -77,12 +84,16 @@ impl Queue {
     }
 }
 
-/// The mean time in the system is 1 / (mu - lambda) = 5 ms; over two million jobs it was within 1 %.
+/// The mean time in the system is 1 / (mu - lambda) = 5 ms; over two million jobs it was within
+/// 1 %.
 fn check() {
     let jobs = 2_000_000;
     let mean = Queue::new(0, jobs).run().seconds_in_system / jobs as f64;
     let expected = 1.0 / (SERVICES - ARRIVALS);
-    assert!((mean / expected - 1.0).abs() < 0.03, "{mean} s in the system, expected {expected} s");
+    assert!(
+        (mean / expected - 1.0).abs() < 0.03,
+        "{mean} s in the system, expected {expected} s"
+    );
 }
 
 #[divan::bench(sample_count = 20, sample_size = 1)]

@@ -23,9 +23,17 @@ fn trial(bencher: Bencher, text: &str, [r, w]: [u16; 2]) {
     ];
     let settings = settings.map(|setting| ("bench".to_owned(), setting));
     let no_files = |_: &str| Err("there are no files here".to_owned());
-    let scenario =
-        scenario::load("bench", text.as_bytes(), &settings, &no_files).expect("it is checked by tests");
-    let trial = || run_trial(black_box(&scenario.cases[0]), 0, Execution::Direct, 1, &|_| true);
+    let scenario = scenario::load("bench", text.as_bytes(), &settings, &no_files)
+        .expect("it is checked by tests");
+    let trial = || {
+        run_trial(
+            black_box(&scenario.cases[0]),
+            0,
+            Execution::Direct,
+            1,
+            &|_| true,
+        )
+    };
     bencher.counter(ItemsCount::new(WRITES)).bench(trial);
 }
 

@@ -1,6 +1,6 @@
-//! Cost of a pending event in the hold model: remove the earliest event, then insert one after a random delay. Sizes
-//! range from the events of one location to far more than any scenario has. The cost should grow slowly;
-//! benches/README.md lists measurements.
+//! Cost of a pending event in the hold model: remove the earliest event, then insert one after a
+//! random delay. Sizes range from the events of one location to far more than any scenario has. The
+//! cost should grow slowly; benches/README.md lists measurements.
 
 use divan::Bencher;
 use edgelag_core::base::{Rng, RngStream, Span};
@@ -17,7 +17,8 @@ type Event = [u64; 3];
 /// A power of two, because a division per delay would affect the measurement.
 const DRAWN: usize = 1 << 16;
 
-/// Delays with a mean of 50 ms, drawn in advance to exclude the random generator from the measurement.
+/// Delays with a mean of 50 ms, drawn in advance to exclude the random generator from the
+/// measurement.
 struct Delays {
     drawn: Vec<Span>,
     at: usize,
@@ -26,7 +27,12 @@ struct Delays {
 impl Delays {
     fn new(mut rng: Rng) -> Delays {
         let mut draw = || standard_exponential(&mut rng);
-        Delays { drawn: (0..DRAWN).map(|_| Span::from_millis_f64(50.0 * draw())).collect(), at: 0 }
+        Delays {
+            drawn: (0..DRAWN)
+                .map(|_| Span::from_millis_f64(50.0 * draw()))
+                .collect(),
+            at: 0,
+        }
     }
 
     fn next(&mut self) -> Span {
@@ -35,7 +41,8 @@ impl Delays {
     }
 }
 
-/// The simulator also inspects the next event before it removes it, because an arrival may come first.
+/// The simulator also inspects the next event before it removes it, because an arrival may come
+/// first.
 fn hold(pending: &mut Pending<Event>, delays: &mut Delays) -> bool {
     let due = pending.next();
     let event = *pending.pop().expect("as many are put in as taken out");

@@ -17,15 +17,21 @@ fn main() {
 }
 
 fn load(text: &str, settings: &[&str]) -> Scenario {
-    let settings: Vec<(String, String)> =
-        settings.iter().map(|setting| ("bench".to_owned(), (*setting).to_owned())).collect();
+    let settings: Vec<(String, String)> = settings
+        .iter()
+        .map(|setting| ("bench".to_owned(), (*setting).to_owned()))
+        .collect();
     let no_files = |_: &str| Err("there are no files here".to_owned());
     scenario::load("bench", text.as_bytes(), &settings, &no_files).expect("it is checked by tests")
 }
 
 /// Approximate number of started operations.
 fn operations(case: &Case) -> u64 {
-    let rate: f64 = case.populations.iter().map(|clients| clients.operations_per_second()).sum();
+    let rate: f64 = case
+        .populations
+        .iter()
+        .map(|clients| clients.operations_per_second())
+        .sum();
     (rate * case.horizon.as_nanos() as f64 / 1e9) as u64
 }
 
@@ -33,7 +39,9 @@ fn operations(case: &Case) -> u64 {
 fn trial(bencher: Bencher, scenario: &Scenario, execution: Execution) {
     let case = &scenario.cases[0];
     let trial = || run_trial(black_box(case), 0, execution, 1, &|_| true);
-    bencher.counter(ItemsCount::new(operations(case))).bench_local(trial);
+    bencher
+        .counter(ItemsCount::new(operations(case)))
+        .bench_local(trial);
 }
 
 /// Reads and writes to three replicas without a cache.
@@ -55,5 +63,9 @@ fn global_kv(bencher: Bencher, execution: Execution) {
                          \"DFW\", \"DXB\", \"EWR\", \"EZE\", \"FCO\", \"FRA\", \"GRU\", \"HKG\", \"IAD\", \"ICN\", \
                          \"JNB\", \"KIX\", \"LAX\", \"LHR\", \"MAD\", \"MEL\", \"NRT\", \"ORD\", \"SCL\", \"SEA\", \
                          \"SIN\", \"SYD\"]";
-    trial(bencher, &load(GLOBAL_KV, &[EDGES, "horizon=10s"]), execution);
+    trial(
+        bencher,
+        &load(GLOBAL_KV, &[EDGES, "horizon=10s"]),
+        execution,
+    );
 }

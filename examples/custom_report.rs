@@ -19,12 +19,20 @@ const VARIANTS: &str = r#"
 "#;
 
 fn main() -> Result<(), Box<dyn Error>> {
-    let results = edgelag::run(&format!("{SCENARIO}{VARIANTS}"), &Options::new().name("strategies"))?;
-    let mut report = "| Strategy | Stale reads | Cache hits | Read latency |\n|---|---|---|---|\n".to_owned();
+    let results = edgelag::run(
+        &format!("{SCENARIO}{VARIANTS}"),
+        &Options::new().name("strategies"),
+    )?;
+    let mut report =
+        "| Strategy | Stale reads | Cache hits | Read latency |\n|---|---|---|---|\n".to_owned();
     for case in results.cases() {
         write!(report, "| {case} ")?;
         for metric in [Metric::StaleRate, Metric::HitRatio, Metric::Latency] {
-            let estimate = results.metric(metric).in_case(case).op(Op::Read).estimate()?;
+            let estimate = results
+                .metric(metric)
+                .in_case(case)
+                .op(Op::Read)
+                .estimate()?;
             write!(report, "| {estimate} ")?;
         }
         report += "|\n";
@@ -33,7 +41,10 @@ fn main() -> Result<(), Box<dyn Error>> {
     let folder = std::env::temp_dir().join("edgelag-custom-report");
     fs::create_dir_all(&folder)?;
     fs::write(folder.join("report.md"), report)?;
-    fs::write(folder.join("report.html"), results.file("report.html").ok_or("there is no page")?)?;
+    fs::write(
+        folder.join("report.html"),
+        results.file("report.html").ok_or("there is no page")?,
+    )?;
     println!("Reports: {}", folder.display());
     Ok(())
 }

@@ -1,10 +1,12 @@
-//! Chain replication (van Renesse and Schneider, OSDI 2004) as a policy of one's own, beside a majority quorum.
+//! Chain replication (van Renesse and Schneider, OSDI 2004) as a policy of one's own, beside a
+//! majority quorum.
 //!
 //! cargo run --release --example own_policy
 
 use edgelag::{Error, Metric, Op, Operation, Options, ReplicationPolicy, Stat};
 
-/// A write passes through all replicas, in the order of the scenario. The last one, the tail, answers all reads.
+/// A write passes through all replicas, in the order of the scenario. The last one, the tail,
+/// answers all reads.
 #[derive(Debug)]
 pub struct Chain;
 
@@ -49,8 +51,19 @@ mix = { read = 0.9, write = 0.1 }
 fn main() -> Result<(), Error> {
     let results = edgelag::run(SCENARIO, &Options::new().policy("chain", Chain))?;
     for case in results.cases() {
-        let mean = |op| results.metric(Metric::Latency).in_case(case).op(op).stat(Stat::Mean).estimate();
-        println!("{case}: reads take {}, writes {}", mean(Op::Read)?, mean(Op::Write)?);
+        let mean = |op| {
+            results
+                .metric(Metric::Latency)
+                .in_case(case)
+                .op(op)
+                .stat(Stat::Mean)
+                .estimate()
+        };
+        println!(
+            "{case}: reads take {}, writes {}",
+            mean(Op::Read)?,
+            mean(Op::Write)?
+        );
     }
     Ok(())
 }

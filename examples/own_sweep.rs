@@ -1,4 +1,5 @@
-//! Searches for the longest TTL that keeps stale reads below 5 %, by running one scenario with different settings.
+//! Searches for the longest TTL that keeps stale reads below 5 %, by running one scenario with
+//! different settings.
 //!
 //! cargo run --release --example own_sweep
 

@@ -23,8 +23,17 @@ mix = { read = 0.98, write = 0.02 }
 fn main() -> Result<(), Error> {
     let results = edgelag::run(SCENARIO, &Options::new().trials(10))?;
     for location in ["FRA", "SIN", "GRU"] {
-        let stale = results.metric(Metric::StaleRate).op(Op::Read).at(location).estimate()?;
-        let p99 = results.metric(Metric::Latency).op(Op::Read).at(location).stat(Stat::P99).estimate()?;
+        let stale = results
+            .metric(Metric::StaleRate)
+            .op(Op::Read)
+            .at(location)
+            .estimate()?;
+        let p99 = results
+            .metric(Metric::Latency)
+            .op(Op::Read)
+            .at(location)
+            .stat(Stat::P99)
+            .estimate()?;
         println!("{location}: {stale} of reads are stale; p99 latency {p99}");
     }
     Ok(())

@@ -1,8 +1,8 @@
-//! edgelag simulates edge key-value stores: caches at edge locations, and replicas behind them. It estimates how stale
-//! and how slow reads are, with confidence intervals.
+//! edgelag simulates edge key-value stores: caches at edge locations, and replicas behind them. It
+//! estimates how stale and how slow reads are, with confidence intervals.
 //!
-//! [`run`] takes the text of a scenario and returns [`Results`]. Query them by metric, or take the tables and the page
-//! that the command `edgelag` writes.
+//! [`run`] takes the text of a scenario and returns [`Results`]. Query them by metric, or take the
+//! tables and the page that the command `edgelag` writes.
 //!
 //! ```
 //! use edgelag::{Metric, Op, Options};
@@ -32,8 +32,9 @@
 //! # Ok::<(), edgelag::Error>(())
 //! ```
 //!
-//! The library reads no file, clock or environment variable. Scenarios that name files get them from [`Options`]. The
-//! same scenario, edits and seed give the same bytes on one platform, on any number of threads.
+//! The library reads no file, clock or environment variable. Scenarios that name files get them
+//! from [`Options`]. The same scenario, edits and seed give the same bytes on one platform, on any
+//! number of threads.
 //!
 //! # Features
 //!
@@ -44,6 +45,6 @@
 
 #[doc(inline)]
 pub use edgelag_api::{
-    CostPart, Error, Estimate, Gate, Metric, Op, Operation, Options, Query, ReplicationPolicy, Results, Stat,
-    Verdict, run,
+    CostPart, Error, Estimate, Gate, Metric, Op, Operation, Options, Query, ReplicationPolicy,
+    Results, Stat, Verdict, run,
 };

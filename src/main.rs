@@ -12,8 +12,8 @@ use edgelag_serve::ServeArgs;
 
 /// Simulate staleness and latency of a geo-distributed key-value store.
 ///
-/// Reads a scenario file. Writes stale-read rates, latency distributions and the causes of stale reads, with
-/// confidence intervals, as CSV tables and charts.
+/// Reads a scenario file. Writes stale-read rates, latency distributions and the causes of stale
+/// reads, with confidence intervals, as CSV tables and charts.
 #[derive(Debug, Parser)]
 #[command(version, max_term_width = 100, after_help = AFTER_HELP, after_long_help = AFTER_LONG_HELP)]
 struct Args {
@@ -48,21 +48,24 @@ enum Command {
     Simulate(edgelag_command::Command),
     /// Serve the simulated store to Workers, wrangler and tests
     ///
-    /// The server has the protocol of Workers KV, for workerd, miniflare and `wrangler dev`, and the REST API that
-    /// `wrangler kv` uses. Your code runs against a store that is as stale and as slow as the scenario says: a value put
-    /// at one location is read late at another. All values come from outside; none exists at first.
+    /// The server has the protocol of Workers KV, for workerd, miniflare and `wrangler dev`, and
+    /// the REST API that `wrangler kv` uses. Your code runs against a store that is as stale and as
+    /// slow as the scenario says: a value put at one location is read late at another. All values
+    /// come from outside; none exists at first.
     #[command(after_help = ServeArgs::EXAMPLES)]
     Serve(ServeArgs),
     /// Catch an old value in the browser; then change a scenario and see its results at once
     ///
-    /// The playground gives the same results as `edgelag run`, without a network connection. Its address contains the scenario,
-    /// so a link shows the same results wherever the playground runs.
+    /// The playground gives the same results as `edgelag run`, without a network connection. Its
+    /// address contains the scenario, so a link shows the same results wherever the playground
+    /// runs.
     #[command(after_help = PlayArgs::EXAMPLES)]
     Play(PlayArgs),
     /// Learn how stale reads come about, in twelve lessons
     ///
-    /// Each lesson has a story, a question to predict, the simulation that answers it, and a setting to improve. Your
-    /// answers and scenarios are kept in the folder `learn`, in the current one.
+    /// Each lesson has a story, a question to predict, the simulation that answers it, and a
+    /// setting to improve. Your answers and scenarios are kept in the folder `learn`, in the
+    /// current one.
     #[command(after_help = LearnArgs::EXAMPLES)]
     Learn(LearnArgs),
     /// Print a shell completion script
@@ -97,9 +100,13 @@ fn main() -> ExitCode {
     if !cfg!(windows) {
         return start();
     }
-    // The limits for nested input assume the stack of Unix. On Windows, the first thread has an eighth of it.
+    // The limits for nested input assume the stack of Unix. On Windows, the first thread has an
+    // eighth of it.
     let thread = std::thread::Builder::new().stack_size(8 << 20).spawn(start);
-    thread.ok().and_then(|thread| thread.join().ok()).unwrap_or(ExitCode::from(4))
+    thread
+        .ok()
+        .and_then(|thread| thread.join().ok())
+        .unwrap_or(ExitCode::from(4))
 }
 
 fn start() -> ExitCode {
@@ -117,7 +124,8 @@ fn start() -> ExitCode {
         }
     };
     ColorChoice::from(args.color).write_global();
-    let handlers = handle_limits().map_err(|error| CliError::io("installing signal handlers", &error));
+    let handlers =
+        handle_limits().map_err(|error| CliError::io("installing signal handlers", &error));
     match handlers.and_then(|()| run(&args.command)) {
         Ok(code) => code,
         Err(failure) => failure.report(),
@@ -145,9 +153,13 @@ fn manual() -> Result<Vec<u8>, CliError> {
     let mut pages = Vec::new();
     let mut command = Args::command();
     command.build();
-    let write = |command: clap::Command, pages: &mut Vec<u8>| clap_mangen::Man::new(command).render(pages);
+    let write =
+        |command: clap::Command, pages: &mut Vec<u8>| clap_mangen::Man::new(command).render(pages);
     write(command.clone(), &mut pages).map_err(|e| CliError::io("writing the manual pages", &e))?;
-    for subcommand in command.get_subcommands().filter(|c| c.get_name() != "help" && !c.is_hide_set()) {
+    for subcommand in command
+        .get_subcommands()
+        .filter(|c| c.get_name() != "help" && !c.is_hide_set())
+    {
         let name = format!("edgelag-{}", subcommand.get_name());
         let page = subcommand.clone().name(name);
         write(page, &mut pages).map_err(|e| CliError::io("writing the manual pages", &e))?;

@@ -7,13 +7,15 @@ use super::{Estimate, Gate};
 use edgelag_experiment::{Compared, SearchResult, Solution};
 use edgelag_report::{Bundle, point_reason, sentences, verdict_cell};
 
-/// The version of the format. New fields do not change it; removing a field or changing its meaning does.
+/// The version of the format. New fields do not change it; removing a field or changing its meaning
+/// does.
 const VERSION: u32 = 1;
 
 /// Results of `edgelag run`, `compare`, `sweep`, `solve` or `merge`.
 ///
-/// Times are in seconds, shares from 0 to 1, amounts of data in bytes, and money in US dollars. Ends of intervals are
-/// null if the trials do not allow an interval, and values are null if they are beyond the horizon.
+/// Times are in seconds, shares from 0 to 1, amounts of data in bytes, and money in US dollars.
+/// Ends of intervals are null if the trials do not allow an interval, and values are null if they
+/// are beyond the horizon.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ResultsDocument<'a> {
     /// Version of this format: 1. New fields may appear in the same version.
@@ -57,8 +59,9 @@ impl<'a> ResultsDocument<'a> {
         let (report, case_runs) = (&bundle.report(), &bundle.results.case_runs);
         let first = case_runs.first().filter(|_| report.comparison.is_some());
         let variants = first.map(|_| case_runs.iter().map(|run| run.label.as_str()).collect());
-        let differences =
-            report.comparison.map(|comparison| comparison.rows.iter().map(DifferenceEntry::from));
+        let differences = report
+            .comparison
+            .map(|comparison| comparison.rows.iter().map(DifferenceEntry::from));
         ResultsDocument {
             version: VERSION,
             scenario: report.scenario,
@@ -110,8 +113,9 @@ struct DifferenceEntry<'a> {
     ci_lo: Option<f64>,
     /// Upper end of the 95 % confidence interval of the difference.
     ci_hi: Option<f64>,
-    /// The verdict, as in `comparison.csv`: `a better`, `b better`, `differ`, `no significant difference` or
-    /// `identical`, with a remark if a variant leaves operations unanswered.
+    /// The verdict, as in `comparison.csv`: `a better`, `b better`, `differ`,
+    /// `no significant difference` or `identical`, with a remark if a variant leaves operations
+    /// unanswered.
     verdict: String,
     /// About how many more trials a significant difference needs, if known.
     trials_needed: Option<u64>,
@@ -119,7 +123,9 @@ struct DifferenceEntry<'a> {
 
 impl<'a> From<&'a Compared> for DifferenceEntry<'a> {
     fn from(row: &'a Compared) -> Self {
-        let Compared { a, b, difference, .. } = row;
+        let Compared {
+            a, b, difference, ..
+        } = row;
         DifferenceEntry {
             namespace: &a.namespace,
             location: &a.location,
@@ -148,7 +154,8 @@ struct SolveEntry<'a> {
     objective: &'a str,
     /// `minimise` or `maximise`.
     sense: &'a str,
-    /// `best` if a best point was found, `infeasible` if no point meets all gates, or `inconclusive`.
+    /// `best` if a best point was found, `infeasible` if no point meets all gates, or
+    /// `inconclusive`.
     answer: &'a str,
     /// Maximum number of interim analyses of a point.
     interim_analyses: u32,
@@ -218,7 +225,10 @@ pub const RESULTS_SCHEMA: &str = include_str!("results.schema.json");
 #[cfg(feature = "schema")]
 pub fn results_schema() -> serde_json::Value {
     let settings = schemars::generate::SchemaSettings::draft07().for_serialize();
-    let mut schema = settings.into_generator().into_root_schema_for::<ResultsDocument>().to_value();
+    let mut schema = settings
+        .into_generator()
+        .into_root_schema_for::<ResultsDocument>()
+        .to_value();
     schema["title"] = "edgelag results".into();
     schema["properties"]["version"]["const"] = VERSION.into();
     schema

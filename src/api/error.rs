@@ -4,11 +4,13 @@ use thiserror::Error;
 
 use edgelag_experiment::RunError;
 
-/// The reason why there are no results. Messages are plain text; those that quote the scenario have several lines.
+/// The reason why there are no results. Messages are plain text; those that quote the scenario have
+/// several lines.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The scenario, an edit or a file that it names is invalid. Lists all errors with their positions and some fixes.
+    /// The scenario, an edit or a file that it names is invalid. Lists all errors with their
+    /// positions and some fixes.
     #[error("{0}")]
     Scenario(String),
     /// A trial exceeds the limit of its events, its memory or its queues.

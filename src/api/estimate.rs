@@ -51,7 +51,12 @@ impl Estimate {
 
 impl From<&Row> for Estimate {
     fn from(row: &Row) -> Estimate {
-        let stats::Estimate { value, interval, trials, n } = row.estimate;
+        let stats::Estimate {
+            value,
+            interval,
+            trials,
+            n,
+        } = row.estimate;
         Estimate {
             case: row.case.clone(),
             namespace: row.namespace.clone(),
@@ -71,8 +76,15 @@ impl From<&Row> for Estimate {
 
 impl fmt::Display for Estimate {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        let &Estimate { value, trials, n, .. } = self;
-        let estimate = stats::Estimate { value, interval: self.interval(), trials, n };
+        let &Estimate {
+            value, trials, n, ..
+        } = self;
+        let estimate = stats::Estimate {
+            value,
+            interval: self.interval(),
+            trials,
+            n,
+        };
         formatter.pad(&with_unit(&estimate, self.unit, self.stat))
     }
 }

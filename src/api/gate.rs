@@ -13,7 +13,8 @@ pub struct Gate {
     pub case: String,
     /// The gate as written in the scenario.
     pub gate: String,
-    /// Namespace of the estimate; `None` if the run has no such estimate, as in all fields about it.
+    /// Namespace of the estimate; `None` if the run has no such estimate, as in all fields about
+    /// it.
     pub namespace: Option<String>,
     /// Location of the estimate.
     pub location: Option<String>,
@@ -42,7 +43,16 @@ pub struct Gate {
 }
 
 impl From<&GateResult> for Gate {
-    fn from(GateResult { case, gate, row, trials, verdict, more_trials }: &GateResult) -> Gate {
+    fn from(
+        GateResult {
+            case,
+            gate,
+            row,
+            trials,
+            verdict,
+            more_trials,
+        }: &GateResult,
+    ) -> Gate {
         let row = row.as_ref();
         let interval = row.and_then(|row| row.estimate.interval);
         Gate {

@@ -42,8 +42,9 @@ use edgelag_world::{Execution, OnProgress};
 
 /// Runs the scenario in `text`.
 ///
-/// This includes all points of a `[sweep]` and all variants, as with `edgelag sweep` and `edgelag compare`. Results
-/// depend on the scenario, the edits and the seed only, not on the number of threads.
+/// This includes all points of a `[sweep]` and all variants, as with `edgelag sweep` and
+/// `edgelag compare`. Results depend on the scenario, the edits and the seed only, not on the
+/// number of threads.
 ///
 /// # Errors
 /// The scenario is wrong, a trial exceeds its limits, or the run stops before its first trial ends.
@@ -55,14 +56,31 @@ pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
         Ok(file)
     };
     let name = format!("{}.toml", options.scenario_name());
-    let loaded =
-        scenario::load_with_policies(&name, text.as_bytes(), &options.settings(), &files, &options.policies);
+    let loaded = scenario::load_with_policies(
+        &name,
+        text.as_bytes(),
+        &options.settings(),
+        &files,
+        &options.policies,
+    );
     let scenario = loaded.map_err(|failure| Error::Scenario(failure.to_string()))?;
     let inputs = inputs(opened.into_inner()).map_err(Error::Scenario)?;
     let is_compared = !scenario.variants.is_empty();
-    let order = if is_compared { Order::Trials } else { Order::Cases };
-    let plan = Plan { cases: &scenario.cases, execution: Execution::Direct, until: None };
-    let progress = Progress { options, trials: trial_count(&scenario), state: Mutex::default() };
+    let order = if is_compared {
+        Order::Trials
+    } else {
+        Order::Cases
+    };
+    let plan = Plan {
+        cases: &scenario.cases,
+        execution: Execution::Direct,
+        until: None,
+    };
+    let progress = Progress {
+        options,
+        trials: trial_count(&scenario),
+        state: Mutex::default(),
+    };
     let on_progress: &OnProgress = &|fraction| progress.add(fraction);
     let mut outcomes = run_plan(plan, order, options.thread_count(), on_progress, &|_| {})?;
     let partial = progress.is_stopped();
@@ -76,22 +94,39 @@ pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
     let results = pool.install(|| experiment::Results::of(&outcomes));
     let comparison = is_compared.then(|| experiment::compare(&outcomes, &results.summary));
     drop(outcomes);
-    Ok(Results::new(options, scenario, (results, comparison), partial, inputs))
+    Ok(Results::new(
+        options,
+        scenario,
+        (results, comparison),
+        partial,
+        inputs,
+    ))
 }
 
-/// What `run.json` stores of the files that the scenario names. Other scenarios are part of its merged text.
+/// What `run.json` stores of the files that the scenario names. Other scenarios are part of its
+/// merged text.
 fn inputs(files: BTreeMap<String, SourceFile>) -> Result<Vec<ScenarioInput>, String> {
-    let files = files.into_iter().filter(|(name, _)| !name.ends_with(".toml"));
+    let files = files
+        .into_iter()
+        .filter(|(name, _)| !name.ends_with(".toml"));
     let input = |(name, file): (String, SourceFile)| {
-        let content =
-            InputContent::of(&name, &file).map_err(|reason| format!("cannot read {name}: {reason}"))?;
-        Ok(ScenarioInput { variant: None, name, content })
+        let content = InputContent::of(&name, &file)
+            .map_err(|reason| format!("cannot read {name}: {reason}"))?;
+        Ok(ScenarioInput {
+            variant: None,
+            name,
+            content,
+        })
     };
     files.map(input).collect()
 }
 
 fn trial_count(scenario: &Scenario) -> f64 {
-    scenario.cases.iter().map(|case| f64::from(case.trials)).sum()
+    scenario
+        .cases
+        .iter()
+        .map(|case| f64::from(case.trials))
+        .sum()
 }
 
 /// Reports progress from all threads to the caller's function.
@@ -107,7 +142,10 @@ impl Progress<'_> {
     fn add(&self, fraction: f64) -> bool {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.0 += fraction;
-        state.1 = state.1 || !self.options.report_progress((state.0 / self.trials).min(1.0));
+        state.1 = state.1
+            || !self
+                .options
+                .report_progress((state.0 / self.trials).min(1.0));
         !state.1
     }
 

@@ -39,28 +39,42 @@ impl<'a> Options<'a> {
         Options::default()
     }
 
-    /// Names the scenario in tables and error messages: `quickstart` for `quickstart.toml`. The default is `scenario`.
+    /// Names the scenario in tables and error messages: `quickstart` for `quickstart.toml`. The
+    /// default is `scenario`.
     #[must_use]
     pub fn name(self, name: impl Into<String>) -> Self {
-        Options { name: Some(name.into()), ..self }
+        Options {
+            name: Some(name.into()),
+            ..self
+        }
     }
 
     /// Sets the number of trials. More trials give narrower intervals.
     #[must_use]
     pub fn trials(self, trials: u32) -> Self {
-        Options { trials: Some(trials), ..self }
+        Options {
+            trials: Some(trials),
+            ..self
+        }
     }
 
     /// Sets the seed of all random draws.
     #[must_use]
     pub fn seed(self, seed: u64) -> Self {
-        Options { seed: Some(seed), ..self }
+        Options {
+            seed: Some(seed),
+            ..self
+        }
     }
 
-    /// Limits the number of threads. Fewer run if their trials together would exceed the scenario's memory limit.
+    /// Limits the number of threads. Fewer run if their trials together would exceed the scenario's
+    /// memory limit.
     #[must_use]
     pub fn threads(self, threads: usize) -> Self {
-        Options { threads: Some(threads), ..self }
+        Options {
+            threads: Some(threads),
+            ..self
+        }
     }
 
     /// Changes a key of the scenario, like `--set KEY=VALUE`. Can be called several times.
@@ -85,21 +99,33 @@ impl<'a> Options<'a> {
     /// ```
     #[must_use]
     pub fn read_files(self, read: impl Fn(&str) -> io::Result<Vec<u8>> + Send + Sync + 'a) -> Self {
-        Options { read: Some(Arc::new(read)), ..self }
+        Options {
+            read: Some(Arc::new(read)),
+            ..self
+        }
     }
 
-    /// Adds a replication policy of your own. A namespace uses it with `replication.custom = "NAME"`.
+    /// Adds a replication policy of your own. A namespace uses it with
+    /// `replication.custom = "NAME"`.
     #[must_use]
-    pub fn policy(mut self, name: impl Into<String>, policy: impl ReplicationPolicy + 'static) -> Self {
+    pub fn policy(
+        mut self,
+        name: impl Into<String>,
+        policy: impl ReplicationPolicy + 'static,
+    ) -> Self {
         self.policies.insert(name.into(), Arc::new(policy));
         self
     }
 
-    /// Calls a function with the finished share of the run, 0 to 1, from several threads. The run stops when the
-    /// function returns `false`; its results are then [partial](crate::Results::is_partial).
+    /// Calls a function with the finished share of the run, 0 to 1, from several threads. The run
+    /// stops when the function returns `false`; its results are then
+    /// [partial](crate::Results::is_partial).
     #[must_use]
     pub fn on_progress(self, progress: impl Fn(f64) -> bool + Send + Sync + 'a) -> Self {
-        Options { progress: Some(Arc::new(progress)), ..self }
+        Options {
+            progress: Some(Arc::new(progress)),
+            ..self
+        }
     }
 
     /// Adds a PNG of each chart to the files of the results. Needs the feature `png`.
@@ -114,26 +140,41 @@ impl<'a> Options<'a> {
 
     pub(super) fn thread_count(&self) -> usize {
         let cores = || std::thread::available_parallelism().map_or(1, NonZero::get);
-        if cfg!(target_arch = "wasm32") { 1 } else { self.threads.unwrap_or_else(cores).max(1) }
+        if cfg!(target_arch = "wasm32") {
+            1
+        } else {
+            self.threads.unwrap_or_else(cores).max(1)
+        }
     }
 
     /// Returns whether to continue.
     pub(super) fn report_progress(&self, share: f64) -> bool {
-        self.progress.as_ref().is_none_or(|progress| progress(share))
+        self.progress
+            .as_ref()
+            .is_none_or(|progress| progress(share))
     }
 
     /// All edits, each with the name that error messages give it.
     pub(super) fn settings(&self) -> Vec<(String, String)> {
-        let edits = self.edits.iter().map(|edit| ("edit".to_owned(), edit.clone()));
-        let seed = self.seed.map(|seed| ("seed".to_owned(), format!("seed={seed}")));
-        let trials = self.trials.map(|trials| ("trials".to_owned(), format!("trials={trials}")));
+        let edits = self
+            .edits
+            .iter()
+            .map(|edit| ("edit".to_owned(), edit.clone()));
+        let seed = self
+            .seed
+            .map(|seed| ("seed".to_owned(), format!("seed={seed}")));
+        let trials = self
+            .trials
+            .map(|trials| ("trials".to_owned(), format!("trials={trials}")));
         edits.chain(seed).chain(trials).collect()
     }
 
     pub(super) fn file_named(&self, name: &str) -> Result<SourceFile, String> {
         match (self.contents.get(name), &self.read) {
             (Some(content), _) => Ok(content.clone().into()),
-            (None, Some(read)) => read(name).map(SourceFile::from).map_err(|error| error.to_string()),
+            (None, Some(read)) => read(name)
+                .map(SourceFile::from)
+                .map_err(|error| error.to_string()),
             (None, None) => Err("no such file is provided".to_owned()),
         }
     }
@@ -146,8 +187,15 @@ impl<'a> Options<'a> {
             _ => "run",
         };
         let quoted = |word: &str| edgelag_report::shell_quote(&escape(word));
-        let mut words = vec![format!("edgelag {verb} {}", quoted(&format!("{}.toml", self.scenario_name())))];
-        words.extend(self.edits.iter().map(|edit| format!("--set {}", quoted(edit))));
+        let mut words = vec![format!(
+            "edgelag {verb} {}",
+            quoted(&format!("{}.toml", self.scenario_name()))
+        )];
+        words.extend(
+            self.edits
+                .iter()
+                .map(|edit| format!("--set {}", quoted(edit))),
+        );
         words.extend(edgelag_report::seed_and_trials(scenario));
         words.join(" ")
     }
@@ -155,9 +203,24 @@ impl<'a> Options<'a> {
 
 impl fmt::Debug for Options<'_> {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        let Options { name, trials, seed, threads, edits, png, .. } = self;
+        let Options {
+            name,
+            trials,
+            seed,
+            threads,
+            edits,
+            png,
+            ..
+        } = self;
         let mut output = formatter.debug_struct("Options");
-        output.field("name", name).field("trials", trials).field("seed", seed).field("threads", threads);
-        output.field("edits", edits).field("png", png).finish_non_exhaustive()
+        output
+            .field("name", name)
+            .field("trials", trials)
+            .field("seed", seed)
+            .field("threads", threads);
+        output
+            .field("edits", edits)
+            .field("png", png)
+            .finish_non_exhaustive()
     }
 }

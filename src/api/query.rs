@@ -9,8 +9,9 @@ type Cell = fn(&Row) -> &str;
 
 /// A query for estimates of one metric.
 ///
-/// Without a location it selects the estimate for all locations together. Without a statistic it selects the first one
-/// that the metric has, as gates do. A namespace, a case or an operation is needed only if there are several.
+/// Without a location it selects the estimate for all locations together. Without a statistic it
+/// selects the first one that the metric has, as gates do. A namespace, a case or an operation is
+/// needed only if there are several.
 #[derive(Clone, Debug)]
 #[must_use]
 pub struct Query<'r> {
@@ -22,10 +23,22 @@ pub struct Query<'r> {
 
 impl<'r> Query<'r> {
     pub(super) fn new(results: &'r Results, metric: Metric) -> Query<'r> {
-        let metric = edgelag_core::case::Metric::named(metric.name()).expect("all metrics are in the table");
+        let metric =
+            edgelag_core::case::Metric::named(metric.name()).expect("all metrics are in the table");
         let op = metric.ops.first().copied().filter(|op| *op == "*");
-        let rows = Selection { metric, namespace: None, location: None, op, stat: "" };
-        Query { results, rows, stat: None, case: None }
+        let rows = Selection {
+            metric,
+            namespace: None,
+            location: None,
+            op,
+            stat: "",
+        };
+        Query {
+            results,
+            rows,
+            stat: None,
+            case: None,
+        }
     }
 
     /// Selects a location.
@@ -48,7 +61,10 @@ impl<'r> Query<'r> {
 
     /// Selects a statistic.
     pub fn stat(self, stat: Stat) -> Self {
-        Query { stat: Some(stat), ..self }
+        Query {
+            stat: Some(stat),
+            ..self
+        }
     }
 
     /// Selects a namespace.
@@ -59,7 +75,10 @@ impl<'r> Query<'r> {
 
     /// Selects a case: a point of a sweep or a variant, by a name that [`Results::cases`] lists.
     pub fn in_case(self, case: impl Into<String>) -> Self {
-        Query { case: Some(case.into()), ..self }
+        Query {
+            case: Some(case.into()),
+            ..self
+        }
     }
 
     /// The one estimate that matches.
@@ -81,18 +100,35 @@ impl<'r> Query<'r> {
 
     fn matches(&self) -> Vec<&'r Row> {
         let rows = self.results.summary().selected(&self.selection());
-        rows.into_iter().filter(|row| self.case.as_ref().is_none_or(|case| row.case == *case)).collect()
+        rows.into_iter()
+            .filter(|row| self.case.as_ref().is_none_or(|case| row.case == *case))
+            .collect()
     }
 
     fn selection(&self) -> Selection {
         let first = self.rows.metric.default_stat(self.rows.location.as_deref());
-        Selection { stat: self.stat.map_or(first, Stat::name), ..self.rows.clone() }
+        Selection {
+            stat: self.stat.map_or(first, Stat::name),
+            ..self.rows.clone()
+        }
     }
 
     /// Names the first criterion that no estimate of the metric meets.
     fn no_match_message(&self) -> String {
-        let Selection { metric, namespace, location, op, stat } = self.selection();
-        let rows = || self.results.summary().rows.iter().filter(|row| row.metric == metric.name);
+        let Selection {
+            metric,
+            namespace,
+            location,
+            op,
+            stat,
+        } = self.selection();
+        let rows = || {
+            self.results
+                .summary()
+                .rows
+                .iter()
+                .filter(|row| row.metric == metric.name)
+        };
         let criteria: [(&str, Option<&str>, Cell); 5] = [
             ("case", self.case.as_deref(), |row| &row.case),
             ("namespace", namespace.as_deref(), |row| &row.namespace),
@@ -106,7 +142,9 @@ impl<'r> Query<'r> {
         }
         let missing = criteria.into_iter().find_map(|(name, value, cell)| {
             let value = value?;
-            rows().all(|row| cell(row) != value).then(|| format!(" for the {name} `{value}`"))
+            rows()
+                .all(|row| cell(row) != value)
+                .then(|| format!(" for the {name} `{value}`"))
         });
         let missing = missing.unwrap_or_else(|| " that matches the whole query".to_owned());
         format!("the results have no estimate of `{name}`{missing}")
@@ -120,10 +158,15 @@ impl<'r> Query<'r> {
             ("at", |row| &row.location),
             ("op", |row| row.op),
         ];
-        let varying =
-            varying.into_iter().filter(|(_, cell)| matches.iter().any(|row| cell(row) != cell(matches[0])));
+        let varying = varying
+            .into_iter()
+            .filter(|(_, cell)| matches.iter().any(|row| cell(row) != cell(matches[0])));
         let methods: Vec<String> = varying.map(|(method, _)| format!("`{method}`")).collect();
         let name = self.rows.metric.name;
-        format!("{} estimates of `{name}` match; select one with {}", matches.len(), methods.join(" and "))
+        format!(
+            "{} estimates of `{name}` match; select one with {}",
+            matches.len(),
+            methods.join(" and ")
+        )
     }
 }

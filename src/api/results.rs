@@ -6,11 +6,14 @@ use std::sync::OnceLock;
 use serde::ser::{Serialize, Serializer};
 
 use super::{Estimate, Gate, Metric, Options, Query, ResultsDocument, Verdict};
-use edgelag_experiment::{Comparison, Results as ExperimentResults, Summary, TheoryRow, overall_verdict};
+use edgelag_experiment::{
+    Comparison, Results as ExperimentResults, Summary, TheoryRow, overall_verdict,
+};
 use edgelag_report::{Bundle, ResultFile, ScenarioInput};
 use edgelag_scenario::Scenario;
 
-/// Results of a run: estimates with intervals, verdicts on gates, and the files that the command writes.
+/// Results of a run: estimates with intervals, verdicts on gates, and the files that the command
+/// writes.
 ///
 /// They serialise to what `edgelag run --format json` and `edgelag compare --format json` print.
 pub struct Results {
@@ -35,7 +38,10 @@ impl Results {
         partial: bool,
         inputs: Vec<ScenarioInput>,
     ) -> Results {
-        let (name, command) = (options.scenario_name().to_owned(), options.command(&scenario));
+        let (name, command) = (
+            options.scenario_name().to_owned(),
+            options.command(&scenario),
+        );
         Results {
             name,
             command,
@@ -91,9 +97,12 @@ impl Results {
         self.partial
     }
 
-    /// The content of a file that the command writes: `summary.csv`, `latency_cdf.csv`, `report.html`, `run.json`, …
+    /// The content of a file that the command writes: `summary.csv`, `latency_cdf.csv`,
+    /// `report.html`, `run.json`, …
     pub fn file(&self, name: &str) -> Option<&[u8]> {
-        self.files().find(|(known, _)| *known == name).map(|(_, content)| content)
+        self.files()
+            .find(|(known, _)| *known == name)
+            .map(|(_, content)| content)
     }
 
     /// All files that the command writes, by name.
@@ -103,7 +112,9 @@ impl Results {
             files.push(("run.json".to_owned(), manifest));
             files
         });
-        files.iter().map(|(name, content)| (name.as_str(), content.as_slice()))
+        files
+            .iter()
+            .map(|(name, content)| (name.as_str(), content.as_slice()))
     }
 
     /// The estimates for which a formula is known.

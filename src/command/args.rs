@@ -1,6 +1,9 @@
 //! The command-line arguments. Their doc comments are the help texts.
 
-#![allow(rustdoc::broken_intra_doc_links, reason = "`[sweep]` is a table of scenarios")]
+#![allow(
+    rustdoc::broken_intra_doc_links,
+    reason = "`[sweep]` is a table of scenarios"
+)]
 
 mod calibrate;
 mod export;
@@ -30,16 +33,18 @@ pub enum Command {
     Run(RunArgs),
     /// Compare scenarios, or the variants of one scenario, and report significant differences
     ///
-    /// Compares each variant with the first one. Variants are scenario files, presets, or the [variant.NAME] tables
-    /// of one file. Such a table contains changes to the scenario; its key `extends` names another scenario to start
-    /// from. The n-th trials of all variants use the same random numbers, so differences are computed trial by trial.
+    /// Compares each variant with the first one. Variants are scenario files, presets, or the
+    /// [variant.NAME] tables of one file. Such a table contains changes to the scenario; its key
+    /// `extends` names another scenario to start from. The n-th trials of all variants use the same
+    /// random numbers, so differences are computed trial by trial.
     Compare(CompareArgs),
     /// Run all combinations of the values in [sweep]
     ///
-    /// The [sweep] table of the scenario lists values by dotted key, or gives a range: { from = "10/s", to =
-    /// "1000/s", steps = 7, scale = "log" }. Finished trials are saved in the results folder; rerun the command to
-    /// resume an interrupted sweep. Writes the files of `run`, sweep.csv and sweep.svg. --shard runs a part of the
-    /// trials, so that several machines can share a sweep; `edgelag merge` combines the parts.
+    /// The [sweep] table of the scenario lists values by dotted key, or gives a range: { from =
+    /// "10/s", to = "1000/s", steps = 7, scale = "log" }. Finished trials are saved in the results
+    /// folder; rerun the command to resume an interrupted sweep. Writes the files of `run`,
+    /// sweep.csv and sweep.svg. --shard runs a part of the trials, so that several machines can
+    /// share a sweep; `edgelag merge` combines the parts.
     #[command(after_long_help = planning::SWEEP_EXAMPLES)]
     Sweep(SweepArgs),
     /// Combine the shards of a sweep into one set of results
@@ -48,9 +53,10 @@ pub enum Command {
     /// Find the best point of a sweep that meets all gates
     ///
     /// The [solve] table of the scenario names the metric to minimise or maximise, e.g. minimise =
-    /// 'latency{op="read"}.p99'. Starts with a few trials of every point, all with the same random numbers. Points
-    /// that fail a gate or are significantly worse than a point that meets all gates get no more trials. Writes the
-    /// files of `run`, solve.csv and pareto.svg. Finished trials are saved; rerun the command to resume.
+    /// 'latency{op="read"}.p99'. Starts with a few trials of every point, all with the same random
+    /// numbers. Points that fail a gate or are significantly worse than a point that meets all
+    /// gates get no more trials. Writes the files of `run`, solve.csv and pareto.svg. Finished
+    /// trials are saved; rerun the command to resume.
     #[command(after_long_help = planning::SOLVE_EXAMPLES)]
     Solve(SolveArgs),
     /// Run trials for `--executor`
@@ -60,20 +66,22 @@ pub enum Command {
     Check(CheckArgs),
     /// Recreate report.html from run.json in a results folder
     ///
-    /// `run` and `compare` write report.html themselves. It is one file that works in any browser without a network
-    /// connection. It shows the answer, a map, charts and the details of `--verbose`.
+    /// `run` and `compare` write report.html themselves. It is one file that works in any browser
+    /// without a network connection. It shows the answer, a map, charts and the details of
+    /// `--verbose`.
     Report(ReportArgs),
     /// Explain individual stale reads: the cause, and changes that prevent them
     ///
-    /// Repeats one trial and selects stale reads: the most overdue one, a typical one, and one for each other cause.
-    /// --location, --key, --namespace and --at select others. For each read it reports the missed write, the version
-    /// that each cache and replica held, and whether the read is fresh when one setting is changed. Writes why.csv
-    /// and a space-time diagram of each read (why-1.svg, ...) into the results folder.
+    /// Repeats one trial and selects stale reads: the most overdue one, a typical one, and one for
+    /// each other cause. --location, --key, --namespace and --at select others. For each read it
+    /// reports the missed write, the version that each cache and replica held, and whether the read
+    /// is fresh when one setting is changed. Writes why.csv and a space-time diagram of each read
+    /// (why-1.svg, ...) into the results folder.
     Why(WhyArgs),
     /// Check a trial or a recorded history for linearizability and session guarantees
     ///
-    /// Prints which guarantees hold, and for each violated one the smallest set of operations that proves it. Most stores
-    /// promise only some guarantees: name them with --require.
+    /// Prints which guarantees hold, and for each violated one the smallest set of operations that
+    /// proves it. Most stores promise only some guarantees: name them with --require.
     Verify(VerifyArgs),
     /// Export the operations of one trial for other programs
     Export {
@@ -84,20 +92,21 @@ pub enum Command {
     New(NewArgs),
     /// Turn your own measurements into a part of a scenario
     ///
-    /// Recognises each file by its content. Writes round trips, service times, arrival rates, and the popularity and sizes of
-    /// keys, as far as the files contain them. Comments say what is missing, and what would make the numbers misleading.
+    /// Recognises each file by its content. Writes round trips, service times, arrival rates, and
+    /// the popularity and sizes of keys, as far as the files contain them. Comments say what is
+    /// missing, and what would make the numbers misleading.
     #[command(after_help = calibrate::CALIBRATE_EXAMPLES)]
     Calibrate(CalibrateArgs),
     /// Measure how stale the reads of a real store are, and when writes become visible
     ///
-    /// Writes to a new key with one command of yours and reads it with another, at the rates that you set. Prints the
-    /// share of stale reads and the time until a write is visible.
+    /// Writes to a new key with one command of yours and reads it with another, at the rates that
+    /// you set. Prints the share of stale reads and the time until a write is visible.
     #[command(after_help = probe::PROBE_EXAMPLES)]
     Probe(ProbeArgs),
     /// Compare what a scenario predicts with what you measured
     ///
-    /// Runs the scenario and puts its latencies, hit ratios and shares of stale reads beside yours, with the intervals of both.
-    /// If they differ, it names what explains the difference.
+    /// Runs the scenario and puts its latencies, hit ratios and shares of stale reads beside yours,
+    /// with the intervals of both. If they differ, it names what explains the difference.
     #[command(after_help = validate::VALIDATE_EXAMPLES)]
     Validate(ValidateArgs),
     /// List the built-in scenarios that model real systems, or print one
@@ -131,11 +140,12 @@ pub struct ScenarioArgs {
 /// Changes to a scenario.
 #[derive(Clone, Debug, ClapArgs)]
 pub struct OverrideArgs {
-    /// Override a value of the scenario, e.g. `--set namespace.kv.cache.edge.ttl=30s`; a table in braces replaces the
-    /// whole table; repeatable
+    /// Override a value of the scenario, e.g. `--set namespace.kv.cache.edge.ttl=30s`; a table in
+    /// braces replaces the whole table; repeatable
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<String>,
-    /// Skip invalid rows of traces instead of reporting an error; the number of skipped rows is reported
+    /// Skip invalid rows of traces instead of reporting an error; the number of skipped rows is
+    /// reported
     #[arg(long)]
     pub skip_bad_rows: bool,
     /// Seed of the random numbers [default: from the scenario]
@@ -152,8 +162,8 @@ pub struct ExecutionArgs {
     /// Number of threads; does not change the results [default: number of cores]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     pub(super) threads: Option<u16>,
-    /// How trials are simulated: `direct`, or `general` for every message in order of time. Does not change the results
-    /// [default: direct]
+    /// How trials are simulated: `direct`, or `general` for every message in order of time. Does
+    /// not change the results [default: direct]
     #[arg(long, value_parser = execution(), value_name = "HOW")]
     pub(super) execution: Option<Execution>,
 }
@@ -186,10 +196,12 @@ pub struct RunArgs {
 
 #[derive(Debug, ClapArgs)]
 pub struct CompareArgs {
-    /// Scenario files or `preset:NAME`, compared with the first one; or one file with variants or systems
+    /// Scenario files or `preset:NAME`, compared with the first one; or one file with variants or
+    /// systems
     #[arg(required = true, value_name = "SCENARIO", value_hint = ValueHint::FilePath)]
     pub(super) scenarios: Vec<PathBuf>,
-    /// Run the workload of one scenario on these presets or scenario files, e.g. `--on workers-kv,etcd,my.toml`
+    /// Run the workload of one scenario on these presets or scenario files, e.g.
+    /// `--on workers-kv,etcd,my.toml`
     #[arg(long, value_name = "SYSTEM", value_delimiter = ',')]
     pub(super) on: Vec<String>,
     /// Compare scenarios although their clients, keys, locations, networks or faults differ
@@ -234,15 +246,15 @@ pub struct WhyArgs {
     /// Only reads of this key: its name in a trace, or its number, from 0
     #[arg(long, value_name = "KEY", allow_hyphen_values = true)]
     pub key: Option<String>,
-    /// Start time of the read, in the trial (`322.5s`) or as written in the trace; if no read started then, the nearest
-    /// stale one is explained
+    /// Start time of the read, in the trial (`322.5s`) or as written in the trace; if no read
+    /// started then, the nearest stale one is explained
     #[arg(long, value_name = "TIME")]
     pub at: Option<String>,
     /// Select one typical stale read for each cause
     #[arg(long, conflicts_with = "at")]
     pub each_cause: bool,
-    /// Number of reads to explain: the most overdue one, a typical one, and one for each other cause [default: 1, or
-    /// all with --each-cause]
+    /// Number of reads to explain: the most overdue one, a typical one, and one for each other
+    /// cause [default: 1, or all with --each-cause]
     #[arg(long, value_name = "N", conflicts_with = "at", value_parser = clap::value_parser!(u32).range(1..))]
     pub count: Option<u32>,
     /// Test all changes that might make a read fresh, even if this takes minutes
@@ -332,6 +344,11 @@ pub enum SchemaSubject {
 }
 
 fn execution() -> impl TypedValueParser<Value = Execution> {
-    PossibleValuesParser::new(["direct", "general"])
-        .map(|name| if name == "general" { Execution::General } else { Execution::Direct })
+    PossibleValuesParser::new(["direct", "general"]).map(|name| {
+        if name == "general" {
+            Execution::General
+        } else {
+            Execution::Direct
+        }
+    })
 }

@@ -21,16 +21,26 @@ pub(super) fn calibrate(args: &CalibrateArgs) -> Result<(), CliError> {
         &measurements(&args.files.iter().collect::<Vec<_>>())?,
         &args.place.iter().cloned().collect(),
     );
-    let Some(path) = &args.out else { return print_scenario(&text) };
-    write_named(path, |out| out.write_all(text.as_bytes())).map_err(CliError::on_path("writing", path))?;
-    print_message(&format!("created {0}; use it in a scenario: extends = \"{0}\"", display_path(path)));
+    let Some(path) = &args.out else {
+        return print_scenario(&text);
+    };
+    write_named(path, |out| out.write_all(text.as_bytes()))
+        .map_err(CliError::on_path("writing", path))?;
+    print_message(&format!(
+        "created {0}; use it in a scenario: extends = \"{0}\"",
+        display_path(path)
+    ));
     Ok(())
 }
 
 /// Reads files with measurements; each has its name.
 pub(super) fn measurements(paths: &[&PathBuf]) -> Result<Vec<(String, Measured)>, CliError> {
     let files = paths.iter().map(|path| {
-        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let name = path
+            .file_name()
+            .unwrap_or_default()
+            .to_string_lossy()
+            .into_owned();
         measured(path, &name).map(|measured| (name, measured))
     });
     files.collect()
@@ -44,16 +54,20 @@ fn measured(path: &Path, name: &str) -> Result<Measured, CliError> {
 /// [`text`] with the error of a command.
 pub(super) fn contents(path: &Path) -> Result<Vec<u8>, CliError> {
     let action = format!("cannot read {}", display_path(path));
-    text(path).map_err(|error| match input::is_io_failure(&error) && error.kind() != ErrorKind::InvalidData {
-        true => CliError::io(&action, &error),
-        false => CliError::user(format!("{action}: {error}")),
+    text(path).map_err(|error| {
+        match input::is_io_failure(&error) && error.kind() != ErrorKind::InvalidData {
+            true => CliError::io(&action, &error),
+            false => CliError::user(format!("{action}: {error}")),
+        }
     })
 }
 
 /// The content of a file, which may be packed by gzip.
 pub(super) fn text(path: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    TraceText::of(Box::new(input::open(path)?))?.take(LIMIT + 1).read_to_end(&mut bytes)?;
+    TraceText::of(Box::new(input::open(path)?))?
+        .take(LIMIT + 1)
+        .read_to_end(&mut bytes)?;
     if bytes.len() as u64 > LIMIT {
         return Err(io::Error::new(
             ErrorKind::FileTooLarge,

@@ -39,20 +39,33 @@ pub(super) fn cards(name: Option<&str>) -> Result<(), CliError> {
 
 /// Runs a preset and formats its card.
 fn measured(name: &str, text: &str, progress: &Progress) -> Result<String, CliError> {
-    let Card { figures, reason, workloads } = card(name).unwrap_or_default();
+    let Card {
+        figures,
+        reason,
+        workloads,
+    } = card(name).unwrap_or_default();
     if figures.is_empty() {
         progress.add(1.0);
         return Ok(format!("No published figure: {reason}\n"));
     }
     let mut card = table(&figures, &run(name, text, &[], &figures)?);
-    for CardWorkload { with, settings, figures } in &workloads {
-        card += &format!("\nWith {with}:\n{}", table(figures, &run(name, text, settings, figures)?));
+    for CardWorkload {
+        with,
+        settings,
+        figures,
+    } in &workloads
+    {
+        card += &format!(
+            "\nWith {with}:\n{}",
+            table(figures, &run(name, text, settings, figures)?)
+        );
     }
     progress.add(1.0);
     Ok(card)
 }
 
-/// Measures published figures; the results are in the same order. Figures of different regions need a run each.
+/// Measures published figures; the results are in the same order. Figures of different regions need
+/// a run each.
 fn run(
     name: &str,
     text: &str,
@@ -61,8 +74,10 @@ fn run(
 ) -> Result<Vec<Option<GateResult>>, CliError> {
     let no_files = |_: &str| Err("presets have no files".to_owned());
     let load = |settings: &[String]| {
-        let settings: Vec<(String, String)> =
-            settings.iter().map(|setting| ("published figures".to_owned(), setting.clone())).collect();
+        let settings: Vec<(String, String)> = settings
+            .iter()
+            .map(|setting| ("published figures".to_owned(), setting.clone()))
+            .collect();
         load(name, text.as_bytes(), &settings, &no_files)
             .map_err(|errors| CliError::user(errors.render(false)))
     };
@@ -72,9 +87,12 @@ fn run(
         if !figures[0].region.is_empty() {
             settings.push(clients_in(&figures[0].region, &load(&settings)?.cases[0]));
         }
-        // A gate selects the row of its metric, and converts the published value to the unit of that row.
-        let gates: Vec<String> =
-            figures.iter().map(|figure| format!("{} <= {}", figure.metric, figure.value)).collect();
+        // A gate selects the row of its metric, and converts the published value to the unit of
+        // that row.
+        let gates: Vec<String> = figures
+            .iter()
+            .map(|figure| format!("{} <= {}", figure.metric, figure.value))
+            .collect();
         settings.push(format!("gates={}", serde_json::json!(gates)));
         let scenario = load(&settings)?;
         let threads = cores();
@@ -82,7 +100,10 @@ fn run(
             .map_err(CliError::from_run)?;
         let measured = Results::of(&outcomes).gates;
         results.extend(figures.iter().map(|figure| {
-            measured.iter().find(|result| result.gate.text.starts_with(&figure.metric)).cloned()
+            measured
+                .iter()
+                .find(|result| result.gate.text.starts_with(&figure.metric))
+                .cloned()
         }));
     }
     Ok(results)
@@ -90,15 +111,24 @@ fn run(
 
 /// The setting that leaves only the clients in a region.
 fn clients_in(region: &str, case: &Case) -> String {
-    let is_in = |name: &&str| topology::find(name).is_some_and(|location| location.region.name() == region);
-    let clients = case.populations[0].at.iter().map(|at| case.locations[at.index()].name.as_str());
-    format!("client.users.at={}", serde_json::json!(clients.filter(is_in).collect::<Vec<_>>()))
+    let is_in =
+        |name: &&str| topology::find(name).is_some_and(|location| location.region.name() == region);
+    let clients = case.populations[0]
+        .at
+        .iter()
+        .map(|at| case.locations[at.index()].name.as_str());
+    format!(
+        "client.users.at={}",
+        serde_json::json!(clients.filter(is_in).collect::<Vec<_>>())
+    )
 }
 
 fn table(figures: &[PublishedFigure], measured: &[Option<GateResult>]) -> String {
     let mut table = Table::new();
     table.load_style(UTF8_HORIZONTAL_ONLY);
-    table.set_content_arrangement(ContentArrangement::Dynamic).set_width(results_width() as u16);
+    table
+        .set_content_arrangement(ContentArrangement::Dynamic)
+        .set_width(results_width() as u16);
     table.set_header(["metric", "published", "edgelag", "deviation"]);
     let mut notes: Vec<String> = Vec::new();
     for (figure, result) in figures.iter().zip(measured) {
@@ -108,13 +138,23 @@ fn table(figures: &[PublishedFigure], measured: &[Option<GateResult>]) -> String
             notes.push(note);
             notes.len() - 1
         });
-        let region = if figure.region.is_empty() { String::new() } else { format!(", {}", figure.region) };
+        let region = if figure.region.is_empty() {
+            String::new()
+        } else {
+            format!(", {}", figure.region)
+        };
         let metric = format!("{}{region} [{number}]", figure.metric);
-        let Some((result, row)) = result.as_ref().and_then(|it| Some((it, it.row.as_ref()?))) else {
+        let Some((result, row)) = result.as_ref().and_then(|it| Some((it, it.row.as_ref()?)))
+        else {
             table.add_row([metric.as_str(), &figure.value, "no data", ""]);
             continue;
         };
-        let published = Estimate { value: result.gate.bound, interval: None, trials: 1, n: 1 };
+        let published = Estimate {
+            value: result.gate.bound,
+            interval: None,
+            trials: 1,
+            n: 1,
+        };
         table.add_row([
             metric,
             with_unit(&published, row.unit, row.stat),
@@ -127,22 +167,43 @@ fn table(figures: &[PublishedFigure], measured: &[Option<GateResult>]) -> String
             column.set_cell_alignment(CellAlignment::Right);
         }
     }
-    let notes = (1..).zip(notes).map(|(number, note)| format!("[{number}] {note}\n"));
+    let notes = (1..)
+        .zip(notes)
+        .map(|(number, note)| format!("[{number}] {note}\n"));
     format!("{}\n{}", table.trim_fmt(), notes.collect::<String>())
 }
 
 /// Source and date of a figure, and the reason for a deviation.
-fn note(PublishedFigure { source, date, reason, .. }: &PublishedFigure) -> String {
-    let reason = if reason.is_empty() { String::new() } else { format!("; {reason}") };
+fn note(
+    PublishedFigure {
+        source,
+        date,
+        reason,
+        ..
+    }: &PublishedFigure,
+) -> String {
+    let reason = if reason.is_empty() {
+        String::new()
+    } else {
+        format!("; {reason}")
+    };
     format!("{source}, {date}{reason}")
 }
 
 /// The relative difference, marked if it is large.
 fn deviation(measured: f64, published: f64) -> String {
     if published == 0.0 {
-        return if measured == 0.0 { "0 %".to_owned() } else { "! not 0".to_owned() };
+        return if measured == 0.0 {
+            "0 %".to_owned()
+        } else {
+            "! not 0".to_owned()
+        };
     }
     let deviation = measured / published - 1.0;
-    let mark = if deviation.abs() > MAX_DEVIATION { "! " } else { "" };
+    let mark = if deviation.abs() > MAX_DEVIATION {
+        "! "
+    } else {
+        ""
+    };
     format!("{mark}{:+} %", (100.0 * deviation).round() as i64)
 }

@@ -37,8 +37,11 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
         format_range(scenario.cases.iter().map(operations_per_second)),
     );
     let threads = execution::threads(&args.execution_args);
-    let Estimate { seconds, bytes, sweep_bytes } =
-        estimate(&execution::plan(&args.execution_args, &scenario), threads);
+    let Estimate {
+        seconds,
+        bytes,
+        sweep_bytes,
+    } = estimate(&execution::plan(&args.execution_args, &scenario), threads);
     let _ = writeln!(
         text,
         "to run it: about {} and {} of memory on {}",
@@ -61,6 +64,10 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
 
 /// The rate of all clients at all locations, rounded to three digits.
 fn operations_per_second(case: &Case) -> f64 {
-    let rate: f64 = case.populations.iter().map(Population::operations_per_second).sum();
+    let rate: f64 = case
+        .populations
+        .iter()
+        .map(Population::operations_per_second)
+        .sum();
     format!("{rate:.2e}").parse().unwrap_or(rate)
 }

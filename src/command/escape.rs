@@ -1,4 +1,5 @@
-//! Escapes characters that a terminal would interpret or hide: titles, names and messages may come from untrusted files.
+//! Escapes characters that a terminal would interpret or hide: titles, names and messages may come
+//! from untrusted files.
 
 use std::borrow::Cow;
 
@@ -13,13 +14,26 @@ pub(super) fn escape_hidden(text: &str) -> Cow<'_, str> {
 /// Escapes hidden characters in text for a terminal, except the codes that highlight values.
 pub(super) fn escape_all_but_highlights(text: &str) -> String {
     let [on, off] = HIGHLIGHT;
-    let without_on = |text: &str| text.split(on).map(escape_hidden).collect::<Vec<_>>().join(on);
-    text.split(off).map(without_on).collect::<Vec<_>>().join(off)
+    let without_on = |text: &str| {
+        text.split(on)
+            .map(escape_hidden)
+            .collect::<Vec<_>>()
+            .join(on)
+    };
+    text.split(off)
+        .map(without_on)
+        .collect::<Vec<_>>()
+        .join(off)
 }
 
 /// Escapes hidden characters in JSON, which has escapes of 16 bits.
 pub(super) fn escape_json(text: &str) -> Cow<'_, str> {
-    escaped(text, |c| c.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}")).collect())
+    escaped(text, |c| {
+        c.encode_utf16(&mut [0; 2])
+            .iter()
+            .map(|unit| format!("\\u{unit:04x}"))
+            .collect()
+    })
 }
 
 fn escaped(text: &str, escape: impl Fn(char) -> String) -> Cow<'_, str> {
@@ -27,7 +41,16 @@ fn escaped(text: &str, escape: impl Fn(char) -> String) -> Cow<'_, str> {
     if !text.contains(is_escaped) {
         return text.into();
     }
-    text.chars().map(|c| if is_escaped(c) { escape(c) } else { c.to_string() }).collect::<String>().into()
+    text.chars()
+        .map(|c| {
+            if is_escaped(c) {
+                escape(c)
+            } else {
+                c.to_string()
+            }
+        })
+        .collect::<String>()
+        .into()
 }
 
 #[cfg(test)]
@@ -37,10 +60,19 @@ mod tests {
     /// U+202E reverses the direction of writing, and U+E0041 is invisible.
     #[test]
     fn hidden_characters_become_visible() {
-        assert_eq!(escape_hidden("a\u{1b}[2J\u{202e}b\n"), "a\\u{1b}[2J\\u{202e}b\n");
-        assert_eq!(escape_json("\"\u{202e}\u{e0041}\""), "\"\\u202e\\udb40\\udc41\"");
+        assert_eq!(
+            escape_hidden("a\u{1b}[2J\u{202e}b\n"),
+            "a\\u{1b}[2J\\u{202e}b\n"
+        );
+        assert_eq!(
+            escape_json("\"\u{202e}\u{e0041}\""),
+            "\"\\u202e\\udb40\\udc41\""
+        );
         let [on, off] = HIGHLIGHT;
         let highlighted = format!("{on}5 %{off} \u{7}");
-        assert_eq!(escape_all_but_highlights(&highlighted), format!("{on}5 %{off} \\u{{7}}"));
+        assert_eq!(
+            escape_all_but_highlights(&highlighted),
+            format!("{on}5 %{off} \\u{{7}}")
+        );
     }
 }

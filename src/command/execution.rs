@@ -11,7 +11,11 @@ use edgelag_scenario::Scenario;
 
 /// All cases with the requested execution.
 pub(super) fn plan<'a>(args: &ExecutionArgs, scenario: &'a Scenario) -> Plan<'a> {
-    Plan { cases: &scenario.cases, execution: args.execution.unwrap_or_default(), until: None }
+    Plan {
+        cases: &scenario.cases,
+        execution: args.execution.unwrap_or_default(),
+        until: None,
+    }
 }
 
 /// The requested number of threads, by default the number of cores.
@@ -21,8 +25,8 @@ pub(super) fn threads(args: &ExecutionArgs) -> usize {
 
 /// Does work that shares `threads` threads.
 pub fn on_threads<R: Send>(threads: usize, work: impl FnOnce() -> R + Send) -> Result<R, CliError> {
-    let pool =
-        Pool::new(threads).map_err(|error| CliError::io("starting threads", &io::Error::other(error)))?;
+    let pool = Pool::new(threads)
+        .map_err(|error| CliError::io("starting threads", &io::Error::other(error)))?;
     Ok(pool.install(work))
 }
 

@@ -20,7 +20,9 @@ use edgelag_world::{History as Trial, record_trial};
 /// Runs one trial and writes all its operations.
 pub(super) fn history(args: &HistoryArgs) -> Result<(), CliError> {
     if args.judged && args.format != HistoryFormat::Csv {
-        return Err(CliError::user("--judged adds columns, so it needs --format csv"));
+        return Err(CliError::user(
+            "--judged adds columns, so it needs --format csv",
+        ));
     }
     let Loaded { scenario, .. } = source::scenario(&args.scenario)?;
     let (case, trial) = record(&scenario, &args.trial)?;
@@ -30,7 +32,9 @@ pub(super) fn history(args: &HistoryArgs) -> Result<(), CliError> {
     };
     let events = match args.format {
         HistoryFormat::Csv => None,
-        HistoryFormat::Porcupine => Some((as_history(case, &trial, write_end)?, Checker::Porcupine)),
+        HistoryFormat::Porcupine => {
+            Some((as_history(case, &trial, write_end)?, Checker::Porcupine))
+        }
         HistoryFormat::Elle => Some((as_history(case, &trial, write_end)?, Checker::Elle)),
     };
     let write = |out: &mut dyn Write| match &events {
@@ -44,7 +48,10 @@ pub(super) fn history(args: &HistoryArgs) -> Result<(), CliError> {
 }
 
 /// Runs one trial and records all its operations.
-pub(super) fn record<'a>(scenario: &'a Scenario, args: &TrialArgs) -> Result<(&'a Case, Trial), CliError> {
+pub(super) fn record<'a>(
+    scenario: &'a Scenario,
+    args: &TrialArgs,
+) -> Result<(&'a Case, Trial), CliError> {
     let case = select_case(scenario, args.case.as_deref())?;
     check_trial(args.trial, case)?;
     check_order(case)?;
@@ -54,8 +61,13 @@ pub(super) fn record<'a>(scenario: &'a Scenario, args: &TrialArgs) -> Result<(&'
     Ok((case, trial))
 }
 
-/// The operations of a trial as they are read from its export, so that the same rules judge trials and files.
-pub(super) fn as_history(case: &Case, trial: &Trial, write_end: WriteEnd) -> Result<History, CliError> {
+/// The operations of a trial as they are read from its export, so that the same rules judge trials
+/// and files.
+pub(super) fn as_history(
+    case: &Case,
+    trial: &Trial,
+    write_end: WriteEnd,
+) -> Result<History, CliError> {
     let mut text = Vec::new();
     write_history(&mut text, case, trial, write_end, false).map_err(CliError::user)?;
     History::read(&String::from_utf8_lossy(&text)).map_err(CliError::user)
@@ -65,11 +77,19 @@ pub(super) fn as_history(case: &Case, trial: &Trial, write_end: WriteEnd) -> Res
 pub(super) fn read_history(path: &Path) -> Result<History, CliError> {
     let text = String::from_utf8(contents(path)?).map_err(|_| "it is not text in UTF-8".to_owned());
     let history = text.and_then(|text| History::read(&text));
-    history.map_err(|problem| CliError::user(format!("cannot read {}: {problem}", display_path(path))))
+    history
+        .map_err(|problem| CliError::user(format!("cannot read {}: {problem}", display_path(path))))
 }
 
-pub(super) fn select_case<'a>(scenario: &'a Scenario, label: Option<&str>) -> Result<&'a Case, CliError> {
-    let labels: Vec<&str> = scenario.cases.iter().map(|case| case.label.as_str()).collect();
+pub(super) fn select_case<'a>(
+    scenario: &'a Scenario,
+    label: Option<&str>,
+) -> Result<&'a Case, CliError> {
+    let labels: Vec<&str> = scenario
+        .cases
+        .iter()
+        .map(|case| case.label.as_str())
+        .collect();
     match (label, &scenario.cases[..]) {
         (None, [only]) => Ok(only),
         (None, _) => Err(CliError::user(format!(
@@ -77,19 +97,26 @@ pub(super) fn select_case<'a>(scenario: &'a Scenario, label: Option<&str>) -> Re
             pluralize(labels.len(), "case"),
             labels[0]
         ))),
-        (Some(label), cases) => cases.iter().find(|case| case.label == label).ok_or_else(|| {
-            let help = match nearest(label, &labels) {
-                Some(similar) => format!("did you mean '{similar}'?"),
-                None => "`edgelag check` lists the cases of a scenario".to_owned(),
-            };
-            CliError::user(format!("case '{label}' does not exist\n  = help: {help}"))
-        }),
+        (Some(label), cases) => cases
+            .iter()
+            .find(|case| case.label == label)
+            .ok_or_else(|| {
+                let help = match nearest(label, &labels) {
+                    Some(similar) => format!("did you mean '{similar}'?"),
+                    None => "`edgelag check` lists the cases of a scenario".to_owned(),
+                };
+                CliError::user(format!("case '{label}' does not exist\n  = help: {help}"))
+            }),
     }
 }
 
 /// Checks that versions have a total order, which a history needs to number them.
 pub(super) fn check_order(case: &Case) -> Result<(), CliError> {
-    match case.namespaces.iter().find(|namespace| namespace.conflicts.merges()) {
+    match case
+        .namespaces
+        .iter()
+        .find(|namespace| namespace.conflicts.merges())
+    {
         None => Ok(()),
         Some(namespace) => Err(CliError::user(format!(
             "a history needs a total order of the versions of a key, but the replicas of namespace `{}` \
@@ -123,5 +150,7 @@ pub(super) fn check_trial(trial: u32, case: &Case) -> Result<(), CliError> {
         return Ok(());
     }
     let count = pluralize(case.trials as usize, "trial");
-    Err(CliError::user(format!("trial {trial} does not exist: the scenario has {count}, numbered from 0")))
+    Err(CliError::user(format!(
+        "trial {trial} does not exist: the scenario has {count}, numbered from 0"
+    )))
 }

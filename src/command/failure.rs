@@ -26,13 +26,19 @@ impl CliError {
 
     /// An I/O error during an action such as "writing results/x".
     pub fn io(action: impl fmt::Display, error: &io::Error) -> CliError {
-        CliError::Io(format!("error: {}\n", escape_hidden(&format!("{action}: {error}"))))
+        CliError::Io(format!(
+            "error: {}\n",
+            escape_hidden(&format!("{action}: {error}"))
+        ))
     }
 
     /// For `map_err`: the error of an action such as "writing" on a path.
     pub fn on_path(action: &'static str, path: impl AsRef<Path>) -> impl Fn(io::Error) -> CliError {
         move |error| {
-            CliError::io(format!("{action} {}", escape(&path.as_ref().display().to_string())), &error)
+            CliError::io(
+                format!("{action} {}", escape(&path.as_ref().display().to_string())),
+                &error,
+            )
         }
     }
 

@@ -8,8 +8,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use edgelag_core::base::SourceFile;
 
-/// Opens a regular file. Directories, pipes and devices are rejected before they are opened: opening a pipe blocks
-/// until there is a writer, and a device may be endless.
+/// Opens a regular file. Directories, pipes and devices are rejected before they are opened:
+/// opening a pipe blocks until there is a writer, and a device may be endless.
 pub(super) fn open(path: &Path) -> io::Result<File> {
     check_regular_file(&fs::metadata(path)?)?;
     let file = File::open(path)?;
@@ -20,9 +20,14 @@ pub(super) fn open(path: &Path) -> io::Result<File> {
 
 fn check_regular_file(metadata: &fs::Metadata) -> io::Result<()> {
     match metadata {
-        metadata if metadata.is_dir() => Err(io::Error::new(ErrorKind::IsADirectory, "it is a directory")),
+        metadata if metadata.is_dir() => {
+            Err(io::Error::new(ErrorKind::IsADirectory, "it is a directory"))
+        }
         metadata if metadata.is_file() => Ok(()),
-        _ => Err(io::Error::new(ErrorKind::InvalidInput, "it is not a regular file")),
+        _ => Err(io::Error::new(
+            ErrorKind::InvalidInput,
+            "it is not a regular file",
+        )),
     }
 }
 
@@ -40,7 +45,10 @@ pub fn read(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
 /// Whether an error is an I/O failure. A path that does not lead to a regular file is a user error.
 pub(super) fn is_io_failure(error: &io::Error) -> bool {
     use ErrorKind::{FileTooLarge, InvalidInput, IsADirectory, NotADirectory, NotFound};
-    !matches!(error.kind(), FileTooLarge | InvalidInput | IsADirectory | NotADirectory | NotFound)
+    !matches!(
+        error.kind(),
+        FileTooLarge | InvalidInput | IsADirectory | NotADirectory | NotFound
+    )
 }
 
 /// Records I/O failures: the reader of a file receives only the error text.
@@ -73,9 +81,14 @@ impl Read for MonitoredFile {
 
 /// A regular file that can be reopened; the error is a message for the user.
 pub(super) fn open_source(path: &Path, io_failure: &IoFailureFlag) -> Result<SourceFile, String> {
-    io_failure.record(open(path)).map_err(|error| error.to_string())?;
+    io_failure
+        .record(open(path))
+        .map_err(|error| error.to_string())?;
     let (path, io_failure) = (path.to_owned(), io_failure.clone());
     Ok(SourceFile::new(move || {
-        Ok(Box::new(MonitoredFile(io_failure.record(open(&path))?, io_failure.clone())))
+        Ok(Box::new(MonitoredFile(
+            io_failure.record(open(&path))?,
+            io_failure.clone(),
+        )))
     }))
 }

@@ -1,5 +1,5 @@
-//! The files that a scenario names. They are stored with its results, so that `why` and `merge` work without the
-//! originals. Large files are not copied: only their path and hash are stored.
+//! The files that a scenario names. They are stored with its results, so that `why` and `merge`
+//! work without the originals. Large files are not copied: only their path and hash are stored.
 
 use std::path::{Path, PathBuf};
 
@@ -22,14 +22,21 @@ pub struct InputFile {
 
 impl InputFile {
     fn read_error(&self, reason: &str) -> CliError {
-        CliError::user(format!("cannot read {}: {reason}", display_path(&self.path)))
+        CliError::user(format!(
+            "cannot read {}: {reason}",
+            display_path(&self.path)
+        ))
     }
 
     /// What `run.json` stores of the file.
     pub(super) fn for_manifest(&self) -> Result<ScenarioInput, CliError> {
         let content = InputContent::of(&self.path.display().to_string(), &self.content);
         let content = content.map_err(|reason| self.read_error(&reason))?;
-        Ok(ScenarioInput { variant: self.variant.clone(), name: self.name.clone(), content })
+        Ok(ScenarioInput {
+            variant: self.variant.clone(),
+            name: self.name.clone(),
+            content,
+        })
     }
 
     /// What a shard stores of the file.
@@ -38,7 +45,10 @@ impl InputFile {
         let path = self.path.display().to_string();
         let stored = match self.content.read_if_within_limit().map_err(read_error)? {
             Some(content) => StoredFile::Whole { path, content },
-            None => StoredFile::Elsewhere { path, hash: self.content.sha256().map_err(read_error)? },
+            None => StoredFile::Elsewhere {
+                path,
+                hash: self.content.sha256().map_err(read_error)?,
+            },
         };
         Ok((self.name.clone(), stored))
     }
@@ -47,7 +57,12 @@ impl InputFile {
     pub(super) fn of_shard((name, stored): &(String, StoredFile)) -> Result<InputFile, CliError> {
         let file = |path: &str, content| {
             let (variant, name, path) = (None, name.clone(), PathBuf::from(path));
-            InputFile { variant, name, path, content }
+            InputFile {
+                variant,
+                name,
+                path,
+                content,
+            }
         };
         let (path, expected) = match stored {
             StoredFile::Whole { path, content } => return Ok(file(path, content.clone().into())),
@@ -64,7 +79,9 @@ impl InputFile {
         let content = content.map_err(read_error)?;
         match content.sha256().map_err(read_error)? == *expected {
             true => Ok(file(path, content)),
-            false => Err(user_error(format!("{shown} has changed since the shards were run"))),
+            false => Err(user_error(format!(
+                "{shown} has changed since the shards were run"
+            ))),
         }
     }
 }
@@ -78,8 +95,12 @@ pub(super) fn open_input(
         InputContent::Text(text) => return Ok(text.as_str().into()),
         InputContent::File { path, .. } => Path::new(path),
     };
-    let file = input::open_source(path, io_failure)
-        .map_err(|reason| format!("{}: {reason}; it is too large for run.json", display_path(path)))?;
+    let file = input::open_source(path, io_failure).map_err(|reason| {
+        format!(
+            "{}: {reason}; it is too large for run.json",
+            display_path(path)
+        )
+    })?;
     match content.matches(&file)? {
         true => Ok(file),
         false => Err(format!("{} has changed since the run", display_path(path))),

@@ -1,5 +1,5 @@
-//! The commands that simulate and explain. They read files and the environment, write the results folder and set exit
-//! codes.
+//! The commands that simulate and explain. They read files and the environment, write the results
+//! folder and set exit codes.
 
 pub mod args;
 mod calibrate;
@@ -71,7 +71,9 @@ impl Command {
             Command::Verify(args) => return verify::verify(args),
             Command::Check(check) => check::check(check)?,
             Command::Report(args) => report::report(args)?,
-            Command::Export { command: ExportCommand::History(args) } => export::history(args)?,
+            Command::Export {
+                command: ExportCommand::History(args),
+            } => export::history(args)?,
             Command::New(new) => new::new(new)?,
             Command::Calibrate(args) => calibrate::calibrate(args)?,
             Command::Presets(presets) => match &presets.command {

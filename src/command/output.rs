@@ -12,7 +12,8 @@ pub use edgelag_core::base::words::pluralize;
 use edgelag_core::case::Case;
 use edgelag_scenario::text::escape;
 
-/// Prints text for people. Lines are broken only for a terminal, so that other programs can search them.
+/// Prints text for people. Lines are broken only for a terminal, so that other programs can search
+/// them.
 pub fn print(text: &str) -> Result<(), CliError> {
     let text = escape_hidden(text);
     match terminal::output_width() {

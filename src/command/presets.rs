@@ -7,7 +7,12 @@ use super::output::{print, print_scenario};
 use edgelag_scenario::{Preset, compositions, preset_named, presets, suggest_preset};
 
 pub(super) fn list() -> Result<(), CliError> {
-    let width = presets().iter().chain(compositions()).map(|preset| preset.name.len()).max().unwrap_or(0);
+    let width = presets()
+        .iter()
+        .chain(compositions())
+        .map(|preset| preset.name.len())
+        .max()
+        .unwrap_or(0);
     let mut text = String::new();
     for Preset { name, about, .. } in presets() {
         let _ = writeln!(text, "{name:width$}  {about}");
@@ -16,7 +21,10 @@ pub(super) fn list() -> Result<(), CliError> {
     for Preset { name, about, .. } in compositions() {
         let _ = writeln!(text, "{name:width$}  {about}");
     }
-    let _ = writeln!(text, "\nPrint one: edgelag presets show NAME\nUse one:   extends = \"preset:NAME\"");
+    let _ = writeln!(
+        text,
+        "\nPrint one: edgelag presets show NAME\nUse one:   extends = \"preset:NAME\""
+    );
     print(&text)
 }
 
@@ -28,6 +36,9 @@ pub(super) fn show(name: &str) -> Result<(), CliError> {
 pub(super) fn find(name: &str) -> Result<&'static Preset, CliError> {
     preset_named(name).ok_or_else(|| {
         let help = suggest_preset(name, "");
-        CliError::user(format!("unknown preset `{}`\n  = help: {help}", name.escape_debug()))
+        CliError::user(format!(
+            "unknown preset `{}`\n  = help: {help}",
+            name.escape_debug()
+        ))
     })
 }

@@ -24,7 +24,10 @@ pub(super) fn show(name: &str) -> Result<(), CliError> {
     let text = PriceList::text(name).ok_or_else(|| {
         let names: Vec<&str> = price_lists().keys().map(String::as_str).collect();
         let help = suggestion(name, &names, "price lists");
-        CliError::user(format!("unknown price list `{}`\n  = help: {help}", name.escape_debug()))
+        CliError::user(format!(
+            "unknown price list `{}`\n  = help: {help}",
+            name.escape_debug()
+        ))
     })?;
     print_scenario(&format!("{}\n", text.trim_end()))
 }

@@ -14,7 +14,8 @@ use edgelag_report::{PAGE, PageContent, ResultFile};
 /// Recreates the report page of a results folder from `run.json`.
 pub(super) fn report(args: &ReportArgs) -> Result<(), CliError> {
     let path = &args.folder;
-    // Check before the folder is locked; read again afterwards, when no other run can replace the manifest.
+    // Check before the folder is locked; read again afterwards, when no other run can replace the
+    // manifest.
     manifest(&open(path)?)?;
     let mut folder = ResultsFolder::open(path, false)?;
     let manifest = manifest(folder.directory())?;
@@ -25,7 +26,9 @@ pub(super) fn report(args: &ReportArgs) -> Result<(), CliError> {
 
 fn open(path: &Path) -> Result<Directory, CliError> {
     Directory::open(path).map_err(|error| match error.kind() {
-        ErrorKind::NotFound | ErrorKind::NotADirectory => not_results_folder(path, "it is not a folder"),
+        ErrorKind::NotFound | ErrorKind::NotADirectory => {
+            not_results_folder(path, "it is not a folder")
+        }
         _ => CliError::io(format!("opening {}", display_path(path)), &error),
     })
 }
@@ -33,17 +36,26 @@ fn open(path: &Path) -> Result<Directory, CliError> {
 /// Creates the page of a manifest in this folder.
 pub(super) fn create_page(directory: &Directory, manifest: &[u8]) -> Result<ResultFile, CliError> {
     let invalid = |error| CliError::user(format!("in {}: {error}", display_path(directory.path())));
-    Ok((PAGE.to_owned(), PageContent::read(manifest).map_err(invalid)?.to_html()))
+    Ok((
+        PAGE.to_owned(),
+        PageContent::read(manifest).map_err(invalid)?.to_html(),
+    ))
 }
 
 /// Reads the manifest, with the page added to its list of files.
 fn manifest(directory: &Directory) -> Result<Vec<u8>, CliError> {
     let path = directory.path();
-    let bytes = directory.read(MANIFEST).map_err(|error| match error.kind() {
-        ErrorKind::NotFound => not_results_folder(path, "run.json is missing"),
-        _ => CliError::io(format!("reading {}", display_path(&path.join(MANIFEST))), &error),
-    })?;
-    let invalid = |reason: &dyn std::fmt::Display| not_results_folder(path, &format!("run.json: {reason}"));
+    let bytes = directory
+        .read(MANIFEST)
+        .map_err(|error| match error.kind() {
+            ErrorKind::NotFound => not_results_folder(path, "run.json is missing"),
+            _ => CliError::io(
+                format!("reading {}", display_path(&path.join(MANIFEST))),
+                &error,
+            ),
+        })?;
+    let invalid =
+        |reason: &dyn std::fmt::Display| not_results_folder(path, &format!("run.json: {reason}"));
     let mut manifest: Value = serde_json::from_slice(&bytes).map_err(|error| invalid(&error))?;
     if manifest.get("edgelag").is_none() {
         return Err(invalid(&"the version of edgelag is missing"));

@@ -13,7 +13,9 @@ use super::signals::Signals;
 use super::source::{self, Loaded};
 use super::until;
 use super::writer::ResultsWriter;
-use edgelag_experiment::{self as experiment, CaseTrials, FailureMetrics, Order, Plan, Results, is_precise};
+use edgelag_experiment::{
+    self as experiment, CaseTrials, FailureMetrics, Order, Plan, Results, is_precise,
+};
 use edgelag_report::Bundle;
 use edgelag_scenario::Workloads;
 
@@ -21,19 +23,33 @@ pub(super) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let loaded = source::scenario(&args.scenario)?;
     if !loaded.scenario.variants.is_empty() {
         let compare = rerun::suggestion("compare", &args.scenario.scenario, &args.scenario.edits);
-        print_message(&format!("note: `run` does not compare the variants; to compare them: {compare}"));
+        print_message(&format!(
+            "note: `run` does not compare the variants; to compare them: {compare}"
+        ));
     }
     let paths = [args.scenario.scenario.as_path()];
     let command = rerun::command("run", &paths, &args.scenario.edits, &loaded.scenario);
-    run_and_write(&loaded, Task::Run, command, &args.execution_args, (&args.until, &args.results))
+    run_and_write(
+        &loaded,
+        Task::Run,
+        command,
+        &args.execution_args,
+        (&args.until, &args.results),
+    )
 }
 
 pub(super) fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
-    let workloads = if args.allow_different_workloads { Workloads::Any } else { Workloads::Equal };
+    let workloads = if args.allow_different_workloads {
+        Workloads::Any
+    } else {
+        Workloads::Equal
+    };
     let loaded = match &args.scenarios[..] {
         [path] if !args.on.is_empty() => source::on_systems(path, &args.on, &args.edits)?,
         _ if !args.on.is_empty() => {
-            return Err(CliError::user("`--on` needs exactly one scenario, which defines the workload"));
+            return Err(CliError::user(
+                "`--on` needs exactly one scenario, which defines the workload",
+            ));
         }
         [path] => {
             let loaded = source::single(path, &args.edits)?;
@@ -47,7 +63,13 @@ pub(super) fn compare(args: &CompareArgs) -> Result<ExitCode, CliError> {
     let paths: Vec<&Path> = args.scenarios.iter().map(PathBuf::as_path).collect();
     let mut command = rerun::command("compare", &paths, &args.edits, &loaded.scenario);
     command += &rerun::comparison_options(&args.on, args.allow_different_workloads);
-    run_and_write(&loaded, Task::Compare, command, &args.execution_args, (&args.until, &args.results))
+    run_and_write(
+        &loaded,
+        Task::Compare,
+        command,
+        &args.execution_args,
+        (&args.until, &args.results),
+    )
 }
 
 fn nothing_to_compare(path: &Path, edits: &OverrideArgs) -> CliError {
@@ -78,17 +100,28 @@ fn run_and_write(
 ) -> Result<ExitCode, CliError> {
     let (scenario, command) = (&loaded.scenario, until.add_to(command));
     let until = until.precision(scenario)?;
-    let plan = Plan { until: until.as_ref(), ..execution::plan(execution_args, scenario) };
+    let plan = Plan {
+        until: until.as_ref(),
+        ..execution::plan(execution_args, scenario)
+    };
     let mut writer = ResultsWriter::open(loaded, command, args, args.out.clone())?;
     let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
-    let trials = scenario.cases.iter().map(|case| u64::from(plan.max_trials(case))).sum();
+    let trials = scenario
+        .cases
+        .iter()
+        .map(|case| u64::from(plan.max_trials(case)))
+        .sum();
     let progress = Progress::new(trials, args.no_progress, args.quiet);
     let on_progress = |fraction| {
         progress.add(fraction);
         signals.exit_code().is_none()
     };
     let on_trial_finished = |outcomes: &[CaseTrials]| progress.show(outcomes);
-    let order = if task == Task::Compare { Order::Trials } else { Order::Cases };
+    let order = if task == Task::Compare {
+        Order::Trials
+    } else {
+        Order::Cases
+    };
     let threads = execution::threads(execution_args);
     let mut outcomes = experiment::run_plan(plan, order, threads, &on_progress, &on_trial_finished)
         .map_err(CliError::from_run)?;
@@ -99,7 +132,10 @@ fn run_and_write(
     }
     let partial = signals.exit_code();
     if let Some(until) = until.as_ref().filter(|_| partial.is_none()) {
-        let imprecise = outcomes.iter().filter(|outcome| !is_precise(until, outcome)).count();
+        let imprecise = outcomes
+            .iter()
+            .filter(|outcome| !is_precise(until, outcome))
+            .count();
         let trials = outcomes.first().map_or(0, |outcome| outcome.trials.len());
         until::report(trials, (imprecise, outcomes.len()), args.quiet);
     }
@@ -110,12 +146,18 @@ fn run_and_write(
             let mut results = Results::of(&outcomes);
             if args.each_trial {
                 let failure_metrics = FailureMetrics::of(&outcomes);
-                outcomes.iter().for_each(|outcome| results.summary.add_trials(outcome, &failure_metrics));
+                outcomes
+                    .iter()
+                    .for_each(|outcome| results.summary.add_trials(outcome, &failure_metrics));
             }
             let comparison =
                 (task == Task::Compare).then(|| experiment::compare(&outcomes, &results.summary));
             let (comparison, partial) = (comparison.as_ref(), partial.is_some());
-            writer.write(Bundle { comparison, partial, ..Bundle::new(scenario, &results) })
+            writer.write(Bundle {
+                comparison,
+                partial,
+                ..Bundle::new(scenario, &results)
+            })
         })??;
         if partial.is_none() {
             return Ok(exit_code);

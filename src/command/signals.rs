@@ -39,8 +39,13 @@ impl Signals {
     /// # Errors
     /// If the system refuses them.
     pub fn listen() -> Result<Signals, CliError> {
-        let signals = Signals { received: Arc::default(), max_memory: usize::MAX };
-        signals.install().map_err(|error| CliError::io("installing signal handlers", &error))?;
+        let signals = Signals {
+            received: Arc::default(),
+            max_memory: usize::MAX,
+        };
+        signals
+            .install()
+            .map_err(|error| CliError::io("installing signal handlers", &error))?;
         Ok(signals)
     }
 
@@ -69,13 +74,18 @@ impl Signals {
 
     /// The same, with a limit of memory.
     pub fn with_max_memory(self, limit: Bytes) -> Signals {
-        Signals { max_memory: usize::try_from(limit.as_u64()).unwrap_or(usize::MAX), ..self }
+        Signals {
+            max_memory: usize::try_from(limit.as_u64()).unwrap_or(usize::MAX),
+            ..self
+        }
     }
 
     /// The exit code of the received signal: 128 plus its number; 2 if too much memory is used.
     pub fn exit_code(&self) -> Option<u8> {
         if allocated() > self.max_memory {
-            let first = self.received.compare_exchange(0, MEMORY, Ordering::Relaxed, Ordering::Relaxed);
+            let first =
+                self.received
+                    .compare_exchange(0, MEMORY, Ordering::Relaxed, Ordering::Relaxed);
             if first.is_ok() {
                 print_message(&format!(
                     "error: the run needs more memory than its limit of {}\n  = help: use fewer --threads, reduce \

@@ -25,7 +25,8 @@ pub struct Loaded {
     pub(super) name: String,
     pub scenario: Scenario,
     pub(super) warnings: Vec<String>,
-    /// The files that the scenario names, without other scenarios: these are part of the merged text.
+    /// The files that the scenario names, without other scenarios: these are part of the merged
+    /// text.
     pub files: Vec<InputFile>,
 }
 
@@ -36,7 +37,8 @@ pub struct Source {
     origin: String,
     bytes: Vec<u8>,
     folder: PathBuf,
-    /// The files that are stored with the results from which the text comes; opened instead of those in the folder.
+    /// The files that are stored with the results from which the text comes; opened instead of
+    /// those in the folder.
     stored: Vec<ScenarioInput>,
     /// The files opened so far, by name.
     opened: Mutex<BTreeMap<String, SourceFile>>,
@@ -60,20 +62,32 @@ pub(super) fn several(
     edits: &OverrideArgs,
     workloads: Workloads,
 ) -> Result<Loaded, CliError> {
-    let sources = paths.iter().map(|path| Source::read(path)).collect::<Result<Vec<_>, _>>()?;
+    let sources = paths
+        .iter()
+        .map(|path| Source::read(path))
+        .collect::<Result<Vec<_>, _>>()?;
     load_variants(&sources, edits, workloads)
 }
 
-/// Loads the workload of a scenario on several systems: presets, or scenario files relative to the current folder.
-pub(super) fn on_systems(path: &Path, systems: &[String], edits: &OverrideArgs) -> Result<Loaded, CliError> {
+/// Loads the workload of a scenario on several systems: presets, or scenario files relative to the
+/// current folder.
+pub(super) fn on_systems(
+    path: &Path,
+    systems: &[String],
+    edits: &OverrideArgs,
+) -> Result<Loaded, CliError> {
     let source = Source::read(path)?;
     let settings = source.settings_on(systems, edits)?;
     let loaded = source.load_with_settings(&settings)?;
     // Not the folder of the scenario's own results.
-    Ok(Loaded { name: format!("{}-on-systems", loaded.name), ..loaded })
+    Ok(Loaded {
+        name: format!("{}-on-systems", loaded.name),
+        ..loaded
+    })
 }
 
-/// The merged scenario of the arguments, on each of the systems if there are any. Each value has its source.
+/// The merged scenario of the arguments, on each of the systems if there are any. Each value has
+/// its source.
 pub(super) fn resolved(args: &ScenarioArgs, systems: &[String]) -> Result<String, CliError> {
     let source = Source::read(&args.scenario)?;
     let settings = match systems {
@@ -97,25 +111,45 @@ pub(super) fn load_variants(
         let mut free = std::iter::once(source.name.clone()).chain(numbered);
         names.extend(free.find(|name| !names.contains(name)));
     }
-    let open_files: Vec<_> = sources.iter().map(|source| |name: &str| source.open_file(name)).collect();
-    let texts = sources.iter().zip(&names).zip(&open_files).map(|((source, name), files)| SourceText {
-        name,
-        path: &source.origin,
-        bytes: &source.bytes,
-        files,
-    });
+    let open_files: Vec<_> = sources
+        .iter()
+        .map(|source| |name: &str| source.open_file(name))
+        .collect();
+    let texts = sources
+        .iter()
+        .zip(&names)
+        .zip(&open_files)
+        .map(|((source, name), files)| SourceText {
+            name,
+            path: &source.origin,
+            bytes: &source.bytes,
+            files,
+        });
     let loaded = side_by_side(&texts.collect::<Vec<_>>(), &settings(edits), workloads);
     let name = match &names[..] {
-        [a, b, c, rest @ ..] if !rest.is_empty() => format!("{a}-vs-{b}-vs-{c}-and-{}-more", rest.len()),
+        [a, b, c, rest @ ..] if !rest.is_empty() => {
+            format!("{a}-vs-{b}-vs-{c}-and-{}-more", rest.len())
+        }
         few => few.join("-vs-"),
     };
-    let loaded = Loaded::new(name, loaded, sources.iter().any(|source| source.io_failure.is_set()))?;
-    let files = sources.iter().zip(&names).flat_map(|(source, name)| source.opened_files(Some(name)));
-    Ok(Loaded { files: files.collect(), ..loaded })
+    let loaded = Loaded::new(
+        name,
+        loaded,
+        sources.iter().any(|source| source.io_failure.is_set()),
+    )?;
+    let files = sources
+        .iter()
+        .zip(&names)
+        .flat_map(|(source, name)| source.opened_files(Some(name)));
+    Ok(Loaded {
+        files: files.collect(),
+        ..loaded
+    })
 }
 
 impl Loaded {
-    /// Prints warnings and notes. An invalid scenario is a user error, unless reading a file failed.
+    /// Prints warnings and notes. An invalid scenario is a user error, unless reading a file
+    /// failed.
     pub(super) fn new(
         name: String,
         loaded: Result<Scenario, ScenarioErrors>,
@@ -123,9 +157,19 @@ impl Loaded {
     ) -> Result<Loaded, CliError> {
         let scenario = loaded.map_err(|errors| to_error(errors, is_io_failure))?;
         let warnings = scenario.warnings();
-        warnings.iter().for_each(|warning| print_message(&format!("warning: {warning}")));
-        scenario.notes.iter().for_each(|note| print_message(&format!("note: {note}")));
-        Ok(Loaded { name, scenario, warnings, files: Vec::new() })
+        warnings
+            .iter()
+            .for_each(|warning| print_message(&format!("warning: {warning}")));
+        scenario
+            .notes
+            .iter()
+            .for_each(|note| print_message(&format!("note: {note}")));
+        Ok(Loaded {
+            name,
+            scenario,
+            warnings,
+            files: Vec::new(),
+        })
     }
 
     /// What `run.json` stores of the files that the scenario names.
@@ -135,41 +179,83 @@ impl Loaded {
 }
 
 fn to_error(errors: ScenarioErrors, is_io_failure: bool) -> CliError {
-    let kind = if is_io_failure { CliError::Io } else { CliError::User };
-    kind(format!("{}\n", errors.render_for_terminal(message_width()).trim_end()))
+    let kind = if is_io_failure {
+        CliError::Io
+    } else {
+        CliError::User
+    };
+    kind(format!(
+        "{}\n",
+        errors.render_for_terminal(message_width()).trim_end()
+    ))
 }
 
 fn settings(edits: &OverrideArgs) -> Vec<(String, String)> {
-    let mut settings: Vec<(String, String)> =
-        edits.set.iter().map(|setting| ("--set".to_owned(), setting.clone())).collect();
-    settings.extend(edits.seed.map(|seed| ("--seed".to_owned(), format!("seed={seed}"))));
+    let mut settings: Vec<(String, String)> = edits
+        .set
+        .iter()
+        .map(|setting| ("--set".to_owned(), setting.clone()))
+        .collect();
+    settings.extend(
+        edits
+            .seed
+            .map(|seed| ("--seed".to_owned(), format!("seed={seed}"))),
+    );
     let skips = edits.skip_bad_rows.then(|| "skip_bad_rows=true".to_owned());
     settings.extend(skips.map(|setting| ("--skip-bad-rows".to_owned(), setting)));
-    settings.extend(edits.trials.map(|trials| ("--trials".to_owned(), format!("trials={trials}"))));
+    settings.extend(
+        edits
+            .trials
+            .map(|trials| ("--trials".to_owned(), format!("trials={trials}"))),
+    );
     settings
 }
 
 impl Source {
     /// A text from a results folder, with the files that are stored there.
-    pub(super) fn of_results(name: &str, text: &str, folder: &Path, stored: Vec<ScenarioInput>) -> Source {
-        let source =
-            Source::new(name.to_owned(), name.to_owned(), text.as_bytes().to_vec(), folder.to_owned());
+    pub(super) fn of_results(
+        name: &str,
+        text: &str,
+        folder: &Path,
+        stored: Vec<ScenarioInput>,
+    ) -> Source {
+        let source = Source::new(
+            name.to_owned(),
+            name.to_owned(),
+            text.as_bytes().to_vec(),
+            folder.to_owned(),
+        );
         Source { stored, ..source }
     }
 
     /// Adds a file that is only in memory.
     pub(super) fn add_file(&mut self, name: String, text: String) {
-        self.stored.push(ScenarioInput { variant: None, name, content: InputContent::Text(text) });
+        self.stored.push(ScenarioInput {
+            variant: None,
+            name,
+            content: InputContent::Text(text),
+        });
     }
 
     /// The name of the results, and the text as it is.
     pub fn name_and_text(&self) -> (&str, String) {
-        (&self.name, String::from_utf8_lossy(&self.bytes).into_owned())
+        (
+            &self.name,
+            String::from_utf8_lossy(&self.bytes).into_owned(),
+        )
     }
 
     fn new(name: String, origin: String, bytes: Vec<u8>, folder: PathBuf) -> Source {
         let (stored, opened, io_failure) = Default::default();
-        Source { name, origin, bytes, folder, stored, opened, io_failure }
+        Source {
+            name,
+            origin,
+            bytes,
+            folder,
+            stored,
+            opened,
+            io_failure,
+        }
     }
 
     /// Parses the scenario and applies settings.
@@ -179,15 +265,20 @@ impl Source {
 
     /// The same for a scenario that edgelag has changed: its warnings say nothing to the user.
     pub(super) fn load_changed(&self, edits: &OverrideArgs) -> Result<Scenario, CliError> {
-        load(&self.origin, &self.bytes, &settings(edits), &|name| self.open_file(name))
-            .map_err(|errors| to_error(errors, self.io_failure.is_set()))
+        load(&self.origin, &self.bytes, &settings(edits), &|name| {
+            self.open_file(name)
+        })
+        .map_err(|errors| to_error(errors, self.io_failure.is_set()))
     }
 
     fn load_with_settings(&self, settings: &[(String, String)]) -> Result<Loaded, CliError> {
         let files: &Files = &|name| self.open_file(name);
         let loaded = load(&self.origin, &self.bytes, settings, files);
         let loaded = Loaded::new(self.name.clone(), loaded, self.io_failure.is_set())?;
-        Ok(Loaded { files: self.opened_files(None), ..loaded })
+        Ok(Loaded {
+            files: self.opened_files(None),
+            ..loaded
+        })
     }
 
     /// The settings that run the workload of this scenario on systems.
@@ -210,17 +301,24 @@ impl Source {
                 escape(other)
             )));
         }
-        // The scenario names files relative to its own folder, but the command line relative to the current one.
+        // The scenario names files relative to its own folder, but the command line relative to the
+        // current one.
         let is_elsewhere = !self.folder.as_os_str().is_empty();
-        let systems = systems.iter().map(|system| match is_elsewhere && system.ends_with(".toml") {
-            true => std::path::absolute(system).map(|path| path.display().to_string()),
-            false => Ok(system.clone()),
-        });
+        let systems =
+            systems
+                .iter()
+                .map(|system| match is_elsewhere && system.ends_with(".toml") {
+                    true => std::path::absolute(system).map(|path| path.display().to_string()),
+                    false => Ok(system.clone()),
+                });
         let systems: Vec<String> = systems
             .collect::<Result<_, _>>()
             .map_err(|error| CliError::io("finding the current folder", &error))?;
         let mut settings = settings(edits);
-        settings.push(("--on".to_owned(), format!("compare.systems={}", serde_json::json!(systems))));
+        settings.push((
+            "--on".to_owned(),
+            format!("compare.systems={}", serde_json::json!(systems)),
+        ));
         Ok(settings)
     }
 
@@ -235,15 +333,16 @@ impl Source {
             _ => {
                 let folder = path.parent().map(Path::to_path_buf).unwrap_or_default();
                 let stem = path.file_stem().map(|stem| escape(&stem.to_string_lossy()));
-                let bytes =
-                    input::read(path, SCENARIO_BYTES as u64).map_err(|error| read_error(path, &error))?;
+                let bytes = input::read(path, SCENARIO_BYTES as u64)
+                    .map_err(|error| read_error(path, &error))?;
                 (stem.unwrap_or_default(), bytes, folder)
             }
         };
         Ok(Source::new(name, origin, bytes, folder))
     }
 
-    /// Opens a file that the scenario names: the stored one, or else one relative to the folder of the scenario.
+    /// Opens a file that the scenario names: the stored one, or else one relative to the folder of
+    /// the scenario.
     pub(super) fn open_file(&self, name: &str) -> Result<SourceFile, String> {
         let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(file) = opened.get(name) {
@@ -257,17 +356,24 @@ impl Source {
         Ok(file)
     }
 
-    /// The files that the scenario names. If the scenario is invalid, only other scenarios: it may name private files by
-    /// mistake.
+    /// The files that the scenario names. If the scenario is invalid, only other scenarios: it may
+    /// name private files by mistake.
     pub fn named_files(&self) -> BTreeMap<String, SourceFile> {
         let loaded = load(&self.origin, &self.bytes, &[], &|name| self.open_file(name));
-        let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let mut opened = self
+            .opened
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone();
         opened.retain(|name, _| loaded.is_ok() || name.ends_with(".toml"));
         opened
     }
 
     fn stored(&self, name: &str) -> Option<&InputContent> {
-        self.stored.iter().find(|input| input.name == name).map(|input| &input.content)
+        self.stored
+            .iter()
+            .find(|input| input.name == name)
+            .map(|input| &input.content)
     }
 
     fn path_of(&self, name: &str) -> PathBuf {
@@ -277,7 +383,8 @@ impl Source {
         }
     }
 
-    /// The opened files, without scenarios. `variant` is the name of this scenario if several are compared.
+    /// The opened files, without scenarios. `variant` is the name of this scenario if several are
+    /// compared.
     fn opened_files(&self, variant: Option<&String>) -> Vec<InputFile> {
         let opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
         let opened = opened.iter().filter(|(name, _)| !name.ends_with(".toml"));
@@ -296,8 +403,11 @@ impl Source {
 /// # Errors
 /// If a trace has changed or cannot be read.
 pub(super) fn check_traces(scenario: &Scenario) -> Result<(), CliError> {
-    let mut traces =
-        scenario.cases.iter().flat_map(|case| &case.populations).filter_map(|it| it.trace.as_ref());
+    let mut traces = scenario
+        .cases
+        .iter()
+        .flat_map(|case| &case.populations)
+        .filter_map(|it| it.trace.as_ref());
     match traces.find_map(|trace| Some((trace, trace.broken()?))) {
         None => Ok(()),
         Some((trace, reason)) => {
@@ -312,10 +422,17 @@ fn read_error(path: &Path, error: &std::io::Error) -> CliError {
     if input::is_io_failure(error) {
         return CliError::io(action, error);
     }
-    let is_preset = presets().iter().any(|preset| Path::new(preset.name) == path);
+    let is_preset = presets()
+        .iter()
+        .any(|preset| Path::new(preset.name) == path);
     let help = match error.kind() {
-        ErrorKind::InvalidInput => "\n  = help: to read from a pipe, use `-` and standard input".to_owned(),
-        _ if is_preset => format!("\n  = help: for the built-in scenario, write preset:{}", path.display()),
+        ErrorKind::InvalidInput => {
+            "\n  = help: to read from a pipe, use `-` and standard input".to_owned()
+        }
+        _ if is_preset => format!(
+            "\n  = help: for the built-in scenario, write preset:{}",
+            path.display()
+        ),
         _ => String::new(),
     };
     CliError::user(format!("{action}: {error}{help}"))
@@ -323,7 +440,10 @@ fn read_error(path: &Path, error: &std::io::Error) -> CliError {
 
 fn read_stdin() -> Result<Vec<u8>, CliError> {
     let mut bytes = Vec::new();
-    let read = std::io::stdin().lock().take(SCENARIO_BYTES as u64 + 1).read_to_end(&mut bytes);
+    let read = std::io::stdin()
+        .lock()
+        .take(SCENARIO_BYTES as u64 + 1)
+        .read_to_end(&mut bytes);
     read.map_err(|error| CliError::io("reading standard input", &error))?;
     Ok(bytes)
 }

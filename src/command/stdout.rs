@@ -9,7 +9,8 @@ use edgelag_core::base::Time;
 use edgelag_core::case::Case;
 use edgelag_experiment::CaseRun;
 use edgelag_report::{
-    Bundle, PAGE, details, every_difference, every_estimate, formulas, overview, reasons, sentences, solution,
+    Bundle, PAGE, details, every_difference, every_estimate, formulas, overview, reasons,
+    sentences, solution,
 };
 
 /// The results as text: the answer, a table, its reasons, and on request the details.
@@ -27,27 +28,51 @@ pub(super) fn to_text(args: &OutputArgs, bundle: &Bundle, out: &Path, files: usi
     parts.extend(further.iter().map(|part| part.to_text(width)));
     if args.verbose {
         parts.push(every_estimate(report, width));
-        parts.extend(report.comparison.map(|comparison| every_difference(comparison, width)));
+        parts.extend(
+            report
+                .comparison
+                .map(|comparison| every_difference(comparison, width)),
+        );
     }
-    parts.extend(bundle.results.case_runs.first().map(|first| run_description(bundle, first)));
+    parts.extend(
+        bundle
+            .results
+            .case_runs
+            .first()
+            .map(|first| run_description(bundle, first)),
+    );
     parts.retain(|part| !part.is_empty());
     let (folder, page) = (display_path(out), display_path(&out.join(PAGE)));
-    format!("{}\n{files} files written to {folder}\nReport: {page}\n", parts.join("\n\n"))
+    format!(
+        "{}\n{files} files written to {folder}\nReport: {page}\n",
+        parts.join("\n\n")
+    )
 }
 
 /// The title of the scenario, and what has been run.
 fn run_description(bundle: &Bundle, first: &CaseRun) -> String {
     let (scenario, case_runs) = (bundle.scenario, &bundle.results.case_runs);
-    let title = if scenario.title.is_empty() { String::new() } else { format!("{}\n", scenario.title) };
+    let title = if scenario.title.is_empty() {
+        String::new()
+    } else {
+        format!("{}\n", scenario.title)
+    };
     let cases = || case_runs.iter().map(|run| run.case(&scenario.cases));
-    let seconds =
-        |time: fn(&Case) -> Time| format_range(cases().map(|case| time(case).as_nanos() as f64 / 1e9));
+    let seconds = |time: fn(&Case) -> Time| {
+        format_range(cases().map(|case| time(case).as_nanos() as f64 / 1e9))
+    };
     let count = |trials: u32| pluralize(trials as usize, "trial");
     let trials = match bundle.comparison {
         None => count(case_runs.iter().map(|run| run.trials).sum()),
-        Some(_) => format!("{} × {}", pluralize(case_runs.len(), "variant"), count(first.trials)),
+        Some(_) => format!(
+            "{} × {}",
+            pluralize(case_runs.len(), "variant"),
+            count(first.trials)
+        ),
     };
-    let is_replay = cases().flat_map(|case| &case.populations).all(|clients| clients.trace.is_some());
+    let is_replay = cases()
+        .flat_map(|case| &case.populations)
+        .all(|clients| clients.trace.is_some());
     let replay = match is_replay && first.trials > 1 {
         true => "\nAll trials replay the same trace, so ± does not cover variation of the traffic.",
         false => "",

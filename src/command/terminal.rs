@@ -21,7 +21,8 @@ pub fn results_width() -> usize {
     output_width().unwrap_or(DEFAULT_WIDTH)
 }
 
-/// The width of the terminal on standard output; `None` if the output goes elsewhere, where lines stay whole.
+/// The width of the terminal on standard output; `None` if the output goes elsewhere, where lines
+/// stay whole.
 pub(super) fn output_width() -> Option<usize> {
     width_of(&Term::stdout())
 }
@@ -32,14 +33,20 @@ pub(super) fn message_width() -> Option<usize> {
 }
 
 /// Without a terminal, the environment variable `COLUMNS` can set a width, as for the help texts.
-#[allow(clippy::disallowed_methods, reason = "the width does not affect results")]
+#[allow(
+    clippy::disallowed_methods,
+    reason = "the width does not affect results"
+)]
 fn width_of(stream: &Term) -> Option<usize> {
-    let columns = stream.size_checked().map(|(_, columns)| usize::from(columns));
+    let columns = stream
+        .size_checked()
+        .map(|(_, columns)| usize::from(columns));
     let columns = columns.or_else(|| std::env::var("COLUMNS").ok()?.parse().ok());
     columns.map(|columns| columns.max(MIN_WIDTH))
 }
 
-/// Writes escaped text, which may be coloured, to standard error. There is no other place to report a failure.
+/// Writes escaped text, which may be coloured, to standard error. There is no other place to report
+/// a failure.
 pub fn write_message(text: &str) {
     let wrapped = message_width().map(|width| wrap(text, width));
     let _ = anstream::stderr().write_all(wrapped.as_deref().unwrap_or(text).as_bytes());
@@ -47,12 +54,19 @@ pub fn write_message(text: &str) {
 
 /// Breaks lines that are too wide at their spaces. Longer words, such as paths, stay whole.
 pub(super) fn wrap(text: &str, width: usize) -> String {
-    text.split('\n').map(|line| wrap_line(line, width)).collect::<Vec<_>>().join("\n")
+    text.split('\n')
+        .map(|line| wrap_line(line, width))
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 /// Joins the lines of a paragraph and breaks it again at this width.
 pub fn fill(paragraph: &str, width: usize) -> String {
-    break_line(&paragraph.split_whitespace().collect::<Vec<_>>().join(" "), width, 0)
+    break_line(
+        &paragraph.split_whitespace().collect::<Vec<_>>().join(" "),
+        width,
+        0,
+    )
 }
 
 fn wrap_line(line: &str, width: usize) -> String {
@@ -99,14 +113,15 @@ fn unbroken_parts(line: &str) -> Vec<&str> {
 }
 
 fn is_joined(word: &str, next: &str) -> bool {
-    const UNITS: [&str; 15] =
-        ["s", "ms", "µs", "min", "h", "days", "%", "points", "/s", "USD", "B", "kB", "MB", "GB", "±"];
+    const UNITS: [&str; 15] = [
+        "s", "ms", "µs", "min", "h", "days", "%", "points", "/s", "USD", "B", "kB", "MB", "GB", "±",
+    ];
     let unit = next.trim_end_matches([',', ';', '.', ':', ')']);
     word == "±" || (word.ends_with(|c: char| c.is_ascii_digit()) && UNITS.contains(&unit))
 }
 
-/// Where the rest of a line continues: below the last column of a table, below the text of a list item, or else two
-/// columns to the right of the start.
+/// Where the rest of a line continues: below the last column of a table, below the text of a list
+/// item, or else two columns to the right of the start.
 fn hanging_indent(line: &str, width: usize) -> usize {
     let content = line.trim_start();
     let start = line.len() - content.len();
@@ -121,12 +136,18 @@ fn hanging_indent(line: &str, width: usize) -> usize {
 /// The length of the mark before the text of a list item, a footnote or a help line.
 fn item_mark(text: &str) -> Option<usize> {
     let is_number = |mark: &str| {
-        let digits = mark.strip_suffix('.').or_else(|| mark.strip_prefix('[')?.strip_suffix(']'));
+        let digits = mark
+            .strip_suffix('.')
+            .or_else(|| mark.strip_prefix('[')?.strip_suffix(']'));
         digits.is_some_and(|digits| digits.parse::<u32>().is_ok())
     };
     let first_word = text.split(' ').next().unwrap_or_default();
-    let known = ["- ", "= help: ", "= note: "].into_iter().find(|mark| text.starts_with(mark));
-    known.map(str::len).or_else(|| is_number(first_word).then_some(first_word.len() + 1))
+    let known = ["- ", "= help: ", "= note: "]
+        .into_iter()
+        .find(|mark| text.starts_with(mark));
+    known
+        .map(str::len)
+        .or_else(|| is_number(first_word).then_some(first_word.len() + 1))
 }
 
 /// The width on the screen, in columns.
@@ -146,9 +167,18 @@ mod tests {
     #[test]
     fn sentences_continue_two_columns_to_the_right() {
         let word = "a".repeat(39);
-        assert_eq!(wrap(&format!("{word} {word}b {word}"), 80), format!("{word} {word}b\n  {word}"));
-        assert_eq!(wrap(&format!("{word} {word}bc"), 80), format!("{word}\n  {word}bc"));
-        assert_eq!(wrap(&format!("  {word} {word}"), 80), format!("  {word}\n    {word}"));
+        assert_eq!(
+            wrap(&format!("{word} {word}b {word}"), 80),
+            format!("{word} {word}b\n  {word}")
+        );
+        assert_eq!(
+            wrap(&format!("{word} {word}bc"), 80),
+            format!("{word}\n  {word}bc")
+        );
+        assert_eq!(
+            wrap(&format!("  {word} {word}"), 80),
+            format!("  {word}\n    {word}")
+        );
         assert_eq!(wrap("a b\n\nc  d", 80), "a b\n\nc  d");
     }
 
@@ -174,8 +204,14 @@ mod tests {
 
     #[test]
     fn numbers_keep_their_units_and_intervals() {
-        assert_eq!(wrap("it takes 27.5 ms, at most", 15), "it takes\n  27.5 ms, at\n  most");
-        assert_eq!(wrap("costs (317 ± 1.48 USD) a month", 20), "costs\n  (317 ± 1.48 USD) a\n  month");
+        assert_eq!(
+            wrap("it takes 27.5 ms, at most", 15),
+            "it takes\n  27.5 ms, at\n  most"
+        );
+        assert_eq!(
+            wrap("costs (317 ± 1.48 USD) a month", 20),
+            "costs\n  (317 ± 1.48 USD) a\n  month"
+        );
     }
 
     /// A wide character has two columns, and a code for a colour none.
@@ -183,12 +219,18 @@ mod tests {
     fn widths_are_those_on_the_screen() {
         assert_eq!(wrap("東京東京 東京", 13), "東京東京 東京");
         assert_eq!(wrap("東京東京 東京", 12), "東京東京\n  東京");
-        assert_eq!(wrap("\u{1b}[1;32mabc\u{1b}[0m def", 7), "\u{1b}[1;32mabc\u{1b}[0m def");
+        assert_eq!(
+            wrap("\u{1b}[1;32mabc\u{1b}[0m def", 7),
+            "\u{1b}[1;32mabc\u{1b}[0m def"
+        );
     }
 
     #[test]
     fn long_words_stay_whole() {
         let path = "p".repeat(50);
-        assert_eq!(wrap(&format!("Report: {path} and more"), 40), format!("Report:\n  {path}\n  and more"));
+        assert_eq!(
+            wrap(&format!("Report: {path} and more"), 40),
+            format!("Report:\n  {path}\n  and more")
+        );
     }
 }

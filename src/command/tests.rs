@@ -1,5 +1,5 @@
-//! Fault injection: each command runs on a disk on which one step fails. Afterwards the folder holds either the old
-//! results or the new ones, complete, and no other files.
+//! Fault injection: each command runs on a disk on which one step fails. Afterwards the folder
+//! holds either the old results or the new ones, complete, and no other files.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -52,22 +52,32 @@ impl TestFolder {
         write("run.toml", SCENARIO.to_owned());
         write("sweep.toml", format!("{SCENARIO}{SWEEP}"));
         write("solve.toml", format!("{SCENARIO}{SWEEP}{SOLVE}"));
-        write("compare.toml", format!("{SCENARIO}{}", VARIANTS.replace("seed = 1\n", "")));
+        write(
+            "compare.toml",
+            format!("{SCENARIO}{}", VARIANTS.replace("seed = 1\n", "")),
+        );
         folder
     }
 
     /// Runs a command in which `@` stands for the folder.
     fn run(&self, command: &str) -> Result<(), CliError> {
         let command = command.replace('@', self.0.to_str().unwrap());
-        let args = Args::try_parse_from(std::iter::once("edgelag").chain(command.split(' '))).unwrap();
+        let args =
+            Args::try_parse_from(std::iter::once("edgelag").chain(command.split(' '))).unwrap();
         args.command.run().map(drop)
     }
 
     /// All result files, without the saved trials.
     fn results(&self) -> Files {
-        let entries = fs::read_dir(self.0.join("out")).unwrap().map(|entry| entry.unwrap());
-        let files =
-            entries.map(|entry| (entry.file_name().into_string().unwrap(), fs::read(entry.path()).unwrap()));
+        let entries = fs::read_dir(self.0.join("out"))
+            .unwrap()
+            .map(|entry| entry.unwrap());
+        let files = entries.map(|entry| {
+            (
+                entry.file_name().into_string().unwrap(),
+                fs::read(entry.path()).unwrap(),
+            )
+        });
         files.filter(|(name, _)| name != "trials.edgelag").collect()
     }
 
@@ -75,7 +85,9 @@ impl TestFolder {
         let out = self.0.join("out");
         let _ = fs::remove_dir_all(&out);
         fs::create_dir_all(&out).unwrap();
-        files.iter().for_each(|(name, bytes)| fs::write(out.join(name), bytes).unwrap());
+        files
+            .iter()
+            .for_each(|(name, bytes)| fs::write(out.join(name), bytes).unwrap());
     }
 }
 
@@ -85,17 +97,23 @@ impl Drop for TestFolder {
     }
 }
 
-/// Repeats a command, each time with the next step failing, until no step fails. Each time, the folder must hold either
-/// all old results or all new ones.
+/// Repeats a command, each time with the next step failing, until no step fails. Each time, the
+/// folder must hold either all old results or all new ones.
 #[track_caller]
 fn assert_atomic(name: &str, before: &[&str], command: &str) {
     let folder = TestFolder::new(name);
     // Another test may have left its disk in this thread.
     Disk::fail_at(usize::MAX, Errno::IO, false);
     fs::create_dir_all(folder.0.join("out")).unwrap();
-    before.iter().for_each(|command| folder.run(command).unwrap());
+    before
+        .iter()
+        .for_each(|command| folder.run(command).unwrap());
     // `report` must have something to change.
-    let old: Files = folder.results().into_iter().filter(|(name, _)| name != "report.html").collect();
+    let old: Files = folder
+        .results()
+        .into_iter()
+        .filter(|(name, _)| name != "report.html")
+        .collect();
     folder.put(&old);
     folder.run(command).unwrap();
     let new = folder.results();
@@ -110,7 +128,10 @@ fn assert_atomic(name: &str, before: &[&str], command: &str) {
         if steps.len() <= step {
             result.unwrap();
             for kind in [Step::Open, Step::Write, Step::Sync, Step::Rename] {
-                assert!(steps.contains(&kind), "{command} takes no step of the kind {kind:?}");
+                assert!(
+                    steps.contains(&kind),
+                    "{command} takes no step of the kind {kind:?}"
+                );
             }
             return;
         }
@@ -118,7 +139,10 @@ fn assert_atomic(name: &str, before: &[&str], command: &str) {
         match result {
             Err(CliError::Io(message)) => {
                 let reason = std::io::Error::from(error).to_string();
-                assert!(message.starts_with("error: ") && message.contains(&reason), "{context}: {message}");
+                assert!(
+                    message.starts_with("error: ") && message.contains(&reason),
+                    "{context}: {message}"
+                );
             }
             other => panic!("{context}: {other:?}"),
         }
@@ -140,23 +164,41 @@ fn run_replaces_all_results_or_none() {
 
 #[test]
 fn compare_replaces_all_results_or_none() {
-    assert_atomic("compare", &[RUN], "compare @/compare.toml -q -o @/out --threads 1");
+    assert_atomic(
+        "compare",
+        &[RUN],
+        "compare @/compare.toml -q -o @/out --threads 1",
+    );
 }
 
 #[test]
 fn sweep_replaces_all_results_or_none() {
-    assert_atomic("sweep", &[RUN], "sweep @/sweep.toml -q -o @/out --threads 1");
+    assert_atomic(
+        "sweep",
+        &[RUN],
+        "sweep @/sweep.toml -q -o @/out --threads 1",
+    );
 }
 
 #[test]
 fn solve_replaces_all_results_or_none() {
-    assert_atomic("solve", &[RUN], "solve @/solve.toml -q -o @/out --threads 1");
+    assert_atomic(
+        "solve",
+        &[RUN],
+        "solve @/solve.toml -q -o @/out --threads 1",
+    );
 }
 
 #[test]
 fn merge_replaces_all_results_or_none() {
-    let shard = |number| format!("sweep @/sweep.toml -q --shard {number}/2 -o @/shards/{number} --threads 1");
-    assert_atomic("merge", &[RUN, &shard(1), &shard(2)], "merge @/shards -q -o @/out");
+    let shard = |number| {
+        format!("sweep @/sweep.toml -q --shard {number}/2 -o @/shards/{number} --threads 1")
+    };
+    assert_atomic(
+        "merge",
+        &[RUN, &shard(1), &shard(2)],
+        "merge @/shards -q -o @/out",
+    );
 }
 
 #[test]

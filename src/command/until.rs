@@ -18,21 +18,35 @@ impl UntilArg {
 
     /// The requested precision.
     pub(super) fn precision(&self, scenario: &Scenario) -> Result<Option<Precision>, CliError> {
-        let Some(text) = &self.until else { return Ok(None) };
-        if scenario.cases.iter().any(|case| !case.futures.inputs.is_empty()) {
-            let problem = "--until cannot add trials to a scenario with uncertain numbers; set --trials";
+        let Some(text) = &self.until else {
+            return Ok(None);
+        };
+        if scenario
+            .cases
+            .iter()
+            .any(|case| !case.futures.inputs.is_empty())
+        {
+            let problem =
+                "--until cannot add trials to a scenario with uncertain numbers; set --trials";
             return Err(CliError::user(problem));
         }
         let precision = edgelag_scenario::precision(text, &scenario.cases[0]);
-        precision.map(Some).map_err(|problem| CliError::user(format!("--until: {problem}")))
+        precision
+            .map(Some)
+            .map_err(|problem| CliError::user(format!("--until: {problem}")))
     }
 }
 
-/// Says how many trials the requested precision took, or that they did not give it for `imprecise` of `cases`.
+/// Says how many trials the requested precision took, or that they did not give it for `imprecise`
+/// of `cases`.
 pub(super) fn report(trials: usize, (imprecise, cases): (usize, usize), quiet: bool) {
     let trials = pluralize(trials, "trial");
     if imprecise > 0 {
-        let cases = if cases > 1 { format!(" for {imprecise} of {cases} cases") } else { String::new() };
+        let cases = if cases > 1 {
+            format!(" for {imprecise} of {cases} cases")
+        } else {
+            String::new()
+        };
         print_message(&format!(
             "warning: {trials} did not give the requested precision{cases}\n  = help: use a longer horizon, or more --trials"
         ));

@@ -28,28 +28,44 @@ use edgelag_scenario::{Scenario, quoted};
 
 /// Compares the results of a scenario with measurements.
 pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
-    let ExplainInput { loaded, mut sources, .. } = ExplainInput::read(&args.scenario, &args.edits)?;
+    let ExplainInput {
+        loaded,
+        mut sources,
+        ..
+    } = ExplainInput::read(&args.scenario, &args.edits)?;
     let case = match &loaded.scenario.cases[..] {
         [case] if case.namespaces.len() == 1 => case,
         _ => {
-            return Err(CliError::user("`validate` needs a scenario with one namespace and without a sweep"));
+            return Err(CliError::user(
+                "`validate` needs a scenario with one namespace and without a sweep",
+            ));
         }
     };
     let places: Places = args.place.iter().cloned().collect();
     let locate = |name: &str| {
         let place = location(name, &places);
-        let known = case.locations.iter().find(|known| known.name.eq_ignore_ascii_case(&place));
+        let known = case
+            .locations
+            .iter()
+            .find(|known| known.name.eq_ignore_ascii_case(&place));
         known.map(|known| known.name.clone()).ok_or_else(|| {
             let help = format!("name one of its locations: --place '{name}=LOCATION'");
-            CliError::user(format!("the scenario has no location `{name}`\n  = help: {help}"))
+            CliError::user(format!(
+                "the scenario has no location `{name}`\n  = help: {help}"
+            ))
         })
     };
     let is_history = |path: &&PathBuf| {
-        text(path).is_ok_and(|text| text.starts_with(b"client,op,key,value,start_ns,end_ns,ok,version"))
+        text(path)
+            .is_ok_and(|text| text.starts_with(b"client,op,key,value,start_ns,end_ns,ok,version"))
     };
-    let (histories, files): (Vec<&PathBuf>, Vec<&PathBuf>) = args.files.iter().partition(is_history);
+    let (histories, files): (Vec<&PathBuf>, Vec<&PathBuf>) =
+        args.files.iter().partition(is_history);
     let (mut measured, notes) = observations(&measurements(&files)?, &places);
-    for observation in measured.iter_mut().filter(|observation| !observation.location.is_empty()) {
+    for observation in measured
+        .iter_mut()
+        .filter(|observation| !observation.location.is_empty())
+    {
         observation.location = locate(&observation.location)?;
     }
     let signals = Signals::listen()?.with_max_memory(loaded.scenario.max_memory);
@@ -62,27 +78,40 @@ pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     if !measured.is_empty() {
         let plan = execution::plan(&args.execution_args, &loaded.scenario);
         let threads = execution::threads(&args.execution_args);
-        let outcomes =
-            run_plan(plan, Order::Cases, threads, &on_progress, &|_| {}).map_err(CliError::from_run)?;
+        let outcomes = run_plan(plan, Order::Cases, threads, &on_progress, &|_| {})
+            .map_err(CliError::from_run)?;
         if let Some(code) = signals.exit_code() {
             return Ok(ExitCode::from(code));
         }
         source::check_traces(&loaded.scenario)?;
         let predict = predict(&outcomes[0]);
-        predictions.extend(measured.into_iter().map(|measured| (predict(&measured), measured)));
+        predictions.extend(
+            measured
+                .into_iter()
+                .map(|measured| (predict(&measured), measured)),
+        );
     }
     for path in histories {
-        predictions.extend(history(path, &mut sources[0], &args.edits, &loaded.scenario, &locate)?);
+        predictions.extend(history(
+            path,
+            &mut sources[0],
+            &args.edits,
+            &loaded.scenario,
+            &locate,
+        )?);
     }
     progress.finish();
-    notes.iter().for_each(|note| print_message(&format!("note: {note}")));
+    notes
+        .iter()
+        .for_each(|note| print_message(&format!("note: {note}")));
     let mut values = Vec::new();
     for (predicted, measured) in predictions {
         match predicted {
             Some(predicted) => values.push(Validated::new(measured, predicted)),
-            None => {
-                print_message(&format!("note: the simulation does not predict {}", measured_name(&measured)))
-            }
+            None => print_message(&format!(
+                "note: the simulation does not predict {}",
+                measured_name(&measured)
+            )),
         }
     }
     if values.is_empty() {
@@ -91,7 +120,10 @@ pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
             "the files have no value that the scenario predicts\n  = help: {help}"
         )));
     }
-    if let (Some(path), Some(chart)) = (&args.chart, validation_chart(&loaded.scenario.title, &values)) {
+    if let (Some(path), Some(chart)) = (
+        &args.chart,
+        validation_chart(&loaded.scenario.title, &values),
+    ) {
         write_named(path, |out| out.write_all(chart.as_bytes()))
             .map_err(CliError::on_path("writing", path))?;
     }
@@ -109,8 +141,8 @@ pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     Ok(exit_code(Some(overall_validation(&values))))
 }
 
-/// What the reads of a history saw of its writes, with predictions. The simulation repeats the operations, and the same rules
-/// judge both.
+/// What the reads of a history saw of its writes, with predictions. The simulation repeats the
+/// operations, and the same rules judge both.
 fn history(
     path: &Path,
     source: &mut Source,
@@ -132,35 +164,70 @@ fn history(
     // Not earlier than that of the scenario, which may have faults until then.
     let mut end = case.horizon.as_nanos();
     for record in &history.operations {
-        let (place, key) = (locate(history.location(record))?, history.name(record.key).replace('"', "\"\""));
-        trace += &format!("{place},{},\"{key}\",{}\n", record.kind.name(), record.start);
+        let (place, key) = (
+            locate(history.location(record))?,
+            history.name(record.key).replace('"', "\"\""),
+        );
+        trace += &format!(
+            "{place},{},\"{key}\",{}\n",
+            record.kind.name(),
+            record.start
+        );
         end = end.max(record.start.try_into().unwrap_or(0));
     }
     source.add_file(name.clone(), trace);
-    let at: Vec<&str> = case.locations.iter().map(|location| &location.name[..]).collect();
+    let at: Vec<&str> = case
+        .locations
+        .iter()
+        .map(|location| &location.name[..])
+        .collect();
     let (at, namespace, file) = (json!(at), json!(case.namespaces[0].name), json!(name));
     let trace = format!("{{ file = {file}, unit = \"ns\" }}");
     // The time until a read reaches its location, such as the start of a command, makes it fresher.
     let access = |clients: &Population| {
-        scenario.single_case(0, 0).at(&format!("client.{}.access", quoted(&clients.name)))
+        scenario
+            .single_case(0, 0)
+            .at(&format!("client.{}.access", quoted(&clients.name)))
     };
-    let access =
-        case.populations.iter().find_map(access).map_or_else(String::new, |it| format!(", access = {it}"));
-    let client =
-        format!("client={{ history = {{ at = {at}, namespace = {namespace}, trace = {trace}{access} }} }}");
+    let access = case
+        .populations
+        .iter()
+        .find_map(access)
+        .map_or_else(String::new, |it| format!(", access = {it}"));
+    let client = format!(
+        "client={{ history = {{ at = {at}, namespace = {namespace}, trace = {trace}{access} }} }}"
+    );
     let mut edits = edits.clone();
-    edits.set.extend([client, "warmup=0s".to_owned(), format!("horizon={}s", end / 1_000_000_000 + 1)]);
+    edits.set.extend([
+        client,
+        "warmup=0s".to_owned(),
+        format!("horizon={}s", end / 1_000_000_000 + 1),
+    ]);
     // With a single trial, uncertain numbers have their middle values.
     edits.trials = Some(1);
     let repeated = source.load_changed(&edits)?;
-    let (case, trial) = record(&repeated, &TrialArgs { case: None, trial: 0 })?;
+    let (case, trial) = record(
+        &repeated,
+        &TrialArgs {
+            case: None,
+            trial: 0,
+        },
+    )?;
     let simulated = judged(&as_history(case, &trial, WriteEnd::Commit)?).map_err(CliError::user)?;
     let predict = |measured: Observation| {
-        let is_same = |other: &&Observation| other.is_alike(&measured) && other.stat == measured.stat;
+        let is_same =
+            |other: &&Observation| other.is_alike(&measured) && other.stat == measured.stat;
         // The operations are the same, so their variation counts once.
-        let predicted = simulated.iter().find(is_same).map(|simulated| simulated.estimate);
+        let predicted = simulated
+            .iter()
+            .find(is_same)
+            .map(|simulated| simulated.estimate);
         let is_open = |interval: &(f64, f64)| interval.1.is_infinite();
-        let once = |it: Estimate| Estimate { interval: it.interval.filter(is_open), n: 0, ..it };
+        let once = |it: Estimate| Estimate {
+            interval: it.interval.filter(is_open),
+            n: 0,
+            ..it
+        };
         (predicted.map(once), measured)
     };
     Ok(measured.into_iter().map(predict).collect())

@@ -20,7 +20,9 @@ use edgelag_core::base::Span;
 use edgelag_core::case::Case;
 use edgelag_core::observe::FaultPeriod;
 use edgelag_experiment::why;
-use edgelag_experiment::why::{ChangePlan, Explanation, SelectedRead, Selection, TrialContext, pick};
+use edgelag_experiment::why::{
+    ChangePlan, Explanation, SelectedRead, Selection, TrialContext, pick,
+};
 use edgelag_report::why::Why;
 use edgelag_scenario::SingleCase;
 use edgelag_scenario::text::parse_quantity;
@@ -41,14 +43,15 @@ struct Recorded<'a> {
     events: u64,
 }
 
-/// The changes of a read are tested with about this many events, which takes ten seconds on two cores. A limit in
-/// seconds would make results depend on the speed of the machine.
+/// The changes of a read are tested with about this many events, which takes ten seconds on two
+/// cores. A limit in seconds would make results depend on the speed of the machine.
 const MAX_EVENTS: u64 = 40_000_000;
 /// Trials that are always allowed: enough for the values of one TTL and some single changes.
 const MIN_TRIALS: u64 = 16;
 
 impl Recorded<'_> {
-    /// The maximum number of trials to test changes for one read. Without a limit if each simulates only a single key.
+    /// The maximum number of trials to test changes for one read. Without a limit if each simulates
+    /// only a single key.
     fn max_trials(&self) -> u64 {
         match self.case.keys_are_independent() {
             true => u64::MAX,
@@ -63,7 +66,10 @@ pub fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
     let Loaded { name, scenario, .. } = &input.loaded;
     let recorded = record(args, &input)?;
     let is_text = args.format == Format::Human && !args.quiet;
-    let (is_requested, failed) = is_text.then(|| stdout::failed(&recorded)).flatten().unwrap_or_default();
+    let (is_requested, failed) = is_text
+        .then(|| stdout::failed(&recorded))
+        .flatten()
+        .unwrap_or_default();
     let picks = match &recorded.selection {
         selection if is_requested || *selection == Selection::Nothing(0) && !failed.is_empty() => {
             print_results(&failed)?;
@@ -71,7 +77,10 @@ pub fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
         }
         Selection::Stale(picks) => {
             let default = if args.each_cause { picks.len() } else { 1 };
-            &picks[..args.count.map_or(default, |count| count as usize).min(picks.len())]
+            &picks[..args
+                .count
+                .map_or(default, |count| count as usize)
+                .min(picks.len())]
         }
         Selection::Fresh(record) => {
             print_results(&stdout::fresh(
@@ -82,7 +91,9 @@ pub fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
             return Ok(ExitCode::SUCCESS);
         }
         Selection::Nothing(read_count) => {
-            print_results(&(stdout::nothing(args, scenario, recorded.case, *read_count)? + &failed))?;
+            print_results(
+                &(stdout::nothing(args, scenario, recorded.case, *read_count)? + &failed),
+            )?;
             return Ok(ExitCode::SUCCESS);
         }
     };
@@ -99,7 +110,12 @@ pub fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
     let on_explained = |number: usize, read: &Explanation| match is_text {
         true => print_results(&stdout::explanation(
             number,
-            &Why { scenario: name, trial_context, reads: std::slice::from_ref(read) }.lines(read),
+            &Why {
+                scenario: name,
+                trial_context,
+                reads: std::slice::from_ref(read),
+            }
+            .lines(read),
         )),
         false => Ok(()),
     };
@@ -107,23 +123,36 @@ pub fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
         args,
         trial_context: &trial_context,
         signals: &signals,
-        max_trials: if args.all_changes { u64::MAX } else { recorded.max_trials() },
+        max_trials: if args.all_changes {
+            u64::MAX
+        } else {
+            recorded.max_trials()
+        },
     };
     let Some(reads) = tester.explain(&recorded.history, picks, &on_explained)? else {
         destination.abandon();
         print_message("interrupted; no results written");
         return Ok(ExitCode::from(signals.exit_code().unwrap_or(1)));
     };
-    let why = Why { scenario: name, trial_context, reads: &reads };
+    let why = Why {
+        scenario: name,
+        trial_context,
+        reads: &reads,
+    };
     let file_count = destination.write((why.files(), why.parts()), &input, args)?;
     if args.format == Format::Json {
         print_json(&why.to_json())?;
     }
     if is_text {
-        let (files, path) = (pluralize(file_count, "file"), display_path(destination.path()));
+        let (files, path) = (
+            pluralize(file_count, "file"),
+            display_path(destination.path()),
+        );
         let trial = stdout::trial_description(&trial_context, &scenario.title);
         let settings = stdout::settings_of_case(&recorded.single_case);
-        print_results(&format!("{failed}{trial}{settings}\n{files} written to {path}\n"))?;
+        print_results(&format!(
+            "{failed}{trial}{settings}\n{files} written to {path}\n"
+        ))?;
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -145,12 +174,25 @@ fn record<'a>(args: &WhyArgs, input: &'a ExplainInput) -> Result<Recorded<'a>, C
         check_traces(scenario)?;
         input.check_fingerprint(case, args, observations.fingerprint);
         let selection = pick(&history, &selector);
-        let index = scenario.cases.iter().position(|other| std::ptr::eq(other, case)).unwrap_or(0);
+        let index = scenario
+            .cases
+            .iter()
+            .position(|other| std::ptr::eq(other, case))
+            .unwrap_or(0);
         let case = case.in_trial(args.trial);
         let has_match = matches!(selection, Selection::Stale(_));
         let (single_case, events) = (scenario.single_case(index, args.trial), observations.events);
         let faults = observations.faults;
-        last = Some(Recorded { case, index, single_case, history, selection, selector, faults, events });
+        last = Some(Recorded {
+            case,
+            index,
+            single_case,
+            history,
+            selection,
+            selector,
+            faults,
+            events,
+        });
         if has_match {
             break;
         }
@@ -168,8 +210,8 @@ struct Tester<'a> {
 }
 
 impl Tester<'_> {
-    /// Explains the selected reads one after another. Calls `on_explained` with the number of each read, from 1, and
-    /// its explanation. Returns `None` after an interruption.
+    /// Explains the selected reads one after another. Calls `on_explained` with the number of each
+    /// read, from 1, and its explanation. Returns `None` after an interruption.
     fn explain(
         &self,
         history: &History,

@@ -31,22 +31,38 @@ impl<'a> ResultsWriter<'a> {
         out: Option<PathBuf>,
     ) -> Result<Self, CliError> {
         let folder = args.open(&out.map_or_else(|| default_folder(&loaded.name), Ok)?)?;
-        Ok(ResultsWriter { loaded, args, command, folder })
+        Ok(ResultsWriter {
+            loaded,
+            args,
+            command,
+            folder,
+        })
     }
 
-    /// Writes tables, charts, report page and manifest, and prints the results. Returns the exit code of the gates.
+    /// Writes tables, charts, report page and manifest, and prints the results. Returns the exit
+    /// code of the gates.
     pub(super) fn write(&mut self, bundle: Bundle) -> Result<ExitCode, CliError> {
         let (Loaded { name, warnings, .. }, inputs) = (self.loaded, &self.loaded.stored_inputs()?);
-        let bundle = Bundle { name, warnings, inputs, command: &self.command, ..bundle };
+        let bundle = Bundle {
+            name,
+            warnings,
+            inputs,
+            command: &self.command,
+            ..bundle
+        };
         let (files, manifest) = bundle.files(self.args.png);
         self.folder.replace(&files, &manifest)?;
         let (report, out) = (bundle.report(), self.folder.directory().path());
         if self.args.format == ResultFormat::Junit && report.gates.is_empty() && !bundle.partial {
-            print_message("note: the scenario has no gates, so the report has no tests that can fail");
+            print_message(
+                "note: the scenario has no gates, so the report has no tests that can fail",
+            );
         }
         match self.args.format {
             ResultFormat::Human if self.args.quiet => {}
-            ResultFormat::Human => print_results(&stdout::to_text(self.args, &bundle, out, files.len() + 1))?,
+            ResultFormat::Human => {
+                print_results(&stdout::to_text(self.args, &bundle, out, files.len() + 1))?
+            }
             ResultFormat::Json => {
                 let json = serde_json::to_string_pretty(&ResultsDocument::new(&bundle));
                 print_json(&(json.expect("results are valid JSON") + "\n"))?

@@ -10,7 +10,10 @@ pub(super) struct AdjacentFaults {
 
 impl AdjacentFaults {
     pub(super) fn new(faults: &[FaultPeriod]) -> AdjacentFaults {
-        let mut ends: Vec<(u64, u64)> = faults.iter().map(|fault| (fault.until, fault.from)).collect();
+        let mut ends: Vec<(u64, u64)> = faults
+            .iter()
+            .map(|fault| (fault.until, fault.from))
+            .collect();
         ends.sort_unstable();
         let mut earliest = u64::MAX;
         for (_, from) in ends.iter_mut().rev() {
@@ -40,7 +43,11 @@ mod tests {
     /// Faults from 10 to 20, 15 to 40, 30 to 35 (within the second) and 50 to 60.
     #[test]
     fn adjacent_faults_are_found_among_overlapping_ones() {
-        let fault = |(from, until)| FaultPeriod { fault: 0, from, until };
+        let fault = |(from, until)| FaultPeriod {
+            fault: 0,
+            from,
+            until,
+        };
         let adjacent = AdjacentFaults::new(&[(10, 20), (15, 40), (30, 35), (50, 60)].map(fault));
         let before = [10, 15, 30, 50].map(|from| adjacent.previous_end(from));
         assert_eq!(before, [None, None, Some(20), Some(40)]);
@@ -51,7 +58,11 @@ mod tests {
     /// Long trials have 200,000 faults; comparing all pairs would take minutes.
     #[test]
     fn adjacent_faults_are_found_quickly_among_many() {
-        let fault = |n: u64| FaultPeriod { fault: 0, from: 10 * n + 1, until: 10 * n + 5 };
+        let fault = |n: u64| FaultPeriod {
+            fault: 0,
+            from: 10 * n + 1,
+            until: 10 * n + 5,
+        };
         let faults: Vec<FaultPeriod> = (0..200_000).map(fault).collect();
         let adjacent = AdjacentFaults::new(&faults);
         for (earlier, later) in faults.iter().zip(&faults[1..]) {

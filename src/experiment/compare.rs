@@ -1,4 +1,5 @@
-//! Compares variants: the difference of each estimate from that of the first variant, paired by trial.
+//! Compares variants: the difference of each estimate from that of the first variant, paired by
+//! trial.
 
 mod unanswered;
 
@@ -12,7 +13,8 @@ pub use unanswered::{ENOUGH_ANSWERED, FailingVariant, Unanswered};
 /// The differences between the variants of a run.
 #[derive(Clone, Debug)]
 pub struct Comparison {
-    /// Each other variant compared with the first, in the order of the variants and of the first one's estimates.
+    /// Each other variant compared with the first, in the order of the variants and of the first
+    /// one's estimates.
     pub rows: Vec<Compared>,
 }
 
@@ -35,11 +37,13 @@ edgelag_core::named! {
     /// The verdict on a difference.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
     pub enum DifferenceVerdict {
-        /// The first variant is significantly better: the interval of the difference does not contain 0.
+        /// The first variant is significantly better: the interval of the difference does not
+        /// contain 0.
         A = "a better",
         /// The other variant is significantly better.
         B = "b better",
-        /// A significant difference in a metric without a better direction, or one that failures distort.
+        /// A significant difference in a metric without a better direction, or one that failures
+        /// distort.
         Differ = "differ",
         /// No significant difference: the interval contains 0, or there is no interval.
         NotSignificant = "no significant difference",
@@ -57,7 +61,9 @@ impl DifferenceVerdict {
             (Some((lo, hi)), _) if lo <= 0.0 && hi >= 0.0 => DifferenceVerdict::NotSignificant,
             (None, _) => DifferenceVerdict::NotSignificant,
             (Some(_), Better::Neither) => DifferenceVerdict::Differ,
-            (Some((lo, _)), better) if (lo > 0.0) == (better == Better::Lower) => DifferenceVerdict::A,
+            (Some((lo, _)), better) if (lo > 0.0) == (better == Better::Lower) => {
+                DifferenceVerdict::A
+            }
             (Some(_), _) => DifferenceVerdict::B,
         }
     }
@@ -77,17 +83,22 @@ pub fn keep_common_trials(outcomes: &mut Vec<CaseTrials>, variants: usize) {
     for outcome in outcomes.iter_mut() {
         let numbers = std::mem::take(&mut outcome.numbers);
         let trials = std::mem::take(&mut outcome.trials);
-        let common = numbers.into_iter().zip(trials).filter(|(number, _)| counts[number] == variants);
+        let common = numbers
+            .into_iter()
+            .zip(trials)
+            .filter(|(number, _)| counts[number] == variants);
         (outcome.numbers, outcome.trials) = common.unzip();
     }
     outcomes.retain(|outcome| !outcome.trials.is_empty());
 }
 
-/// Compares each variant with the first one, in the namespaces, locations and metrics that both have. `outcomes` must
-/// come from [`keep_common_trials`]; `summary` must be their summary.
+/// Compares each variant with the first one, in the namespaces, locations and metrics that both
+/// have. `outcomes` must come from [`keep_common_trials`]; `summary` must be their summary.
 pub fn compare(outcomes: &[CaseTrials], summary: &Summary) -> Comparison {
     let mut rows = Vec::new();
-    let Some((first, others)) = outcomes.split_first() else { return Comparison { rows } };
+    let Some((first, others)) = outcomes.split_first() else {
+        return Comparison { rows };
+    };
     for other in others {
         let first_row = rows.len();
         let other_rows: BTreeMap<_, &Row> = summary
@@ -97,18 +108,33 @@ pub fn compare(outcomes: &[CaseTrials], summary: &Summary) -> Comparison {
             .map(|row| (row.key(), row))
             .collect();
         let are_same_runs = fingerprints(first).eq(fingerprints(other));
-        for a in summary.rows.iter().filter(|row| row.case == first.case.label) {
-            let Some(&b) = other_rows.get(&a.key()) else { continue };
+        for a in summary
+            .rows
+            .iter()
+            .filter(|row| row.case == first.case.label)
+        {
+            let Some(&b) = other_rows.get(&a.key()) else {
+                continue;
+            };
             let difference = difference(&a.sampled(), &b.sampled(), are_same_runs);
             let is_identical = are_same_runs && a.estimate == b.estimate && a.spread == b.spread;
             let verdict = DifferenceVerdict::of(a.metric, &difference, is_identical);
-            rows.push(Compared { a: a.clone(), b: b.clone(), difference, verdict, unanswered: None });
+            rows.push(Compared {
+                a: a.clone(),
+                b: b.clone(),
+                difference,
+                verdict,
+                unanswered: None,
+            });
         }
         unanswered::mark(&mut rows[first_row..]);
         // A closed loop asks less during a fault, so fewer of its operations fail or wait.
         let is_closed = |outcome: &CaseTrials| outcome.case.closed_loop_clients().next().is_some();
         let can_fail = rows[first_row..].iter().any(|row| row.unanswered.is_some());
-        for row in rows[first_row..].iter_mut().filter(|_| can_fail && is_closed(first) != is_closed(other)) {
+        for row in rows[first_row..]
+            .iter_mut()
+            .filter(|_| can_fail && is_closed(first) != is_closed(other))
+        {
             row.withdraw_verdict();
         }
     }

@@ -1,5 +1,5 @@
-//! Curves of a run: distributions, visibility, propagation, causes and timelines, over all locations and, with fewer
-//! points, for each location.
+//! Curves of a run: distributions, visibility, propagation, causes and timelines, over all
+//! locations and, with fewer points, for each location.
 
 mod propagation;
 mod timeline;
@@ -34,8 +34,8 @@ pub struct Curves {
     pub behind: Vec<CurvePoint>,
     /// The probability that a read is fresh, by time since the commit.
     pub visibility: Vec<VisibilityPoint>,
-    /// The share of (write, location) pairs for which the location serves the write `at` seconds after its commit;
-    /// for a single location, the share of writes.
+    /// The share of (write, location) pairs for which the location serves the write `at` seconds
+    /// after its commit; for a single location, the share of writes.
     pub propagation: Vec<CurvePoint>,
     /// Stale reads by cause.
     pub causes: Vec<CausePoint>,
@@ -89,8 +89,8 @@ pub struct TimelinePoint {
     pub from: f64,
     /// The end of the interval in seconds.
     pub to: f64,
-    /// `stale_rate`, `hit_ratio`, `read_latency_mean`; over all locations also `read_latency_p99`, `reads`, `writes`,
-    /// `failures` and, with faults, `origin_requests`.
+    /// `stale_rate`, `hit_ratio`, `read_latency_mean`; over all locations also `read_latency_p99`,
+    /// `reads`, `writes`, `failures` and, with faults, `origin_requests`.
     pub metric: &'static str,
     /// `1`, `s` or `1/s`.
     pub unit: &'static str,
@@ -101,8 +101,8 @@ pub struct TimelinePoint {
 /// When one location starts to serve one write.
 #[derive(Clone, PartialEq, Debug)]
 pub struct SpreadPoint {
-    /// `typical` or `slowest`: the sampled write of the first trial with the median or the longest time until all
-    /// locations serve it.
+    /// `typical` or `slowest`: the sampled write of the first trial with the median or the longest
+    /// time until all locations serve it.
     pub pick: &'static str,
     /// The number of the trial, from 0.
     pub trial: u32,
@@ -112,15 +112,15 @@ pub struct SpreadPoint {
     pub version: u32,
     /// The location of the write.
     pub from: String,
-    /// When the client started the write (an update: its get), in seconds since the start of the trial. If the client
-    /// had timed out, when the coordinator started it.
+    /// When the client started the write (an update: its get), in seconds since the start of the
+    /// trial. If the client had timed out, when the coordinator started it.
     pub began: f64,
     /// When the write committed, in seconds since the start of the trial.
     pub committed: f64,
     /// The serving location.
     pub location: String,
-    /// The time in seconds from the commit until the location permanently serves the write or a newer one; 0 if it
-    /// does so from the commit.
+    /// The time in seconds from the commit until the location permanently serves the write or a
+    /// newer one; 0 if it does so from the commit.
     pub after: f64,
 }
 
@@ -132,13 +132,26 @@ pub fn curves(outcome: &CaseTrials) -> Vec<Curves> {
             let tallies = per_trial(&outcome.trials, |trial| &trial.namespaces[index]);
             let all = per_trial(&tallies, |tally| &tally.all);
             let sample = EffectiveSample::of(outcome, index);
-            let locations = outcome.case.locations.iter().enumerate().filter_map(|(at, location)| {
-                let location_tallies: Option<Vec<&LocationTally>> =
-                    tallies.iter().map(|tally| tally.locations[at].as_deref()).collect();
-                let location_tallies = location_tallies?;
-                let place = (&*outcome.case.label, namespace, &*location.name);
-                Some(of_location(place, &location_tallies, sample.at(&location_tallies), &tallies))
-            });
+            let locations =
+                outcome
+                    .case
+                    .locations
+                    .iter()
+                    .enumerate()
+                    .filter_map(|(at, location)| {
+                        let location_tallies: Option<Vec<&LocationTally>> = tallies
+                            .iter()
+                            .map(|tally| tally.locations[at].as_deref())
+                            .collect();
+                        let location_tallies = location_tallies?;
+                        let place = (&*outcome.case.label, namespace, &*location.name);
+                        Some(of_location(
+                            place,
+                            &location_tallies,
+                            sample.at(&location_tallies),
+                            &tallies,
+                        ))
+                    });
             Curves {
                 case: outcome.case.label.clone(),
                 namespace: namespace.name.clone(),
@@ -157,7 +170,8 @@ pub fn curves(outcome: &CaseTrials) -> Vec<Curves> {
         .collect()
 }
 
-/// Points of the latency curves per nine (90 %, 99 %, ...): over all locations, and for a single location.
+/// Points of the latency curves per nine (90 %, 99 %, ...): over all locations, and for a single
+/// location.
 const PER_NINE: f64 = 25.0;
 const PER_NINE_OF_A_LOCATION: f64 = 4.0;
 
@@ -171,14 +185,20 @@ fn of_location(
     let mut causes = causes(location_tallies, &sample);
     causes.retain(|point| point.count > 0);
     let max_behind = max_behind(location_tallies);
-    let versions = [1, 2, 5, 10, 20, 50, 100].into_iter().filter(|&versions| versions < max_behind);
+    let versions = [1, 2, 5, 10, 20, 50, 100]
+        .into_iter()
+        .filter(|&versions| versions < max_behind);
     Curves {
         case: case.to_owned(),
         namespace: namespace.name.clone(),
         location: location.to_owned(),
         latency: latency(location_tallies, PER_NINE_OF_A_LOCATION),
         overdue: overdue_of_location(location_tallies, &sample),
-        behind: behind(location_tallies, &sample, versions.chain((max_behind > 0).then_some(max_behind))),
+        behind: behind(
+            location_tallies,
+            &sample,
+            versions.chain((max_behind > 0).then_some(max_behind)),
+        ),
         visibility: visibility::of_location(namespace, location_tallies, &sample),
         propagation: propagation_of_location(location_tallies, &sample),
         causes,
@@ -191,7 +211,8 @@ fn of_location(
 fn latency(tallies: &[&LocationTally], per_nine: f64) -> Vec<(OpKind, Vec<CurvePoint>)> {
     let mut all = Vec::new();
     for op in OpKind::ALL {
-        let trials: Vec<&Distribution> = tallies.iter().map(|tally| &tally.op(op).latency).collect();
+        let trials: Vec<&Distribution> =
+            tallies.iter().map(|tally| &tally.op(op).latency).collect();
         let n: u64 = trials.iter().map(|trial| trial.count()).sum();
         if n == 0 {
             continue;
@@ -200,29 +221,41 @@ fn latency(tallies: &[&LocationTally], per_nine: f64) -> Vec<(OpKind, Vec<CurveP
         let points = quantiles
             .iter()
             .zip(pooled_quantiles(&trials, &quantiles))
-            .map(|(&at, nanos)| CurvePoint { at, estimate: nanos.in_unit(1e9) });
+            .map(|(&at, nanos)| CurvePoint {
+                at,
+                estimate: nanos.in_unit(1e9),
+            });
         all.push((op, points.collect()));
     }
     all
 }
 
-/// Quantiles evenly spaced in nines, −log10(1 − p), as far as `n` values allow: ten values lie beyond the last one.
+/// Quantiles evenly spaced in nines, −log10(1 − p), as far as `n` values allow: ten values lie
+/// beyond the last one.
 fn tail_quantiles(n: u64, per_nine: f64) -> Vec<f64> {
     let nines = (log10(n as f64) - 1.0).max(0.3);
-    (0..=(nines * per_nine) as u32).map(|step| 1.0 - pow(10.0, -f64::from(step) / per_nine)).collect()
+    (0..=(nines * per_nine) as u32)
+        .map(|step| 1.0 - pow(10.0, -f64::from(step) / per_nine))
+        .collect()
 }
 
-/// Logarithmically spaced points from the smallest positive value to the largest, over at most six decades. They lie
-/// at the ends of histogram buckets, so cumulative counts are exact there.
+/// Logarithmically spaced points from the smallest positive value to the largest, over at most six
+/// decades. They lie at the ends of histogram buckets, so cumulative counts are exact there.
 fn grid(trials: &[&Distribution]) -> Vec<u64> {
     const PER_DECADE: f64 = 30.0;
     const DECADES: f64 = 6.0;
-    let Some(max) = trials.iter().filter_map(|trial| trial.max()).max() else { return Vec::new() };
-    let smallest = trials.iter().filter_map(|trial| trial.buckets().find(|&(value, _)| value >= 1_000));
+    let Some(max) = trials.iter().filter_map(|trial| trial.max()).max() else {
+        return Vec::new();
+    };
+    let smallest = trials
+        .iter()
+        .filter_map(|trial| trial.buckets().find(|&(value, _)| value >= 1_000));
     let smallest = smallest.map(|(value, _)| value).min().unwrap_or(1_000);
     let steps_up_to = |nanos: u64| log10(nanos.max(1_000) as f64) * PER_DECADE;
     let high = steps_up_to(max).ceil();
-    let low = steps_up_to(smallest).floor().max(high - DECADES * PER_DECADE);
+    let low = steps_up_to(smallest)
+        .floor()
+        .max(high - DECADES * PER_DECADE);
     let at = |step: i64| Resolution::Fine.bucket_max(pow(10.0, step as f64 / PER_DECADE) as u64);
     let mut points: Vec<u64> = (low as i64..=high as i64).map(at).collect();
     points.dedup();
@@ -236,22 +269,37 @@ fn point(at: f64, estimate: Option<Estimate>) -> Option<CurvePoint> {
 
 fn overdue(tallies: &[&NamespaceTally], sample: &EffectiveSample) -> Vec<CurvePoint> {
     let trials: Vec<&Distribution> = tallies.iter().map(|tally| &tally.overdue).collect();
-    let reads: Vec<u64> = tallies.iter().map(|tally| tally.all.op(OpKind::Read).judged.reads).collect();
+    let reads: Vec<u64> = tallies
+        .iter()
+        .map(|tally| tally.all.op(OpKind::Read).judged.reads)
+        .collect();
     let share = |nanos: u64, counts: &[(u64, u64)]| {
-        let fresh_enough = |(&reads, &(up_to, all)): (&u64, &(u64, u64))| (reads - (all - up_to), reads);
+        let fresh_enough =
+            |(&reads, &(up_to, all)): (&u64, &(u64, u64))| (reads - (all - up_to), reads);
         let counts: Vec<(u64, u64)> = reads.iter().zip(counts).map(fresh_enough).collect();
         point(nanos as f64 / 1e9, sample.share("stale_rate", &counts))
     };
     let none: Vec<(u64, u64)> = trials.iter().map(|trial| (0, trial.count())).collect();
     let later = counts_on_grid(&trials);
-    std::iter::once((0, none)).chain(later).filter_map(|(nanos, counts)| share(nanos, &counts)).collect()
+    std::iter::once((0, none))
+        .chain(later)
+        .filter_map(|(nanos, counts)| share(nanos, &counts))
+        .collect()
 }
 
 /// For each point of the grid, the number of values up to it and of all values, for each trial.
 fn counts_on_grid(trials: &[&Distribution]) -> Vec<(u64, Vec<(u64, u64)>)> {
     let grid = grid(trials);
     let by_trial = per_trial(trials, |trial| (trial.counts_up_to(&grid), trial.count()));
-    let at = |(index, &nanos)| (nanos, by_trial.iter().map(|(up_to, all)| (up_to[index], *all)).collect());
+    let at = |(index, &nanos)| {
+        (
+            nanos,
+            by_trial
+                .iter()
+                .map(|(up_to, all)| (up_to[index], *all))
+                .collect(),
+        )
+    };
     grid.iter().enumerate().map(at).collect()
 }
 
@@ -266,51 +314,100 @@ fn overdue_of_location(tallies: &[&LocationTally], sample: &EffectiveSample) -> 
         point(at, sample.share("stale_rate", &counts))
     };
     // Only fresh reads are counted at 0.
-    let steps: BTreeSet<usize> =
-        steps(tallies, |tally| &tally.overdue).iter().map(|&step| step.max(1)).collect();
-    std::iter::once(None).chain(steps.into_iter().map(Some)).filter_map(share_at).collect()
+    let steps: BTreeSet<usize> = steps(tallies, |tally| &tally.overdue)
+        .iter()
+        .map(|&step| step.max(1))
+        .collect();
+    std::iter::once(None)
+        .chain(steps.into_iter().map(Some))
+        .filter_map(share_at)
+        .collect()
 }
 
 /// The histogram steps with values and the steps before them, which is where the curve changes.
 fn steps(tallies: &[&LocationTally], of: fn(&LocationTally) -> &LogHistogram) -> BTreeSet<usize> {
     let steps = tallies.iter().flat_map(|tally| of(tally).steps());
-    steps.flat_map(|step| step.saturating_sub(1)..=step).collect()
+    steps
+        .flat_map(|step| step.saturating_sub(1)..=step)
+        .collect()
 }
 
 /// The maximum number of versions that any read was behind.
 fn max_behind(tallies: &[&LocationTally]) -> usize {
-    tallies.iter().map(|tally| tally.max_versions_behind()).max().unwrap_or(0)
+    tallies
+        .iter()
+        .map(|tally| tally.max_versions_behind())
+        .max()
+        .unwrap_or(0)
 }
 
-/// The shares of reads that are 0 versions behind, and at most as many versions as each of `limits`.
+/// The shares of reads that are 0 versions behind, and at most as many versions as each of
+/// `limits`.
 fn behind(
     tallies: &[&LocationTally],
     sample: &EffectiveSample,
     limits: impl Iterator<Item = usize>,
 ) -> Vec<CurvePoint> {
     let share_at = |versions: usize| {
-        let counts = per_trial(tallies, |it| (it.behind_up_to(versions), it.op(OpKind::Read).judged.reads));
+        let counts = per_trial(tallies, |it| {
+            (it.behind_up_to(versions), it.op(OpKind::Read).judged.reads)
+        });
         point(versions as f64, sample.share("stale_rate", &counts))
     };
-    std::iter::once(0).chain(limits).filter_map(share_at).collect()
+    std::iter::once(0)
+        .chain(limits)
+        .filter_map(share_at)
+        .collect()
 }
 
 fn propagation(tallies: &[&NamespaceTally], sample: &EffectiveSample) -> Vec<CurvePoint> {
-    let trials: Vec<&Distribution> = tallies.iter().map(|tally| &tally.propagation.locations).collect();
+    let trials: Vec<&Distribution> = tallies
+        .iter()
+        .map(|tally| &tally.propagation.locations)
+        .collect();
     let share = |(nanos, counts): (u64, Vec<(u64, u64)>)| {
-        point(nanos as f64 / 1e9, sample.share("propagation_unfinished", &counts))
+        point(
+            nanos as f64 / 1e9,
+            sample.share("propagation_unfinished", &counts),
+        )
     };
-    let at_once = || (0, trials.iter().map(|trial| (trial.count_up_to(0), trial.count())).collect());
-    let from_zero = trials.iter().any(|trial| trial.min() == Some(0)).then(at_once);
-    from_zero.into_iter().chain(counts_on_grid(&trials)).filter_map(share).collect()
+    let at_once = || {
+        (
+            0,
+            trials
+                .iter()
+                .map(|trial| (trial.count_up_to(0), trial.count()))
+                .collect(),
+        )
+    };
+    let from_zero = trials
+        .iter()
+        .any(|trial| trial.min() == Some(0))
+        .then(at_once);
+    from_zero
+        .into_iter()
+        .chain(counts_on_grid(&trials))
+        .filter_map(share)
+        .collect()
 }
 
-fn propagation_of_location(tallies: &[&LocationTally], sample: &EffectiveSample) -> Vec<CurvePoint> {
+fn propagation_of_location(
+    tallies: &[&LocationTally],
+    sample: &EffectiveSample,
+) -> Vec<CurvePoint> {
     let share_at = |step: usize| {
-        let counts = per_trial(tallies, |it| (it.propagation.count_up_to(step), it.propagation.count()));
-        point(LogHistogram::at(step).as_secs_f64(), sample.share("propagation_unfinished", &counts))
+        let counts = per_trial(tallies, |it| {
+            (it.propagation.count_up_to(step), it.propagation.count())
+        });
+        point(
+            LogHistogram::at(step).as_secs_f64(),
+            sample.share("propagation_unfinished", &counts),
+        )
     };
-    steps(tallies, |tally| &tally.propagation).into_iter().filter_map(share_at).collect()
+    steps(tallies, |tally| &tally.propagation)
+        .into_iter()
+        .filter_map(share_at)
+        .collect()
 }
 
 fn causes(tallies: &[&LocationTally], sample: &EffectiveSample) -> Vec<CausePoint> {
@@ -322,13 +419,19 @@ fn causes(tallies: &[&LocationTally], sample: &EffectiveSample) -> Vec<CausePoin
                 cause,
                 Cause::StaleIfError | Cause::LocalCache | Cause::LostWrite | Cause::ChangeStream
             );
-            if is_rare && tallies.iter().all(|tally| tally.causes[cause as usize] == 0) {
+            if is_rare
+                && tallies
+                    .iter()
+                    .all(|tally| tally.causes[cause as usize] == 0)
+            {
                 return None;
             }
-            let reads =
-                per_trial(tallies, |it| (it.causes[cause as usize], it.op(OpKind::Read).judged.reads));
-            let stale =
-                per_trial(tallies, |it| (it.causes[cause as usize], it.op(OpKind::Read).judged.stale));
+            let reads = per_trial(tallies, |it| {
+                (it.causes[cause as usize], it.op(OpKind::Read).judged.reads)
+            });
+            let stale = per_trial(tallies, |it| {
+                (it.causes[cause as usize], it.op(OpKind::Read).judged.stale)
+            });
             Some(CausePoint {
                 cause,
                 of_reads: sample.share("stale_rate", &reads)?,

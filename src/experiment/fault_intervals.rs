@@ -58,18 +58,28 @@ fn label(kind: &str, location: &str) -> String {
 }
 
 /// The faults that affect a namespace.
-pub(super) fn fault_intervals<'t>(outcome: &'t CaseTrials, index: NamespaceIx) -> Vec<FaultInterval> {
+pub(super) fn fault_intervals<'t>(
+    outcome: &'t CaseTrials,
+    index: NamespaceIx,
+) -> Vec<FaultInterval> {
     let case = outcome.case;
     let namespace = &case.namespaces[index.index()];
     let mut fault_intervals = Vec::new();
     for (at, fault) in affecting_faults(case, index) {
         let location = location_text(case, fault, namespace);
-        let periods = |trial: &'t Observations| trial.faults.iter().filter(|it| usize::from(it.fault) == at);
+        let periods =
+            |trial: &'t Observations| trial.faults.iter().filter(|it| usize::from(it.fault) == at);
         // The time of a scheduled fault may be uncertain.
         let is_in_all_trials = matches!(fault.schedule, Schedule::At { .. })
-            && outcome.trials.windows(2).all(|pair| periods(&pair[0]).eq(periods(&pair[1])));
-        let trials =
-            outcome.numbers.iter().zip(&outcome.trials).take(if is_in_all_trials { 1 } else { usize::MAX });
+            && outcome
+                .trials
+                .windows(2)
+                .all(|pair| periods(&pair[0]).eq(periods(&pair[1])));
+        let trials = outcome
+            .numbers
+            .iter()
+            .zip(&outcome.trials)
+            .take(if is_in_all_trials { 1 } else { usize::MAX });
         for (&number, trial) in trials {
             fault_intervals.extend(periods(trial).map(|period| FaultInterval {
                 trial: (!is_in_all_trials).then_some(number),
@@ -84,7 +94,10 @@ pub(super) fn fault_intervals<'t>(outcome: &'t CaseTrials, index: NamespaceIx) -
 }
 
 /// The faults that affect a namespace, with their position in the case's list.
-pub(super) fn affecting_faults(case: &Case, index: NamespaceIx) -> impl Iterator<Item = (usize, &Fault)> {
+pub(super) fn affecting_faults(
+    case: &Case,
+    index: NamespaceIx,
+) -> impl Iterator<Item = (usize, &Fault)> {
     let by_clock = case.namespaces[index.index()].conflicts.by_clock();
     let purged = !case.purged_caches(index).is_empty();
     let all = case.faults.iter().enumerate();
@@ -92,7 +105,10 @@ pub(super) fn affecting_faults(case: &Case, index: NamespaceIx) -> impl Iterator
 }
 
 /// The durations of random faults.
-pub(super) fn random_fault_durations(case: &Case, index: NamespaceIx) -> impl Iterator<Item = &Dist<Span>> {
+pub(super) fn random_fault_durations(
+    case: &Case,
+    index: NamespaceIx,
+) -> impl Iterator<Item = &Dist<Span>> {
     affecting_faults(case, index).filter_map(|(_, fault)| match &fault.schedule {
         Schedule::Drawn { rate, lasting } if rate.as_per_second() > 0.0 => Some(lasting),
         _ => None,
@@ -112,12 +128,17 @@ fn location_text(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
     let link_end = |set: &[bool]| {
         let at = set.iter().enumerate().filter(|(_, is_in)| **is_in);
         let at: Vec<LocationIx> = at.map(|(at, _)| LocationIx::from_position(at)).collect();
-        if at.len() == set.len() { "any".to_owned() } else { name_list(&at) }
+        if at.len() == set.len() {
+            "any".to_owned()
+        } else {
+            name_list(&at)
+        }
     };
     match &fault.effect {
-        FaultEffect::Link { ends, harm: LinkImpairment::Down } if fault.kind == "cut-off" => {
-            link_end(&ends.from)
-        }
+        FaultEffect::Link {
+            ends,
+            harm: LinkImpairment::Down,
+        } if fault.kind == "cut-off" => link_end(&ends.from),
         FaultEffect::Link { ends, .. } => {
             let arrow = if ends.one_way { "→" } else { "–" };
             format!("{} {arrow} {}", link_end(&ends.from), link_end(&ends.to))
@@ -130,17 +151,24 @@ fn location_text(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
 pub(crate) fn fault_locations(effect: &FaultEffect, namespace: &Namespace) -> Vec<LocationIx> {
     match effect {
         FaultEffect::Link { ends, .. } => {
-            let end = [&ends.from, &ends.to].into_iter().find(|end| end.contains(&false));
-            let at = end.into_iter().flatten().enumerate().filter(|(_, is_in)| **is_in);
+            let end = [&ends.from, &ends.to]
+                .into_iter()
+                .find(|end| end.contains(&false));
+            let at = end
+                .into_iter()
+                .flatten()
+                .enumerate()
+                .filter(|(_, is_in)| **is_in);
             at.map(|(at, _)| LocationIx::from_position(at)).collect()
         }
-        FaultEffect::Site { at, .. } | FaultEffect::Slow { at, .. } | FaultEffect::Clock { at, .. } => {
-            at.clone()
-        }
+        FaultEffect::Site { at, .. }
+        | FaultEffect::Slow { at, .. }
+        | FaultEffect::Clock { at, .. } => at.clone(),
         FaultEffect::Purges { to, .. } => to.clone().unwrap_or_default(),
         FaultEffect::Store(_) | FaultEffect::ChangeStreams(..) => namespace.placement.at.clone(),
-        FaultEffect::Replicas(_, replicas, _) => {
-            replicas.iter().map(|&replica| namespace.placement.at[usize::from(replica)]).collect()
-        }
+        FaultEffect::Replicas(_, replicas, _) => replicas
+            .iter()
+            .map(|&replica| namespace.placement.at[usize::from(replica)])
+            .collect(),
     }
 }

@@ -13,29 +13,44 @@ pub struct InFutures {
     pub row: Row,
     /// The range of its values without the lowest and the highest tenth.
     pub range: (f64, f64),
-    /// The uncertain inputs with their shares of the variance between trials, the largest first. The rest is chance, or the
-    /// joint effect of several inputs.
+    /// The uncertain inputs with their shares of the variance between trials, the largest first.
+    /// The rest is chance, or the joint effect of several inputs.
     pub inputs: Vec<(String, f64)>,
 }
 
 /// The trials one by one; none without uncertain inputs.
 pub(super) fn each_future<'a>(outcome: &CaseTrials<'a>) -> impl Iterator<Item = CaseTrials<'a>> {
-    outcome.one_by_one().take(if outcome.case.futures.inputs.is_empty() { 0 } else { usize::MAX })
+    outcome
+        .one_by_one()
+        .take(if outcome.case.futures.inputs.is_empty() {
+            0
+        } else {
+            usize::MAX
+        })
 }
 
-/// The estimates of a case. With uncertain inputs, each is the mean of its values in the futures, so a future with more
-/// traffic does not count more. Maxima and times until recovery, which may be infinite, are those of all trials together.
+/// The estimates of a case. With uncertain inputs, each is the mean of its values in the futures,
+/// so a future with more traffic does not count more. Maxima and times until recovery, which may be
+/// infinite, are those of all trials together.
 pub(super) fn mean_over_futures(
     outcome: &CaseTrials,
     estimate: impl Fn(&CaseTrials) -> Vec<Row>,
 ) -> Vec<Row> {
-    let futures: Vec<Row> = each_future(outcome).flat_map(|future| estimate(&future)).collect();
+    let futures: Vec<Row> = each_future(outcome)
+        .flat_map(|future| estimate(&future))
+        .collect();
     let mut values: BTreeMap<[&str; 5], Vec<f64>> = BTreeMap::new();
     for row in &futures {
-        values.entry(row.key()).or_default().push(row.estimate.value);
+        values
+            .entry(row.key())
+            .or_default()
+            .push(row.estimate.value);
     }
     let mut rows = estimate(outcome);
-    for row in rows.iter_mut().filter(|row| row.stat != "max" && row.spread.censored.is_none()) {
+    for row in rows
+        .iter_mut()
+        .filter(|row| row.stat != "max" && row.spread.censored.is_none())
+    {
         let values = values.get(&row.key()).cloned().unwrap_or_default();
         if values.iter().any(|value| *value != row.estimate.value) {
             row.change(|sampled| sampled.with_values(&values));
@@ -44,25 +59,34 @@ pub(super) fn mean_over_futures(
     rows
 }
 
-/// The estimates over all locations that have a value for each trial; none without uncertain inputs, or with fewer than
-/// ten trials.
+/// The estimates over all locations that have a value for each trial; none without uncertain
+/// inputs, or with fewer than ten trials.
 pub(super) fn in_futures(outcome: &CaseTrials, rows: &[Row]) -> Vec<InFutures> {
     let inputs = &outcome.case.futures.inputs;
-    let of_trials =
-        |input: &UncertainInput| outcome.numbers.iter().map(|&trial| input.numbers[trial as usize]).collect();
+    let of_trials = |input: &UncertainInput| {
+        outcome
+            .numbers
+            .iter()
+            .map(|&trial| input.numbers[trial as usize])
+            .collect()
+    };
     let numbers: Vec<Vec<f64>> = inputs.iter().map(of_trials).collect();
-    let has_values =
-        |row: &&Row| row.location == EVERYWHERE && row.spread.deviations.len() == outcome.numbers.len();
+    let has_values = |row: &&Row| {
+        row.location == EVERYWHERE && row.spread.deviations.len() == outcome.numbers.len()
+    };
     let in_futures = |row: &Row| {
         let shares = explained_shares(&row.spread.deviations, &numbers).into_iter();
         let mut deviations = row.spread.deviations.clone();
         deviations.sort_by(f64::total_cmp);
         let tenth = deviations.len() / 10;
-        let [low, high] = [tenth, deviations.len() - 1 - tenth].map(|at| row.estimate.value + deviations[at]);
+        let [low, high] =
+            [tenth, deviations.len() - 1 - tenth].map(|at| row.estimate.value + deviations[at]);
         InFutures {
             row: row.clone(),
             range: (low, high),
-            inputs: shares.map(|(input, share)| (inputs[input].path.clone(), share)).collect(),
+            inputs: shares
+                .map(|(input, share)| (inputs[input].path.clone(), share))
+                .collect(),
         }
     };
     rows.iter()

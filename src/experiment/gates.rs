@@ -22,7 +22,8 @@ pub struct GateResult {
     pub trials: u32,
     /// The verdict.
     pub verdict: GateVerdict,
-    /// The approximate number of further trials for a conclusive verdict; `None` if conclusive or unknown.
+    /// The approximate number of further trials for a conclusive verdict; `None` if conclusive or
+    /// unknown.
     pub more_trials: Option<u64>,
 }
 
@@ -52,13 +53,19 @@ impl GateVerdict {
 }
 
 /// The overall verdict of several gates; `None` without gates.
-pub fn overall_verdict<'r>(results: impl IntoIterator<Item = &'r GateResult>) -> Option<GateVerdict> {
+pub fn overall_verdict<'r>(
+    results: impl IntoIterator<Item = &'r GateResult>,
+) -> Option<GateVerdict> {
     results.into_iter().map(|result| result.verdict).max()
 }
 
-/// Evaluates the gates of a case: one verdict for each matching row, in the order of gates and rows.
+/// Evaluates the gates of a case: one verdict for each matching row, in the order of gates and
+/// rows.
 pub(super) fn evaluate_gates(case: &Case, trials: u32, rows: &[Row]) -> Vec<GateResult> {
-    case.gates.iter().flat_map(|gate| evaluate_gate(gate, &case.label, trials, rows)).collect()
+    case.gates
+        .iter()
+        .flat_map(|gate| evaluate_gate(gate, &case.label, trials, rows))
+        .collect()
 }
 
 fn evaluate_gate(gate: &Gate, case: &str, trials: u32, rows: &[Row]) -> Vec<GateResult> {
@@ -84,34 +91,60 @@ fn evaluate_gate(gate: &Gate, case: &str, trials: u32, rows: &[Row]) -> Vec<Gate
     let silent: Vec<GateResult> = silent_locations(&gate.rows, rows)
         .into_iter()
         .map(|location| {
-            let rows = Selection { location: Some(location.to_owned()), ..gate.rows.clone() };
-            let gate = Gate { rows, ..gate.clone() };
-            GateResult { gate, ..result(None, GateVerdict::Inconclusive, None) }
+            let rows = Selection {
+                location: Some(location.to_owned()),
+                ..gate.rows.clone()
+            };
+            let gate = Gate {
+                rows,
+                ..gate.clone()
+            };
+            GateResult {
+                gate,
+                ..result(None, GateVerdict::Inconclusive, None)
+            }
         })
         .collect();
     let results = [results, silent].concat();
     // Without a row, the gate is inconclusive.
-    if results.is_empty() { vec![result(None, GateVerdict::Inconclusive, None)] } else { results }
+    if results.is_empty() {
+        vec![result(None, GateVerdict::Inconclusive, None)]
+    } else {
+        results
+    }
 }
 
-/// The locations at which the selected operations begin, but which have no selected row, if the selection is for each
-/// location.
+/// The locations at which the selected operations begin, but which have no selected row, if the
+/// selection is for each location.
 pub(super) fn silent_locations<'r>(selection: &Selection, rows: &'r [Row]) -> BTreeSet<&'r str> {
-    let with_row: BTreeSet<&str> = selected(selection, rows).iter().map(|row| &*row.location).collect();
+    let with_row: BTreeSet<&str> = selected(selection, rows)
+        .iter()
+        .map(|row| &*row.location)
+        .collect();
     let is_each = selection.location.as_deref() == Some(EACH_LOCATION);
     let with_clients = rows.iter().filter(|row| {
         is_each
             && row.metric == "availability"
             && row.location != EVERYWHERE
             && selection.op.is_none_or(|op| row.op == op)
-            && selection.namespace.as_ref().is_none_or(|name| row.namespace == *name)
+            && selection
+                .namespace
+                .as_ref()
+                .is_none_or(|name| row.namespace == *name)
     });
-    with_clients.map(|row| row.location.as_str()).filter(|name| !with_row.contains(name)).collect()
+    with_clients
+        .map(|row| row.location.as_str())
+        .filter(|name| !with_row.contains(name))
+        .collect()
 }
 
-/// The selected rows. Without a namespace in the selection, the rows for all namespaces together are preferred.
+/// The selected rows. Without a namespace in the selection, the rows for all namespaces together
+/// are preferred.
 pub(super) fn selected<'r>(selection: &Selection, rows: &'r [Row]) -> Vec<&'r Row> {
-    let matching: Vec<&Row> = rows.iter().filter(|row| is_selected(selection, row)).collect();
+    let matching: Vec<&Row> = rows
+        .iter()
+        .filter(|row| is_selected(selection, row))
+        .collect();
     let is_for_all = |row: &&Row| row.namespace == EVERY_NAMESPACE;
     match selection.namespace.is_none() && matching.iter().any(is_for_all) {
         true => matching.into_iter().filter(is_for_all).collect(),
@@ -128,7 +161,10 @@ pub fn is_selected(selection: &Selection, row: &Row) -> bool {
     };
     location_matches
         && (row.metric, row.stat) == (selection.metric.name, selection.stat)
-        && selection.namespace.as_ref().is_none_or(|name| row.namespace == *name)
+        && selection
+            .namespace
+            .as_ref()
+            .is_none_or(|name| row.namespace == *name)
         && selection.op.is_none_or(|op| row.op == op)
 }
 
@@ -164,21 +200,53 @@ mod tests {
     use edgelag_core::case::METRICS;
 
     fn gate(side: Comparison, bound: f64, stat: &'static str) -> Gate {
-        let metric = METRICS.iter().find(|metric| metric.name == "latency").unwrap();
-        let rows = Selection { metric, namespace: None, location: None, op: None, stat };
-        Gate { text: String::new(), rows, side, bound }
+        let metric = METRICS
+            .iter()
+            .find(|metric| metric.name == "latency")
+            .unwrap();
+        let rows = Selection {
+            metric,
+            namespace: None,
+            location: None,
+            op: None,
+            stat,
+        };
+        Gate {
+            text: String::new(),
+            rows,
+            side,
+            bound,
+        }
     }
 
     /// The interval 1 to 2 with bounds below, inside and above it, and at its ends.
     #[test]
     fn a_gate_is_inconclusive_if_the_interval_contains_its_bound() {
         use GateVerdict::{Fail, Inconclusive, Pass};
-        let estimate = Estimate { value: 1.5, interval: Some((1.0, 2.0)), trials: 5, n: 9 };
-        let verdicts =
-            |side| [0.5, 1.0, 1.5, 2.0, 2.5].map(|bound| verdict(&gate(side, bound, "p99"), &estimate));
-        assert_eq!(verdicts(Comparison::Below), [Fail, Fail, Inconclusive, Inconclusive, Pass]);
-        assert_eq!(verdicts(Comparison::UpTo), [Fail, Inconclusive, Inconclusive, Pass, Pass]);
-        assert_eq!(verdicts(Comparison::Above), [Pass, Inconclusive, Inconclusive, Fail, Fail]);
-        assert_eq!(verdicts(Comparison::From), [Pass, Pass, Inconclusive, Inconclusive, Fail]);
+        let estimate = Estimate {
+            value: 1.5,
+            interval: Some((1.0, 2.0)),
+            trials: 5,
+            n: 9,
+        };
+        let verdicts = |side| {
+            [0.5, 1.0, 1.5, 2.0, 2.5].map(|bound| verdict(&gate(side, bound, "p99"), &estimate))
+        };
+        assert_eq!(
+            verdicts(Comparison::Below),
+            [Fail, Fail, Inconclusive, Inconclusive, Pass]
+        );
+        assert_eq!(
+            verdicts(Comparison::UpTo),
+            [Fail, Inconclusive, Inconclusive, Pass, Pass]
+        );
+        assert_eq!(
+            verdicts(Comparison::Above),
+            [Pass, Inconclusive, Inconclusive, Fail, Fail]
+        );
+        assert_eq!(
+            verdicts(Comparison::From),
+            [Pass, Pass, Inconclusive, Inconclusive, Fail]
+        );
     }
 }

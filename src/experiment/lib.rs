@@ -27,10 +27,12 @@ mod validation;
 pub mod why;
 
 pub use compare::{
-    Compared, Comparison, DifferenceVerdict, ENOUGH_ANSWERED, FailingVariant, Unanswered, better, compare,
-    keep_common_trials,
+    Compared, Comparison, DifferenceVerdict, ENOUGH_ANSWERED, FailingVariant, Unanswered, better,
+    compare, keep_common_trials,
 };
-pub use curves::{CausePoint, CurvePoint, Curves, SpreadPoint, TimelinePoint, VisibilityPoint, curves};
+pub use curves::{
+    CausePoint, CurvePoint, Curves, SpreadPoint, TimelinePoint, VisibilityPoint, curves,
+};
 pub use edgelag_measurements::Observation;
 pub use fault_intervals::{FAULT_LABELS, FaultInterval, fault_label};
 pub use fault_phases::FaultPhase;
@@ -44,8 +46,12 @@ pub use map::{Link, Location, Map, Usage, maps};
 pub use precision::{MAX_ANALYSES, is_precise};
 pub use recovery::Recovery;
 pub use results::{CaseRun, Results, summarise};
-pub use run::{CaseTrials, OnTrialFinished, Order, Plan, RunError, TrialId, each_trial, run, run_plan};
-pub use saved_trials::{CaseId, JournalHeader, MAX_SHARDS, StoredFile, decode, encode, matches_case};
+pub use run::{
+    CaseTrials, OnTrialFinished, Order, Plan, RunError, TrialId, each_trial, run, run_plan,
+};
+pub use saved_trials::{
+    CaseId, JournalHeader, MAX_SHARDS, StoredFile, decode, encode, matches_case,
+};
 pub use solve::{Point, PointStatus, Regret, Search, SearchResult, Solution, distance_to_gates};
 pub use standings::StalePeak;
 pub use summary::{

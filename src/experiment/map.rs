@@ -1,5 +1,5 @@
-//! The map of a case: positions and roles of locations, links with their use, and times of faults. All of it is known
-//! before the simulation starts.
+//! The map of a case: positions and roles of locations, links with their use, and times of faults.
+//! All of it is known before the simulation starts.
 
 use std::collections::BTreeSet;
 
@@ -47,8 +47,8 @@ pub struct Location {
     pub name: String,
     /// The coordinates, if known.
     pub coordinates: Option<Coordinates>,
-    /// Whether it is a data centre: a cloud region, or a custom location with a replica or an upper tier of any
-    /// namespace. All other locations are edges.
+    /// Whether it is a data centre: a cloud region, or a custom location with a replica or an upper
+    /// tier of any namespace. All other locations are edges.
     pub is_region: bool,
     /// The roles in the namespace: `primary` or `replica`, and `upper` for an upper-tier cache.
     pub roles: Vec<&'static str>,
@@ -114,29 +114,45 @@ struct Traffic<'a> {
     writes: BTreeSet<LocationIx>,
 }
 
-/// The number of simulated reads that determine which replicas are contacted, for policies that choose them at
-/// random.
+/// The number of simulated reads that determine which replicas are contacted, for policies that
+/// choose them at random.
 const SAMPLED_READS: u32 = 256;
 
 impl<'a> Traffic<'a> {
     fn new(index: NamespaceIx, case: &'a Case) -> Traffic<'a> {
         let locations_of = |kinds: &[OpKind]| -> BTreeSet<LocationIx> {
-            let has_kind = |clients: &&Population| kinds.iter().any(|&kind| clients.mix.share(kind) > 0.0);
-            case.clients(index).filter(has_kind).flat_map(|clients| clients.at.iter().copied()).collect()
+            let has_kind =
+                |clients: &&Population| kinds.iter().any(|&kind| clients.mix.share(kind) > 0.0);
+            case.clients(index)
+                .filter(has_kind)
+                .flat_map(|clients| clients.at.iter().copied())
+                .collect()
         };
-        let sessions = case.clients(index).filter_map(|clients| clients.sessions.as_ref());
+        let sessions = case
+            .clients(index)
+            .filter_map(|clients| clients.sessions.as_ref());
         let read_backs = sessions.filter_map(|sessions| sessions.read_back.as_ref());
         let mut reads = locations_of(&[OpKind::Read, OpKind::Update]);
         reads.extend(read_backs.map(|read_back| read_back.at));
         let writes = locations_of(&[OpKind::Write, OpKind::Update, OpKind::Delete]);
-        Traffic { case, namespace: &case.namespaces[index.index()], reads, writes }
+        Traffic {
+            case,
+            namespace: &case.namespaces[index.index()],
+            reads,
+            writes,
+        }
     }
 
     fn locations(&self) -> Vec<Location> {
-        let Traffic { case, namespace, .. } = self;
+        let Traffic {
+            case, namespace, ..
+        } = self;
         let has_data = |namespace: &Namespace, location| {
             namespace.placement.at.contains(&location)
-                || namespace.upper.as_ref().is_some_and(|upper| upper.at.contains(&location))
+                || namespace
+                    .upper
+                    .as_ref()
+                    .is_some_and(|upper| upper.at.contains(&location))
         };
         let leader = namespace.policy.leader(&namespace.placement);
         let leader = leader.map(|replica| namespace.placement.at[usize::from(replica)]);
@@ -144,9 +160,17 @@ impl<'a> Traffic<'a> {
             let location = LocationIx::from_position(at);
             let mut roles = Vec::new();
             if namespace.placement.at.contains(&location) {
-                roles.push(if leader == Some(location) { "primary" } else { "replica" });
+                roles.push(if leader == Some(location) {
+                    "primary"
+                } else {
+                    "replica"
+                });
             }
-            if namespace.upper.as_ref().is_some_and(|upper| upper.at.contains(&location)) {
+            if namespace
+                .upper
+                .as_ref()
+                .is_some_and(|upper| upper.at.contains(&location))
+            {
                 roles.push("upper");
             }
             Location {
@@ -154,10 +178,15 @@ impl<'a> Traffic<'a> {
                 coordinates: place.coordinates,
                 is_region: match find(&place.name) {
                     Some(known) => known.kind == LocationKind::Cloud,
-                    None => case.namespaces.iter().any(|namespace| has_data(namespace, location)),
+                    None => case
+                        .namespaces
+                        .iter()
+                        .any(|namespace| has_data(namespace, location)),
                 },
                 roles,
-                upper: self.upper_of(location).map(|upper| case.locations[upper.index()].name.clone()),
+                upper: self
+                    .upper_of(location)
+                    .map(|upper| case.locations[upper.index()].name.clone()),
             }
         };
         case.locations.iter().enumerate().map(describe).collect()
@@ -165,12 +194,21 @@ impl<'a> Traffic<'a> {
 
     /// The upper-tier cache that the reads of a location use, if any.
     fn upper_of(&self, location: LocationIx) -> Option<LocationIx> {
-        let upper = self.namespace.upper.as_ref().filter(|_| self.reads.contains(&location))?;
+        let upper = self
+            .namespace
+            .upper
+            .as_ref()
+            .filter(|_| self.reads.contains(&location))?;
         Some(upper.at[usize::from(upper.serving[location.index()])])
     }
 
     fn links(&self) -> Vec<Link> {
-        let Traffic { case, namespace, reads, writes } = self;
+        let Traffic {
+            case,
+            namespace,
+            reads,
+            writes,
+        } = self;
         let at = &namespace.placement.at;
         let mut links = BTreeSet::new();
         for &location in reads {
@@ -180,30 +218,52 @@ impl<'a> Traffic<'a> {
         }
         for &location in writes {
             let coordinator =
-                namespace.policy.coordinator(ExchangeKind::Write, location, &namespace.placement);
+                namespace
+                    .policy
+                    .coordinator(ExchangeKind::Write, location, &namespace.placement);
             links.insert((Usage::Write, location, coordinator));
             if !at.contains(&coordinator) {
-                links.extend(at.iter().map(|&replica| (Usage::Write, coordinator, replica)));
+                links.extend(
+                    at.iter()
+                        .map(|&replica| (Usage::Write, coordinator, replica)),
+                );
             }
         }
         for (replica, &to) in (0..).zip(at) {
             let earlier_replicas = (0..replica).zip(at);
-            let peers = earlier_replicas
-                .filter(|&(a, _)| namespace.policy.exchange_writes(a, replica, &namespace.placement));
+            let peers = earlier_replicas.filter(|&(a, _)| {
+                namespace
+                    .policy
+                    .exchange_writes(a, replica, &namespace.placement)
+            });
             links.extend(peers.map(|(_, &from)| (Usage::Replication, from.min(to), from.max(to))));
         }
         let name = |location: LocationIx| case.locations[location.index()].name.clone();
         let remote = links.into_iter().filter(|(_, from, to)| from != to);
         let link = |(usage, from, to)| {
-            let round_trip = case.network.median_round_trip(self.legs(usage, from, to), from, to);
-            Link { from: name(from), to: name(to), usage, round_trip: round_trip.as_secs_f64() }
+            let round_trip = case
+                .network
+                .median_round_trip(self.legs(usage, from, to), from, to);
+            Link {
+                from: name(from),
+                to: name(to),
+                usage,
+                round_trip: round_trip.as_secs_f64(),
+            }
         };
         remote.map(link).collect()
     }
 
-    /// Adds the links of a read: to its coordinator, and on to the replicas if the coordinator holds none.
-    fn add_read_links(&self, from: LocationIx, links: &mut BTreeSet<(Usage, LocationIx, LocationIx)>) {
-        let Namespace { policy, placement, .. } = self.namespace;
+    /// Adds the links of a read: to its coordinator, and on to the replicas if the coordinator
+    /// holds none.
+    fn add_read_links(
+        &self,
+        from: LocationIx,
+        links: &mut BTreeSet<(Usage, LocationIx, LocationIx)>,
+    ) {
+        let Namespace {
+            policy, placement, ..
+        } = self.namespace;
         let coordinator = policy.coordinator(ExchangeKind::Read, from, placement);
         links.insert((Usage::Read, from, coordinator));
         if placement.at.contains(&coordinator) {
@@ -220,7 +280,9 @@ impl<'a> Traffic<'a> {
 
     /// The message types on a link.
     fn legs(&self, usage: Usage, from: LocationIx, to: LocationIx) -> [Leg; 2] {
-        let Namespace { policy, placement, .. } = self.namespace;
+        let Namespace {
+            policy, placement, ..
+        } = self.namespace;
         let is_coordinator = |kind| policy.coordinator(kind, from, placement) == to;
         match usage {
             Usage::Upper => [Leg::Request, Leg::Response],

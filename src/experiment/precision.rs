@@ -9,11 +9,14 @@ use edgelag_core::case::Precision;
 pub const MAX_ANALYSES: u32 = 5;
 
 /// The headline figures: operation, metric and statistic.
-const HEADLINES: [[&str; 3]; 3] =
-    [["read", "stale_rate", "rate"], ["read", "latency", "p50"], ["read", "latency", "p99"]];
+const HEADLINES: [[&str; 3]; 3] = [
+    ["read", "stale_rate", "rate"],
+    ["read", "latency", "p50"],
+    ["read", "latency", "p99"],
+];
 
-/// Whether there are intervals, and all are as narrow as requested. Headline figures without an interval need a longer horizon, not more
-/// trials, and are ignored, as are relative widths of 0.
+/// Whether there are intervals, and all are as narrow as requested. Headline figures without an
+/// interval need a longer horizon, not more trials, and are ignored, as are relative widths of 0.
 pub fn is_precise(precision: &Precision, outcome: &CaseTrials) -> bool {
     let rows = rows_for_gates(outcome);
     let is_headline = |row: &&Row| {

@@ -1,9 +1,9 @@
-//! Recovery from faults: the time until failures and staleness return to normal, and the load on the origin until
-//! then.
+//! Recovery from faults: the time until failures and staleness return to normal, and the load on
+//! the origin until then.
 //!
-//! The baseline is the time before a fault, from the end of the warm-up or of the previous fault. The recovery period
-//! lasts until the next fault or the horizon. A fault is ignored if another fault is active when it ends, or if no
-//! operation started in its baseline.
+//! The baseline is the time before a fault, from the end of the warm-up or of the previous fault.
+//! The recovery period lasts until the next fault or the horizon. A fault is ignored if another
+//! fault is active when it ends, or if no operation started in its baseline.
 
 use super::CaseTrials;
 use super::adjacent_faults::AdjacentFaults;
@@ -12,7 +12,9 @@ use super::fault_intervals::affecting_faults;
 use edgelag_core::base::{NamespaceIx, Time};
 use edgelag_core::case::Case;
 use edgelag_core::observe::{Bucket, FaultPeriod, FineTimeline, Merge};
-use edgelag_core::stats::{CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio};
+use edgelag_core::stats::{
+    CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio,
+};
 
 /// The recovery of one namespace from one fault in one trial.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -23,7 +25,8 @@ struct FaultRecovery {
     failures: CensoredDuration,
     /// The same for the rate of stale reads.
     stale: CensoredDuration,
-    /// The maximum number of read requests to the origin in one timeline interval, after the fault and before it.
+    /// The maximum number of read requests to the origin in one timeline interval, after the fault
+    /// and before it.
     peak_requests: Option<(u64, u64)>,
 }
 
@@ -46,11 +49,20 @@ fn fault_recoveries(outcome: &CaseTrials, namespace: usize) -> Vec<Vec<FaultReco
     let trials = outcome.trials.iter();
     trials
         .map(|trial| {
-            let Some(timeline) = &trial.namespaces[namespace].fine_timeline else { return Vec::new() };
-            let periods = trial.faults.iter().filter(|period| affecting.contains(&period.fault));
+            let Some(timeline) = &trial.namespaces[namespace].fine_timeline else {
+                return Vec::new();
+            };
+            let periods = trial
+                .faults
+                .iter()
+                .filter(|period| affecting.contains(&period.fault));
             let periods: Vec<FaultPeriod> = periods.copied().collect();
-            let (adjacent, buckets) = (AdjacentFaults::new(&periods), timeline.iter().collect::<Vec<_>>());
-            let recovery = |period: &FaultPeriod| fault_recovery(period, &adjacent, &buckets, outcome.case);
+            let (adjacent, buckets) = (
+                AdjacentFaults::new(&periods),
+                timeline.iter().collect::<Vec<_>>(),
+            );
+            let recovery =
+                |period: &FaultPeriod| fault_recovery(period, &adjacent, &buckets, outcome.case);
             periods.iter().filter_map(recovery).collect()
         })
         .collect()
@@ -62,8 +74,14 @@ fn fault_recovery(
     buckets: &[(Time, &Bucket)],
     case: &Case,
 ) -> Option<FaultRecovery> {
-    let baseline_start = case.warmup.as_nanos().max(adjacent.previous_end(period.from).unwrap_or(0));
-    let end = adjacent.next_start(period.until).unwrap_or(u64::MAX).min(case.horizon.as_nanos());
+    let baseline_start = case
+        .warmup
+        .as_nanos()
+        .max(adjacent.previous_end(period.from).unwrap_or(0));
+    let end = adjacent
+        .next_start(period.until)
+        .unwrap_or(u64::MAX)
+        .min(case.horizon.as_nanos());
     if end <= period.until {
         return None;
     }
@@ -74,15 +92,21 @@ fn fault_recovery(
     if baseline.answered + baseline.failed == 0 || after.len() < FineTimeline::BUCKETS_PER_SLICE {
         return None;
     }
-    // Times count from the first complete interval after the fault, which can start slightly after its end.
+    // Times count from the first complete interval after the fault, which can start slightly after
+    // its end.
     let since_end = |bucket: &(Time, &Bucket)| bucket.0.since(after[0].0).as_secs_f64();
     let time_to_baseline = |rate: fn(&Bucket) -> (u64, u64)| {
         let recovered = after
             .windows(FineTimeline::BUCKETS_PER_SLICE)
             .find(|slice| is_at_baseline(slice, rate, rate(&baseline)));
-        let censored =
-            || CensoredDuration::Censored(since_end(&after[after.len() - FineTimeline::BUCKETS_PER_SLICE]));
-        recovered.map_or_else(censored, |slice| CensoredDuration::Complete(since_end(&slice[0])))
+        let censored = || {
+            CensoredDuration::Censored(since_end(
+                &after[after.len() - FineTimeline::BUCKETS_PER_SLICE],
+            ))
+        };
+        recovered.map_or_else(censored, |slice| {
+            CensoredDuration::Complete(since_end(&slice[0]))
+        })
     };
     Some(FaultRecovery {
         fault: period.fault,
@@ -92,8 +116,9 @@ fn fault_recovery(
     })
 }
 
-/// The maximum number of requests to the origin in one interval, after the fault and before it. Both periods have the
-/// same length, because the maximum grows with the number of intervals. `None` without an interval before the fault.
+/// The maximum number of requests to the origin in one interval, after the fault and before it.
+/// Both periods have the same length, because the maximum grows with the number of intervals.
+/// `None` without an interval before the fault.
 fn peak_requests(before: &[(Time, &Bucket)], after: &[(Time, &Bucket)]) -> Option<(u64, u64)> {
     let length = before.len().min(after.len());
     let peak = |buckets: &[(Time, &Bucket)]| {
@@ -102,19 +127,33 @@ fn peak_requests(before: &[(Time, &Bucket)], after: &[(Time, &Bucket)]) -> Optio
             .map(|slice| slice.iter().map(|(_, bucket)| bucket.origin).sum())
             .max()
     };
-    Some((peak(&after[..length])?, peak(&before[before.len() - length..])?))
+    Some((
+        peak(&after[..length])?,
+        peak(&before[before.len() - length..])?,
+    ))
 }
 
 /// The intervals that lie completely within a period.
-fn buckets_within<'a>(buckets: &'a [(Time, &'a Bucket)], from: u64, until: u64) -> &'a [(Time, &'a Bucket)] {
+fn buckets_within<'a>(
+    buckets: &'a [(Time, &'a Bucket)],
+    from: u64,
+    until: u64,
+) -> &'a [(Time, &'a Bucket)] {
     let first = buckets.partition_point(|(at, _)| at.as_nanos() < from);
     // An interval ends where the next one starts.
-    let after = buckets.partition_point(|(at, _)| at.as_nanos() <= until).saturating_sub(1);
+    let after = buckets
+        .partition_point(|(at, _)| at.as_nanos() <= until)
+        .saturating_sub(1);
     &buckets[first.min(after)..after]
 }
 
-/// Whether a rate exceeds the baseline by at most two standard errors, given the current number of operations.
-fn is_at_baseline(slice: &[(Time, &Bucket)], rate: fn(&Bucket) -> (u64, u64), baseline: (u64, u64)) -> bool {
+/// Whether a rate exceeds the baseline by at most two standard errors, given the current number of
+/// operations.
+fn is_at_baseline(
+    slice: &[(Time, &Bucket)],
+    rate: fn(&Bucket) -> (u64, u64),
+    baseline: (u64, u64),
+) -> bool {
     let mut sum = Bucket::default();
     slice.iter().for_each(|(_, bucket)| sum.merge(bucket));
     let (hits, total) = rate(&sum);
@@ -134,18 +173,32 @@ pub(super) struct RecoveryMetric {
     pub(super) sampled: SampledEstimate,
 }
 
-/// The metrics of recovery over all faults: the share of faults with a complete recovery, the recovery time, and the
-/// surge of requests to the origin after the fault that causes the largest one.
+/// The metrics of recovery over all faults: the share of faults with a complete recovery, the
+/// recovery time, and the surge of requests to the origin after the fault that causes the largest
+/// one.
 pub(super) fn recovery_metrics(outcome: &CaseTrials, namespace: usize) -> Vec<RecoveryMetric> {
     let trials = fault_recoveries(outcome, namespace);
-    let surges = by_fault(outcome.case, &trials).into_iter().filter_map(|(_, trials)| origin_surge(&trials));
-    let largest = surges.max_by(|a, b| a.sampled.estimate.value.total_cmp(&b.sampled.estimate.value));
-    let trials: Vec<Vec<&FaultRecovery>> = trials.iter().map(|trial| trial.iter().collect()).collect();
+    let surges = by_fault(outcome.case, &trials)
+        .into_iter()
+        .filter_map(|(_, trials)| origin_surge(&trials));
+    let largest = surges.max_by(|a, b| {
+        a.sampled
+            .estimate
+            .value
+            .total_cmp(&b.sampled.estimate.value)
+    });
+    let trials: Vec<Vec<&FaultRecovery>> =
+        trials.iter().map(|trial| trial.iter().collect()).collect();
     recovered_and_times(&trials).chain(largest).collect()
 }
 
 fn recovered_and_times(trials: &[Vec<&FaultRecovery>]) -> impl Iterator<Item = RecoveryMetric> {
-    let times = recovery_times("recovery", &["p50", "p90", "max"], trials, FaultRecovery::recovery);
+    let times = recovery_times(
+        "recovery",
+        &["p50", "p90", "max"],
+        trials,
+        FaultRecovery::recovery,
+    );
     recovered(trials).into_iter().chain(times)
 }
 
@@ -153,35 +206,58 @@ fn recovered_and_times(trials: &[Vec<&FaultRecovery>]) -> impl Iterator<Item = R
 fn origin_surge(trials: &[Vec<&FaultRecovery>]) -> Option<RecoveryMetric> {
     let peaks = trials.iter().map(|trial| {
         let peaks = trial.iter().filter_map(|recovery| recovery.peak_requests);
-        peaks.fold((0.0, 0), |sum, (after, before)| (sum.0 + after as f64, sum.1 + before))
+        peaks.fold((0.0, 0), |sum, (after, before)| {
+            (sum.0 + after as f64, sum.1 + before)
+        })
     });
     let sampled = sampled_ratio(&peaks.collect::<Vec<_>>())?;
-    Some(RecoveryMetric { metric: "origin_surge", stat: "mean", unit: "1", sampled })
+    Some(RecoveryMetric {
+        metric: "origin_surge",
+        stat: "mean",
+        unit: "1",
+        sampled,
+    })
 }
 
 /// The recoveries from each fault, by trial. Faults with the same name are combined.
-fn by_fault<'t>(case: &Case, trials: &'t [Vec<FaultRecovery>]) -> Vec<(usize, Vec<Vec<&'t FaultRecovery>>)> {
+fn by_fault<'t>(
+    case: &Case,
+    trials: &'t [Vec<FaultRecovery>],
+) -> Vec<(usize, Vec<Vec<&'t FaultRecovery>>)> {
     let name = |fault: usize| case.faults[fault].name.as_str();
-    let firsts =
-        (0..case.faults.len()).filter(|&fault| !(0..fault).any(|before| name(before) == name(fault)));
+    let firsts = (0..case.faults.len())
+        .filter(|&fault| !(0..fault).any(|before| name(before) == name(fault)));
     let of_fault = |first: usize| {
         let is_same = |recovery: &&FaultRecovery| name(usize::from(recovery.fault)) == name(first);
-        (first, trials.iter().map(|trial| trial.iter().filter(is_same).collect()).collect())
+        (
+            first,
+            trials
+                .iter()
+                .map(|trial| trial.iter().filter(is_same).collect())
+                .collect(),
+        )
     };
     firsts.map(of_fault).collect()
 }
 
-/// The share of faults with a complete recovery. Faults of one trial are not independent, so only trials count as
-/// observations.
+/// The share of faults with a complete recovery. Faults of one trial are not independent, so only
+/// trials count as observations.
 fn recovered(trials: &[Vec<&FaultRecovery>]) -> Option<RecoveryMetric> {
     let count = |trial: &Vec<&FaultRecovery>| {
-        let recovered =
-            trial.iter().filter(|recovery| matches!(recovery.recovery(), CensoredDuration::Complete(_)));
+        let recovered = trial
+            .iter()
+            .filter(|recovery| matches!(recovery.recovery(), CensoredDuration::Complete(_)));
         (recovered.count() as u64, trial.len() as u64)
     };
-    let sample = EffectiveSample::of_trials(trials.iter().filter(|trial| !trial.is_empty()).count());
+    let sample =
+        EffectiveSample::of_trials(trials.iter().filter(|trial| !trial.is_empty()).count());
     let sampled = sample.sampled_share("recovered", &trials.iter().map(count).collect::<Vec<_>>());
-    sampled.map(|sampled| RecoveryMetric { metric: "recovered", stat: "rate", unit: "1", sampled })
+    sampled.map(|sampled| RecoveryMetric {
+        metric: "recovered",
+        stat: "rate",
+        unit: "1",
+        sampled,
+    })
 }
 
 /// Statistics of recovery times that are censored by the next fault or the horizon.
@@ -191,8 +267,10 @@ fn recovery_times(
     trials: &[Vec<&FaultRecovery>],
     of: fn(&FaultRecovery) -> CensoredDuration,
 ) -> Vec<RecoveryMetric> {
-    let durations: Vec<Vec<CensoredDuration>> =
-        trials.iter().map(|trial| trial.iter().map(|recovery| of(recovery)).collect()).collect();
+    let durations: Vec<Vec<CensoredDuration>> = trials
+        .iter()
+        .map(|trial| trial.iter().map(|recovery| of(recovery)).collect())
+        .collect();
     let quantiles = sampled_censored(&durations, &[0.5, 0.9]);
     let longest = quantiles.first().map(|quantile| {
         let seconds = |duration: &CensoredDuration| match duration {
@@ -200,11 +278,24 @@ fn recovery_times(
             CensoredDuration::Censored(_) => f64::INFINITY,
         };
         let value = durations.iter().flatten().map(seconds).fold(0.0, f64::max);
-        SampledEstimate::of_all(Estimate { value, interval: None, ..quantile.estimate })
+        SampledEstimate::of_all(Estimate {
+            value,
+            interval: None,
+            ..quantile.estimate
+        })
     });
-    let all = ["p50", "p90", "max"].into_iter().zip(quantiles.into_iter().chain(longest));
+    let all = ["p50", "p90", "max"]
+        .into_iter()
+        .zip(quantiles.into_iter().chain(longest));
     let selected = all.filter(|(stat, _)| stats.contains(stat));
-    selected.map(|(stat, sampled)| RecoveryMetric { metric, stat, unit: "s", sampled }).collect()
+    selected
+        .map(|(stat, sampled)| RecoveryMetric {
+            metric,
+            stat,
+            unit: "s",
+            sampled,
+        })
+        .collect()
 }
 
 /// One metric of the recovery from one fault.
@@ -230,12 +321,26 @@ pub(super) fn recoveries(outcome: &CaseTrials, namespace: usize) -> Vec<Recovery
     let mut recoveries = Vec::new();
     for (at, of_fault) in by_fault(outcome.case, &trials) {
         let fault = &outcome.case.faults[at];
-        let parts = recovery_times("recovery_failures", &["p50"], &of_fault, |recovery| recovery.failures)
-            .into_iter()
-            .chain(recovery_times("recovery_stale", &["p50"], &of_fault, |recovery| recovery.stale));
-        let metrics = recovered_and_times(&of_fault).chain(origin_surge(&of_fault)).chain(parts);
+        let parts = recovery_times("recovery_failures", &["p50"], &of_fault, |recovery| {
+            recovery.failures
+        })
+        .into_iter()
+        .chain(recovery_times(
+            "recovery_stale",
+            &["p50"],
+            &of_fault,
+            |recovery| recovery.stale,
+        ));
+        let metrics = recovered_and_times(&of_fault)
+            .chain(origin_surge(&of_fault))
+            .chain(parts);
         recoveries.extend(metrics.map(|metric| {
-            let RecoveryMetric { metric, stat, unit, sampled } = metric;
+            let RecoveryMetric {
+                metric,
+                stat,
+                unit,
+                sampled,
+            } = metric;
             Recovery {
                 fault: fault.name.clone(),
                 kind: fault.kind,

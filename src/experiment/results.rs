@@ -1,4 +1,5 @@
-//! Computes the results case by case, so that the trials of a case can be dropped before the next case is loaded.
+//! Computes the results case by case, so that the trials of a case can be dropped before the next
+//! case is loaded.
 
 use super::summary::{FailureMetrics, rows_for_gates, summarise_case, timelines};
 use super::system_limits::beyond_limits;
@@ -48,7 +49,9 @@ pub struct CaseRun {
 pub fn summarise(outcomes: &[CaseTrials]) -> Summary {
     let failure_metrics = FailureMetrics::of(outcomes);
     let mut summary = Summary::default();
-    outcomes.iter().for_each(|outcome| summary.append(Summary::of_case(outcome, &failure_metrics)));
+    outcomes
+        .iter()
+        .for_each(|outcome| summary.append(Summary::of_case(outcome, &failure_metrics)));
     summary
 }
 
@@ -56,14 +59,21 @@ impl Summary {
     fn of_case(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Summary {
         let rows = summarise_case(outcome, failure_metrics);
         let (sites, beyond_limits) = (timelines(outcome), beyond_limits(outcome.case));
-        Summary { futures: in_futures(outcome, &rows), rows, sites, beyond_limits, trials: Vec::new() }
+        Summary {
+            futures: in_futures(outcome, &rows),
+            rows,
+            sites,
+            beyond_limits,
+            trials: Vec::new(),
+        }
     }
 
     /// Adds the values of each trial alone, with the same `failure_metrics` as the estimates.
     pub fn add_trials(&mut self, outcome: &CaseTrials, failure_metrics: &FailureMetrics) {
         for trial in outcome.one_by_one() {
             let rows = summarise_case(&trial, failure_metrics);
-            self.trials.extend(rows.into_iter().map(|row| (trial.numbers[0], row)));
+            self.trials
+                .extend(rows.into_iter().map(|row| (trial.numbers[0], row)));
         }
     }
 
@@ -78,7 +88,10 @@ impl Summary {
 impl CaseRun {
     /// Its case among those of the scenario that was run.
     pub fn case<'c>(&self, cases: &'c [Case]) -> &'c Case {
-        cases.iter().find(|case| case.label == self.label).expect("a run is of a case of its scenario")
+        cases
+            .iter()
+            .find(|case| case.label == self.label)
+            .expect("a run is of a case of its scenario")
     }
 
     /// Summarises the trials of a case.
@@ -88,7 +101,9 @@ impl CaseRun {
             label: outcome.case.label.clone(),
             execution: outcome.execution,
             trials: trials.len() as u32,
-            fingerprint: trials.iter().fold(0, |sum: u64, trial| sum.rotate_left(1) ^ trial.fingerprint),
+            fingerprint: trials
+                .iter()
+                .fold(0, |sum: u64, trial| sum.rotate_left(1) ^ trial.fingerprint),
         }
     }
 }
@@ -98,18 +113,27 @@ impl Results {
     pub fn of(outcomes: &[CaseTrials]) -> Results {
         let failure_metrics = FailureMetrics::of(outcomes);
         let mut results = Results::default();
-        let cases = parallel::map(outcomes, |outcome| Results::of_case(outcome, &failure_metrics));
+        let cases = parallel::map(outcomes, |outcome| {
+            Results::of_case(outcome, &failure_metrics)
+        });
         cases.into_iter().for_each(|case| results.append(case));
         results
     }
 
-    /// Computes the results of one case. `failure_metrics` must cover all cases, so that all report the same metrics.
+    /// Computes the results of one case. `failure_metrics` must cover all cases, so that all report
+    /// the same metrics.
     pub fn of_case(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Results {
-        let (summary, curves) =
-            parallel::join(|| Summary::of_case(outcome, failure_metrics), || curves(outcome));
+        let (summary, curves) = parallel::join(
+            || Summary::of_case(outcome, failure_metrics),
+            || curves(outcome),
+        );
         let gates = match outcome.case.gates.is_empty() {
             true => Vec::new(),
-            false => evaluate_gates(outcome.case, outcome.trials.len() as u32, &rows_for_gates(outcome)),
+            false => evaluate_gates(
+                outcome.case,
+                outcome.trials.len() as u32,
+                &rows_for_gates(outcome),
+            ),
         };
         Results {
             theory: beside_theory(outcome.case, &summary.rows),
@@ -135,8 +159,10 @@ impl Results {
 
     /// Explains a typical stale read; `None` if there is none, or if this would take too long.
     pub fn typical_read(&self, scenario: &Scenario) -> Option<TypicalRead> {
-        let operations =
-            self.case_runs.iter().map(|run| run.case(&scenario.cases).operations() * f64::from(run.trials));
+        let operations = self
+            .case_runs
+            .iter()
+            .map(|run| run.case(&scenario.cases).operations() * f64::from(run.trials));
         self.stale_key.as_ref()?.explain(scenario, operations.sum())
     }
 }

@@ -80,15 +80,25 @@ impl Plan<'_> {
 
     /// How often the trials are analysed at most.
     pub fn analyses(&self) -> InterimAnalyses {
-        self.until.map_or(InterimAnalyses::ONE, |_| InterimAnalyses::new(MAX_ANALYSES))
+        self.until
+            .map_or(InterimAnalyses::ONE, |_| InterimAnalyses::new(MAX_ANALYSES))
     }
 
-    /// The trials that an analysis, from 0, has in addition to earlier ones. Their number doubles each time.
+    /// The trials that an analysis, from 0, has in addition to earlier ones. Their number doubles
+    /// each time.
     pub fn jobs_for(&self, analysis: u32) -> Vec<TrialId> {
-        let known = |trials: u32| if analysis == 0 { 0 } else { trials << (analysis - 1) };
+        let known = |trials: u32| {
+            if analysis == 0 {
+                0
+            } else {
+                trials << (analysis - 1)
+            }
+        };
         let trials = |case: &Case| known(case.trials)..case.trials << analysis;
         let cases = self.cases.iter().enumerate();
-        cases.flat_map(|(case, it)| trials(it).map(move |trial| TrialId { case, trial })).collect()
+        cases
+            .flat_map(|(case, it)| trials(it).map(move |trial| TrialId { case, trial }))
+            .collect()
     }
 }
 
@@ -102,15 +112,26 @@ pub fn run<'a>(
     execution: Execution,
     on_progress: &OnProgress,
 ) -> Result<Vec<CaseTrials<'a>>, RunError> {
-    run_plan(Plan { cases, execution, until: None }, Order::Cases, threads, on_progress, &|_| {})
+    run_plan(
+        Plan {
+            cases,
+            execution,
+            until: None,
+        },
+        Order::Cases,
+        threads,
+        on_progress,
+        &|_| {},
+    )
 }
 
-/// Callback with all finished trials by case, called after each trial. Cases may be without trials. Other threads
-/// wait until it returns.
+/// Callback with all finished trials by case, called after each trial. Cases may be without trials.
+/// Other threads wait until it returns.
 pub type OnTrialFinished<'a> = dyn Fn(&[CaseTrials]) + Sync + 'a;
 
-/// Runs all trials on `threads` threads. Calls `on_progress` from all threads with small increments of progress, in
-/// trials; if it returns false, stops and returns the finished trials. Calls `on_trial_finished` after each trial.
+/// Runs all trials on `threads` threads. Calls `on_progress` from all threads with small increments
+/// of progress, in trials; if it returns false, stops and returns the finished trials. Calls
+/// `on_trial_finished` after each trial.
 ///
 /// # Errors
 /// If threads cannot be started, or the queues of a trial exceed their limit.
@@ -121,7 +142,12 @@ pub fn run_plan<'a>(
     on_progress: &OnProgress,
     on_trial_finished: &OnTrialFinished,
 ) -> Result<Vec<CaseTrials<'a>>, RunError> {
-    let outcomes = Mutex::new(plan.cases.iter().map(|case| CaseTrials::new(case, &plan)).collect::<Vec<_>>());
+    let outcomes = Mutex::new(
+        plan.cases
+            .iter()
+            .map(|case| CaseTrials::new(case, &plan))
+            .collect::<Vec<_>>(),
+    );
     let lock = || outcomes.lock().unwrap_or_else(PoisonError::into_inner);
     for analysis in 0..plan.analyses().count() {
         let mut jobs = plan.jobs_for(analysis);
@@ -138,13 +164,15 @@ pub fn run_plan<'a>(
             break;
         }
     }
-    let mut outcomes = outcomes.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let mut outcomes = outcomes
+        .into_inner()
+        .unwrap_or_else(PoisonError::into_inner);
     outcomes.retain(|outcome| !outcome.trials.is_empty());
     Ok(outcomes)
 }
 
-/// Runs the given trials on `threads` threads and calls `on_finished` with each finished trial, from any thread.
-/// `on_progress` is as in [`run_plan`].
+/// Runs the given trials on `threads` threads and calls `on_finished` with each finished trial,
+/// from any thread. `on_progress` is as in [`run_plan`].
 ///
 /// # Errors
 /// If threads cannot be started, or the queues of a trial exceed their limit.
@@ -156,9 +184,11 @@ pub fn each_trial(
     on_finished: &(dyn Fn(TrialId, Observations) + Sync),
 ) -> Result<(), RunError> {
     let pool = Pool::new(threads)?;
-    // As long as there are at least as many trials as threads, each trial has one. The last, fewer trials share all threads.
+    // As long as there are at least as many trials as threads, each trial has one. The last, fewer
+    // trials share all threads.
     let (single_threaded, remaining) = jobs.split_at(jobs.len() - jobs.len() % threads.max(1));
-    // All trials run to the end, so that the reported error does not depend on the number of threads.
+    // All trials run to the end, so that the reported error does not depend on the number of
+    // threads.
     let overruns = Mutex::new(Vec::new());
     let run_all = |jobs: &[TrialId]| {
         parallel::map(jobs, |&job| {
@@ -172,14 +202,19 @@ pub fn each_trial(
                 Ok(observations) => on_finished(job, observations),
                 Err(TrialError::Cancelled) => {}
                 Err(TrialError::Overrun(overrun)) => {
-                    overruns.lock().unwrap_or_else(PoisonError::into_inner).push((job, overrun));
+                    overruns
+                        .lock()
+                        .unwrap_or_else(PoisonError::into_inner)
+                        .push((job, overrun));
                 }
             }
         });
     };
     pool.install(|| run_all(single_threaded));
     pool.install(|| run_all(remaining));
-    let overruns = overruns.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let overruns = overruns
+        .into_inner()
+        .unwrap_or_else(PoisonError::into_inner);
     match overruns.into_iter().min_by_key(|(job, _)| *job) {
         Some((_, first)) => Err(first.into()),
         None => Ok(()),
@@ -189,22 +224,34 @@ pub fn each_trial(
 impl<'a> CaseTrials<'a> {
     fn new(case: &'a Case, plan: &Plan) -> CaseTrials<'a> {
         let (execution, analyses) = (plan.execution, plan.analyses());
-        CaseTrials { case, execution, trials: Vec::new(), numbers: Vec::new(), analyses }
+        CaseTrials {
+            case,
+            execution,
+            trials: Vec::new(),
+            numbers: Vec::new(),
+            analyses,
+        }
     }
 
     /// Each trial with the case that it simulated.
     pub(super) fn by_trial(&self) -> impl Iterator<Item = (&'a Case, &Observations)> {
-        self.numbers.iter().map(|&number| self.case.in_trial(number)).zip(&self.trials)
+        self.numbers
+            .iter()
+            .map(|&number| self.case.in_trial(number))
+            .zip(&self.trials)
     }
 
     /// Each trial alone, with the case that it simulated.
     pub(super) fn one_by_one(&self) -> impl Iterator<Item = CaseTrials<'a>> {
-        self.numbers.iter().zip(self.by_trial()).map(|(&number, (case, trial))| CaseTrials {
-            case,
-            trials: vec![trial.clone()],
-            numbers: vec![number],
-            ..*self
-        })
+        self.numbers
+            .iter()
+            .zip(self.by_trial())
+            .map(|(&number, (case, trial))| CaseTrials {
+                case,
+                trials: vec![trial.clone()],
+                numbers: vec![number],
+                ..*self
+            })
     }
 
     /// Inserts a trial in order of its number.
@@ -239,7 +286,10 @@ impl Drop for PanicContext<'_> {
     fn drop(&mut self) {
         if std::thread::panicking() {
             let Case { seed, label, .. } = self.case;
-            eprintln!("bug in edgelag; to reproduce it: seed {seed}, case \"{label}\", trial {}", self.trial);
+            eprintln!(
+                "bug in edgelag; to reproduce it: seed {seed}, case \"{label}\", trial {}",
+                self.trial
+            );
         }
     }
 }

@@ -10,12 +10,13 @@ use edgelag_core::case::{Case, Site};
 use edgelag_core::observe::{NamespaceTally, Observations, SiteTally};
 use edgelag_scenario::ContentHash;
 
-/// Identifies a case by a hash of the scenario, the case number and the program version. Cases with equal ids give
-/// equal trials.
+/// Identifies a case by a hash of the scenario, the case number and the program version. Cases with
+/// equal ids give equal trials.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CaseId([u8; 32]);
 
-/// The header of a file of saved trials. It contains everything that is needed to compute the results.
+/// The header of a file of saved trials. It contains everything that is needed to compute the
+/// results.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct JournalHeader {
     /// The version of edgelag.
@@ -72,7 +73,10 @@ impl JournalHeader {
 
     /// The number of a trial's shard, from 1. Trials are distributed round-robin over all cases.
     pub fn shard_of(&self, job: TrialId) -> u32 {
-        let earlier_trials: u64 = self.cases[..job.case].iter().map(|&(_, trials)| u64::from(trials)).sum();
+        let earlier_trials: u64 = self.cases[..job.case]
+            .iter()
+            .map(|&(_, trials)| u64::from(trials))
+            .sum();
         ((earlier_trials + u64::from(job.trial)) % u64::from(self.shard.1)) as u32 + 1
     }
 }
@@ -81,16 +85,23 @@ impl CaseId {
     /// The ids of all planned cases, with their greatest numbers of trials.
     pub fn of_plan(content: ContentHash, plan: &Plan) -> Vec<(CaseId, u32)> {
         let cases = plan.cases.iter().enumerate();
-        cases.map(|(at, case)| (CaseId::of(content, at), plan.max_trials(case))).collect()
+        cases
+            .map(|(at, case)| (CaseId::of(content, at), plan.max_trials(case)))
+            .collect()
     }
 
     fn of(content: ContentHash, at: usize) -> CaseId {
         let hash = Sha256::new_with_prefix(content.0);
-        CaseId(hash.chain_update(format!("{} {at}", env!("CARGO_PKG_VERSION"))).finalize().into())
+        CaseId(
+            hash.chain_update(format!("{} {at}", env!("CARGO_PKG_VERSION")))
+                .finalize()
+                .into(),
+        )
     }
 }
 
-/// A serialised trial: its case and number, the uncompressed size in bytes, and the compressed data.
+/// A serialised trial: its case and number, the uncompressed size in bytes, and the compressed
+/// data.
 #[derive(Serialize, Deserialize)]
 struct SerializedTrial<'b> {
     case: CaseId,
@@ -100,18 +111,25 @@ struct SerializedTrial<'b> {
     packed: &'b [u8],
 }
 
-/// The compression level. Most bytes are zeros of histograms, so the fastest level is nearly the best.
+/// The compression level. Most bytes are zeros of histograms, so the fastest level is nearly the
+/// best.
 const COMPRESSION_LEVEL: u8 = 1;
 
 /// Serialises a trial.
 pub fn encode(case: CaseId, trial: u32, observations: &Observations) -> Vec<u8> {
     let bytes = observations.to_bytes();
     let packed = compress_to_vec(&bytes, COMPRESSION_LEVEL);
-    let record = SerializedTrial { case, trial, length: bytes.len() as u64, packed: &packed };
+    let record = SerializedTrial {
+        case,
+        trial,
+        length: bytes.len() as u64,
+        packed: &packed,
+    };
     postcard::to_stdvec(&record).expect("bytes can be written into memory")
 }
 
-/// Whether the dimensions of a trial from a file match its case; otherwise results cannot be computed.
+/// Whether the dimensions of a trial from a file match its case; otherwise results cannot be
+/// computed.
 pub fn matches_case(observations: &Observations, case: &Case) -> bool {
     let namespaces = case.namespaces.iter().map(|namespace| {
         let mut tally = NamespaceTally::new(case.locations.len(), std::iter::empty(), case.horizon);
@@ -120,8 +138,10 @@ pub fn matches_case(observations: &Observations, case: &Case) -> bool {
         }
         tally
     });
-    let empty_site =
-        |site: &Option<Site>| site.as_ref().map(|_| Box::new(SiteTally::new(case.warmup, case.horizon)));
+    let empty_site = |site: &Option<Site>| {
+        site.as_ref()
+            .map(|_| Box::new(SiteTally::new(case.warmup, case.horizon)))
+    };
     let empty = Observations {
         namespaces: namespaces.collect(),
         sites: case.sites.iter().map(empty_site).collect(),
@@ -137,7 +157,12 @@ const MAX_BYTES: u64 = 1 << 30;
 
 /// Deserialises a trial with its case and number; `None` if the data is invalid.
 pub fn decode(bytes: &[u8]) -> Option<(CaseId, u32, Observations)> {
-    let SerializedTrial { case, trial, length, packed } = postcard::from_bytes(bytes).ok()?;
+    let SerializedTrial {
+        case,
+        trial,
+        length,
+        packed,
+    } = postcard::from_bytes(bytes).ok()?;
     let uncompressed =
         decompress_to_vec_with_limit(packed, usize::try_from(length.min(MAX_BYTES)).ok()?).ok()?;
     Some((case, trial, Observations::from_bytes(&uncompressed)?))

@@ -1,9 +1,11 @@
-//! Finds the best point of a sweep that meets all gates, and concentrates trials on the points that matter.
+//! Finds the best point of a sweep that meets all gates, and concentrates trials on the points that
+//! matter.
 //!
-//! The method is successive halving. All points get a few trials. Points that fail a gate get no more, nor do points
-//! that are significantly worse than a point that meets all gates, for as long as that point meets them. The other
-//! points get twice as many trials in each round, up to the requested number. All points use the same random numbers,
-//! so objectives are compared trial by trial. With uncertain inputs, all points get all trials.
+//! The method is successive halving. All points get a few trials. Points that fail a gate get no
+//! more, nor do points that are significantly worse than a point that meets all gates, for as long
+//! as that point meets them. The other points get twice as many trials in each round, up to the
+//! requested number. All points use the same random numbers, so objectives are compared trial by
+//! trial. With uncertain inputs, all points get all trials.
 
 mod objective;
 mod regret;
@@ -29,8 +31,8 @@ pub struct SearchResult {
     pub points: Vec<Point>,
     /// The answer.
     pub answer: Solution,
-    /// The maximum number of interim analyses of a point. Intervals of objectives and gates are widened so that the
-    /// confidence over all analyses is 95 %.
+    /// The maximum number of interim analyses of a point. Intervals of objectives and gates are
+    /// widened so that the confidence over all analyses is 95 %.
     pub analyses: InterimAnalyses,
 }
 
@@ -52,7 +54,8 @@ pub struct Point {
     pub case: String,
     /// The number of its trials.
     pub trials: u32,
-    /// The estimate of the objective, for `location="each"` at the worst location; `None` if the results have no such row.
+    /// The estimate of the objective, for `location="each"` at the worst location; `None` if the
+    /// results have no such row.
     pub objective: Option<Row>,
     /// The estimates of the objective at the other locations, for `location="each"`.
     pub other_locations: Vec<Row>,
@@ -99,7 +102,8 @@ impl PointStatus {
 /// The trials of the first round; fewer are rarely conclusive.
 const FIRST_TRIALS: u32 = 4;
 
-/// The search for the best point of a plan. It requests trials and analyses them; the caller runs them.
+/// The search for the best point of a plan. It requests trials and analyses them; the caller runs
+/// them.
 pub struct Search<'p> {
     plan: &'p Plan<'p>,
     objective: &'p Objective,
@@ -135,29 +139,51 @@ impl<'p> Search<'p> {
 
     /// The trials of each point after this round; `None` if no point needs more.
     pub fn next_trials(&self) -> Option<Vec<Vec<TrialId>>> {
-        let jobs = |case| (0..self.trials_after(case)).map(move |trial| TrialId { case, trial }).collect();
+        let jobs = |case| {
+            (0..self.trials_after(case))
+                .map(move |trial| TrialId { case, trial })
+                .collect()
+        };
         let needs_trials = |case: &usize| self.trials_after(*case) > self.points[*case].trials;
         let cases = 0..self.points.len();
-        cases.clone().any(|case| needs_trials(&case)).then(|| cases.map(jobs).collect())
+        cases
+            .clone()
+            .any(|case| needs_trials(&case))
+            .then(|| cases.map(jobs).collect())
     }
 
     fn trials_after(&self, case: usize) -> u32 {
         let Point { trials, status, .. } = self.points[case];
         // A point that is excluded on average may be the best in some futures.
         let is_needed = is_candidate(status) || self.is_uncertain();
-        if is_needed { self.target_trials.min(self.plan.cases[case].trials) } else { trials }
+        if is_needed {
+            self.target_trials.min(self.plan.cases[case].trials)
+        } else {
+            trials
+        }
     }
 
     /// Analyses the points that have new trials; `read` returns the trials of a point.
     ///
     /// # Errors
     /// The errors of `read`.
-    pub fn analyse<E>(&mut self, read: impl Fn(&[TrialId]) -> Result<CaseTrials<'p>, E>) -> Result<(), E> {
+    pub fn analyse<E>(
+        &mut self,
+        read: impl Fn(&[TrialId]) -> Result<CaseTrials<'p>, E>,
+    ) -> Result<(), E> {
         for jobs in self.next_trials().into_iter().flatten() {
-            let Some(&TrialId { case, .. }) = jobs.first() else { continue };
+            let Some(&TrialId { case, .. }) = jobs.first() else {
+                continue;
+            };
             let point = &mut self.points[case];
             if jobs.len() > point.trials as usize {
-                point.update(&CaseTrials { analyses: self.analyses, ..read(&jobs)? }, self.objective);
+                point.update(
+                    &CaseTrials {
+                        analyses: self.analyses,
+                        ..read(&jobs)?
+                    },
+                    self.objective,
+                );
             }
         }
         reset_status(&mut self.points);
@@ -167,7 +193,10 @@ impl<'p> Search<'p> {
     }
 
     fn is_uncertain(&self) -> bool {
-        self.plan.cases.iter().any(|case| !case.futures.inputs.is_empty())
+        self.plan
+            .cases
+            .iter()
+            .any(|case| !case.futures.inputs.is_empty())
     }
 
     /// Ends the search and returns the result.
@@ -220,14 +249,19 @@ impl Point {
             (_, None) => PointStatus::Infeasible,
             (Some(GateVerdict::Inconclusive), _) => PointStatus::Open,
             // Without an interval, no other point can turn out worse.
-            _ if self.objective_rows().any(|row| row.estimate.interval.is_none()) => PointStatus::Open,
+            _ if self
+                .objective_rows()
+                .any(|row| row.estimate.interval.is_none()) =>
+            {
+                PointStatus::Open
+            }
             (Some(GateVerdict::Pass) | None, Some(_)) => PointStatus::Feasible,
         }
     }
 }
 
-/// Sets the status of each point without a comparison. A worse point stays excluded as long as the better one meets
-/// its gates.
+/// Sets the status of each point without a comparison. A worse point stays excluded as long as the
+/// better one meets its gates.
 fn reset_status(points: &mut [Point]) {
     let own_statuses: Vec<PointStatus> = points.iter().map(Point::own_status).collect();
     for (point, &own_status) in points.iter_mut().zip(&own_statuses) {
@@ -244,8 +278,8 @@ fn is_candidate(status: PointStatus) -> bool {
 
 /// Finds the best point that meets all gates, and the points that are significantly worse.
 ///
-/// Only trials with the same numbers are compared, so a point that returns to the search must catch up first. This
-/// also limits the interim analyses of a pair of points to those of each point.
+/// Only trials with the same numbers are compared, so a point that returns to the search must catch
+/// up first. This also limits the interim analyses of a pair of points to those of each point.
 fn compare(points: &mut [Point], objective: &Objective) {
     let best = points
         .iter()
@@ -256,7 +290,10 @@ fn compare(points: &mut [Point], objective: &Objective) {
     let Some((best, _)) = best else { return };
     points[best].status = PointStatus::Best;
     let of_best: Vec<SampledEstimate> = points[best].objective_rows().map(Row::sampled).collect();
-    for point in points.iter_mut().filter(|point| point.status != PointStatus::Best) {
+    for point in points
+        .iter_mut()
+        .filter(|point| point.status != PointStatus::Best)
+    {
         if is_candidate(point.status) && is_worse(point, &of_best, objective) {
             point.status = PointStatus::Worse(best);
         }
@@ -265,14 +302,22 @@ fn compare(points: &mut [Point], objective: &Objective) {
 
 /// The objective, negated if it is maximised: lower is better.
 fn cost(point: &Point, objective: &Objective) -> Option<f64> {
-    Some(minimised(point.objective.as_ref()?.estimate.value, objective))
+    Some(minimised(
+        point.objective.as_ref()?.estimate.value,
+        objective,
+    ))
 }
 
 fn answer(points: &[Point], objective: &Objective) -> Solution {
-    let best = points.iter().position(|point| point.status == PointStatus::Best);
-    // An inconclusive point can be ignored if its estimate is worse than the best point, but not if it is better.
+    let best = points
+        .iter()
+        .position(|point| point.status == PointStatus::Best);
+    // An inconclusive point can be ignored if its estimate is worse than the best point, but not if
+    // it is better.
     let may_be_better = |best: &Point| {
-        let (best_cost, open) = (cost(best, objective), |point: &&Point| point.status == PointStatus::Open);
+        let (best_cost, open) = (cost(best, objective), |point: &&Point| {
+            point.status == PointStatus::Open
+        });
         points
             .iter()
             .filter(open)
@@ -288,19 +333,25 @@ fn answer(points: &[Point], objective: &Objective) -> Solution {
                 let [a, b] = [a, b].map(|at| cost(&points[at], objective).unwrap_or(f64::INFINITY));
                 a.total_cmp(&b)
             };
-            let closest = (0..points.len())
-                .min_by(|&a, &b| distances[a].total_cmp(&distances[b]).then_with(|| by_cost(a, b)));
+            let closest = (0..points.len()).min_by(|&a, &b| {
+                distances[a]
+                    .total_cmp(&distances[b])
+                    .then_with(|| by_cost(a, b))
+            });
             Solution::Infeasible(closest.unwrap_or(0))
         }
     }
 }
 
-/// How far a point is from meeting all gates: the sum of the distances from the bounds of all failed gates, each
-/// relative to its bound. If a gate fails for several estimates, the estimate farthest from the bound counts.
+/// How far a point is from meeting all gates: the sum of the distances from the bounds of all
+/// failed gates, each relative to its bound. If a gate fails for several estimates, the estimate
+/// farthest from the bound counts.
 pub fn distance_to_gates(point: &Point) -> f64 {
     let mut farthest: BTreeMap<&str, f64> = BTreeMap::new();
-    for (gate, distance) in
-        point.gates.iter().filter_map(|result| Some((&*result.gate.text, violation(result)?)))
+    for (gate, distance) in point
+        .gates
+        .iter()
+        .filter_map(|result| Some((&*result.gate.text, violation(result)?)))
     {
         let known = farthest.entry(gate).or_default();
         *known = known.max(distance);
@@ -310,12 +361,16 @@ pub fn distance_to_gates(point: &Point) -> f64 {
 
 /// How far a failed gate is from its bound, relative to it; `None` if the gate does not fail.
 pub(super) fn violation(result: &GateResult) -> Option<f64> {
-    let row = result.row.as_ref().filter(|_| result.verdict == GateVerdict::Fail)?;
+    let row = result
+        .row
+        .as_ref()
+        .filter(|_| result.verdict == GateVerdict::Fail)?;
     let bound = result.gate.bound;
     Some((row.estimate.value - bound).abs() / if bound == 0.0 { 1.0 } else { bound.abs() })
 }
 
-/// Marks the Pareto front: the points that no other point [`beats`] in the objective and the metrics of the gates.
+/// Marks the Pareto front: the points that no other point [`beats`] in the objective and the
+/// metrics of the gates.
 fn mark_front(points: &mut [Point], objective: &Objective) {
     let dominates = |other: &Point, own: &Point| {
         let objectives = own.objective.as_ref().zip(other.objective.as_ref());
@@ -326,27 +381,40 @@ fn mark_front(points: &mut [Point], objective: &Objective) {
                 Comparison::Below | Comparison::UpTo => true,
                 Comparison::Exactly => result.gate.bound <= 0.0,
             };
-            Some((same_metric(other, result)?, result.row.as_ref()?, less_is_better))
+            Some((
+                same_metric(other, result)?,
+                result.row.as_ref()?,
+                less_is_better,
+            ))
         });
         beats(objectives.into_iter().chain(gates))
     };
     let has_metrics =
         |own: &Point| own.objective.is_some() && own.gates.iter().all(|gate| gate.row.is_some());
-    let on_front = |own: &Point| has_metrics(own) && !points.iter().any(|other| dominates(other, own));
+    let on_front =
+        |own: &Point| has_metrics(own) && !points.iter().any(|other| dominates(other, own));
     let marks: Vec<bool> = points.iter().map(on_front).collect();
-    points.iter_mut().zip(marks).for_each(|(point, mark)| point.on_front = mark);
+    points
+        .iter_mut()
+        .zip(marks)
+        .for_each(|(point, mark)| point.on_front = mark);
 }
 
 /// The row of another point with the same metric, namespace, location and operation.
 pub(super) fn same_metric<'p>(point: &'p Point, gate: &GateResult) -> Option<&'p Row> {
     let key = |row: &Row| (row.namespace.clone(), row.location.clone(), row.op);
     let expected = key(gate.row.as_ref()?);
-    let same_gate = point.gates.iter().filter(|other| other.gate.text == gate.gate.text);
-    same_gate.filter_map(|other| other.row.as_ref()).find(|row| key(row) == expected)
+    let same_gate = point
+        .gates
+        .iter()
+        .filter(|other| other.gate.text == gate.gate.text);
+    same_gate
+        .filter_map(|other| other.row.as_ref())
+        .find(|row| key(row) == expected)
 }
 
-/// The order of two values over their common trials, which have the same random numbers; `Equal` if the difference is
-/// not significant.
+/// The order of two values over their common trials, which have the same random numbers; `Equal` if
+/// the difference is not significant.
 pub(super) fn significant_order(a: &Row, b: &Row) -> Ordering {
     let trials = a.estimate.trials.min(b.estimate.trials);
     let [a, b] = [a, b].map(|row| over_first(row, trials));
@@ -364,7 +432,9 @@ pub(super) fn over_first(row: &Row, trials: u32) -> SampledEstimate {
     if deviations.len() > trials as usize {
         deviations.truncate(trials as usize);
         let shift = deviations.iter().sum::<f64>() / f64::from(trials.max(1));
-        deviations.iter_mut().for_each(|deviation| *deviation -= shift);
+        deviations
+            .iter_mut()
+            .for_each(|deviation| *deviation -= shift);
         sampled.estimate.value += shift;
     }
     sampled.estimate.trials = trials;

@@ -1,8 +1,11 @@
-//! Which cases can be ranked, and how they rank. Every table, sentence and chart that names a best case asks here.
+//! Which cases can be ranked, and how they rank. Every table, sentence and chart that names a best
+//! case asks here.
 
 use std::collections::BTreeSet;
 
-use super::{Curves, EVERYWHERE, GateVerdict, Leaders, Results, Row, better, leaders, low_availabilities};
+use super::{
+    Curves, EVERYWHERE, GateVerdict, Leaders, Results, Row, better, leaders, low_availabilities,
+};
 use edgelag_core::case::{Better, IgnoredFailures, Metric};
 use edgelag_core::stats::Estimate;
 
@@ -35,14 +38,20 @@ impl Results {
         leaders(&rows)
     }
 
-    /// The estimates of a metric that can be ranked. Leaves out cases with many failures that the metric ignores, systems
-    /// beyond their published limits, closed loops among open ones, those whose servers cannot keep up, and those that fail
-    /// a gate, unless all do.
+    /// The estimates of a metric that can be ranked. Leaves out cases with many failures that the
+    /// metric ignores, systems beyond their published limits, closed loops among open ones, those
+    /// whose servers cannot keep up, and those that fail a gate, unless all do.
     pub fn comparable(&self, key: [&str; 3]) -> Vec<&Row> {
         let (unavailable, saturated) = (low_availabilities(&self.summary), self.saturated());
-        let failed = self.gates.iter().filter(|result| result.verdict == GateVerdict::Fail);
+        let failed = self
+            .gates
+            .iter()
+            .filter(|result| result.verdict == GateVerdict::Fail);
         let failing: BTreeSet<&String> = failed.map(|result| &result.case).collect();
-        let any_passes = self.curves.iter().any(|curves| !failing.contains(&curves.case));
+        let any_passes = self
+            .curves
+            .iter()
+            .any(|curves| !failing.contains(&curves.case));
         let ignored = Metric::named(key[1]).map(|metric| metric.ignored_failures);
         let is_distorted = |low: &Row| match ignored {
             Some(IgnoredFailures::None) => false,
@@ -51,22 +60,32 @@ impl Results {
         };
         let is_available = |row: &&Row| {
             let is_own = |low: &&&Row| (&low.case, &low.namespace) == (&row.case, &row.namespace);
-            !unavailable.iter().filter(is_own).any(|low| is_distorted(low))
+            !unavailable
+                .iter()
+                .filter(is_own)
+                .any(|low| is_distorted(low))
                 && !self.is_beyond_limits(&row.case, &row.namespace)
                 && !self.is_closed_among_open(&row.case)
                 && !saturated.iter().any(|full| full.case == row.case)
                 && (!any_passes || !failing.contains(&row.case))
         };
-        self.summary.rows.iter().filter(|row| row.is_of(key)).filter(is_available).collect()
+        self.summary
+            .rows
+            .iter()
+            .filter(|row| row.is_of(key))
+            .filter(is_available)
+            .collect()
     }
 
-    /// The place of each comparable estimate of a metric: 1 for the best and 0 for the worst, with equal steps between
-    /// distinct values. Values that `write` writes alike are equal. Empty if all are equal or neither direction is better.
+    /// The place of each comparable estimate of a metric: 1 for the best and 0 for the worst, with
+    /// equal steps between distinct values. Values that `write` writes alike are equal. Empty if
+    /// all are equal or neither direction is better.
     pub fn places(&self, key: [&str; 3], write: impl Fn(f64) -> String) -> Vec<(&Row, f64)> {
         let mut rows = self.comparable(key);
         rows.sort_by(|a, b| a.estimate.value.total_cmp(&b.estimate.value));
-        let mut groups: Vec<&[&Row]> =
-            rows.chunk_by(|a, b| write(a.estimate.value) == write(b.estimate.value)).collect();
+        let mut groups: Vec<&[&Row]> = rows
+            .chunk_by(|a, b| write(a.estimate.value) == write(b.estimate.value))
+            .collect();
         match better(key[1]) {
             Better::Lower if groups.len() > 1 => groups.reverse(),
             Better::Higher if groups.len() > 1 => {}
@@ -74,14 +93,17 @@ impl Results {
         }
         let last = (groups.len() - 1) as f64;
         let places = groups.iter().zip(0u32..);
-        places.flat_map(|(group, at)| group.iter().map(move |&row| (row, f64::from(at) / last))).collect()
+        places
+            .flat_map(|(group, at)| group.iter().map(move |&row| (row, f64::from(at) / last)))
+            .collect()
     }
 
     /// The servers that cannot keep up with their requests: the first location of each case.
     pub fn saturated(&self) -> Vec<&Row> {
         let rows = self.summary.rows.iter();
-        let mut full: Vec<&Row> =
-            rows.filter(|row| row.metric == "utilisation" && row.estimate.value >= FULL).collect();
+        let mut full: Vec<&Row> = rows
+            .filter(|row| row.metric == "utilisation" && row.estimate.value >= FULL)
+            .collect();
         full.dedup_by(|a, b| a.case == b.case);
         full
     }
@@ -94,33 +116,52 @@ impl Results {
             .any(|beyond| (&*beyond.case, &*beyond.namespace) == (case, namespace))
     }
 
-    /// Whether the case is a closed loop with faults, and others are open. It asks less during a fault, so its shares look
-    /// better.
+    /// Whether the case is a closed loop with faults, and others are open. It asks less during a
+    /// fault, so its shares look better.
     pub fn is_closed_among_open(&self, case: &str) -> bool {
-        self.maps.iter().any(|map| map.has_closed_loop && !map.faults.is_empty() && map.case == case)
+        self.maps
+            .iter()
+            .any(|map| map.has_closed_loop && !map.faults.is_empty() && map.case == case)
             && self.maps.iter().any(|map| !map.has_closed_loop)
     }
 
     /// Whether a gate of the case fails.
     pub fn fails_a_gate(&self, case: &str) -> bool {
-        self.gates.iter().any(|result| result.case == case && result.verdict == GateVerdict::Fail)
+        self.gates
+            .iter()
+            .any(|result| result.case == case && result.verdict == GateVerdict::Fail)
     }
 
     /// `None` without measured reads.
     pub fn stale_peak(&self) -> Option<StalePeak<'_>> {
         let measured_from = self.maps.first()?.measured_from;
-        let points =
-            self.curves.iter().flat_map(|curves| curves.timeline.iter().map(move |point| (curves, point)));
-        let stale = points.filter(|(_, point)| point.metric == "stale_rate" && point.from >= measured_from);
-        let stale: Vec<(&Curves, f64, Estimate)> =
-            stale.map(|(curves, point)| (curves, (point.from + point.to) / 2.0, point.estimate)).collect();
-        let &(curves, at, peak) = stale.iter().max_by(|a, b| a.2.value.total_cmp(&b.2.value))?;
-        let least = stale.iter().map(|(.., estimate)| estimate.value).fold(1.0, f64::min);
-        let mut others = stale.iter().filter(|(other, ..)| !std::ptr::eq(*other, curves));
+        let points = self
+            .curves
+            .iter()
+            .flat_map(|curves| curves.timeline.iter().map(move |point| (curves, point)));
+        let stale =
+            points.filter(|(_, point)| point.metric == "stale_rate" && point.from >= measured_from);
+        let stale: Vec<(&Curves, f64, Estimate)> = stale
+            .map(|(curves, point)| (curves, (point.from + point.to) / 2.0, point.estimate))
+            .collect();
+        let &(curves, at, peak) = stale
+            .iter()
+            .max_by(|a, b| a.2.value.total_cmp(&b.2.value))?;
+        let least = stale
+            .iter()
+            .map(|(.., estimate)| estimate.value)
+            .fold(1.0, f64::min);
+        let mut others = stale
+            .iter()
+            .filter(|(other, ..)| !std::ptr::eq(*other, curves));
         let is_clear = peak.interval.is_some_and(|(low, _)| {
             others.all(|(.., other)| other.interval.map_or(other.value, |(_, high)| high) < low)
         });
         let case = (is_clear && self.curves.len() > 1).then_some(&*curves.case);
-        Some(StalePeak { range: [least, peak.value], at, case })
+        Some(StalePeak {
+            range: [least, peak.value],
+            at,
+            case,
+        })
     }
 }

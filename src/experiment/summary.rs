@@ -52,7 +52,8 @@ pub struct Row {
     pub namespace: String,
     /// The location, or [`EVERYWHERE`].
     pub location: String,
-    /// `read`, `write`, `update`, `delete` or `list`; for costs, the part of the bill; otherwise `*`.
+    /// `read`, `write`, `update`, `delete` or `list`; for costs, the part of the bill; otherwise
+    /// `*`.
     pub op: &'static str,
     /// The metric.
     pub metric: &'static str,
@@ -77,7 +78,8 @@ pub const EVERY_NAMESPACE: &str = "*";
 pub(super) fn summarise_case(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Vec<Row> {
     let mut rows = mean_over_futures(outcome, |trials| case_rows(trials, failure_metrics, true));
     // Each may be one of several analyses.
-    rows.iter_mut().for_each(|row| row.change(|sampled| sampled.with_interim_interval(outcome.analyses)));
+    rows.iter_mut()
+        .for_each(|row| row.change(|sampled| sampled.with_interim_interval(outcome.analyses)));
     rows
 }
 
@@ -86,9 +88,17 @@ fn case_rows(outcome: &CaseTrials, failure_metrics: &FailureMetrics, in_detail: 
     let mut rows = Vec::new();
     for namespace in 0..outcome.case.namespaces.len() {
         let (mut table, tallies) = Table::overall(failure_metrics, outcome, namespace, &mut rows);
-        for (at, location) in outcome.case.locations.iter().enumerate().filter(|_| in_detail) {
-            let location_tallies: Option<Vec<&LocationTally>> =
-                tallies.iter().map(|tally| tally.locations[at].as_deref()).collect();
+        for (at, location) in outcome
+            .case
+            .locations
+            .iter()
+            .enumerate()
+            .filter(|_| in_detail)
+        {
+            let location_tallies: Option<Vec<&LocationTally>> = tallies
+                .iter()
+                .map(|tally| tally.locations[at].as_deref())
+                .collect();
             if let Some(location_tallies) = location_tallies {
                 (table.key.location, table.at) = (&location.name, Some(at));
                 table.location_metrics(&location_tallies, &LATENCIES_OF_A_LOCATION);
@@ -106,16 +116,31 @@ fn case_rows(outcome: &CaseTrials, failure_metrics: &FailureMetrics, in_detail: 
 /// The estimates over all locations. Outcomes without trials are skipped.
 pub fn summarise_overall(outcomes: &[CaseTrials]) -> Summary {
     let failure_metrics = FailureMetrics::of(outcomes);
-    let overall = |outcome| mean_over_futures(outcome, |trials| case_rows(trials, &failure_metrics, false));
+    let overall =
+        |outcome| mean_over_futures(outcome, |trials| case_rows(trials, &failure_metrics, false));
     let started = outcomes.iter().filter(|outcome| !outcome.trials.is_empty());
-    Summary { rows: started.flat_map(overall).collect(), ..Summary::default() }
+    Summary {
+        rows: started.flat_map(overall).collect(),
+        ..Summary::default()
+    }
 }
 
-const LATENCIES: [(&str, f64); 6] =
-    [("p50", 0.5), ("p90", 0.9), ("p95", 0.95), ("p99", 0.99), ("p99.9", 0.999), ("p99.99", 0.9999)];
+const LATENCIES: [(&str, f64); 6] = [
+    ("p50", 0.5),
+    ("p90", 0.9),
+    ("p95", 0.95),
+    ("p99", 0.99),
+    ("p99.9", 0.999),
+    ("p99.99", 0.9999),
+];
 const LATENCIES_OF_A_LOCATION: [(&str, f64); 3] = [("p50", 0.5), ("p95", 0.95), ("p99", 0.99)];
 const PURGES: [&str; 2] = ["edge_purges", "upper_purges"];
-const PROPAGATION: [&str; 4] = ["propagation_50", "propagation_90", "propagation_99", "propagation_100"];
+const PROPAGATION: [&str; 4] = [
+    "propagation_50",
+    "propagation_90",
+    "propagation_99",
+    "propagation_100",
+];
 
 /// The case, namespace and location of rows.
 #[derive(Clone, Copy, Debug)]
@@ -132,10 +157,24 @@ impl RowKey<'_> {
         metric: &'static str,
         stat: &'static str,
         unit: &'static str,
-        SampledEstimate { estimate, variation: spread }: SampledEstimate,
+        SampledEstimate {
+            estimate,
+            variation: spread,
+        }: SampledEstimate,
     ) -> Row {
-        let [case, namespace, location] = [self.case, self.namespace, self.location].map(str::to_owned);
-        Row { case, namespace, location, op, metric, stat, unit, estimate, spread }
+        let [case, namespace, location] =
+            [self.case, self.namespace, self.location].map(str::to_owned);
+        Row {
+            case,
+            namespace,
+            location,
+            op,
+            metric,
+            stat,
+            unit,
+            estimate,
+            spread,
+        }
     }
 }
 
@@ -156,7 +195,8 @@ struct Table<'a> {
 }
 
 impl<'a> Table<'a> {
-    /// Adds the estimates of a namespace over all locations; returns the table and the data for further rows.
+    /// Adds the estimates of a namespace over all locations; returns the table and the data for
+    /// further rows.
     fn overall(
         failure_metrics: &FailureMetrics,
         outcome: &'a CaseTrials,
@@ -167,7 +207,11 @@ impl<'a> Table<'a> {
         let case = outcome.case;
         let namespace = &case.namespaces[index];
         let mut table = Table {
-            key: RowKey { case: &case.label, namespace: &namespace.name, location: EVERYWHERE },
+            key: RowKey {
+                case: &case.label,
+                namespace: &namespace.name,
+                location: EVERYWHERE,
+            },
             seconds: case.horizon.since(case.warmup).as_secs_f64(),
             warmup: case.warmup.as_secs_f64(),
             failure_metrics: failure_metrics.of_namespace(&namespace.name),
@@ -184,7 +228,13 @@ impl<'a> Table<'a> {
             table.lost_writes(&tallies);
         }
         table.cost(outcome, index);
-        for RecoveryMetric { metric, stat, unit, sampled } in recovery_metrics(outcome, index) {
+        for RecoveryMetric {
+            metric,
+            stat,
+            unit,
+            sampled,
+        } in recovery_metrics(outcome, index)
+        {
             table.add(ANY, metric, stat, unit, Some(sampled));
         }
         (table, tallies)
@@ -200,12 +250,19 @@ impl Table<'_> {
         unit: &'static str,
         sampled: Option<SampledEstimate>,
     ) {
-        self.rows.extend(sampled.map(|sampled| self.key.row(op, metric, stat, unit, sampled)));
+        self.rows
+            .extend(sampled.map(|sampled| self.key.row(op, metric, stat, unit, sampled)));
     }
 
     /// Adds a share from the hits and the total of each trial.
     fn share(&mut self, op: &'static str, metric: &'static str, counts: &[(u64, u64)]) {
-        self.add(op, metric, "rate", "1", self.sample.sampled_share(metric, counts));
+        self.add(
+            op,
+            metric,
+            "rate",
+            "1",
+            self.sample.sampled_share(metric, counts),
+        );
     }
 
     /// Adds the metrics that exist for single locations and for all locations together.
@@ -214,15 +271,29 @@ impl Table<'_> {
         self.useful(tallies);
         for op in OpKind::ALL {
             self.failures(op, tallies);
-            if tallies.iter().all(|tally| tally.op(op).latency.count() == 0) {
+            if tallies
+                .iter()
+                .all(|tally| tally.op(op).latency.count() == 0)
+            {
                 continue;
             }
             let answered = per_trial(tallies, |tally| tally.op(op).latency.count());
-            self.add(op.name(), "operations", "rate", "1/s", per_second(&answered, self.seconds));
+            self.add(
+                op.name(),
+                "operations",
+                "rate",
+                "1/s",
+                per_second(&answered, self.seconds),
+            );
             if matches!(op, OpKind::Read | OpKind::Update | OpKind::List) {
                 self.staleness(op, tallies);
             }
-            self.durations(op, "latency", &per_trial(tallies, |tally| &tally.op(op).latency), latencies);
+            self.durations(
+                op,
+                "latency",
+                &per_trial(tallies, |tally| &tally.op(op).latency),
+                latencies,
+            );
         }
         self.lists(tallies);
         self.updates(tallies);
@@ -232,8 +303,16 @@ impl Table<'_> {
 
     fn staleness(&mut self, op: OpKind, tallies: &[&LocationTally]) {
         let (judged, op) = (per_trial(tallies, |tally| tally.op(op).judged), op.name());
-        self.share(op, "stale_rate", &per_trial(&judged, |j| (j.stale, j.reads)));
-        self.share(op, "ahead_rate", &per_trial(&judged, |j| (j.ahead, j.reads)));
+        self.share(
+            op,
+            "stale_rate",
+            &per_trial(&judged, |j| (j.stale, j.reads)),
+        );
+        self.share(
+            op,
+            "ahead_rate",
+            &per_trial(&judged, |j| (j.ahead, j.reads)),
+        );
         let behind = per_trial(&judged, |j| (j.behind as f64, j.reads));
         self.add(op, "behind", "mean", "1", sampled_ratio(&behind));
         let overdue = per_trial(&judged, |j| (j.overdue as f64 / 1e9, j.stale));
@@ -244,8 +323,16 @@ impl Table<'_> {
     fn lists(&mut self, tallies: &[&LocationTally]) {
         let list = OpKind::List;
         let listed = |tally: &LocationTally| tally.op(list).judged.reads;
-        self.share(list.name(), "newer_than_read", &per_trial(tallies, |it| (it.lists.newer, listed(it))));
-        self.share(list.name(), "older_than_read", &per_trial(tallies, |it| (it.lists.older, listed(it))));
+        self.share(
+            list.name(),
+            "newer_than_read",
+            &per_trial(tallies, |it| (it.lists.newer, listed(it))),
+        );
+        self.share(
+            list.name(),
+            "older_than_read",
+            &per_trial(tallies, |it| (it.lists.older, listed(it))),
+        );
     }
 
     fn tiers(&mut self, tallies: &[&LocationTally]) {
@@ -256,14 +343,42 @@ impl Table<'_> {
             return;
         }
         let read = OpKind::Read.name();
-        self.share(read, "local_hit_ratio", &per_trial(tallies, |it| (it.local.hits, it.local.requests)));
-        self.share(read, "hit_ratio", &per_trial(tallies, |it| (it.edge.hits, it.edge.requests)));
-        self.share(read, "coalesced_ratio", &per_trial(tallies, |it| (it.edge.coalesced, it.edge.requests)));
-        self.share(read, "upper_hit_ratio", &per_trial(tallies, |it| (it.upper.hits, it.upper.requests)));
+        self.share(
+            read,
+            "local_hit_ratio",
+            &per_trial(tallies, |it| (it.local.hits, it.local.requests)),
+        );
+        self.share(
+            read,
+            "hit_ratio",
+            &per_trial(tallies, |it| (it.edge.hits, it.edge.requests)),
+        );
+        self.share(
+            read,
+            "coalesced_ratio",
+            &per_trial(tallies, |it| (it.edge.coalesced, it.edge.requests)),
+        );
+        self.share(
+            read,
+            "upper_hit_ratio",
+            &per_trial(tallies, |it| (it.upper.hits, it.upper.requests)),
+        );
         let requests = per_trial(tallies, |tally| tally.origin_requests);
-        self.add(read, "origin_requests", "rate", "1/s", per_second(&requests, self.seconds));
+        self.add(
+            read,
+            "origin_requests",
+            "rate",
+            "1/s",
+            per_second(&requests, self.seconds),
+        );
         let bytes = per_trial(tallies, |tally| tally.origin_bytes);
-        self.add(read, "origin_bytes", "rate", "B/s", per_second(&bytes, self.seconds));
+        self.add(
+            read,
+            "origin_bytes",
+            "rate",
+            "B/s",
+            per_second(&bytes, self.seconds),
+        );
     }
 
     /// Adds the metrics that exist only over all locations.
@@ -279,40 +394,68 @@ impl Table<'_> {
             self.durations(OpKind::Write, metric, &shares, &LATENCIES[..4]);
         }
         let propagation = per_trial(tallies, |tally| &tally.propagation);
-        let unfinished = per_trial(&propagation, |it| (it.unfinished, it.unfinished + it.writes));
+        let unfinished = per_trial(&propagation, |it| {
+            (it.unfinished, it.unfinished + it.writes)
+        });
         self.share(OpKind::Write.name(), "propagation_unfinished", &unfinished);
         self.siblings(tallies);
         for (tier, metric) in PURGES.into_iter().enumerate() {
             let purges = per_trial(tallies, |tally| tally.purges[tier]);
             if purges.iter().any(|&sent| sent > 0) {
-                self.add(OpKind::Write.name(), metric, "rate", "1/s", per_second(&purges, self.seconds));
+                self.add(
+                    OpKind::Write.name(),
+                    metric,
+                    "rate",
+                    "1/s",
+                    per_second(&purges, self.seconds),
+                );
             }
         }
-        self.share(OpKind::Update.name(), "increments_kept", &per_trial(tallies, |tally| tally.updates_kept));
+        self.share(
+            OpKind::Update.name(),
+            "increments_kept",
+            &per_trial(tallies, |tally| tally.updates_kept),
+        );
         let outranked = per_trial(tallies, |tally| (tally.outranked.hits, tally.outranked.of));
         self.share(OpKind::Write.name(), "outranked_writes", &outranked);
         self.visibility(tallies);
     }
 
-    /// Adds t-visibility: the time after a commit from which a read is fresh with a given probability.
+    /// Adds t-visibility: the time after a commit from which a read is fresh with a given
+    /// probability.
     fn visibility(&mut self, tallies: &[&NamespaceTally]) {
-        let total = |tally: &&NamespaceTally| tally.thresholds.at_once + tally.thresholds.later.count();
+        let total =
+            |tally: &&NamespaceTally| tally.thresholds.at_once + tally.thresholds.later.count();
         let samples: u64 = tallies.iter().map(total).sum();
         if samples == 0 {
             return;
         }
         let at_once = per_trial(tallies, |tally| (tally.thresholds.at_once, total(tally)));
         self.share(OpKind::Read.name(), "fresh_at_commit", &at_once);
-        // Writes that are visible immediately count as zeros, because their share varies between trials.
+        // Writes that are visible immediately count as zeros, because their share varies between
+        // trials.
         let all: Vec<Distribution> = tallies.iter().map(|tally| tally.thresholds.all()).collect();
         let all: Vec<&Distribution> = all.iter().collect();
         let quantiles = sampled_quantiles(&all, &LATENCIES.map(|(_, at)| at));
         for ((stat, _), sampled) in LATENCIES.into_iter().zip(quantiles) {
             // There is no interval if the quantile is 0 in all trials.
             let has_interval = sampled.estimate.interval.is_some_and(|(_, hi)| hi > 0.0);
-            let without_interval = Estimate { interval: None, ..sampled.estimate };
-            let sampled = if has_interval { sampled } else { SampledEstimate::of_all(without_interval) };
-            self.add(OpKind::Read.name(), "t_visibility", stat, "s", Some(sampled.in_unit(NANOS)));
+            let without_interval = Estimate {
+                interval: None,
+                ..sampled.estimate
+            };
+            let sampled = if has_interval {
+                sampled
+            } else {
+                SampledEstimate::of_all(without_interval)
+            };
+            self.add(
+                OpKind::Read.name(),
+                "t_visibility",
+                stat,
+                "s",
+                Some(sampled.in_unit(NANOS)),
+            );
         }
     }
 
@@ -350,7 +493,13 @@ impl Table<'_> {
         let n = trials.iter().map(|trial| trial.count()).sum();
         let max = trials.iter().filter_map(|trial| trial.max()).max();
         let estimate = max.map(|max| Estimate::without_interval(max as f64 / 1e9, trials.len(), n));
-        self.add(op.name(), metric, "max", "s", estimate.map(SampledEstimate::of_all));
+        self.add(
+            op.name(),
+            metric,
+            "max",
+            "s",
+            estimate.map(SampledEstimate::of_all),
+        );
     }
 }
 

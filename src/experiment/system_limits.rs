@@ -1,4 +1,5 @@
-//! Cases whose system could not store their data or serve their requests, because they exceed its published limits.
+//! Cases whose system could not store their data or serve their requests, because they exceed its
+//! published limits.
 
 use edgelag_core::base::NamespaceIx;
 use edgelag_core::case::Case;
@@ -17,10 +18,18 @@ pub struct BeyondLimits {
 
 /// The namespaces of a case that exceed limits.
 pub(super) fn beyond_limits(case: &Case) -> Vec<BeyondLimits> {
-    let namespaces = case.namespaces.iter().enumerate().filter_map(|(index, namespace)| {
-        let limits = exceeded_limits(case, NamespaceIx::from_position(index));
-        let (case, namespace) = (case.label.clone(), namespace.name.clone());
-        (!limits.is_empty()).then_some(BeyondLimits { case, namespace, limits })
-    });
+    let namespaces = case
+        .namespaces
+        .iter()
+        .enumerate()
+        .filter_map(|(index, namespace)| {
+            let limits = exceeded_limits(case, NamespaceIx::from_position(index));
+            let (case, namespace) = (case.label.clone(), namespace.name.clone());
+            (!limits.is_empty()).then_some(BeyondLimits {
+                case,
+                namespace,
+                limits,
+            })
+        });
     namespaces.collect()
 }

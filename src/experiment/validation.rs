@@ -25,10 +25,11 @@ pub struct Validated {
 }
 
 impl Validated {
-    /// Compares two values as `tools/validation` does: a difference of 1 ms or 5 % for latencies, 50 ms or 5 % for times to
-    /// visibility, and 0.5 percentage points for shares is tolerated. They differ if the whole 99.9 % interval of the
-    /// difference is beyond that: users compare dozens of values at once. They agree if the difference is tolerated, or if their
-    /// 95 % intervals overlap.
+    /// Compares two values as `tools/validation` does: a difference of 1 ms or 5 % for latencies,
+    /// 50 ms or 5 % for times to visibility, and 0.5 percentage points for shares is tolerated.
+    /// They differ if the whole 99.9 % interval of the difference is beyond that: users compare
+    /// dozens of values at once. They agree if the difference is tolerated, or if their 95 %
+    /// intervals overlap.
     pub fn new(measured: Observation, predicted: Estimate) -> Validated {
         /// The width of a 99.9 % interval over ten trials, in that of a 95 % interval.
         const WIDER: f64 = 2.1;
@@ -40,25 +41,50 @@ impl Validated {
             ("s", _) => (0.05 * predicted.value).max(0.05),
             _ => 0.05 * predicted.value,
         };
-        let (own, difference) = (&measured.estimate, measured.estimate.value - predicted.value);
+        let (own, difference) = (
+            &measured.estimate,
+            measured.estimate.value - predicted.value,
+        );
         // The side of the interval that is towards the other value.
         let side = |estimate: &Estimate, is_greater: bool| {
-            let (low, high) = estimate.interval.unwrap_or((estimate.value, estimate.value));
-            if is_greater { estimate.value - low } else { high - estimate.value }
+            let (low, high) = estimate
+                .interval
+                .unwrap_or((estimate.value, estimate.value));
+            if is_greater {
+                estimate.value - low
+            } else {
+                high - estimate.value
+            }
         };
-        let (half, other) = (side(own, difference > 0.0), side(&predicted, difference < 0.0));
-        // Percentiles hide how rare and long the longest times are. If the simulation is right, it knows how much a mean of as
-        // many samples varies.
-        let by_size = if own.n > 0 { other * (predicted.n as f64 / own.n as f64).sqrt() } else { 0.0 };
+        let (half, other) = (
+            side(own, difference > 0.0),
+            side(&predicted, difference < 0.0),
+        );
+        // Percentiles hide how rare and long the longest times are. If the simulation is right, it
+        // knows how much a mean of as many samples varies.
+        let by_size = if own.n > 0 {
+            other * (predicted.n as f64 / own.n as f64).sqrt()
+        } else {
+            0.0
+        };
         let joint = WIDER * hypot(half.max(by_size), other);
-        let has_end = |estimate: &Estimate| estimate.interval.is_none_or(|(_, high)| high.is_finite());
-        let is_clear = joint <= (5.0 * tolerance).max(predicted.value) && has_end(own) && has_end(&predicted);
+        let has_end =
+            |estimate: &Estimate| estimate.interval.is_none_or(|(_, high)| high.is_finite());
+        let is_clear =
+            joint <= (5.0 * tolerance).max(predicted.value) && has_end(own) && has_end(&predicted);
         let verdict = match difference.abs() {
             difference if difference > tolerance + joint => GateVerdict::Fail,
-            difference if is_clear && difference <= tolerance.max(half + other) => GateVerdict::Pass,
+            difference if is_clear && difference <= tolerance.max(half + other) => {
+                GateVerdict::Pass
+            }
             _ => GateVerdict::Inconclusive,
         };
-        Validated { measured, predicted, unit, verdict }
+        Validated {
+            measured,
+            predicted,
+            unit,
+            verdict,
+        }
     }
 }
 
@@ -66,9 +92,20 @@ impl Validated {
 pub fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate> {
     let rows = summarise_case(outcome, &FailureMetrics::of(std::slice::from_ref(outcome)));
     move |measured| {
-        let location = if measured.location.is_empty() { EVERYWHERE } else { &measured.location };
-        let key = (location, measured.operation, measured.metric, &measured.stat[..]);
-        let row = rows.iter().find(|row| (&row.location[..], row.op, row.metric, row.stat) == key);
+        let location = if measured.location.is_empty() {
+            EVERYWHERE
+        } else {
+            &measured.location
+        };
+        let key = (
+            location,
+            measured.operation,
+            measured.metric,
+            &measured.stat[..],
+        );
+        let row = rows
+            .iter()
+            .find(|row| (&row.location[..], row.op, row.metric, row.stat) == key);
         let row = row.filter(|row| row.estimate.interval.is_some() || row.metric != "latency");
         row.map_or_else(|| latency(outcome, measured), |row| Some(row.estimate))
     }
@@ -76,28 +113,51 @@ pub fn predict(outcome: &CaseTrials) -> impl Fn(&Observation) -> Option<Estimate
 
 /// A percentile of the latency, which may not be in the summary.
 fn latency(outcome: &CaseTrials, measured: &Observation) -> Option<Estimate> {
-    let Some(PercentileKey::At(share)) = PercentileKey::parse(&measured.stat) else { return None };
-    let operation = OpKind::ALL.into_iter().find(|op| op.name() == measured.operation)?;
-    let at = outcome.case.locations.iter().position(|location| location.name == measured.location);
+    let Some(PercentileKey::At(share)) = PercentileKey::parse(&measured.stat) else {
+        return None;
+    };
+    let operation = OpKind::ALL
+        .into_iter()
+        .find(|op| op.name() == measured.operation)?;
+    let at = outcome
+        .case
+        .locations
+        .iter()
+        .position(|location| location.name == measured.location);
     let trials = outcome.trials.iter().map(|trial| match at {
         Some(at) => trial.namespaces[0].locations[at].as_deref(),
         None => Some(&trial.namespaces[0].all),
     });
-    let trials: Vec<&Distribution> =
-        trials.map(|tally| Some(&tally?.op(operation).latency)).collect::<Option<_>>()?;
+    let trials: Vec<&Distribution> = trials
+        .map(|tally| Some(&tally?.op(operation).latency))
+        .collect::<Option<_>>()?;
     Some(pooled_quantiles(&trials, &[share]).pop()?.in_unit(1e9))
 }
 
-/// The verdict on all values. A simulation fits if nothing differs, and if at least half of the values of each metric,
-/// operation and location have enough samples.
+/// The verdict on all values. A simulation fits if nothing differs, and if at least half of the
+/// values of each metric, operation and location have enough samples.
 pub fn overall(values: &[Validated]) -> GateVerdict {
     let is_clear = |group: &[Validated]| {
-        2 * group.iter().filter(|value| value.verdict == GateVerdict::Pass).count() >= group.len()
+        2 * group
+            .iter()
+            .filter(|value| value.verdict == GateVerdict::Pass)
+            .count()
+            >= group.len()
     };
     match values {
-        _ if values.iter().any(|value| value.verdict == GateVerdict::Fail) => GateVerdict::Fail,
+        _ if values
+            .iter()
+            .any(|value| value.verdict == GateVerdict::Fail) =>
+        {
+            GateVerdict::Fail
+        }
         [] => GateVerdict::Inconclusive,
-        _ if values.chunk_by(|a, b| a.measured.is_alike(&b.measured)).all(is_clear) => GateVerdict::Pass,
+        _ if values
+            .chunk_by(|a, b| a.measured.is_alike(&b.measured))
+            .all(is_clear) =>
+        {
+            GateVerdict::Pass
+        }
         _ => GateVerdict::Inconclusive,
     }
 }

@@ -42,7 +42,10 @@ impl Distribution {
         samples.retain(|(value, count)| value.is_finite() && *value >= 0.0 && *count > 0);
         samples.sort_by(|a, b| a.0.total_cmp(&b.0));
         let count = samples.iter().map(|sample| sample.1 as f64).sum::<f64>();
-        let sum: f64 = samples.iter().map(|(value, occurrences)| value * *occurrences as f64).sum();
+        let sum: f64 = samples
+            .iter()
+            .map(|(value, occurrences)| value * *occurrences as f64)
+            .sum();
         let (least, greatest) = (samples.first()?.0, samples[samples.len() - 1].0);
         let (mut curve, mut below) = (vec![(0.0, least)], 0.0);
         for equal in samples.chunk_by(|a, b| a.0 == b.0) {
@@ -52,12 +55,20 @@ impl Distribution {
             below += occurrences;
         }
         curve.push((1.0, greatest));
-        Some(Distribution { curve, source: Source::Samples, count: Some(count), mean: Some(sum / count) })
+        Some(Distribution {
+            curve,
+            source: Source::Samples,
+            count: Some(count),
+            mean: Some(sum / count),
+        })
     }
 
-    /// Of the upper bounds of buckets, each with the number of samples up to there. Values above the last finite bound count
-    /// as that bound, but have no quantiles.
-    pub(crate) fn of_buckets(mut up_to: Vec<(f64, f64)>, mean: Option<f64>) -> Option<Distribution> {
+    /// Of the upper bounds of buckets, each with the number of samples up to there. Values above
+    /// the last finite bound count as that bound, but have no quantiles.
+    pub(crate) fn of_buckets(
+        mut up_to: Vec<(f64, f64)>,
+        mean: Option<f64>,
+    ) -> Option<Distribution> {
         up_to.sort_by(|a, b| a.0.total_cmp(&b.0));
         let count = up_to.last()?.1;
         up_to.retain(|(bound, _)| bound.is_finite());
@@ -75,7 +86,12 @@ impl Distribution {
             }
         }
         curve.extend((curve[curve.len() - 1].0 < 1.0).then_some((1.0, last)));
-        Some(Distribution { curve, source: Source::Buckets, count: Some(count), mean })
+        Some(Distribution {
+            curve,
+            source: Source::Buckets,
+            count: Some(count),
+            mean,
+        })
     }
 
     /// Of values, each with the number of samples up to there.
@@ -83,21 +99,39 @@ impl Distribution {
         let count = rows.last()?.1;
         let mut curve = vec![(0.0, rows[0].0)];
         curve.extend(rows.iter().map(|&(value, up_to)| (up_to / count, value)));
-        (count > 0.0).then_some(Distribution { curve, source: Source::Samples, count: Some(count), mean })
+        (count > 0.0).then_some(Distribution {
+            curve,
+            source: Source::Samples,
+            count: Some(count),
+            mean,
+        })
     }
 
     /// Of shares of samples with their values.
-    pub(crate) fn of_percentiles(mut given: Vec<(f64, f64)>, mean: Option<f64>) -> Option<Distribution> {
+    pub(crate) fn of_percentiles(
+        mut given: Vec<(f64, f64)>,
+        mean: Option<f64>,
+    ) -> Option<Distribution> {
         given.retain(|(_, value)| value.is_finite());
         given.sort_by(|a, b| a.0.total_cmp(&b.0));
         given.first()?;
-        Some(Distribution { curve: given, source: Source::Percentiles, count: None, mean })
+        Some(Distribution {
+            curve: given,
+            source: Source::Percentiles,
+            count: None,
+            mean,
+        })
     }
 
     /// Of the lowest value and the mean.
     pub(crate) fn of_summary(least: f64, mean: f64, count: f64) -> Distribution {
         let curve = vec![(0.0, least)];
-        Distribution { curve, source: Source::Summary, count: Some(count), mean: Some(mean) }
+        Distribution {
+            curve,
+            source: Source::Summary,
+            count: Some(count),
+            mean: Some(mean),
+        }
     }
 
     /// The lowest value; for percentiles, the lowest one given.
@@ -119,22 +153,34 @@ impl Distribution {
         }
     }
 
-    /// The quantiles that the file can tell, and the mean. If the number of samples is known, they have 95 % intervals: quantiles
-    /// those of order statistics.
+    /// The quantiles that the file can tell, and the mean. If the number of samples is known, they
+    /// have 95 % intervals: quantiles those of order statistics.
     pub(crate) fn statistics(&self) -> Vec<(String, Estimate)> {
         let fit = |mean| Percentiles::new(self.curve.clone(), mean).ok();
-        let fitted =
-            if self.source == Source::Percentiles { fit(self.mean).or_else(|| fit(None)) } else { None };
+        let fitted = if self.source == Source::Percentiles {
+            fit(self.mean).or_else(|| fit(None))
+        } else {
+            None
+        };
         let at = |share: f64| match &fitted {
             _ if share >= 1.0 => f64::INFINITY,
             Some(fitted) => fitted.at(share.max(1e-6)),
             None => interpolate(&self.curve, share.max(0.0)),
         };
-        let has_curve = fitted.is_some() || !matches!(self.source, Source::Percentiles | Source::Summary);
+        let has_curve =
+            fitted.is_some() || !matches!(self.source, Source::Percentiles | Source::Summary);
         let estimate = |name: String, value: f64, half: &dyn Fn(f64) -> f64| {
             let half = self.count.filter(|_| has_curve).map(half);
             let interval = half.map(|half| ((value - half).max(0.0), value + half));
-            (name, Estimate { value, interval, trials: 1, n: self.count.unwrap_or(0.0) as u64 })
+            (
+                name,
+                Estimate {
+                    value,
+                    interval,
+                    trials: 1,
+                    n: self.count.unwrap_or(0.0) as u64,
+                },
+            )
         };
         let quantile = |share: f64| {
             let value = self.quantile(share)?;
@@ -147,15 +193,22 @@ impl Distribution {
             Some(estimate(percentile_name(share), value, &half))
         };
         let mean = self.mean.map(|mean| {
-            let square = |part: u32| at((f64::from(part) + 0.5) / 1e3) * at((f64::from(part) + 0.5) / 1e3);
+            let square =
+                |part: u32| at((f64::from(part) + 0.5) / 1e3) * at((f64::from(part) + 0.5) / 1e3);
             let variance = || (0..1000).map(square).sum::<f64>() / 1e3 - mean * mean;
-            estimate("mean".to_owned(), mean, &|count| 1.96 * (variance().max(0.0) / count).sqrt())
+            estimate("mean".to_owned(), mean, &|count| {
+                1.96 * (variance().max(0.0) / count).sqrt()
+            })
         });
         let shares = match self.source {
             Source::Percentiles => self.curve.iter().map(|point| point.0).collect(),
             _ => vec![0.1, 0.25, 0.5, 0.9, 0.95, 0.99, 0.999],
         };
-        shares.into_iter().filter_map(quantile).chain(mean).collect()
+        shares
+            .into_iter()
+            .filter_map(quantile)
+            .chain(mean)
+            .collect()
     }
 
     /// The median, however few samples there are.
@@ -163,7 +216,8 @@ impl Distribution {
         self.curve[self.curve.partition_point(|point| point.0 < 0.5)].1
     }
 
-    /// The bucket with this share of samples. Above the last finite bound, both ends are that bound.
+    /// The bucket with this share of samples. Above the last finite bound, both ends are that
+    /// bound.
     fn bucket(&self, share: f64) -> Option<(f64, f64)> {
         let at = self.curve.partition_point(|point| point.0 < share - 1e-9);
         (self.source == Source::Buckets && at > 0).then(|| (self.curve[at - 1].1, self.curve[at].1))
@@ -171,12 +225,15 @@ impl Distribution {
 
     /// Subtracts a constant part from all values.
     pub(crate) fn minus(mut self, part: f64) -> Distribution {
-        self.curve.iter_mut().for_each(|point| point.1 = (point.1 - part).max(0.0));
+        self.curve
+            .iter_mut()
+            .for_each(|point| point.1 = (point.1 - part).max(0.0));
         self.mean = self.mean.map(|mean| (mean - part).max(0.0));
         self
     }
 
-    /// The number of samples, the usual quantiles and the mean as text, and which of them the file cannot tell.
+    /// The number of samples, the usual quantiles and the mean as text, and which of them the file
+    /// cannot tell.
     pub(crate) fn description(&self, value: impl Fn(f64) -> String) -> String {
         let (mut known, mut unknown) = (Vec::new(), Vec::new());
         if matches!(self.source, Source::Samples | Source::Summary) {
@@ -185,16 +242,25 @@ impl Distribution {
         for share in [0.5, 0.9, 0.95, 0.99, 0.999] {
             let name = percentile_name(share);
             match (self.quantile(share).map(&value), self.bucket(share)) {
-                (_, Some((from, to))) if from == to => known.push(format!("{name} above {}", value(to))),
+                (_, Some((from, to))) if from == to => {
+                    known.push(format!("{name} above {}", value(to)))
+                }
                 (None, _) => unknown.push(name),
                 (Some(at), None) => known.push(format!("{name} {at}")),
                 (Some(at), Some((from, to))) => {
-                    known.push(format!("{name} {at} (bucket {} to {})", value(from), value(to)));
+                    known.push(format!(
+                        "{name} {at} (bucket {} to {})",
+                        value(from),
+                        value(to)
+                    ));
                 }
             }
         }
         known.extend(self.mean.map(|mean| format!("mean {}", value(mean))));
-        let count = self.count.map(|count| format!("{count:.0} samples: ")).unwrap_or_default();
+        let count = self
+            .count
+            .map(|count| format!("{count:.0} samples: "))
+            .unwrap_or_default();
         let mut text = format!("{count}{}", known.join(", "));
         text += &match (&unknown[..], self.source) {
             ([], _) => String::new(),
@@ -204,20 +270,29 @@ impl Distribution {
             _ => format!("; not in the file: {}", unknown.join(", ")),
         };
         let is_shape_only = self.source == Source::Percentiles && self.mean.is_none();
-        if let Some(curve) = Percentiles::new(self.curve.clone(), None).ok().filter(|_| is_shape_only) {
-            text += &format!("; the mean is a guess: any above {} is possible", value(curve.least_mean()));
+        if let Some(curve) = Percentiles::new(self.curve.clone(), None)
+            .ok()
+            .filter(|_| is_shape_only)
+        {
+            text += &format!(
+                "; the mean is a guess: any above {} is possible",
+                value(curve.least_mean())
+            );
         }
         text
     }
 
-    /// An assignment of this distribution to a key of a scenario, or `None` if the file says too little.
+    /// An assignment of this distribution to a key of a scenario, or `None` if the file says too
+    /// little.
     pub(crate) fn assignment(&self, key: &str, value: impl Fn(f64) -> String) -> Option<String> {
         match self.source {
             Source::Summary => {
                 let (least, rest) = (value(self.least()), self.mean? - self.least());
                 let rest = Some(value(rest)).filter(|_| rest > 0.0);
                 Some(rest.map_or(format!("{key} = \"{least}\""), |rest| {
-                    format!("{key}.shifted = {{ by = \"{least}\", rest.exponential.mean = \"{rest}\" }}")
+                    format!(
+                        "{key}.shifted = {{ by = \"{least}\", rest.exponential.mean = \"{rest}\" }}"
+                    )
                 }))
             }
             Source::Percentiles => {
@@ -227,7 +302,10 @@ impl Distribution {
                 let is_valid = |mean| Percentiles::new(self.curve.clone(), mean).is_ok();
                 let mean = self.mean.filter(|mean| is_valid(Some(*mean)));
                 is_valid(mean).then_some(())?;
-                let names = self.curve.iter().map(|&(share, at)| (percentile_name(share), at));
+                let names = self
+                    .curve
+                    .iter()
+                    .map(|&(share, at)| (percentile_name(share), at));
                 let all = names.chain(mean.map(|mean| ("mean".to_owned(), mean)));
                 let entry = |(name, at): (String, f64)| {
                     let quote = if name.contains('.') { "\"" } else { "" };
@@ -243,17 +321,24 @@ impl Distribution {
                 if knots.iter().all(|knot| value(knot.1) == value(knots[0].1)) {
                     return Some(format!("{key} = \"{}\"", value(knots[0].1)));
                 }
-                let entry =
-                    |(share, at): &(f64, f64)| format!("{{ at = {share}, value = \"{}\" }}", value(*at));
+                let entry = |(share, at): &(f64, f64)| {
+                    format!("{{ at = {share}, value = \"{}\" }}", value(*at))
+                };
                 let entries: Vec<String> = knots.iter().map(entry).collect();
-                let lines: Vec<String> = entries.chunks(3).map(|entries| entries.join(", ")).collect();
-                Some(format!("{key}.quantiles = [\n    {},\n]", lines.join(",\n    ")))
+                let lines: Vec<String> = entries
+                    .chunks(3)
+                    .map(|entries| entries.join(", "))
+                    .collect();
+                Some(format!(
+                    "{key}.quantiles = [\n    {},\n]",
+                    lines.join(",\n    ")
+                ))
             }
         }
     }
 
-    /// Points between which straight lines are accurate: each next one is where the error is greatest. So extreme samples
-    /// are points themselves, and no line invents a tail.
+    /// Points between which straight lines are accurate: each next one is where the error is
+    /// greatest. So extreme samples are points themselves, and no line invents a tail.
     fn knots(&self) -> Vec<(f64, f64)> {
         let (curve, count) = (&self.curve, self.count.unwrap_or(f64::INFINITY));
         let error = |from: (f64, f64), to: (f64, f64), at: (f64, f64)| {
@@ -265,7 +350,9 @@ impl Distribution {
         };
         let worst = |from: usize, to: usize| {
             let errors = (from + 1..to).map(|at| (error(curve[from], curve[to], curve[at]), at));
-            let (error, at) = errors.max_by(|a, b| a.0.total_cmp(&b.0)).filter(|(error, _)| *error > 1.0)?;
+            let (error, at) = errors
+                .max_by(|a, b| a.0.total_cmp(&b.0))
+                .filter(|(error, _)| *error > 1.0)?;
             // Errors are positive, so their bits have their order.
             Some((error.to_bits(), at, from, to))
         };
@@ -289,7 +376,11 @@ impl Distribution {
 }
 
 fn on_line(a: (f64, f64), b: (f64, f64), share: f64) -> f64 {
-    if b.0 > a.0 { a.1 + (b.1 - a.1) * (share - a.0) / (b.0 - a.0) } else { b.1 }
+    if b.0 > a.0 {
+        a.1 + (b.1 - a.1) * (share - a.0) / (b.0 - a.0)
+    } else {
+        b.1
+    }
 }
 
 /// `p99.9` for 0.999.

@@ -29,20 +29,34 @@ impl Histograms {
         for (key, other) in others.0 {
             let histogram = self.0.entry(key).or_default();
             histogram.sum += other.sum;
-            other.up_to.into_iter().for_each(|(bound, count)| histogram.add(f64::from_bits(bound), count));
+            other
+                .up_to
+                .into_iter()
+                .for_each(|(bound, count)| histogram.add(f64::from_bits(bound), count));
         }
     }
 
     /// Adds all histograms, and the traffic that they show if they cover a known time.
     pub(crate) fn add_to(self, measured: &mut Measured, seconds: Option<f64>) {
         for ((place, operation), Histogram { up_to, sum }) in self.0 {
-            let up_to: Vec<_> =
-                up_to.into_iter().map(|(bound, count)| (f64::from_bits(bound), count)).collect();
+            let up_to: Vec<_> = up_to
+                .into_iter()
+                .map(|(bound, count)| (f64::from_bits(bound), count))
+                .collect();
             let count = up_to.last().map_or(0.0, |last| last.1);
             let mean = Some(sum / count).filter(|mean| *mean > 0.0);
-            measured.add_times(Kind::Unknown, operation, &place, Distribution::of_buckets(up_to, mean));
+            measured.add_times(
+                Kind::Unknown,
+                operation,
+                &place,
+                Distribution::of_buckets(up_to, mean),
+            );
             if let Some(seconds) = seconds {
-                let mut traffic = Traffic { place, seconds, ..Traffic::default() };
+                let mut traffic = Traffic {
+                    place,
+                    seconds,
+                    ..Traffic::default()
+                };
                 traffic.counts[operation as usize] = count;
                 measured.traffic.push(traffic);
             }

@@ -30,7 +30,8 @@ pub struct Record {
     pub kind: OpKind,
     /// The key.
     pub key: Name,
-    /// The value that it wrote or returned. A read of an expired version has the value of that version: an expiry is no write.
+    /// The value that it wrote or returned. A read of an expired version has the value of that
+    /// version: an expiry is no write.
     pub value: Name,
     /// Position of the value in the key's order of writes, if known; 0 is the initial value.
     pub version: Option<u64>,
@@ -43,7 +44,8 @@ pub struct Record {
 }
 
 impl Record {
-    /// The end of an operation without an answer. Such a write can take effect at any time after its start, or never.
+    /// The end of an operation without an answer. Such a write can take effect at any time after
+    /// its start, or never.
     pub const NEVER: i64 = i64::MAX;
 
     /// Whether it is a write or a delete.
@@ -61,39 +63,57 @@ pub struct History {
 }
 
 impl History {
-    /// Reads a table with the columns `client,op,key,value,start_ns,end_ns,ok` and optionally `version`, in any order.
+    /// Reads a table with the columns `client,op,key,value,start_ns,end_ns,ok` and optionally
+    /// `version`, in any order.
     ///
     /// # Errors
-    /// A column is missing, a row is invalid, a version has two values or two writes, or there are more than ten million rows.
+    /// A column is missing, a row is invalid, a version has two values or two writes, or there are
+    /// more than ten million rows.
     pub fn read(text: &str) -> Result<History, String> {
         // The reader counts only these line ends, and its line identifies an operation.
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         let (columns, rows) = table_with(&text, csv::Trim::Headers).ok_or("it has no columns")?;
         let mut positions = [columns.find("version").unwrap_or(usize::MAX); 8];
-        for (at, name) in
-            positions.iter_mut().zip(["client", "op", "key", "value", "start_ns", "end_ns", "ok"])
+        for (at, name) in positions
+            .iter_mut()
+            .zip(["client", "op", "key", "value", "start_ns", "end_ns", "ok"])
         {
-            *at = columns.find(name).ok_or_else(|| format!("the column `{name}` is missing"))?;
+            *at = columns
+                .find(name)
+                .ok_or_else(|| format!("the column `{name}` is missing"))?;
         }
-        let mut history = History { operations: Vec::new(), names: IndexSet::from_iter([String::new()]) };
+        let mut history = History {
+            operations: Vec::new(),
+            names: IndexSet::from_iter([String::new()]),
+        };
         for row in rows {
             let line = row.position().map_or(0, csv::Position::line);
-            history.add(line, &row, &positions).map_err(|problem| format!("line {line}: {problem}"))?;
+            history
+                .add(line, &row, &positions)
+                .map_err(|problem| format!("line {line}: {problem}"))?;
         }
         history.operations.sort_by_key(|operation| operation.start);
         history.apply_versions().map(|()| history)
     }
 
-    /// Checks that each version has one write and one value, and gives this to reads of initial and expired values.
+    /// Checks that each version has one write and one value, and gives this to reads of initial and
+    /// expired values.
     fn apply_versions(&mut self) -> Result<(), String> {
         let writes = self.effective().filter(|it| it.writes());
-        let reads = self.effective().filter(|it| !it.writes() && it.value != Name::EMPTY);
+        let reads = self
+            .effective()
+            .filter(|it| !it.writes() && it.value != Name::EMPTY);
         let mut values = FxHashMap::default();
         for (it, version) in writes.chain(reads).filter_map(|it| Some((it, it.version?))) {
             let (value, line, _) =
-                *values.entry((it.key, version)).or_insert((it.value, it.line, it.writes()));
+                *values
+                    .entry((it.key, version))
+                    .or_insert((it.value, it.line, it.writes()));
             if value != it.value {
-                return Err(format!("line {}: version {version} has another value in line {line}", it.line));
+                return Err(format!(
+                    "line {}: version {version} has another value in line {line}",
+                    it.line
+                ));
             }
             if it.writes() && line != it.line {
                 return Err(format!(
@@ -102,8 +122,15 @@ impl History {
                 ));
             }
         }
-        for read in self.operations.iter_mut().filter(|operation| !operation.writes()) {
-            match read.version.map(|version| (version, values.get(&(read.key, version)))) {
+        for read in self
+            .operations
+            .iter_mut()
+            .filter(|operation| !operation.writes())
+        {
+            match read
+                .version
+                .map(|version| (version, values.get(&(read.key, version))))
+            {
                 // A probe begins with a value.
                 Some((0, Some((_, _, false)))) => read.value = Name::EMPTY,
                 Some((1.., Some(&(expired, _, true)))) => read.value = expired,
@@ -120,10 +147,17 @@ impl History {
         if row.as_slice().contains('\n') {
             return Err("a quote is not closed in this line".to_owned());
         }
-        let [client, op, key, value, start, end, ok, version] = positions.map(|at| row.get(at).unwrap_or(""));
-        let kind = [OpKind::Read, OpKind::Write, OpKind::Delete].into_iter().find(|kind| kind.name() == op);
+        let [client, op, key, value, start, end, ok, version] =
+            positions.map(|at| row.get(at).unwrap_or(""));
+        let kind = [OpKind::Read, OpKind::Write, OpKind::Delete]
+            .into_iter()
+            .find(|kind| kind.name() == op);
         let kind = kind.ok_or("`op` must be read, write or delete")?;
-        let time = |text: &str| text.parse().ok().filter(|&time| i64::MIN < time && time < Record::NEVER);
+        let time = |text: &str| {
+            text.parse()
+                .ok()
+                .filter(|&time| i64::MIN < time && time < Record::NEVER)
+        };
         let start = time(start).ok_or("`start_ns` must be a whole number")?;
         let (end, has_effect) = match ok {
             "ok" => (time(end).filter(|&end| end >= start), true),
@@ -134,18 +168,30 @@ impl History {
         let end = end.ok_or("`end_ns` must be a whole number, at least `start_ns`")?;
         let version = (!version.is_empty()).then(|| version.parse()).transpose();
         let version = version.map_err(|_| "`version` must be a whole number from 0, or empty")?;
-        let [client, key, value] =
-            [client, key, if kind == OpKind::Delete { "" } else { value }].map(|text| {
+        let [client, key, value] = [client, key, if kind == OpKind::Delete { "" } else { value }]
+            .map(|text| {
                 let known = self.names.get_index_of(text);
                 Name(known.unwrap_or_else(|| self.names.insert_full(text.to_owned()).0) as u32)
             });
-        self.operations.push(Record { line, client, kind, key, value, version, start, end, has_effect });
+        self.operations.push(Record {
+            line,
+            client,
+            kind,
+            key,
+            value,
+            version,
+            start,
+            end,
+            has_effect,
+        });
         Ok(())
     }
 
     /// The operations with [`Record::has_effect`], in order of their start.
     pub fn effective(&self) -> impl Iterator<Item = &Record> {
-        self.operations.iter().filter(|operation| operation.has_effect)
+        self.operations
+            .iter()
+            .filter(|operation| operation.has_effect)
     }
 
     /// The text of a client, key or value of this history.
@@ -153,7 +199,8 @@ impl History {
         &self.names[name.0 as usize]
     }
 
-    /// The location of an operation. A simulated client is named population/location/user, that of a probe by its location.
+    /// The location of an operation. A simulated client is named population/location/user, that of
+    /// a probe by its location.
     pub fn location(&self, operation: &Record) -> &str {
         let client = self.name(operation.client);
         client.split('/').nth(1).unwrap_or(client)

@@ -1,5 +1,5 @@
-//! Reads what users have measured: dashboards, histograms, traces, logs, and the output of load generators and network
-//! tools. Writes it as a part of a scenario. Judges histories of operations.
+//! Reads what users have measured: dashboards, histograms, traces, logs, and the output of load
+//! generators and network tools. Writes it as a part of a scenario. Judges histories of operations.
 
 mod distribution;
 mod formats;
@@ -99,19 +99,39 @@ impl Measured {
     }
 
     /// Adds times, if there are any.
-    fn add_times(&mut self, kind: Kind, operation: Operation, from: &str, values: Option<Distribution>) {
+    fn add_times(
+        &mut self,
+        kind: Kind,
+        operation: Operation,
+        from: &str,
+        values: Option<Distribution>,
+    ) {
         let (from, to) = (from.to_owned(), String::new());
-        self.times.extend(values.map(|values| Times { kind, operation, from, to, network: 0.0, values }));
+        self.times.extend(values.map(|values| Times {
+            kind,
+            operation,
+            from,
+            to,
+            network: 0.0,
+            values,
+        }));
     }
 
     fn add_round_trips(&mut self, (from, to): (String, String), values: Option<Distribution>) {
         let (kind, operation) = (Kind::RoundTrip, Operation::Any);
-        self.times.extend(values.map(|values| Times { kind, operation, from, to, network: 0.0, values }));
+        self.times.extend(values.map(|values| Times {
+            kind,
+            operation,
+            from,
+            to,
+            network: 0.0,
+            values,
+        }));
     }
 }
 
-/// Reads a file in any known format, which its content shows. `name` is only used for locations that the content does not
-/// name.
+/// Reads a file in any known format, which its content shows. `name` is only used for locations
+/// that the content does not name.
 ///
 /// # Errors
 /// The file is empty, its format is unknown, or nothing in it can be used.
@@ -123,17 +143,33 @@ pub fn read(bytes: &[u8], name: &str) -> Result<Measured, String> {
     }
     let mut measured = formats::read(&Input { text, name })?;
     let rate = |traffic: &Traffic| traffic.counts.iter().sum::<f64>() / traffic.seconds;
-    measured.traffic.retain(|traffic| rate(traffic).max(0.0).is_normal());
+    measured
+        .traffic
+        .retain(|traffic| rate(traffic).max(0.0).is_normal());
     let is_usable = |times: &Times| times.values.assignment("", time).is_some();
-    if !(measured.traffic.is_empty() && measured.others.is_empty()) || measured.times.iter().any(is_usable) {
+    if !(measured.traffic.is_empty() && measured.others.is_empty())
+        || measured.times.iter().any(is_usable)
+    {
         return Ok(measured);
     }
-    if let Some(Err(error)) = serde_json::Deserializer::from_str(text).into_iter::<Value>().next()
+    if let Some(Err(error)) = serde_json::Deserializer::from_str(text)
+        .into_iter::<Value>()
+        .next()
         && text.starts_with('{')
     {
         return Err(format!("its JSON is invalid: {error}"));
     }
-    let times = measured.times.iter().map(|times| times.values.description(time));
-    let notes = measured.notes.into_iter().chain(times).map(|note| format!("\n  = note: {}", visible(&note)));
-    Err(format!("no usable times or requests (format: {})", measured.format) + &notes.collect::<String>())
+    let times = measured
+        .times
+        .iter()
+        .map(|times| times.values.description(time));
+    let notes = measured
+        .notes
+        .into_iter()
+        .chain(times)
+        .map(|note| format!("\n  = note: {}", visible(&note)));
+    Err(
+        format!("no usable times or requests (format: {})", measured.format)
+            + &notes.collect::<String>(),
+    )
 }

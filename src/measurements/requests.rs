@@ -46,20 +46,32 @@ impl Requests {
             *self.keys.entry(request.key.to_owned()).or_default() += 1;
         }
         let is_read = operation != Operation::Write;
-        self.bytes.extend(request.bytes.filter(|bytes| is_read && *bytes > 0.0).map(|bytes| (bytes, 1)));
+        self.bytes.extend(
+            request
+                .bytes
+                .filter(|bytes| is_read && *bytes > 0.0)
+                .map(|bytes| (bytes, 1)),
+        );
     }
 
     /// What the requests say together. Their times are of this kind.
     pub(crate) fn measured(mut self, kind: Kind) -> Measured {
         let mut measured = Measured::default();
         self.all.sort_by(|a, b| a.0.total_cmp(&b.0));
-        let (Some(first), Some(last)) = (self.all.first(), self.all.last()) else { return measured };
+        let (Some(first), Some(last)) = (self.all.first(), self.all.last()) else {
+            return measured;
+        };
         // A time in whole seconds stands for the whole second.
-        let resolution = if self.all.iter().all(|request| request.0.fract() == 0.0) { 1.0 } else { 0.0 };
+        let resolution = if self.all.iter().all(|request| request.0.fract() == 0.0) {
+            1.0
+        } else {
+            0.0
+        };
         let (start, seconds) = (first.0, last.0 - first.0 + resolution);
         // Windows with enough samples for a median, to compare the beginning with the rest.
         let windows = (self.all.len() / 40).min(24);
-        let window = |at: f64| (((at - start) / seconds * windows as f64) as usize).min(windows.max(1) - 1);
+        let window =
+            |at: f64| (((at - start) / seconds * windows as f64) as usize).min(windows.max(1) - 1);
         let mut by_window = vec![Vec::new(); windows];
         for (at, _, time) in self.all.iter().filter(|_| windows > 0) {
             by_window[window(*at)].extend(time.map(|time| (time, 1)));
@@ -71,16 +83,26 @@ impl Requests {
         if skipped > 0 {
             measured.note(warm_up_note(cut(skipped)));
         }
-        let failed = self.all.iter().filter(|request| request.2.is_none()).count();
+        let failed = self
+            .all
+            .iter()
+            .filter(|request| request.2.is_none())
+            .count();
         if failed > 0 && failed < self.all.len() {
-            measured.note(format!("{failed} requests failed or have no time; they count for the rate only"));
+            measured.note(format!(
+                "{failed} requests failed or have no time; they count for the rate only"
+            ));
         }
         for operation in [Operation::Read, Operation::Write, Operation::Any] {
-            let kept = self.all.iter().filter(|(at, own, _)| *own == operation && window(*at) >= skipped);
+            let kept = self
+                .all
+                .iter()
+                .filter(|(at, own, _)| *own == operation && window(*at) >= skipped);
             let samples = kept.filter_map(|request| Some((request.2?, 1))).collect();
             measured.add_times(kind, operation, "", Distribution::of_samples(samples));
         }
-        // A closed loop fills the queue of a slow server and keeps it filled, so that hardly any later request is fast.
+        // A closed loop fills the queue of a slow server and keeps it filled, so that hardly any
+        // later request is fast.
         let fast = |part: &[(f64, Operation, Option<f64>)]| {
             let mut times: Vec<f64> = part.iter().filter_map(|request| request.2).collect();
             times.sort_by(f64::total_cmp);
@@ -96,7 +118,11 @@ impl Requests {
                 self.all.len() as f64 / seconds
             ));
         }
-        measured.traffic = self.traffic.into_values().map(|traffic| Traffic { seconds, ..traffic }).collect();
+        measured.traffic = self
+            .traffic
+            .into_values()
+            .map(|traffic| Traffic { seconds, ..traffic })
+            .collect();
         measured.keys = self.keys.into_values().collect();
         measured.sizes = Distribution::of_samples(self.bytes);
         measured
@@ -112,16 +138,22 @@ pub(crate) fn operation(word: &str) -> Operation {
     }
 }
 
-/// The number of windows at the beginning whose median is higher than that of the second half by a factor of 1.5.
+/// The number of windows at the beginning whose median is higher than that of the second half by a
+/// factor of 1.5.
 pub(crate) fn warm_up(windows: Vec<Vec<(f64, u64)>>) -> usize {
     let median = |samples| Distribution::of_samples(samples).map_or(0.0, |values| values.median());
     let medians: Vec<f64> = windows.into_iter().map(median).collect();
     let (first, later) = medians.split_at(medians.len() / 2);
     let usual = median(later.iter().map(|median| (*median, 1)).collect());
-    first.iter().take_while(|median| usual > 0.0 && **median > 1.5 * usual).count()
+    first
+        .iter()
+        .take_while(|median| usual > 0.0 && **median > 1.5 * usual)
+        .count()
 }
 
 /// The note about a warm-up of this length.
 pub(crate) fn warm_up_note(seconds: f64) -> String {
-    format!("the first {seconds:.0} s were slower than the rest (warm-up); their times are left out")
+    format!(
+        "the first {seconds:.0} s were slower than the rest (warm-up); their times are left out"
+    )
 }

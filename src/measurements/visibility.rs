@@ -11,11 +11,12 @@ use crate::history::{History, Record};
 pub struct Visibility {
     /// Time of each read in seconds.
     latencies: Vec<f64>,
-    /// Stale reads and all reads, for each version that they returned. One late update causes all stale reads of a version,
-    /// so only versions are independent.
+    /// Stale reads and all reads, for each version that they returned. One late update causes all
+    /// stale reads of a version, so only versions are independent.
     seen: Vec<(u64, u64)>,
-    /// How many seconds a write was certainly invisible, and after how many it was certainly visible, or infinity. Writes
-    /// that became visible by the same read are together, as they depend on each other.
+    /// How many seconds a write was certainly invisible, and after how many it was certainly
+    /// visible, or infinity. Writes that became visible by the same read are together, as they
+    /// depend on each other.
     delays: Vec<Vec<[f64; 2]>>,
 }
 
@@ -30,7 +31,8 @@ struct Operation {
 /// The operations on one key: writes, and reads by location.
 type Key = (Vec<Operation>, BTreeMap<String, Vec<Operation>>);
 
-/// Judges the reads of each location. Writes commit at their `end_ns`. Operations without an answer are left out.
+/// Judges the reads of each location. Writes commit at their `end_ns`. Operations without an answer
+/// are left out.
 ///
 /// # Errors
 /// An operation has no version.
@@ -49,12 +51,20 @@ pub fn visibility(history: &History) -> Result<BTreeMap<String, Visibility>, Str
 
 fn keys(history: &History) -> Result<BTreeMap<&str, Key>, String> {
     let mut keys: BTreeMap<&str, Key> = BTreeMap::new();
-    for record in history.operations.iter().filter(|record| record.end != Record::NEVER) {
-        let version = record.version.ok_or_else(|| format!("line {} has no version", record.line))?;
+    for record in history
+        .operations
+        .iter()
+        .filter(|record| record.end != Record::NEVER)
+    {
+        let version = record
+            .version
+            .ok_or_else(|| format!("line {} has no version", record.line))?;
         let (writes, reads) = keys.entry(history.name(record.key)).or_default();
         let operations = match record.writes() {
             true => writes,
-            false => reads.entry(history.location(record).to_owned()).or_default(),
+            false => reads
+                .entry(history.location(record).to_owned())
+                .or_default(),
         };
         operations.push(Operation {
             start: record.start as f64 / 1e9,
@@ -73,23 +83,38 @@ impl Visibility {
 
     /// The time in seconds in which a share of the reads ends.
     pub fn latency(&self, share: f64) -> f64 {
-        let latencies: Vec<_> = self.latencies.iter().map(|time| CensoredDuration::Complete(*time)).collect();
-        sampled_censored(&[latencies], &[share]).first().map_or(f64::NAN, |quantile| quantile.estimate.value)
+        let latencies: Vec<_> = self
+            .latencies
+            .iter()
+            .map(|time| CensoredDuration::Complete(*time))
+            .collect();
+        sampled_censored(&[latencies], &[share])
+            .first()
+            .map_or(f64::NAN, |quantile| quantile.estimate.value)
     }
 
-    /// The time in seconds after which a share of the writes is visible, counted from the commit: a 95 % interval, which
-    /// includes the time between two reads. Its end is infinite if too few writes became visible.
+    /// The time in seconds after which a share of the writes is visible, counted from the commit: a
+    /// 95 % interval, which includes the time between two reads. Its end is infinite if too few
+    /// writes became visible.
     pub fn delay(&self, share: f64) -> (f64, f64) {
         let interval = |end: usize| {
             let duration = |delay: &[f64; 2]| match delay[1].is_finite() {
                 true => CensoredDuration::Complete(delay[end]),
                 false => CensoredDuration::Censored(delay[0]),
             };
-            let durations: Vec<Vec<_>> =
-                self.delays.iter().map(|all| all.iter().map(duration).collect()).collect();
-            sampled_censored(&durations, &[share]).first().and_then(|quantile| quantile.estimate.interval)
+            let durations: Vec<Vec<_>> = self
+                .delays
+                .iter()
+                .map(|all| all.iter().map(duration).collect())
+                .collect();
+            sampled_censored(&durations, &[share])
+                .first()
+                .and_then(|quantile| quantile.estimate.interval)
         };
-        (interval(0).map_or(0.0, |it| it.0), interval(1).map_or(f64::INFINITY, |it| it.1))
+        (
+            interval(0).map_or(0.0, |it| it.0),
+            interval(1).map_or(f64::INFINITY, |it| it.1),
+        )
     }
 
     /// `writes` are in the order of their commits, `reads` in that of their starts.
@@ -105,7 +130,8 @@ impl Visibility {
             *all += 1;
         }
         self.seen.extend(seen.into_values());
-        self.latencies.extend(reads.iter().map(|read| read.end - read.start));
+        self.latencies
+            .extend(reads.iter().map(|read| read.end - read.start));
     }
 
     fn add_writes(&mut self, writes: &[Operation], reads: &[Operation]) {
@@ -118,8 +144,12 @@ impl Visibility {
         for write in writes {
             let first = oldest.partition_point(|version| *version < write.version);
             let since = |time: f64| (time - write.end).max(0.0);
-            let invisible = first.checked_sub(1).map_or(0.0, |last| since(reads[last].start));
-            let visible = reads.get(first).map_or(f64::INFINITY, |read| since(read.end));
+            let invisible = first
+                .checked_sub(1)
+                .map_or(0.0, |last| since(reads[last].start));
+            let visible = reads
+                .get(first)
+                .map_or(f64::INFINITY, |read| since(read.end));
             by_read.entry(first).or_default().push([invisible, visible]);
         }
         self.delays.extend(by_read.into_values());

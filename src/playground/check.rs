@@ -47,21 +47,35 @@ pub(super) struct TextError {
 /// # Errors
 /// All errors in its text.
 pub(super) fn load(scenario: &ScenarioText) -> Result<Scenario, Failure> {
-    edgelag_scenario::load(&scenario.file(), scenario.text.as_bytes(), &[], &|name| scenario.open(name))
+    edgelag_scenario::load(&scenario.file(), scenario.text.as_bytes(), &[], &|name| {
+        scenario.open(name)
+    })
 }
 
 pub(super) fn check(scenario: &ScenarioText) -> Checked {
     match load(scenario) {
         Ok(loaded) => Checked::Valid(Box::new(overview(&loaded, &scenario.text))),
-        Err(Failure { sources, diagnostics }) => {
-            let errors = diagnostics.iter().map(|error| TextError::new(error, &sources, &scenario.file()));
-            Checked::Invalid { errors: errors.collect() }
+        Err(Failure {
+            sources,
+            diagnostics,
+        }) => {
+            let errors = diagnostics
+                .iter()
+                .map(|error| TextError::new(error, &sources, &scenario.file()));
+            Checked::Invalid {
+                errors: errors.collect(),
+            }
         }
     }
 }
 
 fn overview(scenario: &Scenario, text: &str) -> Overview {
-    let trials = scenario.cases.iter().map(|case| case.trials).max().unwrap_or(0);
+    let trials = scenario
+        .cases
+        .iter()
+        .map(|case| case.trials)
+        .max()
+        .unwrap_or(0);
     Overview {
         title: scenario.title.clone(),
         question: scenario.question.clone(),
@@ -84,7 +98,10 @@ impl TextError {
             label: label.clone(),
             help: error.help.clone(),
             place: located.map(|located| {
-                (position(&located.text[..located.range.start]), position(&located.text[..located.range.end]))
+                (
+                    position(&located.text[..located.range.start]),
+                    position(&located.text[..located.range.end]),
+                )
             }),
         }
     }

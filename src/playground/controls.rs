@@ -62,45 +62,80 @@ const POPULARITIES: [f64; 7] = [0.0, 0.4, 0.6, 0.8, 0.9, 0.99, 1.2];
 /// Rates relative to the present one. Much higher ones would take long.
 const RATES: (f64, f64) = (0.02, 5.0);
 
-/// The settings that are found in a merged scenario, the most important ones first. `text` is that of the page.
+/// The settings that are found in a merged scenario, the most important ones first. `text` is that
+/// of the page.
 pub(super) fn controls(document: &Document, text: &str) -> Vec<Control> {
     let mut found = Vec::new();
     for (name, node) in tables(document, "namespace") {
-        let part = Part { path: join("namespace", name), of: name, node };
+        let part = Part {
+            path: join("namespace", name),
+            of: name,
+            node,
+        };
         found.extend([
             part.time("cache.edge.ttl", "Edge cache TTL"),
             part.time("cache.upper.ttl", "Upper cache TTL"),
             part.replicas(),
             part.count("replication.quorum.r", "Replies awaited by reads (R)"),
             part.count("replication.quorum.w", "Replicas awaited by writes (W)"),
-            part.number("keys.popularity.zipf", "Popularity of keys (Zipf)", &POPULARITIES),
+            part.number(
+                "keys.popularity.zipf",
+                "Popularity of keys (Zipf)",
+                &POPULARITIES,
+            ),
         ]);
     }
     for (name, node) in tables(document, "client") {
-        let part = Part { path: join("client", name), of: name, node };
-        found.extend([part.writes(), part.rate("arrivals.poisson", "Operations in each city")]);
+        let part = Part {
+            path: join("client", name),
+            of: name,
+            node,
+        };
+        found.extend([
+            part.writes(),
+            part.rate("arrivals.poisson", "Operations in each city"),
+        ]);
     }
     let (off, on) = (switched_off(text), own_faults(text));
-    let faults = off.iter().map(|name| fault(name, 0)).chain(on.iter().map(|name| fault(name, 1)));
+    let faults = off
+        .iter()
+        .map(|name| fault(name, 0))
+        .chain(on.iter().map(|name| fault(name, 1)));
     faults.chain(found.into_iter().flatten()).collect()
 }
 
-/// The merged scenario. Variants have a merged text each; then the text of the page is all that they share.
+/// The merged scenario. Variants have a merged text each; then the text of the page is all that
+/// they share.
 pub(super) fn merged(scenario: &Scenario, text: &str) -> Option<Document> {
-    let merged = if scenario.resolved.is_empty() { text } else { &scenario.resolved };
+    let merged = if scenario.resolved.is_empty() {
+        text
+    } else {
+        &scenario.resolved
+    };
     Document::parse("", merged).ok()
 }
 
 /// The tables below a key, by name.
 fn tables<'a>(document: &'a Document, key: &str) -> impl Iterator<Item = (&'a str, &'a Node)> {
-    let table = document.get(key).and_then(Node::as_table).into_iter().flat_map(Table::iter);
+    let table = document
+        .get(key)
+        .and_then(Node::as_table)
+        .into_iter()
+        .flat_map(Table::iter);
     table.map(|entry| (entry.key.as_str(), &entry.node))
 }
 
 /// The faults in the text itself.
 fn own_faults(text: &str) -> Vec<String> {
     let document = Document::parse("", text);
-    document.map_or_else(|_| Vec::new(), |it| tables(&it, "fault").map(|(name, _)| name.to_owned()).collect())
+    document.map_or_else(
+        |_| Vec::new(),
+        |it| {
+            tables(&it, "fault")
+                .map(|(name, _)| name.to_owned())
+                .collect()
+        },
+    )
 }
 
 /// A dotted key with one more part, in quotes if necessary.
@@ -109,7 +144,11 @@ fn join(path: &str, name: &str) -> String {
 }
 
 fn fault(name: &str, at: usize) -> Control {
-    let choice = |size, label: &str| Choice { label: label.to_owned(), value: label.to_owned(), size };
+    let choice = |size, label: &str| Choice {
+        label: label.to_owned(),
+        value: label.to_owned(),
+        size,
+    };
     Control {
         path: join("fault", name),
         label: FAULT.to_owned(),
@@ -129,7 +168,8 @@ struct Part<'a> {
 
 impl Part<'_> {
     fn get(&self, path: &str) -> Option<&Node> {
-        path.split('.').try_fold(self.node, |node, key| node.as_table()?.get(key))
+        path.split('.')
+            .try_fold(self.node, |node, key| node.as_table()?.get(key))
     }
 
     /// A control with the present value and others, in ascending order.
@@ -140,37 +180,66 @@ impl Part<'_> {
         present: Choice,
         others: impl Iterator<Item = Choice>,
     ) -> Control {
-        let differs = |other: &Choice| (other.size - present.size).abs() > 1e-9 * present.size.abs();
+        let differs =
+            |other: &Choice| (other.size - present.size).abs() > 1e-9 * present.size.abs();
         let mut choices: Vec<Choice> = others.filter(differs).collect();
         let at = choices.partition_point(|choice| choice.size < present.size);
         choices.insert(at, present);
         let (path, label) = (format!("{}.{path}", self.path), label.to_owned());
-        Control { path, label, of: self.of.to_owned(), choices, at, is_named: false }
+        Control {
+            path,
+            label,
+            of: self.of.to_owned(),
+            choices,
+            at,
+            is_named: false,
+        }
     }
 
     fn time(&self, path: &str, label: &'static str) -> Option<Control> {
         let seconds = |node: &Node| node.deserialize::<Span>().ok().map(Span::as_secs_f64);
         let node = self.get(path)?;
         let others = TIMES.iter().map(|&(size, time)| Choice::text(time, size));
-        Some(self.control(path, label, Choice::text(node.as_str()?, seconds(node)?), others))
+        Some(self.control(
+            path,
+            label,
+            Choice::text(node.as_str()?, seconds(node)?),
+            others,
+        ))
     }
 
     /// A number of replicas.
     fn count(&self, path: &str, label: &'static str) -> Option<Control> {
         let replicas = self.get("replicas")?.as_array()?.len();
-        self.number(path, label, &Vec::from_iter((1..=replicas).map(|count| count as f64)))
+        self.number(
+            path,
+            label,
+            &Vec::from_iter((1..=replicas).map(|count| count as f64)),
+        )
     }
 
     /// The first replicas, all, or more.
     fn replicas(&self) -> Option<Control> {
         let present = self.get("replicas")?.as_array()?;
         let present: Vec<&str> = present.iter().map(Node::as_str).collect::<Option<_>>()?;
-        let is_list = (1..=MORE_REPLICAS.len()).contains(&present.len()) && !present.contains(&"edges");
-        let more = MORE_REPLICAS.into_iter().filter(|name| !present.contains(name));
-        let names: Vec<&str> = present.iter().copied().chain(more).take(MORE_REPLICAS.len()).collect();
+        let is_list =
+            (1..=MORE_REPLICAS.len()).contains(&present.len()) && !present.contains(&"edges");
+        let more = MORE_REPLICAS
+            .into_iter()
+            .filter(|name| !present.contains(name));
+        let names: Vec<&str> = present
+            .iter()
+            .copied()
+            .chain(more)
+            .take(MORE_REPLICAS.len())
+            .collect();
         let choice = |count: usize| {
             let label = format!("{count}: {}", names[..count].join(", "));
-            Choice { label, value: serde_json::json!(names[..count]).to_string(), size: count as f64 }
+            Choice {
+                label,
+                value: serde_json::json!(names[..count]).to_string(),
+                size: count as f64,
+            }
         };
         let others = (1..=names.len()).map(choice);
         is_list.then(|| self.control("replicas", "Replicas", choice(present.len()), others))
@@ -187,7 +256,9 @@ impl Part<'_> {
         let node = self.get(path)?;
         let present = node.deserialize::<Rate>().ok()?.as_per_second();
         let decades = [0.001, 0.01, 0.1, 1.0, 10.0, 100.0, 1_000.0, 10_000.0];
-        let rates = decades.iter().flat_map(|decade| [1.0, 2.0, 5.0].map(|step| step * decade));
+        let rates = decades
+            .iter()
+            .flat_map(|decade| [1.0, 2.0, 5.0].map(|step| step * decade));
         let near = rates.filter(|rate| (present * RATES.0..=present * RATES.1).contains(rate));
         let others = near.map(|rate| Choice::text(&format!("{}/s", short(rate)), rate));
         Some(self.control(path, label, Choice::text(node.as_str()?, present), others))
@@ -196,11 +267,18 @@ impl Part<'_> {
     /// The share of writes, if there are reads and one kind of writes.
     fn writes(&self) -> Option<Control> {
         let mix = self.get("mix")?.as_table()?;
-        let weight =
-            |kind: &str| mix.get(kind).and_then(|node| node.deserialize::<f64>().ok()).unwrap_or(0.0);
+        let weight = |kind: &str| {
+            mix.get(kind)
+                .and_then(|node| node.deserialize::<f64>().ok())
+                .unwrap_or(0.0)
+        };
         let read = weight("read");
-        let mut others = ["write", "update", "delete"].into_iter().filter(|kind| weight(kind) > 0.0);
-        let (kind, None) = (others.next()?, others.next()) else { return None };
+        let mut others = ["write", "update", "delete"]
+            .into_iter()
+            .filter(|kind| weight(kind) > 0.0);
+        let (kind, None) = (others.next()?, others.next()) else {
+            return None;
+        };
         if weight("list") > 0.0 {
             return None;
         }
@@ -209,26 +287,49 @@ impl Part<'_> {
             return None;
         }
         // Weights of 0 stay in the text, because they may replace those of an extended scenario.
-        let unused = mix.iter().filter(|entry| ![kind, "read"].contains(&entry.key.as_str()));
+        let unused = mix
+            .iter()
+            .filter(|entry| ![kind, "read"].contains(&entry.key.as_str()));
         let unused: String = unused.map(|entry| format!(", {} = 0", entry.key)).collect();
         let choice = |percent: f64| {
             let (read, written) = (short((100.0 - percent) / 100.0), short(percent / 100.0));
             let value = format!("{{ read = {read}, {kind} = {written}{unused} }}");
-            Choice { label: format!("{} %", short(percent)), value, size: percent }
+            Choice {
+                label: format!("{} %", short(percent)),
+                value,
+                size: percent,
+            }
         };
-        let label = if kind == "update" { "Updates among operations" } else { "Writes among operations" };
-        Some(self.control("mix", label, choice(share), WRITE_SHARES.into_iter().map(choice)))
+        let label = if kind == "update" {
+            "Updates among operations"
+        } else {
+            "Writes among operations"
+        };
+        Some(self.control(
+            "mix",
+            label,
+            choice(share),
+            WRITE_SHARES.into_iter().map(choice),
+        ))
     }
 }
 
 impl Choice {
     /// A string of TOML.
     fn text(text: &str, size: f64) -> Choice {
-        Choice { label: text.to_owned(), value: serde_json::json!(text).to_string(), size }
+        Choice {
+            label: text.to_owned(),
+            value: serde_json::json!(text).to_string(),
+            size,
+        }
     }
 
     fn number(number: f64) -> Choice {
-        Choice { label: short(number), value: short(number), size: number }
+        Choice {
+            label: short(number),
+            value: short(number),
+            size: number,
+        }
     }
 }
 

@@ -49,16 +49,31 @@ fn value_at(document: &Document, path: &str) -> Option<String> {
 fn assign(text: &str, path: &str, value: &str) -> Option<String> {
     let document = parse(text)?;
     let expected = value_at(&parse(&format!("{path} = {value}"))?, path)?;
-    let is_set =
-        |text: &String| parse(text).is_some_and(|it| value_at(&it, path).as_ref() == Some(&expected));
-    let replaced = document.get(path).map(|node| splice(text, node.span.clone(), value));
-    let parents = path.char_indices().rev().filter(|&(_, c)| c == '.').map(|(at, _)| path.split_at(at));
-    let inserted = parents
-        .clone()
-        .filter_map(|(parent, key)| insert(text, document.get(parent)?, &format!("{} = {value}", &key[1..])));
-    let appended = parents
-        .take(1)
-        .map(|(parent, key)| format!("{}\n\n[{parent}]\n{} = {value}\n", text.trim_end(), &key[1..]));
+    let is_set = |text: &String| {
+        parse(text).is_some_and(|it| value_at(&it, path).as_ref() == Some(&expected))
+    };
+    let replaced = document
+        .get(path)
+        .map(|node| splice(text, node.span.clone(), value));
+    let parents = path
+        .char_indices()
+        .rev()
+        .filter(|&(_, c)| c == '.')
+        .map(|(at, _)| path.split_at(at));
+    let inserted = parents.clone().filter_map(|(parent, key)| {
+        insert(
+            text,
+            document.get(parent)?,
+            &format!("{} = {value}", &key[1..]),
+        )
+    });
+    let appended = parents.take(1).map(|(parent, key)| {
+        format!(
+            "{}\n\n[{parent}]\n{} = {value}\n",
+            text.trim_end(),
+            &key[1..]
+        )
+    });
     let mut candidates = replaced.into_iter().chain(inserted).chain(appended);
     candidates.find(is_set)
 }
@@ -73,17 +88,29 @@ fn insert(text: &str, table: &Node, assignment: &str) -> Option<String> {
     if text[start..].starts_with('{') {
         let is_empty = table.as_table().is_some_and(Table::is_empty);
         let comma = if is_empty { " " } else { "," };
-        return Some(splice(text, start + 1..start + 1, &format!(" {assignment}{comma}")));
+        return Some(splice(
+            text,
+            start + 1..start + 1,
+            &format!(" {assignment}{comma}"),
+        ));
     }
-    let line_end = text[start..].find('\n').map_or(text.len(), |length| start + length);
+    let line_end = text[start..]
+        .find('\n')
+        .map_or(text.len(), |length| start + length);
     Some(splice(text, line_end..line_end, &format!("\n{assignment}")))
 }
 
 /// The names of the faults that are switched off.
 pub(super) fn switched_off(text: &str) -> Vec<String> {
-    let lines: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix(OFF)).collect();
+    let lines: Vec<&str> = text
+        .lines()
+        .filter_map(|line| line.strip_prefix(OFF))
+        .collect();
     let faults = parse(&lines.join("\n")).and_then(|mut document| document.take("fault"));
-    let names = faults.iter().filter_map(Node::as_table).flat_map(Table::iter);
+    let names = faults
+        .iter()
+        .filter_map(Node::as_table)
+        .flat_map(Table::iter);
     names.map(|entry| entry.key.clone()).collect()
 }
 
@@ -94,7 +121,11 @@ fn switch_off(text: &str, path: &str) -> Option<String> {
     let mut is_inside = false;
     let mut inside = Vec::new();
     for (at, line) in lines.iter().enumerate() {
-        is_inside = if line.starts_with('[') { is_header_in(line, path) } else { is_inside };
+        is_inside = if line.starts_with('[') {
+            is_header_in(line, path)
+        } else {
+            is_inside
+        };
         if is_inside && !line.is_empty() && !line.starts_with('#') {
             inside.push(at);
         }
@@ -108,8 +139,14 @@ fn switch_off(text: &str, path: &str) -> Option<String> {
 fn switch_on(text: &str, path: &str) -> String {
     let mut is_inside = false;
     let lines = text.lines().map(|line| {
-        let Some(content) = line.strip_prefix(OFF) else { return line };
-        is_inside = if content.starts_with('[') { is_header_in(content, path) } else { is_inside };
+        let Some(content) = line.strip_prefix(OFF) else {
+            return line;
+        };
+        is_inside = if content.starts_with('[') {
+            is_header_in(content, path)
+        } else {
+            is_inside
+        };
         if is_inside { content } else { line }
     });
     lines.collect::<Vec<_>>().join("\n") + "\n"

@@ -46,18 +46,31 @@ struct Line {
     outcome: Option<&'static str>,
 }
 
-/// Records the first trial of the first case that has something to show; of a lesson, the read that it explains.
+/// Records the first trial of the first case that has something to show; of a lesson, the read that
+/// it explains.
 ///
 /// # Errors
 /// No case can be recorded.
 pub(super) fn record_world(scenario: &ScenarioText) -> Result<Recording, String> {
     let lesson = lessons().iter().find(|lesson| lesson.name == scenario.name);
-    let at = lesson.and_then(|it| it.explained_ns).map(|nanos| Time::ZERO + Span::from_nanos(nanos));
-    let read = lesson.map(|_| ReadSelector { at, ..ReadSelector::default() });
+    let at = lesson
+        .and_then(|it| it.explained_ns)
+        .map(|nanos| Time::ZERO + Span::from_nanos(nanos));
+    let read = lesson.map(|_| ReadSelector {
+        at,
+        ..ReadSelector::default()
+    });
     let scenario = load(scenario)?;
     let mut failure = "the scenario has no case".to_owned();
     for case in &scenario.cases {
-        match record(case, 0, &RecordingSelector { read, ..RecordingSelector::default() }) {
+        match record(
+            case,
+            0,
+            &RecordingSelector {
+                read,
+                ..RecordingSelector::default()
+            },
+        ) {
             Ok(recording) if recording.featured.is_some() || scenario.cases.len() == 1 => {
                 return Ok(recording);
             }
@@ -72,15 +85,24 @@ pub(super) fn record_world(scenario: &ScenarioText) -> Result<Recording, String>
 ///
 /// # Errors
 /// The scenario has no such read.
-pub(super) fn explain(read: &StaleRead, is_wanted: impl Fn() -> bool + Sync) -> Result<Answer, String> {
+pub(super) fn explain(
+    read: &StaleRead,
+    is_wanted: impl Fn() -> bool + Sync,
+) -> Result<Answer, String> {
     let scenario = load(&read.scenario)?;
     let unknown = || "the scenario has no such read".to_owned();
-    let index = scenario.cases.iter().position(|case| case.label == read.case).ok_or_else(unknown)?;
+    let index = scenario
+        .cases
+        .iter()
+        .position(|case| case.label == read.case)
+        .ok_or_else(unknown)?;
     let case = scenario.cases[index].in_trial(read.trial);
     let (namespace, selector) = read.selector(case).ok_or_else(unknown)?;
-    let traced =
-        trace_key(case, read.trial, namespace, KeyId(read.key)).map_err(|error| error.to_string())?;
-    let Selection::Stale(picks) = pick(&traced.history, &selector) else { return Err(unknown()) };
+    let traced = trace_key(case, read.trial, namespace, KeyId(read.key))
+        .map_err(|error| error.to_string())?;
+    let Selection::Stale(picks) = pick(&traced.history, &selector) else {
+        return Err(unknown());
+    };
     let trial_context = TrialContext {
         case,
         single_case: &scenario.single_case(index, read.trial),
@@ -89,20 +111,41 @@ pub(super) fn explain(read: &StaleRead, is_wanted: impl Fn() -> bool + Sync) -> 
     };
     let facts = facts(&trial_context, &traced.history, picks[0]);
     let plan = ChangePlan::new(&trial_context, &facts, read.trials);
-    let tested = (read.trials > 0).then(|| test_changes(&trial_context, &facts, &plan, &|_| is_wanted()));
-    let explanation = Explanation { pick: picks[0], facts, tried: tested.flatten().unwrap_or_default() };
+    let tested =
+        (read.trials > 0).then(|| test_changes(&trial_context, &facts, &plan, &|_| is_wanted()));
+    let explanation = Explanation {
+        pick: picks[0],
+        facts,
+        tried: tested.flatten().unwrap_or_default(),
+    };
     // The explanation stands beside the map, which names cities.
     let mut named = case.clone();
-    named.locations.iter_mut().for_each(|it| it.name = city(&it.name).unwrap_or(&it.name).to_owned());
-    let trial_context = TrialContext { case: &named, ..trial_context };
-    let why = Why { scenario: &read.scenario.name, trial_context, reads: std::slice::from_ref(&explanation) };
+    named
+        .locations
+        .iter_mut()
+        .for_each(|it| it.name = city(&it.name).unwrap_or(&it.name).to_owned());
+    let trial_context = TrialContext {
+        case: &named,
+        ..trial_context
+    };
+    let why = Why {
+        scenario: &read.scenario.name,
+        trial_context,
+        reads: std::slice::from_ref(&explanation),
+    };
     let lines = why.lines(&explanation).into_iter().map(|line| Line {
         kind: line.kind.name(),
         text: line.text,
         outcome: line.outcome.map(|outcome| outcome.name()),
     });
-    let svg = why.files().pop().map(|(_, diagram)| String::from_utf8_lossy(&diagram).into_owned());
-    Ok(Answer { lines: lines.collect(), svg: svg.unwrap_or_default() })
+    let svg = why
+        .files()
+        .pop()
+        .map(|(_, diagram)| String::from_utf8_lossy(&diagram).into_owned());
+    Ok(Answer {
+        lines: lines.collect(),
+        svg: svg.unwrap_or_default(),
+    })
 }
 
 fn load(scenario: &ScenarioText) -> Result<Scenario, String> {
@@ -111,8 +154,14 @@ fn load(scenario: &ScenarioText) -> Result<Scenario, String> {
 
 impl StaleRead {
     fn selector(&self, case: &Case) -> Option<(NamespaceIx, ReadSelector)> {
-        let namespace = case.namespaces.iter().position(|namespace| namespace.name == self.namespace)?;
-        let location = case.locations.iter().position(|location| location.name == self.location)?;
+        let namespace = case
+            .namespaces
+            .iter()
+            .position(|namespace| namespace.name == self.namespace)?;
+        let location = case
+            .locations
+            .iter()
+            .position(|location| location.name == self.location)?;
         let namespace = NamespaceIx::from_position(namespace);
         let selector = ReadSelector {
             namespace: Some(namespace),

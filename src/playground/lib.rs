@@ -1,7 +1,7 @@
 //! Answers the requests of the playground, the page of `edgelag play`: JSON in, JSON out.
 //!
-//! The server of the page runs this, or the page itself as WebAssembly (`tools/wasm`). All texts come from the page, which
-//! contains the files that its scenario names.
+//! The server of the page runs this, or the page itself as WebAssembly (`tools/wasm`). All texts
+//! come from the page, which contains the files that its scenario names.
 
 mod check;
 mod controls;
@@ -58,23 +58,36 @@ impl ScenarioText {
     /// Opens a file that the scenario names.
     fn open(&self, name: &str) -> Result<SourceFile, String> {
         let missing = "the page does not contain it; run the scenario with `edgelag run`";
-        self.inputs.get(name).map(|text| text.as_str().into()).ok_or_else(|| missing.to_owned())
+        self.inputs
+            .get(name)
+            .map(|text| text.as_str().into())
+            .ok_or_else(|| missing.to_owned())
     }
 }
 
-/// Answers a request. An answer is a JSON object; if the request fails, its only field is `failure`. Runs and
-/// explanations stop when their answer is no longer wanted.
+/// Answers a request. An answer is a JSON object; if the request fails, its only field is
+/// `failure`. Runs and explanations stop when their answer is no longer wanted.
 pub fn answer(request: &[u8], is_wanted: impl Fn() -> bool + Sync) -> Vec<u8> {
     let answer = match serde_json::from_slice(request) {
         Ok(Request::Check(scenario)) => to_json(&check::check(&scenario)),
         Ok(Request::Set(change)) => edit::set(&change).and_then(|text| to_json(&text)),
-        Ok(Request::Run(order)) => run::run(&order, is_wanted).and_then(|results| to_json(&results)),
-        Ok(Request::Record(scenario)) => explain::record_world(&scenario).and_then(|it| to_json(&it)),
+        Ok(Request::Run(order)) => {
+            run::run(&order, is_wanted).and_then(|results| to_json(&results))
+        }
+        Ok(Request::Record(scenario)) => {
+            explain::record_world(&scenario).and_then(|it| to_json(&it))
+        }
         Ok(Request::Reads(readers)) => reads::simulate(readers).and_then(|it| to_json(&it)),
-        Ok(Request::Explain(read)) => explain::explain(&read, is_wanted).and_then(|it| to_json(&it)),
+        Ok(Request::Explain(read)) => {
+            explain::explain(&read, is_wanted).and_then(|it| to_json(&it))
+        }
         Err(error) => Err(format!("invalid request: {error}")),
     };
-    let failure = |message: String| serde_json::json!({ "failure": message }).to_string().into_bytes();
+    let failure = |message: String| {
+        serde_json::json!({ "failure": message })
+            .to_string()
+            .into_bytes()
+    };
     answer.unwrap_or_else(failure)
 }
 

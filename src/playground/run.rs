@@ -34,7 +34,9 @@ pub(super) fn run(order: &Order, is_wanted: impl Fn() -> bool + Sync) -> Result<
     let options = options.on_progress(|_| is_wanted());
     let options = order.trials.into_iter().fold(options, Options::trials);
     let inputs = &order.scenario.inputs;
-    let options = inputs.iter().fold(options, |options, (name, text)| options.file(name, text.as_str()));
+    let options = inputs.iter().fold(options, |options, (name, text)| {
+        options.file(name, text.as_str())
+    });
     let results = api::run(&order.scenario.text, &options).map_err(|error| error.to_string())?;
     let mut files = BTreeMap::new();
     for name in &order.files {
@@ -43,7 +45,10 @@ pub(super) fn run(order: &Order, is_wanted: impl Fn() -> bool + Sync) -> Result<
         }
     }
     Ok(Answer {
-        estimates: results.estimates().filter(|estimate| estimate.location == EVERYWHERE).collect(),
+        estimates: results
+            .estimates()
+            .filter(|estimate| estimate.location == EVERYWHERE)
+            .collect(),
         gates: results.gates().collect(),
         files,
     })

@@ -51,14 +51,32 @@ impl<'a> Bundle<'a> {
 
     /// The content of tables and charts.
     pub fn report(&self) -> Report<'a> {
-        let Bundle { name, scenario, results, .. } = *self;
-        let finished = results.case_runs.iter().map(|run| u64::from(run.trials)).sum();
-        let asked = scenario.cases.iter().map(|case| u64::from(case.trials)).sum();
+        let Bundle {
+            name,
+            scenario,
+            results,
+            ..
+        } = *self;
+        let finished = results
+            .case_runs
+            .iter()
+            .map(|run| u64::from(run.trials))
+            .sum();
+        let asked = scenario
+            .cases
+            .iter()
+            .map(|case| u64::from(case.trials))
+            .sum();
         Report {
             scenario: name,
             title: &scenario.title,
             warnings: self.warnings,
-            trials: scenario.cases.iter().map(|case| case.trials).max().unwrap_or(0),
+            trials: scenario
+                .cases
+                .iter()
+                .map(|case| case.trials)
+                .max()
+                .unwrap_or(0),
             results,
             comparison: self.comparison,
             axes: self.axes,
@@ -71,16 +89,25 @@ impl<'a> Bundle<'a> {
     pub fn files(&self, with_png: bool) -> (Vec<ResultFile>, Vec<u8>) {
         let scenario = self.scenario;
         let report = self.report();
-        let explained =
-            || self.results.typical_read(scenario).map(|read| why::typical_read(self.name, scenario, &read));
-        let ((mut files, charts), explained) =
-            parallel::join(|| report.files(with_png), || (!self.partial).then(explained));
+        let explained = || {
+            self.results
+                .typical_read(scenario)
+                .map(|read| why::typical_read(self.name, scenario, &read))
+        };
+        let ((mut files, charts), explained) = parallel::join(
+            || report.files(with_png),
+            || (!self.partial).then(explained),
+        );
         let mut parts = page_parts(&report, charts);
         if let Some((explanation, part)) = explained.flatten() {
             files.extend(explanation);
             parts.extend(part);
         }
-        let names: Vec<String> = files.iter().map(|(name, _)| name.clone()).chain([PAGE.into()]).collect();
+        let names: Vec<String> = files
+            .iter()
+            .map(|(name, _)| name.clone())
+            .chain([PAGE.into()])
+            .collect();
         let manifest = self.manifest(&scenario.cases, &parts, &names, &files);
         let content = PageContent::read(&manifest).expect("the page reads what was just written");
         files.push((PAGE.to_owned(), content.to_html()));

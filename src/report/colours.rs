@@ -7,20 +7,28 @@ use super::tradeoff::{reads, unbeaten};
 use super::verdict::winners;
 use edgelag_experiment::{EVERYWHERE, PointStatus};
 
-/// The systems with a colour of their own, each with its case and its namespace. The position determines the colour.
+/// The systems with a colour of their own, each with its case and its namespace. The position
+/// determines the colour.
 pub(super) struct Colours<'r>(Vec<(&'r str, &'r str)>);
 
 impl<'r> Colours<'r> {
-    /// If the systems are more than the colours, those that the answer names come first, then those that no
-    /// other one beats.
+    /// If the systems are more than the colours, those that the answer names come first, then those
+    /// that no other one beats.
     pub(super) fn new(report: &'r Report) -> Colours<'r> {
-        let all = || report.curves.iter().map(|curves| (&*curves.case, &*curves.namespace));
+        let all = || {
+            report
+                .curves
+                .iter()
+                .map(|curves| (&*curves.case, &*curves.namespace))
+        };
         let mut named = Vec::new();
         if report.curves.len() > Tint::SYSTEMS {
             let points = || report.solved.iter().flat_map(|solved| &solved.points);
             let best = points().filter(|point| point.status == PointStatus::Best);
             let points = best.chain(points().filter(|point| point.on_front));
-            named = points.flat_map(|point| all().filter(|(case, _)| *case == point.case)).collect();
+            named = points
+                .flat_map(|point| all().filter(|(case, _)| *case == point.case))
+                .collect();
             named.extend(winners(report));
             named.extend(unbeaten(&reads(report)).map(|case| case.system));
         }
@@ -31,9 +39,15 @@ impl<'r> Colours<'r> {
 
     /// The colour of a system. That of a case in all namespaces is that of its first one.
     pub(super) fn of(&self, case: &str, namespace: &str) -> Tint {
-        let exact = self.0.iter().position(|system| *system == (case, namespace));
-        let position =
-            exact.or_else(|| self.0.iter().position(|system| namespace == EVERYWHERE && system.0 == case));
+        let exact = self
+            .0
+            .iter()
+            .position(|system| *system == (case, namespace));
+        let position = exact.or_else(|| {
+            self.0
+                .iter()
+                .position(|system| namespace == EVERYWHERE && system.0 == case)
+        });
         position.map_or(Tint::Other, Tint::System)
     }
 }

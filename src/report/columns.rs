@@ -1,4 +1,5 @@
-//! The tables of a results folder and their columns. Headers and the guide's reference are made from this list.
+//! The tables of a results folder and their columns. Headers and the guide's reference are made
+//! from this list.
 
 use edgelag_core::case::Axis;
 
@@ -36,28 +37,49 @@ const fn column(name: &'static str, meaning: &'static str) -> [Column; 1] {
 }
 
 /// Stands for one column for each key that a sweep varies.
-const AXES: Columns = &column("KEY", "The value of each key that the sweep varies: one column per key");
+const AXES: Columns = &column(
+    "KEY",
+    "The value of each key that the sweep varies: one column per key",
+);
 
 const SCENARIO: Columns = &column("scenario", "Name of the scenario");
-const CASE: Columns =
-    &column("case", "Case of a sweep or variant of a comparison; empty if there is only one");
+const CASE: Columns = &column(
+    "case",
+    "Case of a sweep or variant of a comparison; empty if there is only one",
+);
 const NAMESPACE: Columns = &column("namespace", "Namespace; `*` for all namespaces together");
 const LOCATION: Columns = &column("location", "Location; `*` for all locations together");
-const OP: Columns =
-    &column("op", "Operation: `read`, `write`, `update` or `delete`; of a cost its part; `*` for all");
+const OP: Columns = &column(
+    "op",
+    "Operation: `read`, `write`, `update` or `delete`; of a cost its part; `*` for all",
+);
 const METRIC: Columns = &column("metric", "Metric, see [Metrics](metrics.md)");
 const STAT: Columns = &column("stat", "Statistic: `rate`, `mean`, `p50`, `p99`, `max`, …");
 const VALUE: Columns = &column("value", "Estimate over all trials");
 const TRIAL: Columns = &column("trial", "Trial, counted from 0");
 const OF_TRIAL: Columns = &column("value", "Value in this trial");
-const UNIT: Columns = &column("unit", "Unit of the value: `1`, `s`, `1/s`, `B`, `B/s` or `USD`");
-const CI_LO: Columns = &column("ci_lo", "Lower end of the 95 % confidence interval; empty if there is none");
-const CI_HI: Columns = &column("ci_hi", "Upper end of the 95 % confidence interval; empty if there is none");
+const UNIT: Columns = &column(
+    "unit",
+    "Unit of the value: `1`, `s`, `1/s`, `B`, `B/s` or `USD`",
+);
+const CI_LO: Columns = &column(
+    "ci_lo",
+    "Lower end of the 95 % confidence interval; empty if there is none",
+);
+const CI_HI: Columns = &column(
+    "ci_hi",
+    "Upper end of the 95 % confidence interval; empty if there is none",
+);
 const TRIALS: Columns = &column("trials", "Number of trials behind the estimate");
-const N: Columns = &column("n", "Number of operations, writes or other items behind the estimate");
+const N: Columns = &column(
+    "n",
+    "Number of operations, writes or other items behind the estimate",
+);
 const KIND_OF_FAULT: Columns = &column("kind", "Kind of the fault, such as `site-down`");
-const TRIALS_NEEDED: Columns =
-    &column("trials_needed", "About how many more trials a verdict needs; empty if unknown or none");
+const TRIALS_NEEDED: Columns = &column(
+    "trials_needed",
+    "About how many more trials a verdict needs; empty if unknown or none",
+);
 const SCOPE: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0]];
 const PLACE: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0], LOCATION[0]];
 const FIGURE: Columns = &[METRIC[0], STAT[0], VALUE[0], UNIT[0]];
@@ -65,7 +87,11 @@ const SAMPLE: Columns = &[CI_LO[0], CI_HI[0], TRIALS[0], N[0]];
 
 /// All tables, in the order of the guide.
 pub static TABLES: &[TableFile] = &[
-    TableFile { name: "summary.csv", about: "One row per estimate.", groups: &[PLACE, OP, FIGURE, SAMPLE] },
+    TableFile {
+        name: "summary.csv",
+        about: "One row per estimate.",
+        groups: &[PLACE, OP, FIGURE, SAMPLE],
+    },
     TableFile {
         name: "trials.csv",
         about: "One row per metric and trial, as measured: without a control variate. Only with `--each-trial`.",
@@ -78,7 +104,10 @@ pub static TABLES: &[TableFile] = &[
             PLACE,
             OP,
             &column("share", "Share of the answered operations, 0 to 1"),
-            &column("latency_s", "Latency in seconds within which that share is answered"),
+            &column(
+                "latency_s",
+                "Latency in seconds within which that share is answered",
+            ),
             SAMPLE,
         ],
     },
@@ -87,9 +116,15 @@ pub static TABLES: &[TableFile] = &[
         about: "Cumulative distribution of staleness.",
         groups: &[
             PLACE,
-            &column("measure", "`overdue_s` (age of staleness in seconds) or `behind` (versions behind)"),
+            &column(
+                "measure",
+                "`overdue_s` (age of staleness in seconds) or `behind` (versions behind)",
+            ),
             &column("at_most", "Value of the measure"),
-            &column("share_of_reads", "Share of reads with at most that value, 0 to 1"),
+            &column(
+                "share_of_reads",
+                "Share of reads with at most that value, 0 to 1",
+            ),
             SAMPLE,
         ],
     },
@@ -98,10 +133,19 @@ pub static TABLES: &[TableFile] = &[
         about: "Probability that a read is fresh, by the time since the commit (t-visibility).",
         groups: &[
             PLACE,
-            &column("source", "Source of the estimate: `threshold`, `probe` or `reads`"),
-            &column("from", "Where the read begins: `own` (location of the write), `elsewhere` or `*`"),
+            &column(
+                "source",
+                "Source of the estimate: `threshold`, `probe` or `reads`",
+            ),
+            &column(
+                "from",
+                "Where the read begins: `own` (location of the write), `elsewhere` or `*`",
+            ),
             &column("t_s", "Seconds since the commit"),
-            &column("p_fresh", "Probability that the read returns that version or a newer one"),
+            &column(
+                "p_fresh",
+                "Probability that the read returns that version or a newer one",
+            ),
             SAMPLE,
         ],
     },
@@ -124,7 +168,10 @@ pub static TABLES: &[TableFile] = &[
         groups: &[
             PLACE,
             &column("cause", "Cause, such as `edge_cache` or `replica_behind`"),
-            &column("stale_reads", "Number of stale reads with this cause, in all trials together"),
+            &column(
+                "stale_reads",
+                "Number of stale reads with this cause, in all trials together",
+            ),
             &column("share_of_stale", "Their share of all stale reads, 0 to 1"),
             &column("share_of_reads", "Their share of all reads, 0 to 1"),
             SAMPLE,
@@ -135,7 +182,10 @@ pub static TABLES: &[TableFile] = &[
         about: "Metrics by slice of simulated time.",
         groups: &[
             PLACE,
-            &column("from_s", "Start of the slice, in seconds since the start of the trial"),
+            &column(
+                "from_s",
+                "Start of the slice, in seconds since the start of the trial",
+            ),
             &column("to_s", "End of the slice"),
             METRIC,
             VALUE,
@@ -150,10 +200,16 @@ pub static TABLES: &[TableFile] = &[
             SCOPE,
             &column("pick", "`typical` or `slowest`"),
             TRIAL,
-            &column("key", "Name of the key in its trace, or its number, counted from 0"),
+            &column(
+                "key",
+                "Name of the key in its trace, or its number, counted from 0",
+            ),
             &column("version", "Number of the version"),
             &column("from", "Location of the write"),
-            &column("began_s", "When its client started it, in seconds since the start of the trial"),
+            &column(
+                "began_s",
+                "When its client started it, in seconds since the start of the trial",
+            ),
             &column("committed_s", "When it committed"),
             &column("location", "Location that serves it"),
             &column(
@@ -171,7 +227,10 @@ pub static TABLES: &[TableFile] = &[
             &column("latitude", "Latitude in degrees; empty if unknown"),
             &column("longitude", "Longitude in degrees; empty if unknown"),
             &column("kind", "`region` or `edge`"),
-            &column("role", "`primary`, `replica` and `upper` (upper cache), separated by a space"),
+            &column(
+                "role",
+                "`primary`, `replica` and `upper` (upper cache), separated by a space",
+            ),
             &column("upper", "Location whose upper cache serves its reads"),
         ],
     },
@@ -182,7 +241,10 @@ pub static TABLES: &[TableFile] = &[
             SCOPE,
             &column("from", "Location that sends requests"),
             &column("to", "Location that answers them"),
-            &column("use", "`read`, `write`, `upper` (reads from the upper cache) or `replication`"),
+            &column(
+                "use",
+                "`read`, `write`, `upper` (reads from the upper cache) or `replication`",
+            ),
             &column("rtt_s", "Median round trip in seconds, without jitter"),
         ],
     },
@@ -201,7 +263,13 @@ pub static TABLES: &[TableFile] = &[
     TableFile {
         name: "recovery.csv",
         about: "Effects of each fault after its end. Written for scenarios with `[fault.NAME]` tables.",
-        groups: &[SCOPE, &column("fault", "Name of the fault"), KIND_OF_FAULT, FIGURE, SAMPLE],
+        groups: &[
+            SCOPE,
+            &column("fault", "Name of the fault"),
+            KIND_OF_FAULT,
+            FIGURE,
+            SAMPLE,
+        ],
     },
     TableFile {
         name: "gates.csv",
@@ -216,7 +284,10 @@ pub static TABLES: &[TableFile] = &[
             FIGURE,
             CI_LO,
             CI_HI,
-            &column("bound", "Value that the gate compares with, in the unit of the metric"),
+            &column(
+                "bound",
+                "Value that the gate compares with, in the unit of the metric",
+            ),
             &column("verdict", "`pass`, `fail` or `inconclusive`"),
             TRIALS,
             TRIALS_NEEDED,
@@ -230,7 +301,10 @@ pub static TABLES: &[TableFile] = &[
             OP,
             FIGURE,
             &column("theory", "Value of the formula"),
-            &column("deviation", "`value` minus `theory` in standard errors; empty if the error is unknown"),
+            &column(
+                "deviation",
+                "`value` minus `theory` in standard errors; empty if the error is unknown",
+            ),
             &column("formula", "The formula"),
             &column("symbols", "Meaning of its symbols"),
             &column("source", "Source of the formula"),
@@ -264,7 +338,9 @@ pub static TABLES: &[TableFile] = &[
     TableFile {
         name: "sweep.csv",
         about: "Key figures by the values of the sweep. Written by `edgelag sweep` and `edgelag solve`.",
-        groups: &[SCENARIO, CASE, AXES, NAMESPACE, LOCATION, OP, FIGURE, SAMPLE],
+        groups: &[
+            SCENARIO, CASE, AXES, NAMESPACE, LOCATION, OP, FIGURE, SAMPLE,
+        ],
     },
     TableFile {
         name: "solve.csv",
@@ -273,15 +349,27 @@ pub static TABLES: &[TableFile] = &[
             SCENARIO,
             CASE,
             AXES,
-            &column("status", "`best`, `feasible`, `worse`, `infeasible` or `inconclusive`"),
-            &column("reason", "The gates that the point misses, or the better point"),
-            &column("on_front", "Whether the point is on the Pareto front: `yes` or `no`"),
+            &column(
+                "status",
+                "`best`, `feasible`, `worse`, `infeasible` or `inconclusive`",
+            ),
+            &column(
+                "reason",
+                "The gates that the point misses, or the better point",
+            ),
+            &column(
+                "on_front",
+                "Whether the point is on the Pareto front: `yes` or `no`",
+            ),
             FIGURE,
             CI_LO,
             CI_HI,
             TRIALS,
             &column("interim_analyses", "Number of interim analyses"),
-            &column("confidence", "Confidence level of each interim analysis, 0 to 1"),
+            &column(
+                "confidence",
+                "Confidence level of each interim analysis, 0 to 1",
+            ),
             &column("sense", "`minimise` or `maximise`"),
         ],
     },
@@ -295,8 +383,14 @@ pub static TABLES: &[TableFile] = &[
                 "pick",
                 "Why this read was selected: `worst`, `typical`, `chosen`, `nearest` or its cause",
             ),
-            &column("number", "Number of the read, counted from 1; its diagram is `why-NUMBER.svg`"),
-            &column("kind", "`verdict`, `heading`, `sentence`, `counterfactual` or `advice`"),
+            &column(
+                "number",
+                "Number of the read, counted from 1; its diagram is `why-NUMBER.svg`",
+            ),
+            &column(
+                "kind",
+                "`verdict`, `heading`, `sentence`, `counterfactual` or `advice`",
+            ),
             &column("sentence", "The sentence"),
             &column(
                 "outcome",
@@ -309,15 +403,24 @@ pub static TABLES: &[TableFile] = &[
         name: "history.csv",
         about: "Operations in order of their start: of one trial (`edgelag export history`) or of a real store (`edgelag probe`).",
         groups: &[
-            &column("client", "Client: `POPULATION/LOCATION/USER`; at a real store `LOCATION`"),
-            &column("op", "`read`, `write` or `delete`; an update is a read and a write"),
+            &column(
+                "client",
+                "Client: `POPULATION/LOCATION/USER`; at a real store `LOCATION`",
+            ),
+            &column(
+                "op",
+                "`read`, `write` or `delete`; an update is a read and a write",
+            ),
             &column("key", "Key"),
             &column("value", "Value; empty if nothing was found"),
             &column("start_ns", "Start, in nanoseconds"),
             &column("end_ns", "End, in nanoseconds"),
             &column("ok", "`ok`, `fail` or `info` (unknown)"),
             &column("version", "Position in the key's order of writes"),
-            &column("behind", "Versions behind; only with `--judged`, like the next columns"),
+            &column(
+                "behind",
+                "Versions behind; only with `--judged`, like the next columns",
+            ),
             &column("overdue_ns", "Age of staleness, in nanoseconds"),
             &column("broken", "Session guarantees that the operation violates"),
         ],
@@ -327,9 +430,14 @@ pub static TABLES: &[TableFile] = &[
 /// The header of a table.
 pub(super) fn header(name: &str, axes: &[Axis]) -> Vec<String> {
     let table = TABLES.iter().find(|table| table.name == name);
-    let names =
-        table.into_iter().flat_map(TableFile::columns).flat_map(|column| match column.name == AXES[0].name {
-            true => axes.iter().map(|axis| super::format::csv_text(&axis.path)).collect(),
+    let names = table
+        .into_iter()
+        .flat_map(TableFile::columns)
+        .flat_map(|column| match column.name == AXES[0].name {
+            true => axes
+                .iter()
+                .map(|axis| super::format::csv_text(&axis.path))
+                .collect(),
             false => vec![column.name.to_owned()],
         });
     names.collect()

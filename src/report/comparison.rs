@@ -11,12 +11,18 @@ use edgelag_experiment::{
     Compared, DifferenceVerdict, ENOUGH_ANSWERED, EVERYWHERE, FailingVariant, Unanswered,
 };
 
-/// One block of lines for each variant and namespace, compared with the first variant; `None` without a comparison.
+/// One block of lines for each variant and namespace, compared with the first variant; `None`
+/// without a comparison.
 pub(super) fn verdicts(report: &Report) -> Option<String> {
     let comparison = report.comparison?;
     let blocks = variant_differences(report).into_iter();
-    let text: String = blocks.map(|(title, differences)| format!("{title}\n{differences}")).collect();
-    let trials = comparison.rows.first().map_or(0, |row| row.a.estimate.trials);
+    let text: String = blocks
+        .map(|(title, differences)| format!("{title}\n{differences}"))
+        .collect();
+    let trials = comparison
+        .rows
+        .first()
+        .map_or(0, |row| row.a.estimate.trials);
     let is_second_variant = |row: &Compared| row.b.case == comparison.rows[0].b.case;
     let ranking = match comparison.rows.iter().all(is_second_variant) {
         true => "",
@@ -28,19 +34,34 @@ pub(super) fn verdicts(report: &Report) -> Option<String> {
     ))
 }
 
-/// A title and the differences, one line each, for each variant and namespace compared with the first variant.
+/// A title and the differences, one line each, for each variant and namespace compared with the
+/// first variant.
 pub(super) fn variant_differences(report: &Report) -> Vec<(String, String)> {
-    let rows = report.comparison.iter().flat_map(|comparison| &comparison.rows);
+    let rows = report
+        .comparison
+        .iter()
+        .flat_map(|comparison| &comparison.rows);
     let overall_rows: Vec<&Compared> = rows.filter(|row| row.a.location == EVERYWHERE).collect();
-    let one_namespace = overall_rows.iter().all(|row| row.a.namespace == overall_rows[0].a.namespace);
+    let one_namespace = overall_rows
+        .iter()
+        .all(|row| row.a.namespace == overall_rows[0].a.namespace);
     let same_block = |x: &&Compared, y: &&Compared| block_of(x) == block_of(y);
     let blocks = overall_rows.chunk_by(same_block).map(|block| {
         let (variant, namespace) = block_of(block[0]);
-        let namespace_suffix =
-            if one_namespace { String::new() } else { format!(", {}", namespace_label(namespace)) };
+        let namespace_suffix = if one_namespace {
+            String::new()
+        } else {
+            format!(", {}", namespace_label(namespace))
+        };
         let mut differences = String::new();
         write_block(block, &mut differences);
-        (format!("{variant} compared with {}{namespace_suffix}", block[0].a.case), differences)
+        (
+            format!(
+                "{variant} compared with {}{namespace_suffix}",
+                block[0].a.case
+            ),
+            differences,
+        )
     });
     blocks.collect()
 }
@@ -49,13 +70,23 @@ pub(super) fn variant_differences(report: &Report) -> Vec<(String, String)> {
 fn write_block(block: &[&Compared], text: &mut String) {
     let mut metrics_by_verdict: Vec<(String, Vec<&str>)> = Vec::new();
     for key_metric in &KEY_METRICS {
-        let matching_row = block.iter().find(|row| [row.a.op, row.a.metric, row.a.stat] == key_metric.key);
+        let matching_row = block
+            .iter()
+            .find(|row| [row.a.op, row.a.metric, row.a.stat] == key_metric.key);
         let Some(row) = matching_row else { continue };
-        let verdict = with_remark(finding(row, key_metric.quantity), row, [&row.a.case, &row.b.case]);
-        let has_details =
-            matches!(row.verdict, DifferenceVerdict::A | DifferenceVerdict::B | DifferenceVerdict::Differ)
-                || row.difference.additional_trials.is_some();
-        match metrics_by_verdict.iter_mut().find(|(other, _)| !has_details && *other == verdict) {
+        let verdict = with_remark(
+            finding(row, key_metric.quantity),
+            row,
+            [&row.a.case, &row.b.case],
+        );
+        let has_details = matches!(
+            row.verdict,
+            DifferenceVerdict::A | DifferenceVerdict::B | DifferenceVerdict::Differ
+        ) || row.difference.additional_trials.is_some();
+        match metrics_by_verdict
+            .iter_mut()
+            .find(|(other, _)| !has_details && *other == verdict)
+        {
             Some((_, names)) => names.push(key_metric.name),
             None => metrics_by_verdict.push((verdict, vec![key_metric.name])),
         }
@@ -69,13 +100,16 @@ fn block_of(row: &Compared) -> (&str, &str) {
     (&row.b.case, &row.b.namespace)
 }
 
-/// The verdict as in `comparison.csv`, such as `b better`, or `differ; a answers only 41.6 % of the writes`.
+/// The verdict as in `comparison.csv`, such as `b better`, or
+/// `differ; a answers only 41.6 % of the writes`.
 pub fn verdict_cell(row: &Compared) -> String {
     with_remark(row.verdict.name().to_owned(), row, ["a", "b"])
 }
 
 fn with_remark(finding: String, row: &Compared, [a, b]: [&str; 2]) -> String {
-    let Some(Unanswered { by, op, answered }) = row.unanswered else { return finding };
+    let Some(Unanswered { by, op, answered }) = row.unanswered else {
+        return finding;
+    };
     let answers = match by {
         FailingVariant::A => format!("{a} answers only {}", percent(answered)),
         FailingVariant::B => format!("{b} answers only {}", percent(answered)),
@@ -90,18 +124,30 @@ fn finding(row: &Compared, quantity: Quantity) -> String {
         DifferenceVerdict::A => format!("{} better by {}", row.a.case, amount()),
         DifferenceVerdict::B => format!("{} better by {}", row.b.case, amount()),
         DifferenceVerdict::Differ => {
-            let higher = if row.difference.value > 0.0 { &row.b.case } else { &row.a.case };
+            let higher = if row.difference.value > 0.0 {
+                &row.b.case
+            } else {
+                &row.a.case
+            };
             format!("{higher} higher by {}", amount())
         }
         DifferenceVerdict::Identical => "identical".to_owned(),
         DifferenceVerdict::NotSignificant => match row.difference {
-            Difference { interval: None, .. } if row.a.stat.starts_with('p') && row.a.estimate.trials > 1 => {
+            Difference { interval: None, .. }
+                if row.a.stat.starts_with('p') && row.a.estimate.trials > 1 =>
+            {
                 "inconclusive; too few values above this percentile in each trial".to_owned()
             }
             Difference { interval: None, .. } => "inconclusive; no confidence interval".to_owned(),
-            Difference { additional_trials: Some(more), .. } => {
+            Difference {
+                additional_trials: Some(more),
+                ..
+            } => {
                 let plural = if more == 1 { "" } else { "s" };
-                format!("inconclusive; about {} more trial{plural} needed", round_to_two_digits(more))
+                format!(
+                    "inconclusive; about {} more trial{plural} needed",
+                    round_to_two_digits(more)
+                )
             }
             _ => "no significant difference".to_owned(),
         },
@@ -110,13 +156,18 @@ fn finding(row: &Compared, quantity: Quantity) -> String {
 
 /// The difference of the second variant from the first in a few words, for a cell of a table.
 pub(super) fn short_verdict(report: &Report, key_metric: &KeyMetric) -> String {
-    let mut rows = report.comparison.iter().flat_map(|comparison| &comparison.rows);
+    let mut rows = report
+        .comparison
+        .iter()
+        .flat_map(|comparison| &comparison.rows);
     let is_match = |row: &&Compared| {
         row.a.location == EVERYWHERE && [row.a.op, row.a.metric, row.a.stat] == key_metric.key
     };
     let describe = |row| {
-        insignificance(row)
-            .map_or_else(|| format_difference(&row.difference, key_metric.quantity), str::to_owned)
+        insignificance(row).map_or_else(
+            || format_difference(&row.difference, key_metric.quantity),
+            str::to_owned,
+        )
     };
     rows.find(is_match).map_or_else(String::new, describe)
 }
@@ -127,7 +178,11 @@ pub(super) fn insignificance(row: &Compared) -> Option<&'static str> {
         (DifferenceVerdict::Identical, _) => Some("identical"),
         (
             DifferenceVerdict::NotSignificant,
-            Difference { interval: None, .. } | Difference { additional_trials: Some(_), .. },
+            Difference { interval: None, .. }
+            | Difference {
+                additional_trials: Some(_),
+                ..
+            },
         ) => Some("inconclusive"),
         (DifferenceVerdict::NotSignificant, _) => Some("not significant"),
         _ => None,
@@ -136,17 +191,31 @@ pub(super) fn insignificance(row: &Compared) -> Option<&'static str> {
 
 /// The absolute difference with its interval.
 pub(super) fn format_difference(difference: &Difference, quantity: Quantity) -> String {
-    let Difference { value, interval, .. } = *difference;
-    let interval = if value < 0.0 { interval.map(|(lo, hi)| (-hi, -lo)) } else { interval };
+    let Difference {
+        value, interval, ..
+    } = *difference;
+    let interval = if value < 0.0 {
+        interval.map(|(lo, hi)| (-hi, -lo))
+    } else {
+        interval
+    };
     let format_value = match quantity {
         Quantity::Share => percentage_points,
         other => format_quantity(other),
     };
-    format_estimate(&Estimate { value: value.abs(), interval, trials: 0, n: 0 }, format_value)
+    format_estimate(
+        &Estimate {
+            value: value.abs(),
+            interval,
+            trials: 0,
+            n: 0,
+        },
+        format_value,
+    )
 }
 
-/// Whether tables put a value in parentheses, because its difference from the first variant may be chance: the interval of
-/// the difference contains 0.
+/// Whether tables put a value in parentheses, because its difference from the first variant may be
+/// chance: the interval of the difference contains 0.
 pub(super) fn may_be_chance(row: &Compared) -> bool {
     let has_interval = row.difference.interval.is_some();
     row.verdict == DifferenceVerdict::Identical
@@ -175,10 +244,23 @@ mod tests {
     #[test]
     fn differences_have_a_unit_and_no_sign() {
         let formatted = |value, interval, quantity| {
-            format_difference(&Difference { value, interval, additional_trials: None }, quantity)
+            format_difference(
+                &Difference {
+                    value,
+                    interval,
+                    additional_trials: None,
+                },
+                quantity,
+            )
         };
-        assert_eq!(formatted(-0.032, Some((-0.036, -0.028)), Quantity::Share), "3.2 ± 0.4 points");
-        assert_eq!(formatted(0.032, Some((0.012, 0.036)), Quantity::Seconds), "32 ms (12 ms to 36 ms)");
+        assert_eq!(
+            formatted(-0.032, Some((-0.036, -0.028)), Quantity::Share),
+            "3.2 ± 0.4 points"
+        );
+        assert_eq!(
+            formatted(0.032, Some((0.012, 0.036)), Quantity::Seconds),
+            "32 ms (12 ms to 36 ms)"
+        );
         assert_eq!(formatted(0.5, Some((0.5, 0.5)), Quantity::Count), "0.5");
     }
 }

@@ -1,4 +1,5 @@
-//! The chart of a comparison: the difference of each variant from the first one, or a table of many variants.
+//! The chart of a comparison: the difference of each variant from the first one, or a table of many
+//! variants.
 
 use super::Report;
 use super::chart::{Axis, Dot, DotGroup, Dots, Order, Panel, Scale, Unit};
@@ -15,8 +16,13 @@ const MAX_DOTS: usize = 4;
 
 /// Title, note and panels; without panels if there is no comparison.
 pub(super) fn content(report: &Report, colours: &Colours) -> (&'static str, String, Vec<Panel>) {
-    let rows = report.comparison.map_or(&[][..], |comparison| &comparison.rows);
-    let overall_rows: Vec<&Compared> = rows.iter().filter(|row| row.a.location == EVERYWHERE).collect();
+    let rows = report
+        .comparison
+        .map_or(&[][..], |comparison| &comparison.rows);
+    let overall_rows: Vec<&Compared> = rows
+        .iter()
+        .filter(|row| row.a.location == EVERYWHERE)
+        .collect();
     let variants = distinct(overall_rows.iter().map(|row| &row.b.case));
     match overall_rows.first() {
         Some(first) if variants.len() > MAX_DOTS => (
@@ -37,22 +43,30 @@ pub(super) fn content(report: &Report, colours: &Colours) -> (&'static str, Stri
     }
 }
 
-/// One panel for each key metric in which variants differ, with a row for each variant and a colour for each
-/// namespace.
+/// One panel for each key metric in which variants differ, with a row for each variant and a colour
+/// for each namespace.
 fn panels(overall_rows: &[&Compared], colours: &Colours) -> Vec<Panel> {
     let namespaces = distinct(overall_rows.iter().map(|row| row.a.namespace.as_str()));
     let panel = |key_metric: &KeyMetric| {
-        let metric_rows =
-            overall_rows.iter().filter(|row| [row.a.op, row.a.metric, row.a.stat] == key_metric.key);
+        let metric_rows = overall_rows
+            .iter()
+            .filter(|row| [row.a.op, row.a.metric, row.a.stat] == key_metric.key);
         let metric_rows: Vec<&Compared> = metric_rows.copied().collect();
-        let differs = metric_rows.iter().any(|row| row.verdict != DifferenceVerdict::Identical);
+        let differs = metric_rows
+            .iter()
+            .any(|row| row.verdict != DifferenceVerdict::Identical);
         differs.then(|| Panel::Dots(dots(key_metric, &metric_rows, &namespaces, colours)))
     };
     KEY_METRICS.iter().filter_map(panel).collect()
 }
 
 /// Every panel has a group for each namespace, so colours are the same in all panels.
-fn dots(key_metric: &KeyMetric, rows: &[&Compared], namespaces: &[&str], colours: &Colours) -> Dots {
+fn dots(
+    key_metric: &KeyMetric,
+    rows: &[&Compared],
+    namespaces: &[&str],
+    colours: &Colours,
+) -> Dots {
     let (unit, unit_size, relation) = match key_metric.quantity {
         Quantity::Share => (Unit::Number, 0.01, "percentage points above"),
         Quantity::Seconds => (Unit::Seconds, 1.0, "difference from"),
@@ -62,12 +76,19 @@ fn dots(key_metric: &KeyMetric, rows: &[&Compared], namespaces: &[&str], colours
     let dot = |row: &&Compared| Dot {
         label: row.b.case.clone(),
         value: row.difference.value / unit_size,
-        interval: row.difference.interval.map(|(lo, hi)| (lo / unit_size, hi / unit_size)),
+        interval: row
+            .difference
+            .interval
+            .map(|(lo, hi)| (lo / unit_size, hi / unit_size)),
         tint: colours.of(&row.b.case, &row.b.namespace),
     };
     let group = |namespace: &&str| DotGroup {
         name: namespace_label(namespace).to_owned(),
-        rows: rows.iter().filter(|row| row.a.namespace == *namespace).map(dot).collect(),
+        rows: rows
+            .iter()
+            .filter(|row| row.a.namespace == *namespace)
+            .map(dot)
+            .collect(),
     };
     let name = capitalised(key_metric.name);
     let first_variant = rows.first().map_or("", |row| row.a.case.as_str());
@@ -77,7 +98,17 @@ fn dots(key_metric: &KeyMetric, rows: &[&Compared], namespaces: &[&str], colours
         Better::Neither => "",
     };
     let label = format!("{name}: {relation} {first_variant}{better_direction}");
-    let value = Axis { label, scale: Scale::Linear, unit, range: None };
+    let value = Axis {
+        label,
+        scale: Scale::Linear,
+        unit,
+        range: None,
+    };
     let groups = namespaces.iter().map(group).collect();
-    Dots { value, order: Order::AsGiven, with_zero: true, groups }
+    Dots {
+        value,
+        order: Order::AsGiven,
+        with_zero: true,
+        groups,
+    }
 }

@@ -14,16 +14,27 @@ type Group<'r> = (&'r str, &'r str);
 /// Operation, metric and stat.
 type Key = [&'static str; 3];
 
-/// One row for each variant and namespace, one column for each key metric in which they differ. Values whose
-/// difference from the first variant may be chance are in parentheses.
+/// One row for each variant and namespace, one column for each key metric in which they differ.
+/// Values whose difference from the first variant may be chance are in parentheses.
 pub(super) fn panel(report: &Report, differences: &[&Compared]) -> Panel {
-    let summary_rows = report.summary.rows.iter().filter(|row| row.location == EVERYWHERE);
-    let estimates: BTreeMap<(Group, Key), &Row> =
-        summary_rows.map(|row| ((group(row), key(row)), row)).collect();
-    let insignificant: BTreeSet<(Group, Key)> =
-        differences.iter().filter(|row| may_be_chance(row)).map(|row| (group(&row.b), key(&row.b))).collect();
-    let groups: Vec<Group> =
-        report.curves.iter().map(|curves| (curves.case.as_str(), curves.namespace.as_str())).collect();
+    let summary_rows = report
+        .summary
+        .rows
+        .iter()
+        .filter(|row| row.location == EVERYWHERE);
+    let estimates: BTreeMap<(Group, Key), &Row> = summary_rows
+        .map(|row| ((group(row), key(row)), row))
+        .collect();
+    let insignificant: BTreeSet<(Group, Key)> = differences
+        .iter()
+        .filter(|row| may_be_chance(row))
+        .map(|row| (group(&row.b), key(&row.b)))
+        .collect();
+    let groups: Vec<Group> = report
+        .curves
+        .iter()
+        .map(|curves| (curves.case.as_str(), curves.namespace.as_str()))
+        .collect();
     let columns = KEY_METRICS.iter().filter_map(|key_metric| {
         let values: Vec<Option<String>> = groups
             .iter()
@@ -36,11 +47,18 @@ pub(super) fn panel(report: &Report, differences: &[&Compared]) -> Panel {
             return None;
         }
         let places = report.places(key_metric.key, |value| text(key_metric, value));
-        let place = |of: Group| places.iter().find(|(row, _)| group(row) == of).map(|&(_, place)| place);
+        let place = |of: Group| {
+            places
+                .iter()
+                .find(|(row, _)| group(row) == of)
+                .map(|&(_, place)| place)
+        };
         let cells = values.iter().zip(&groups).map(|(value, &group)| HeatCell {
             text: match value {
                 None => "–".to_owned(),
-                Some(text) if insignificant.contains(&(group, key_metric.key)) => format!("({text})"),
+                Some(text) if insignificant.contains(&(group, key_metric.key)) => {
+                    format!("({text})")
+                }
                 Some(text) => text.clone(),
             },
             shade: place(group),
@@ -49,11 +67,22 @@ pub(super) fn panel(report: &Report, differences: &[&Compared]) -> Panel {
     });
     let (columns, cells): (Vec<String>, Vec<Vec<HeatCell>>) = columns.unzip();
     let one_namespace = groups.iter().all(|group| group.1 == groups[0].1);
-    let rows = groups.iter().enumerate().map(|(at, (case, namespace))| HeatRow {
-        label: if one_namespace { (*case).to_owned() } else { format!("{case} · {namespace}") },
-        cells: cells.iter().map(|column| column[at].clone()).collect(),
-    });
-    Panel::Heat(Heat { scale: ["worst".to_owned(), "best".to_owned()], columns, rows: rows.collect() })
+    let rows = groups
+        .iter()
+        .enumerate()
+        .map(|(at, (case, namespace))| HeatRow {
+            label: if one_namespace {
+                (*case).to_owned()
+            } else {
+                format!("{case} · {namespace}")
+            },
+            cells: cells.iter().map(|column| column[at].clone()).collect(),
+        });
+    Panel::Heat(Heat {
+        scale: ["worst".to_owned(), "best".to_owned()],
+        columns,
+        rows: rows.collect(),
+    })
 }
 
 fn group(row: &Row) -> Group<'_> {

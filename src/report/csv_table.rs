@@ -10,7 +10,11 @@ pub(super) fn csv(name: &str, rows: impl Iterator<Item = Vec<String>>) -> Result
 }
 
 /// Writes a table with a column for each axis of a sweep.
-pub(super) fn csv_by_axes(name: &str, axes: &[Axis], rows: impl Iterator<Item = Vec<String>>) -> ResultFile {
+pub(super) fn csv_by_axes(
+    name: &str,
+    axes: &[Axis],
+    rows: impl Iterator<Item = Vec<String>>,
+) -> ResultFile {
     let mut writer = csv::Writer::from_writer(Vec::new());
     let in_memory = "a table in memory can be written";
     writer.write_record(header(name, axes)).expect(in_memory);

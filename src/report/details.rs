@@ -17,11 +17,20 @@ use edgelag_experiment::{Compared, Comparison, EVERYWHERE, Row};
 /// The times after a write that the table shows, in seconds.
 const DELAYS: [f64; 8] = [0.0, 0.1, 1.0, 5.0, 10.0, 30.0, 60.0, 120.0];
 
-/// The share of reads that return a write, by time since the write, at the same and at other locations; `None`
-/// without probes.
+/// The share of reads that return a write, by time since the write, at the same and at other
+/// locations; `None` without probes.
 pub(super) fn write_visibility(report: &Report) -> Option<Grid> {
-    let probes = || report.curves.iter().flat_map(|c| &c.visibility).filter(|point| point.source == "probe");
-    let delays: Vec<f64> = DELAYS.into_iter().filter(|&at| probes().any(|point| point.at == at)).collect();
+    let probes = || {
+        report
+            .curves
+            .iter()
+            .flat_map(|c| &c.visibility)
+            .filter(|point| point.source == "probe")
+    };
+    let delays: Vec<f64> = DELAYS
+        .into_iter()
+        .filter(|&at| probes().any(|point| point.at == at))
+        .collect();
     if delays.is_empty() {
         return None;
     }
@@ -30,8 +39,13 @@ pub(super) fn write_visibility(report: &Report) -> Option<Grid> {
     for curves in &report.curves {
         for (from, place) in [("own", "same location"), ("elsewhere", "other locations")] {
             let fresh = |at: f64| {
-                let mut points = curves.visibility.iter().filter(|point| point.source == "probe");
-                points.find(|point| point.from == from && point.at == at).map(|point| point.fresh.value)
+                let mut points = curves
+                    .visibility
+                    .iter()
+                    .filter(|point| point.source == "probe");
+                points
+                    .find(|point| point.from == from && point.at == at)
+                    .map(|point| point.fresh.value)
             };
             if delays.iter().all(|&at| fresh(at).is_none()) {
                 continue;
@@ -40,7 +54,9 @@ pub(super) fn write_visibility(report: &Report) -> Option<Grid> {
                 1 => place.to_owned(),
                 _ => format!("{}, {place}", short_label(report, curves)),
             };
-            let cells = delays.iter().map(|&at| fresh(at).map_or_else(|| "–".to_owned(), percent).into());
+            let cells = delays
+                .iter()
+                .map(|&at| fresh(at).map_or_else(|| "–".to_owned(), percent).into());
             rows.push(std::iter::once(name.into()).chain(cells).collect());
         }
     }
@@ -56,18 +72,28 @@ const GUARANTEES: [(&str, &str); 4] = [
 
 /// The shares of reads and writes that violate each session guarantee; `None` without sessions.
 pub(super) fn sessions(report: &Report) -> Option<Grid> {
-    let header = [""].into_iter().chain(GUARANTEES.map(|(heading, _)| heading));
+    let header = [""]
+        .into_iter()
+        .chain(GUARANTEES.map(|(heading, _)| heading));
     let mut rows: Vec<Vec<Cell>> = vec![header.map(Cell::from).collect()];
     for curves in &report.curves {
         for (op, ops) in [("read", "reads"), ("write", "writes")] {
-            let rates = GUARANTEES
-                .map(|(_, metric)| report.summary.find(&curves.case, &curves.namespace, op, metric, "rate"));
+            let rates = GUARANTEES.map(|(_, metric)| {
+                report
+                    .summary
+                    .find(&curves.case, &curves.namespace, op, metric, "rate")
+            });
             if rates.iter().any(Option::is_some) {
                 let name = format!("{}, {ops}", short_label(report, curves));
                 let format_rate = |rate: Option<Estimate>| {
                     rate.map_or_else(|| "–".to_owned(), |rate| format_estimate(&rate, percent))
                 };
-                rows.push(std::iter::once(name).chain(rates.map(format_rate)).map(Cell::from).collect());
+                rows.push(
+                    std::iter::once(name)
+                        .chain(rates.map(format_rate))
+                        .map(Cell::from)
+                        .collect(),
+                );
             }
         }
     }
@@ -77,8 +103,16 @@ pub(super) fn sessions(report: &Report) -> Option<Grid> {
 /// All estimates over all locations: a row for each metric, a column for each case and namespace.
 pub fn every_estimate(report: &Report, width: usize) -> String {
     let mut table = MetricTable::default();
-    for row in report.summary.rows.iter().filter(|row| row.location == EVERYWHERE) {
-        table.add(row, format_estimate(&row.estimate, formatter(row.unit, row.stat)));
+    for row in report
+        .summary
+        .rows
+        .iter()
+        .filter(|row| row.location == EVERYWHERE)
+    {
+        table.add(
+            row,
+            format_estimate(&row.estimate, formatter(row.unit, row.stat)),
+        );
     }
     table.to_text("all metrics", width)
 }
@@ -95,10 +129,22 @@ pub fn every_difference(Comparison { rows }: &Comparison, width: usize) -> Strin
 
 /// The difference with its sign and interval, unless it is not significant.
 fn describe_difference(compared: &Compared) -> String {
-    let Compared { b: Row { unit, stat, .. }, difference, .. } = compared;
-    let format_value =
-        if (*unit, *stat) == ("1", "rate") { percentage_points } else { formatter(unit, stat) };
-    let estimate = Estimate { value: difference.value, interval: difference.interval, trials: 0, n: 0 };
+    let Compared {
+        b: Row { unit, stat, .. },
+        difference,
+        ..
+    } = compared;
+    let format_value = if (*unit, *stat) == ("1", "rate") {
+        percentage_points
+    } else {
+        formatter(unit, stat)
+    };
+    let estimate = Estimate {
+        value: difference.value,
+        interval: difference.interval,
+        trials: 0,
+        n: 0,
+    };
     insignificance(compared).map_or_else(|| format_estimate(&estimate, format_value), str::to_owned)
 }
 
@@ -116,14 +162,24 @@ impl MetricTable {
     fn add(&mut self, row: &Row, text: String) {
         let key = [row.op, row.metric, row.stat];
         self.metrics.insert(key);
-        self.columns.entry(row_label(row)).or_default().insert(key, text);
+        self.columns
+            .entry(row_label(row))
+            .or_default()
+            .insert(key, text);
     }
 
     fn to_text(&self, title: &str, width: usize) -> String {
-        let header = std::iter::once(title).chain(self.columns.keys().map(String::as_str)).map(Cell::from);
+        let header = std::iter::once(title)
+            .chain(self.columns.keys().map(String::as_str))
+            .map(Cell::from);
         let metric_row = |key: &MetricKey| {
-            let cells = self.columns.values().map(|column| column.get(key).map_or("–", String::as_str));
-            std::iter::once(Cell::from(name_in_tables(key))).chain(cells.map(Cell::from)).collect()
+            let cells = self
+                .columns
+                .values()
+                .map(|column| column.get(key).map_or("–", String::as_str));
+            std::iter::once(Cell::from(name_in_tables(key)))
+                .chain(cells.map(Cell::from))
+                .collect()
         };
         let rows = std::iter::once(header.collect()).chain(self.metrics.iter().map(metric_row));
         Grid::new(rows.collect()).into_blocks(width)

@@ -21,8 +21,15 @@ pub(super) fn charts(report: &Report, with_png: bool) -> (Vec<ResultFile>, Vec<P
         // Two charts can show the same finding.
         let is_repeated = parts.iter().any(|part: &Part| part.title == figure.title);
         let kind = figure.subtitle.split(" · ").next().filter(|_| is_repeated);
-        let title = kind.map_or_else(|| figure.title.clone(), |kind| format!("{} · {kind}", figure.title));
-        parts.push(Part { title, picture: Some(picture), ..Part::default() });
+        let title = kind.map_or_else(
+            || figure.title.clone(),
+            |kind| format!("{} · {kind}", figure.title),
+        );
+        parts.push(Part {
+            title,
+            picture: Some(picture),
+            ..Part::default()
+        });
     }
     (files, parts)
 }

@@ -9,14 +9,16 @@ use serde_json::json;
 /// A checker of histories.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Checker {
-    /// A library without a file format; the tests of its key-value model read this one. A delete puts the empty value.
+    /// A library without a file format; the tests of its key-value model read this one. A delete
+    /// puts the empty value.
     Porcupine,
     /// Its model `rw-register` needs unique values, so it gets the versions, also of deletes.
     Elle,
 }
 
-/// Writes a line for the start and for the end of each operation with an effect, in order of time. Both checkers expect one
-/// operation at a time from a process, so a client becomes more processes if its operations overlap.
+/// Writes a line for the start and for the end of each operation with an effect, in order of time.
+/// Both checkers expect one operation at a time from a process, so a client becomes more processes
+/// if its operations overlap.
 ///
 /// # Errors
 /// If writing fails.
@@ -36,21 +38,39 @@ pub fn write_edn(mut out: impl Write, history: &History, checker: Checker) -> Re
             false => processes[at] = idle.pop().or_else(|| unused.next()).unwrap_or_default(),
         }
         let (process, key) = (processes[at], json!(history.name(operation.key)));
-        let kind = if time == Record::NEVER { "info" } else { ["invoke", "ok"][usize::from(ends)] };
-        elapsed = if time == Record::NEVER { elapsed } else { time.abs_diff(events[0].0) };
+        let kind = if time == Record::NEVER {
+            "info"
+        } else {
+            ["invoke", "ok"][usize::from(ends)]
+        };
+        elapsed = if time == Record::NEVER {
+            elapsed
+        } else {
+            time.abs_diff(events[0].0)
+        };
         let (writes, nil) = (operation.writes(), || "nil".to_owned());
         let line = match checker {
             // It ends open operations after all others.
             Checker::Porcupine if kind == "info" => continue,
             Checker::Porcupine => {
-                let value =
-                    if writes || ends { json!(history.name(operation.value)).to_string() } else { nil() };
-                format!(":f :{}, :key {key}, :value {value}", if writes { "put" } else { "get" })
+                let value = if writes || ends {
+                    json!(history.name(operation.value)).to_string()
+                } else {
+                    nil()
+                };
+                format!(
+                    ":f :{}, :key {key}, :value {value}",
+                    if writes { "put" } else { "get" }
+                )
             }
             Checker::Elle => {
-                let version = operation.version.filter(|&version| version > 0 && (writes || ends));
-                let (f, value) =
-                    (if writes { "w" } else { "r" }, version.map_or_else(nil, |it| it.to_string()));
+                let version = operation
+                    .version
+                    .filter(|&version| version > 0 && (writes || ends));
+                let (f, value) = (
+                    if writes { "w" } else { "r" },
+                    version.map_or_else(nil, |it| it.to_string()),
+                );
                 format!(":f :txn, :value [[:{f} {key} {value}]], :time {elapsed}, :index {index}")
             }
         };

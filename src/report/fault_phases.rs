@@ -13,18 +13,24 @@ use edgelag_experiment::{Curves, FaultPhase, Map, Row};
 /// With more cases and namespaces than this, there is no table.
 const MAX_GROUPS: usize = 4;
 
-/// The locations at which reads fail, the worst first; one line for each case and namespace. Locations have no figures
-/// by time, so the shares cover the whole run.
+/// The locations at which reads fail, the worst first; one line for each case and namespace.
+/// Locations have no figures by time, so the shares cover the whole run.
 pub(super) fn failing_locations(report: &Report) -> Vec<String> {
     let line = |curves: &Curves| {
         let mut rows = by_location(report, curves, ANSWERED)?;
         rows.retain(|row| row.estimate.value < 1.0);
         rows.sort_by(|a, b| a.estimate.value.total_cmp(&b.estimate.value));
-        let describe =
-            |row: &&Row| format!("{} ({})", city(&row.location), percent(1.0 - row.estimate.value));
+        let describe = |row: &&Row| {
+            format!(
+                "{} ({})",
+                city(&row.location),
+                percent(1.0 - row.estimate.value)
+            )
+        };
         let locations = list(&rows.iter().map(describe).collect::<Vec<_>>());
         let label = short_label(report, curves);
-        (!rows.is_empty()).then(|| format!("{label}: over the whole run, reads fail in {locations}"))
+        (!rows.is_empty())
+            .then(|| format!("{label}: over the whole run, reads fail in {locations}"))
     };
     report.curves.iter().filter_map(line).collect()
 }
@@ -51,7 +57,14 @@ pub(super) fn fault_phases_table(report: &Report) -> Option<Grid> {
         };
         map.phases.iter().map(cells).collect()
     };
-    let header = ["", "reads answered", "writes answered", "stale reads", "mean read", "answers/s"];
+    let header = [
+        "",
+        "reads answered",
+        "writes answered",
+        "stale reads",
+        "mean read",
+        "answers/s",
+    ];
     Grid::of(header, report.curves.iter().zip(&report.maps).flat_map(row))
         .filter(|_| report.curves.len() <= MAX_GROUPS)
 }

@@ -24,7 +24,11 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_experiment::{CurvePoint, Curves, EVERYWHERE, Row};
 
 /// A chart: its file name without the extension, the function that draws it, and its finding.
-type Chart = (&'static str, fn(&Report, &Colours) -> Option<Figure>, fn(&Report) -> Option<String>);
+type Chart = (
+    &'static str,
+    fn(&Report, &Colours) -> Option<Figure>,
+    fn(&Report) -> Option<String>,
+);
 
 /// All charts.
 const CHARTS: [Chart; 14] = [
@@ -47,21 +51,27 @@ const CHARTS: [Chart; 14] = [
 /// The charts for which the report has data. Their titles state what they show.
 pub(super) fn figures(report: &Report) -> Vec<(&'static str, Figure)> {
     let colours = Colours::new(report);
-    let drawn = CHARTS
-        .iter()
-        .filter_map(|(name, draw, finding)| Some((*name, stating(finding(report), draw(report, &colours)?))));
+    let drawn = CHARTS.iter().filter_map(|(name, draw, finding)| {
+        Some((*name, stating(finding(report), draw(report, &colours)?)))
+    });
     drawn.collect()
 }
 
 /// The figure with its finding as title. Its own title, which describes it, goes into the subtitle.
 fn stating(finding: Option<String>, figure: Figure) -> Figure {
     let Some(title) = finding else { return figure };
-    Figure { title, subtitle: format!("{} · {}", figure.title, figure.subtitle), ..figure }
+    Figure {
+        title,
+        subtitle: format!("{} · {}", figure.title, figure.subtitle),
+        ..figure
+    }
 }
 
 /// Whether this is the file name of a chart in a results folder.
 pub(super) fn is_chart(name: &str) -> bool {
-    let chart = name.strip_suffix(".svg").or_else(|| name.strip_suffix(".png"));
+    let chart = name
+        .strip_suffix(".svg")
+        .or_else(|| name.strip_suffix(".png"));
     chart.is_some_and(|chart| CHARTS.iter().any(|(known, ..)| *known == chart))
 }
 
@@ -74,7 +84,11 @@ fn figure(report: &Report, title: &str, note: &str, panels: Vec<Panel>) -> Optio
     if panels.is_empty() {
         return None;
     }
-    let subtitle = if report.title.is_empty() { report.scenario } else { report.title };
+    let subtitle = if report.title.is_empty() {
+        report.scenario
+    } else {
+        report.title
+    };
     let trials = match report.case_runs.iter().map(|run| run.trials).min() {
         Some(least) if least < report.trials => format!(
             "{least} to {} independent trials: cases with more have seen more networks",
@@ -94,17 +108,32 @@ fn figure(report: &Report, title: &str, note: &str, panels: Vec<Panel>) -> Optio
 pub(super) fn lines(x: Axis, y: Axis, mut series: Vec<Series>) -> Option<Lines> {
     series.retain(|curve| !curve.points.is_empty());
     let (shaded_periods, reference_lines, names) = Default::default();
-    (!series.is_empty()).then_some(Lines { x, y, series, shaded_periods, reference_lines, names })
+    (!series.is_empty()).then_some(Lines {
+        x,
+        y,
+        series,
+        shaded_periods,
+        reference_lines,
+        names,
+    })
 }
 
 pub(super) fn axis(label: &str, scale: Scale, unit: Unit) -> Axis {
-    Axis { label: label.to_owned(), scale, unit, range: None }
+    Axis {
+        label: label.to_owned(),
+        scale,
+        unit,
+        range: None,
+    }
 }
 
 fn curve(name: String, tint: Tint, points: &[CurvePoint], shape: Shape) -> Series {
     Series {
         name,
-        points: points.iter().map(|point| (point.at, point.estimate.value)).collect(),
+        points: points
+            .iter()
+            .map(|point| (point.at, point.estimate.value))
+            .collect(),
         band: points
             .iter()
             .filter_map(|point| point.estimate.interval.map(|(lo, hi)| (point.at, lo, hi)))
@@ -119,30 +148,47 @@ fn latency_cdf(report: &Report, colours: &Colours) -> Option<Figure> {
         let series = report.curves.iter().flat_map(|curves| {
             let matching = curves.latency.iter().filter(|(op, _)| ops.contains(op));
             matching.enumerate().map(|(at, (op, points))| Series {
-                name: join_names(&curve_name(report, curves), if ops.len() > 1 { op.name() } else { "" }),
+                name: join_names(
+                    &curve_name(report, curves),
+                    if ops.len() > 1 { op.name() } else { "" },
+                ),
                 tint: if ops.len() > 1 {
                     Tint::System(at)
                 } else {
                     colours.of(&curves.case, &curves.namespace)
                 },
-                points: points.iter().map(|point| (point.estimate.value, point.at)).collect(),
+                points: points
+                    .iter()
+                    .map(|point| (point.estimate.value, point.at))
+                    .collect(),
                 band: Vec::new(),
                 shape: Shape::Line,
             })
         });
-        let y =
-            axis(&format!("Share of {operations} answered within this latency"), Scale::Nines, Unit::Share);
-        lines(axis("Latency", Scale::Log, Unit::Seconds), y, series.collect()).map(Panel::Lines)
+        let y = axis(
+            &format!("Share of {operations} answered within this latency"),
+            Scale::Nines,
+            Unit::Share,
+        );
+        lines(
+            axis("Latency", Scale::Log, Unit::Seconds),
+            y,
+            series.collect(),
+        )
+        .map(Panel::Lines)
     };
     let panels: Vec<Panel> = match report.curves.len() {
         0 | 1 => panel(&OpKind::ALL, "operations").into_iter().collect(),
-        _ => [("reads", OpKind::Read), ("writes", OpKind::Write), ("updates", OpKind::Update)]
-            .into_iter()
-            .filter_map(|(operations, op)| panel(&[op], operations))
-            .collect(),
+        _ => [
+            ("reads", OpKind::Read),
+            ("writes", OpKind::Write),
+            ("updates", OpKind::Update),
+        ]
+        .into_iter()
+        .filter_map(|(operations, op)| panel(&[op], operations))
+        .collect(),
     };
-    let note =
-        "Latency: from the intended start to the answer, without failed operations · all trials pooled";
+    let note = "Latency: from the intended start to the answer, without failed operations · all trials pooled";
     figure(report, "Latency distribution", note, panels)
 }
 
@@ -153,15 +199,30 @@ fn staleness_cdf(report: &Report, colours: &Colours) -> Option<Figure> {
     let series_of = |points: fn(&Curves) -> &[CurvePoint], shape: Shape| -> Vec<Series> {
         let series = report.curves.iter().map(|curves| {
             let name = name_or_default(curve_name(report, curves), "reads");
-            curve(name, colours.of(&curves.case, &curves.namespace), points(curves), shape)
+            curve(
+                name,
+                colours.of(&curves.case, &curves.namespace),
+                points(curves),
+                shape,
+            )
         });
         series.collect()
     };
     let overdue = axis("Age of staleness", Scale::Log, Unit::Seconds);
     let behind = axis("Versions behind", Scale::Linear, Unit::Count);
-    let share = |limit: &str| axis(&format!("Share of reads {limit}"), Scale::Linear, Unit::Share);
+    let share = |limit: &str| {
+        axis(
+            &format!("Share of reads {limit}"),
+            Scale::Linear,
+            Unit::Share,
+        )
+    };
     let panels = [
-        lines(overdue, share("at most this stale"), series_of(|curves| &curves.overdue, Shape::Line)),
+        lines(
+            overdue,
+            share("at most this stale"),
+            series_of(|curves| &curves.overdue, Shape::Line),
+        ),
         lines(
             behind,
             share("at most this many versions behind"),
@@ -179,19 +240,29 @@ fn staleness_cdf(report: &Report, colours: &Colours) -> Option<Figure> {
 
 /// A fallback for a chart's only curve, which has no distinguishing name.
 fn name_or_default(name: String, fallback: &str) -> String {
-    if name.is_empty() { fallback.to_owned() } else { name }
+    if name.is_empty() {
+        fallback.to_owned()
+    } else {
+        name
+    }
 }
 
 /// Points with fewer reads appear only in the table.
 const MIN_READS: u64 = 1_000;
 
-/// Uses threshold probes if there are any, otherwise probes at fixed delays, otherwise the clients' own reads. Of several
-/// systems, probes from other locations than the writer's.
+/// Uses threshold probes if there are any, otherwise probes at fixed delays, otherwise the clients'
+/// own reads. Of several systems, probes from other locations than the writer's.
 fn visibility(report: &Report, colours: &Colours) -> Option<Figure> {
-    let has = |curves: &Curves, source| curves.visibility.iter().any(|point| point.source == source);
+    let has =
+        |curves: &Curves, source| curves.visibility.iter().any(|point| point.source == source);
     let has_threshold = report.curves.iter().any(|curves| has(curves, "threshold"));
     let elsewhere = "at other locations";
-    let of_several = [("probe", "elsewhere", if has_threshold { elsewhere } else { "" }, Shape::Line)];
+    let of_several = [(
+        "probe",
+        "elsewhere",
+        if has_threshold { elsewhere } else { "" },
+        Shape::Line,
+    )];
     let mut series = Vec::new();
     for curves in &report.curves {
         let shown: &[(&str, &str, &str, Shape)] = match report.curves.len() {
@@ -209,7 +280,10 @@ fn visibility(report: &Report, colours: &Colours) -> Option<Figure> {
             let points = points
                 .filter(|point| point.source == source && point.from == from)
                 .filter(|point| source != "reads" || point.fresh.n >= MIN_READS)
-                .map(|point| CurvePoint { at: point.at, estimate: point.fresh });
+                .map(|point| CurvePoint {
+                    at: point.at,
+                    estimate: point.fresh,
+                });
             let name = name_or_default(join_names(&curve_name(report, curves), label), "reads");
             let tint = match shown.len() {
                 1 => colours.of(&curves.case, &curves.namespace),
@@ -221,11 +295,23 @@ fn visibility(report: &Report, colours: &Colours) -> Option<Figure> {
     if has_threshold {
         extend_to_common_end(&mut series);
     }
-    let x = axis("Time from the commit to the start of the read", Scale::Log, Unit::Seconds);
+    let x = axis(
+        "Time from the commit to the start of the read",
+        Scale::Log,
+        Unit::Seconds,
+    );
     let has_probes = report.curves.iter().any(|curves| has(curves, "probe"));
     let is_elsewhere = report.curves.len() > 1 && has_probes && !has_threshold;
-    let place = if is_elsewhere { " at other locations than the writer's" } else { "" };
-    let y = axis(&format!("Probability that the write is visible{place}"), Scale::Linear, Unit::Share);
+    let place = if is_elsewhere {
+        " at other locations than the writer's"
+    } else {
+        ""
+    };
+    let y = axis(
+        &format!("Probability that the write is visible{place}"),
+        Scale::Linear,
+        Unit::Share,
+    );
     let panels = lines(x, y, series).map(Panel::Lines).into_iter().collect();
     figure(
         report,
@@ -237,9 +323,17 @@ fn visibility(report: &Report, colours: &Colours) -> Option<Figure> {
 
 /// Once all writes are visible, they stay so: continues such curves to the end of the longest one.
 fn extend_to_common_end(series: &mut [Series]) {
-    let end = series.iter().flat_map(|curve| &curve.points).map(|point| point.0).fold(0.0, f64::max);
+    let end = series
+        .iter()
+        .flat_map(|curve| &curve.points)
+        .map(|point| point.0)
+        .fold(0.0, f64::max);
     for curve in series {
-        if curve.points.last().is_some_and(|&(at, share)| share == 1.0 && at < end) {
+        if curve
+            .points
+            .last()
+            .is_some_and(|&(at, share)| share == 1.0 && at < end)
+        {
             curve.points.push((end, 1.0));
         }
     }
@@ -248,11 +342,23 @@ fn extend_to_common_end(series: &mut [Series]) {
 fn propagation(report: &Report, colours: &Colours) -> Option<Figure> {
     let series = report.curves.iter().map(|curves| {
         let name = name_or_default(curve_name(report, curves), "writes");
-        curve(name, colours.of(&curves.case, &curves.namespace), &curves.propagation, Shape::Line)
+        curve(
+            name,
+            colours.of(&curves.case, &curves.namespace),
+            &curves.propagation,
+            Shape::Line,
+        )
     });
     let x = axis("Time since the commit", Scale::Log, Unit::Seconds);
-    let y = axis("Share of locations at which the write is visible", Scale::Linear, Unit::Share);
-    let panels = lines(x, y, series.collect()).map(Panel::Lines).into_iter().collect();
+    let y = axis(
+        "Share of locations at which the write is visible",
+        Scale::Linear,
+        Unit::Share,
+    );
+    let panels = lines(x, y, series.collect())
+        .map(Panel::Lines)
+        .into_iter()
+        .collect();
     figure(
         report,
         "Write propagation",
@@ -268,15 +374,27 @@ fn dots(mut value: Axis, order: Order, groups: Vec<DotGroup>) -> Vec<Panel> {
     if one_hides_others(&groups) {
         value.scale = Scale::Log;
     }
-    vec![Panel::Dots(Dots { value, order, with_zero: false, groups })]
+    vec![Panel::Dots(Dots {
+        value,
+        order,
+        with_zero: false,
+        groups,
+    })]
 }
 
-/// Whether a value is so large that most of the others would lie on one another at zero of a linear axis.
+/// Whether a value is so large that most of the others would lie on one another at zero of a linear
+/// axis.
 fn one_hides_others(groups: &[DotGroup]) -> bool {
-    let values = groups.iter().flat_map(|group| &group.rows).map(|dot| dot.value);
+    let values = groups
+        .iter()
+        .flat_map(|group| &group.rows)
+        .map(|dot| dot.value);
     let mut values: Vec<f64> = values.filter(|value| *value > 0.0).collect();
     values.sort_by(f64::total_cmp);
-    values.len() > 2 && values.last().is_some_and(|most| *most > 20.0 * values[values.len() / 2])
+    values.len() > 2
+        && values
+            .last()
+            .is_some_and(|most| *most > 20.0 * values[values.len() / 2])
 }
 
 type MetricKey = (&'static str, &'static str, &'static str);
@@ -284,16 +402,31 @@ type MetricKey = (&'static str, &'static str, &'static str);
 /// The dot of an estimate, in the colour of its system.
 fn dot(colours: &Colours, label: &str, row: &Row) -> Dot {
     let tint = colours.of(&row.case, &row.namespace);
-    Dot { label: label.to_owned(), value: row.estimate.value, interval: row.estimate.interval, tint }
+    Dot {
+        label: label.to_owned(),
+        value: row.estimate.value,
+        interval: row.estimate.interval,
+        tint,
+    }
 }
 
-/// The dot of a case. Its label says if the answer does not rank it by this metric, so that nobody takes it for the best.
+/// The dot of a case. Its label says if the answer does not rank it by this metric, so that nobody
+/// takes it for the best.
 fn case_dot(colours: &Colours, ranked: &[&Row], row: &Row) -> Dot {
     let is_ranked = ranked.iter().any(|other| std::ptr::eq(*other, row));
-    dot(colours, &format!("{}{}", row.case, if is_ranked { "" } else { " (not ranked)" }), row)
+    dot(
+        colours,
+        &format!(
+            "{}{}",
+            row.case,
+            if is_ranked { "" } else { " (not ranked)" }
+        ),
+        row,
+    )
 }
 
-/// A dot for each row of the summary with that operation, metric and stat, and a group for each namespace.
+/// A dot for each row of the summary with that operation, metric and stat, and a group for each
+/// namespace.
 fn dot_panels(
     report: &Report,
     plots: &[DotPlot],
@@ -305,9 +438,14 @@ fn dot_panels(
         let order = if as_given { Order::AsGiven } else { order };
         let groups = namespaces(report).into_iter().map(|namespace| {
             let rows = report.summary.rows.iter().filter(|row| {
-                is_included(row) && row.namespace == namespace && (row.op, row.metric, row.stat) == key
+                is_included(row)
+                    && row.namespace == namespace
+                    && (row.op, row.metric, row.stat) == key
             });
-            DotGroup { name: namespace.to_owned(), rows: rows.map(&dot).collect() }
+            DotGroup {
+                name: namespace.to_owned(),
+                rows: rows.map(&dot).collect(),
+            }
         });
         dots(axis(title, scale, unit), order, groups.collect())
     });
@@ -317,12 +455,27 @@ fn dot_panels(
 /// The rows of a dot plot, its title, scale and unit, and the order of its rows.
 type DotPlot = (MetricKey, &'static str, Scale, Unit, Order);
 
-const STALE: DotPlot =
-    (("read", "stale_rate", "rate"), "Stale reads", Scale::Linear, Unit::Share, Order::HighestFirst);
-const READ_P99: DotPlot =
-    (("read", "latency", "p99"), "Read latency, p99", Scale::Log, Unit::Seconds, Order::HighestFirst);
-const WRITE_P99: DotPlot =
-    (("write", "latency", "p99"), "Write latency, p99", Scale::Log, Unit::Seconds, Order::HighestFirst);
+const STALE: DotPlot = (
+    ("read", "stale_rate", "rate"),
+    "Stale reads",
+    Scale::Linear,
+    Unit::Share,
+    Order::HighestFirst,
+);
+const READ_P99: DotPlot = (
+    ("read", "latency", "p99"),
+    "Read latency, p99",
+    Scale::Log,
+    Unit::Seconds,
+    Order::HighestFirst,
+);
+const WRITE_P99: DotPlot = (
+    ("write", "latency", "p99"),
+    "Write latency, p99",
+    Scale::Log,
+    Unit::Seconds,
+    Order::HighestFirst,
+);
 const FRESH_AT_COMMIT: DotPlot = (
     ("read", "fresh_at_commit", "rate"),
     "Fresh reads at the moment a write commits",
@@ -330,15 +483,27 @@ const FRESH_AT_COMMIT: DotPlot = (
     Unit::Share,
     Order::LowestFirst,
 );
-const HITS: DotPlot =
-    (("read", "hit_ratio", "rate"), "Edge cache hit ratio", Scale::Linear, Unit::Share, Order::LowestFirst);
+const HITS: DotPlot = (
+    ("read", "hit_ratio", "rate"),
+    "Edge cache hit ratio",
+    Scale::Linear,
+    Unit::Share,
+    Order::LowestFirst,
+);
 
 fn locations(report: &Report, colours: &Colours) -> Option<Figure> {
     let first = report.curves.first()?;
     let one_case = report.curves.iter().all(|curves| curves.case == first.case);
-    let location_names =
-        report.summary.rows.iter().filter(|row| row.location != EVERYWHERE).map(|row| &row.location);
-    let has_several_locations = location_names.collect::<std::collections::BTreeSet<_>>().len() > 1;
+    let location_names = report
+        .summary
+        .rows
+        .iter()
+        .filter(|row| row.location != EVERYWHERE)
+        .map(|row| &row.location);
+    let has_several_locations = location_names
+        .collect::<std::collections::BTreeSet<_>>()
+        .len()
+        > 1;
     if !one_case || !has_several_locations {
         return None;
     }
@@ -349,7 +514,12 @@ fn locations(report: &Report, colours: &Colours) -> Option<Figure> {
         |row| dot(colours, &row.location, row),
         |row| row.location != EVERYWHERE,
     );
-    figure(report, "Staleness and latency by location", "Line: 95 % interval over trials", panels)
+    figure(
+        report,
+        "Staleness and latency by location",
+        "Line: 95 % interval over trials",
+        panels,
+    )
 }
 
 fn cases(report: &Report, colours: &Colours) -> Option<Figure> {
@@ -358,9 +528,14 @@ fn cases(report: &Report, colours: &Colours) -> Option<Figure> {
         return None;
     }
     // Otherwise values without intervals would differ by the luck of the further trials.
-    let have_same_trials = report.case_runs.windows(2).all(|runs| runs[0].trials == runs[1].trials);
+    let have_same_trials = report
+        .case_runs
+        .windows(2)
+        .all(|runs| runs[0].trials == runs[1].trials);
     let plots = [STALE, FRESH_AT_COMMIT, READ_P99, WRITE_P99, HITS];
-    let ranked = plots.map(|(key, ..)| report.comparable(key.into())).concat();
+    let ranked = plots
+        .map(|(key, ..)| report.comparable(key.into()))
+        .concat();
     let panels = dot_panels(
         report,
         &plots,
@@ -368,6 +543,15 @@ fn cases(report: &Report, colours: &Colours) -> Option<Figure> {
         |row| case_dot(colours, &ranked, row),
         |row| row.location == EVERYWHERE && (row.estimate.interval.is_some() || have_same_trials),
     );
-    let row_kind = if report.comparison.is_some() { "variant" } else { "case" };
-    figure(report, &format!("Key figures by {row_kind}"), "Line: 95 % interval over trials", panels)
+    let row_kind = if report.comparison.is_some() {
+        "variant"
+    } else {
+        "case"
+    };
+    figure(
+        report,
+        &format!("Key figures by {row_kind}"),
+        "Line: 95 % interval over trials",
+        panels,
+    )
 }

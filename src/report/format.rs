@@ -15,17 +15,24 @@ pub(super) fn csv_number_short(value: f64) -> String {
 }
 
 /// For CSV: the ends of an interval; empty cells without one.
-pub(super) fn csv_interval(interval: Option<(f64, f64)>, format_value: fn(f64) -> String) -> [String; 2] {
+pub(super) fn csv_interval(
+    interval: Option<(f64, f64)>,
+    format_value: fn(f64) -> String,
+) -> [String; 2] {
     interval.map_or_else(Default::default, |(lo, hi)| [lo, hi].map(format_value))
 }
 
-/// For CSV: the value of an estimate, its unit, its interval, and the numbers of trials and items behind it.
+/// For CSV: the value of an estimate, its unit, its interval, and the numbers of trials and items
+/// behind it.
 pub(super) fn csv_estimate(
     estimate: &Estimate,
     unit: Option<&str>,
     format: fn(f64) -> String,
 ) -> Vec<String> {
-    let (value, [lo, hi]) = (format(estimate.value), csv_interval(estimate.interval, format));
+    let (value, [lo, hi]) = (
+        format(estimate.value),
+        csv_interval(estimate.interval, format),
+    );
     let (trials, n) = (estimate.trials.to_string(), estimate.n.to_string());
     match unit {
         Some(unit) => vec![value, unit.to_owned(), lo, hi, trials, n],
@@ -44,10 +51,16 @@ fn rounded(value: f64, digits: usize) -> String {
         return value.to_string();
     }
     let round_to = |digits: usize| -> f64 {
-        format!("{value:.0$e}", digits - 1).parse().expect("a formatted float can be parsed")
+        format!("{value:.0$e}", digits - 1)
+            .parse()
+            .expect("a formatted float can be parsed")
     };
     let rounded = round_to(digits);
-    if rounded == 1.0 { round_to(12).to_string() } else { rounded.to_string() }
+    if rounded == 1.0 {
+        round_to(12).to_string()
+    } else {
+        rounded.to_string()
+    }
 }
 
 /// A time with a suitable unit and three digits: `1.23 ms`.
@@ -97,13 +110,21 @@ pub(super) fn dollars(value: f64) -> String {
 
 /// A number with three digits; from 1,000 on, with all digits and thousands separators.
 pub(super) fn amount(value: f64) -> String {
-    if value.abs() < 999.5 { short(value) } else { with_thousands_separators(value) }
+    if value.abs() < 999.5 {
+        short(value)
+    } else {
+        with_thousands_separators(value)
+    }
 }
 
 /// Formats a whole number with thousands separators.
 pub(super) fn with_thousands_separators(value: f64) -> String {
     let digits = format!("{:.0}", value.abs());
-    let mut text = if value < 0.0 { "-".to_owned() } else { String::new() };
+    let mut text = if value < 0.0 {
+        "-".to_owned()
+    } else {
+        String::new()
+    };
     for (at, digit) in digits.chars().enumerate() {
         if at > 0 && (digits.len() - at).is_multiple_of(3) {
             text.push(',');
@@ -141,17 +162,22 @@ pub(super) fn formatter(unit: &str, stat: &str) -> fn(f64) -> String {
     }
 }
 
-/// A value with its confidence interval: the half-width if it is symmetric, otherwise both ends, or the single bound
-/// of a share of 0 or 1.
+/// A value with its confidence interval: the half-width if it is symmetric, otherwise both ends, or
+/// the single bound of a share of 0 or 1.
 pub(super) fn format_estimate(estimate: &Estimate, format_value: fn(f64) -> String) -> String {
     let value = format_value(estimate.value);
-    let Some((lo, hi)) = estimate.interval else { return value };
+    let Some((lo, hi)) = estimate.interval else {
+        return value;
+    };
     if hi.is_infinite() {
         return format!("{value} (> {})", format_value(lo));
     }
     let rounding = 1e-12 * estimate.value.abs();
     let ignore_rounding = |distance: f64| if distance > rounding { distance } else { 0.0 };
-    match (ignore_rounding(estimate.value - lo), ignore_rounding(hi - estimate.value)) {
+    match (
+        ignore_rounding(estimate.value - lo),
+        ignore_rounding(hi - estimate.value),
+    ) {
         (0.0, 0.0) => value,
         (0.0, _) if estimate.value == 0.0 => format!("0 (< {})", format_value(hi)),
         (_, 0.0) if estimate.value == 1.0 => {
@@ -160,21 +186,24 @@ pub(super) fn format_estimate(estimate: &Estimate, format_value: fn(f64) -> Stri
         (below, above) if !is_symmetric(estimate.value, (lo, hi), (below, above)) => {
             format!("{value} ({} to {})", format_value(lo), format_value(hi))
         }
-        (below, above) => join_with_common_unit(&value, &format_value(above.max(below)), |value, half| {
-            format!("{value} ± {half}")
-        }),
+        (below, above) => {
+            join_with_common_unit(&value, &format_value(above.max(below)), |value, half| {
+                format!("{value} ± {half}")
+            })
+        }
     }
 }
 
-/// Whether `±` describes the interval. Its sides may differ a little, but the wider one on both sides must not reach
-/// below 0 or above 1 if the interval does not.
+/// Whether `±` describes the interval. Its sides may differ a little, but the wider one on both
+/// sides must not reach below 0 or above 1 if the interval does not.
 fn is_symmetric(value: f64, (lo, hi): (f64, f64), (below, above): (f64, f64)) -> bool {
     let (narrow, wide) = (below.min(above), below.max(above));
     let leaves_range = (lo >= 0.0 && value < wide) || (hi <= 1.0 && value + wide > 1.0);
     wide <= 1.5 * narrow && !leaves_range
 }
 
-/// A lower bound just below 1, rounded down to one digit of its distance from 1: 99.9916 % becomes 99.991 %.
+/// A lower bound just below 1, rounded down to one digit of its distance from 1: 99.9916 % becomes
+/// 99.991 %.
 fn round_down_below_one(bound: f64) -> f64 {
     let distance = 1.0 - bound;
     if !(0.0..0.001).contains(&distance) || distance == 0.0 {
@@ -193,7 +222,10 @@ fn join_with_common_unit(a: &str, b: &str, join: fn(&str, &str) -> String) -> St
 }
 
 fn three_digits(value: f64) -> String {
-    trimmed(value, (2 - log10(value.abs().max(1e-9)).floor() as i32).clamp(0, 6) as usize)
+    trimmed(
+        value,
+        (2 - log10(value.abs().max(1e-9)).floor() as i32).clamp(0, 6) as usize,
+    )
 }
 
 /// An estimate with its interval, in the unit that fits, for people.
@@ -203,7 +235,10 @@ pub fn with_unit(estimate: &Estimate, unit: &str, stat: &str) -> String {
 
 /// A name from the scenario, escaped so that spreadsheets do not run it as a formula.
 pub(super) fn csv_text(name: &str) -> String {
-    match matches!(name.as_bytes(), [b'=' | b'+' | b'-' | b'@' | b'\t' | b'\r' | b'\'', ..]) {
+    match matches!(
+        name.as_bytes(),
+        [b'=' | b'+' | b'-' | b'@' | b'\t' | b'\r' | b'\'', ..]
+    ) {
         true => format!("'{name}"),
         false => name.to_owned(),
     }
@@ -211,7 +246,11 @@ pub(super) fn csv_text(name: &str) -> String {
 
 /// Two names as one; either may be empty.
 pub(super) fn join_names(name: &str, detail: &str) -> String {
-    let separator = if name.is_empty() || detail.is_empty() { "" } else { " · " };
+    let separator = if name.is_empty() || detail.is_empty() {
+        ""
+    } else {
+        " · "
+    };
     format!("{name}{separator}{detail}")
 }
 
@@ -224,13 +263,26 @@ mod tests {
         assert_eq!(seconds(0.001234), "1.23 ms");
         assert_eq!(seconds(0.0), "0 s");
         assert_eq!(seconds(0.000_05), "50 µs");
-        assert_eq!([7_199.0, 7_200.0, 172_800.0].map(seconds), ["120 min", "2 h", "2 days"]);
+        assert_eq!(
+            [7_199.0, 7_200.0, 172_800.0].map(seconds),
+            ["120 min", "2 h", "2 days"]
+        );
         assert_eq!(percent(0.12345), "12.3 %");
         assert_eq!(
             [0.0, 0.5, 12.345, 999.7, 2_592_000.0, -151_609.3].map(dollars),
-            ["0 USD", "0.5 USD", "12.3 USD", "1,000 USD", "2,592,000 USD", "-151,609 USD"]
+            [
+                "0 USD",
+                "0.5 USD",
+                "12.3 USD",
+                "1,000 USD",
+                "2,592,000 USD",
+                "-151,609 USD"
+            ]
         );
-        assert_eq!([0.0, 999.0, 1_500_000.0].map(bytes), ["0 B", "999 B", "1.5 MB"]);
+        assert_eq!(
+            [0.0, 999.0, 1_500_000.0].map(bytes),
+            ["0 B", "999 B", "1.5 MB"]
+        );
         assert_eq!(formatter("B/s", "rate")(250_000.0), "250 kB/s");
         assert_eq!(formatter("1/s", "rate")(21.825), "21.8 /s");
         assert_eq!(percent(0.99999), "99.999 %");
@@ -243,8 +295,14 @@ mod tests {
     /// One failure in ten million operations must remain visible.
     #[test]
     fn shares_just_below_one_are_not_rounded_to_one() {
-        assert_eq!([csv_number_short(0.999_999_9), csv_number(1.0 - 1e-10)], ["0.9999999", "0.9999999999"]);
-        assert_eq!([csv_number_short(0.999_99), csv_number_short(1.000_000_1)], ["0.99999", "1.0000001"]);
+        assert_eq!(
+            [csv_number_short(0.999_999_9), csv_number(1.0 - 1e-10)],
+            ["0.9999999", "0.9999999999"]
+        );
+        assert_eq!(
+            [csv_number_short(0.999_99), csv_number_short(1.000_000_1)],
+            ["0.99999", "1.0000001"]
+        );
     }
 
     /// The script of the page uses the same formats (`tests/it/browser/numbers.rs`).
@@ -263,7 +321,15 @@ mod tests {
             let value = value.parse().expect("a value is a number");
             let interval = lo.parse().ok().zip(hi.parse().ok());
             assert_eq!(
-                format_estimate(&Estimate { value, interval, trials: 2, n: 2 }, format_value),
+                format_estimate(
+                    &Estimate {
+                        value,
+                        interval,
+                        trials: 2,
+                        n: 2
+                    },
+                    format_value
+                ),
                 text,
                 "{line}"
             );

@@ -8,13 +8,21 @@ use super::overview::{MAX_ROWS, short_label};
 use edgelag_experiment::{Curves, InFutures, Point, Regret, Row, SearchResult};
 use edgelag_scenario::text::escape;
 
-/// The key metrics that depend on uncertain inputs: their range over the futures, how much of its variance comes from the
-/// inputs, and the input that matters most. `None` if there are none.
+/// The key metrics that depend on uncertain inputs: their range over the futures, how much of its
+/// variance comes from the inputs, and the input that matters most. `None` if there are none.
 pub(super) fn futures_table(report: &Report) -> Option<Grid> {
-    let cells = |curves: &Curves, InFutures { row, range: (low, high), inputs }: &InFutures| {
+    let cells = |curves: &Curves,
+                 InFutures {
+                     row,
+                     range: (low, high),
+                     inputs,
+                 }: &InFutures| {
         let (most, _) = inputs.first()?;
         let is_of_row = |metric: &&KeyMetric| metric.key == [row.op, row.metric, row.stat];
-        let metric = KEY_METRICS.iter().filter(|metric| metric.in_single_runs).find(is_of_row)?;
+        let metric = KEY_METRICS
+            .iter()
+            .filter(|metric| metric.in_single_runs)
+            .find(is_of_row)?;
         let name = match report.curves[..] {
             [_] => metric.name.to_owned(),
             _ => format!("{}, {}", short_label(report, curves), metric.name),
@@ -26,19 +34,39 @@ pub(super) fn futures_table(report: &Report) -> Option<Grid> {
         Some([name, range, percent(share), escape(most)])
     };
     let rows = report.curves.iter().flat_map(|curves| {
-        let is_own = |it: &&InFutures| (&it.row.case, &it.row.namespace) == (&curves.case, &curves.namespace);
-        report.summary.futures.iter().filter(is_own).filter_map(move |it| cells(curves, it))
+        let is_own = |it: &&InFutures| {
+            (&it.row.case, &it.row.namespace) == (&curves.case, &curves.namespace)
+        };
+        report
+            .summary
+            .futures
+            .iter()
+            .filter(is_own)
+            .filter_map(move |it| cells(curves, it))
     });
-    Grid::of(["", "in 8 of 10 futures", "due to inputs", "most to"], rows.take(MAX_ROWS))
+    Grid::of(
+        ["", "in 8 of 10 futures", "due to inputs", "most to"],
+        rows.take(MAX_ROWS),
+    )
 }
 
-/// How each point of `solve` does if the forecast is wrong, the safest first; `None` if all inputs are certain.
+/// How each point of `solve` does if the forecast is wrong, the safest first; `None` if all inputs
+/// are certain.
 pub(super) fn regret_table(solved: &SearchResult) -> Option<Grid> {
     let row = |(point, row, regret): (&Point, &Row, Regret)| {
         // Without this, a choice that is only good where it meets the gates looks safe.
-        let otherwise = if regret.meets_gates < 1.0 { ", else fails" } else { "" };
+        let otherwise = if regret.meets_gates < 1.0 {
+            ", else fails"
+        } else {
+            ""
+        };
         let mean = format!("{}{otherwise}", formatter(row.unit, row.stat)(regret.mean));
-        [escape(&point.case), percent(regret.meets_gates), percent(regret.is_best), mean]
+        [
+            escape(&point.case),
+            percent(regret.meets_gates),
+            percent(regret.is_best),
+            mean,
+        ]
     };
     Grid::of(
         ["", "meets all gates", "is the best", "mean regret"],
@@ -46,7 +74,8 @@ pub(super) fn regret_table(solved: &SearchResult) -> Option<Grid> {
     )
 }
 
-/// The point that is good in most futures, with its regret in words; `None` if all inputs are certain.
+/// The point that is good in most futures, with its regret in words; `None` if all inputs are
+/// certain.
 pub(super) fn safest(solved: &SearchResult) -> Option<String> {
     let (point, row, regret) = *by_safety(solved).first()?;
     Some(format!(
@@ -57,14 +86,18 @@ pub(super) fn safest(solved: &SearchResult) -> Option<String> {
     ))
 }
 
-/// The points that meet all gates in any future: first those that do so in most, then those with less regret.
+/// The points that meet all gates in any future: first those that do so in most, then those with
+/// less regret.
 fn by_safety(solved: &SearchResult) -> Vec<(&Point, &Row, Regret)> {
     let regret = |point: &Point| point.regret.filter(|regret| regret.meets_gates > 0.0);
     let points = solved.points.iter();
-    let mut points: Vec<(&Point, &Row, Regret)> =
-        points.filter_map(|point| Some((point, point.objective.as_ref()?, regret(point)?))).collect();
+    let mut points: Vec<(&Point, &Row, Regret)> = points
+        .filter_map(|point| Some((point, point.objective.as_ref()?, regret(point)?)))
+        .collect();
     points.sort_by(|(.., a), (.., b)| {
-        b.meets_gates.total_cmp(&a.meets_gates).then_with(|| a.mean.total_cmp(&b.mean))
+        b.meets_gates
+            .total_cmp(&a.meets_gates)
+            .then_with(|| a.mean.total_cmp(&b.mean))
     });
     points
 }

@@ -14,23 +14,38 @@ use edgelag_experiment::{EVERYWHERE, GateResult, GateVerdict, Row};
 /// `gates.csv`.
 pub(super) fn table(report: &Report) -> ResultFile {
     let rows = report.gates.iter().map(|gate_result| {
-        let GateResult { case, gate, row, trials, verdict, more_trials } = gate_result;
+        let GateResult {
+            case,
+            gate,
+            row,
+            trials,
+            verdict,
+            more_trials,
+        } = gate_result;
         let rows = &gate.rows;
         let [namespace, location, op] = match row {
             Some(row) => [&*row.namespace, &row.location, row.op],
-            None => {
-                [rows.namespace.as_deref(), rows.location.as_deref(), rows.op].map(Option::unwrap_or_default)
-            }
+            None => [rows.namespace.as_deref(), rows.location.as_deref(), rows.op]
+                .map(Option::unwrap_or_default),
         };
         let estimate = row.as_ref().map(|row| row.estimate);
-        let mut line = [report.scenario, case, &gate.text, namespace, location].map(csv_text).to_vec();
+        let mut line = [report.scenario, case, &gate.text, namespace, location]
+            .map(csv_text)
+            .to_vec();
         line.extend([op, rows.metric.name, rows.stat].map(str::to_owned));
         line.extend([
             estimate.map_or_else(String::new, |it| csv_number(it.value)),
             rows.metric.unit.to_owned(),
         ]);
-        line.extend(csv_interval(estimate.and_then(|estimate| estimate.interval), csv_number));
-        line.extend([csv_number(gate.bound), verdict.name().to_owned(), trials.to_string()]);
+        line.extend(csv_interval(
+            estimate.and_then(|estimate| estimate.interval),
+            csv_number,
+        ));
+        line.extend([
+            csv_number(gate.bound),
+            verdict.name().to_owned(),
+            trials.to_string(),
+        ]);
         line.push(more_trials.map_or_else(String::new, |more| more.to_string()));
         line
     });
@@ -40,15 +55,18 @@ pub(super) fn table(report: &Report) -> ResultFile {
 /// The order of two results of a gate, such as those of two locations: the greater one is worse.
 pub(super) fn by_badness(a: &GateResult, b: &GateResult) -> Ordering {
     let excess = |result: &GateResult| {
-        let above =
-            result.row.as_ref().map_or(f64::NEG_INFINITY, |row| row.estimate.value - result.gate.bound);
+        let above = result.row.as_ref().map_or(f64::NEG_INFINITY, |row| {
+            row.estimate.value - result.gate.bound
+        });
         match result.gate.side {
             Comparison::Below | Comparison::UpTo => above,
             Comparison::Above | Comparison::From => -above,
             Comparison::Exactly => above.abs(),
         }
     };
-    a.verdict.cmp(&b.verdict).then_with(|| excess(a).total_cmp(&excess(b)))
+    a.verdict
+        .cmp(&b.verdict)
+        .then_with(|| excess(a).total_cmp(&excess(b)))
 }
 
 /// With more verdicts than this, they are listed by gate.
@@ -63,18 +81,33 @@ pub(super) fn gates(report: &Report) -> Vec<String> {
     let line = |results: &[GateResult]| {
         let worst = results.iter().max_by(|a, b| by_badness(a, b));
         let worst = worst.expect("a part of a list is not empty");
-        let case = if worst.case.is_empty() { String::new() } else { format!("{}: ", worst.case) };
+        let case = if worst.case.is_empty() {
+            String::new()
+        } else {
+            format!("{}: ", worst.case)
+        };
         let (symbol, verdict) = (worst.verdict.symbol(), worst.verdict.name());
         let counts = match results.len() {
             1 => String::new(),
             _ => format!("; the worst of {}", counts(results)),
         };
-        format!("{symbol} {verdict}: {case}`{}` ({}{counts})", worst.gate.text, explain(worst))
+        format!(
+            "{symbol} {verdict}: {case}`{}` ({}{counts})",
+            worst.gate.text,
+            explain(worst)
+        )
     };
-    let is_same = |a: &GateResult, b: &GateResult| (&a.case, &a.gate.text) == (&b.case, &b.gate.text);
+    let is_same =
+        |a: &GateResult, b: &GateResult| (&a.case, &a.gate.text) == (&b.case, &b.gate.text);
     let of_gate = report.gates.chunk_by(is_same);
     let groups: Vec<&[GateResult]> = of_gate
-        .flat_map(|results| results.chunks(if results.len() > MAX_OF_GATE { results.len() } else { 1 }))
+        .flat_map(|results| {
+            results.chunks(if results.len() > MAX_OF_GATE {
+                results.len()
+            } else {
+                1
+            })
+        })
         .collect();
     if groups.len() > MAX_LINES {
         verdicts_by_gate(&report.gates)
@@ -85,32 +118,70 @@ pub(super) fn gates(report: &Report) -> Vec<String> {
 
 /// The measured value, and the reason if the verdict is inconclusive.
 pub(super) fn explain(gate_result: &GateResult) -> String {
-    let parts = [measured_value(gate_result), inconclusive_reason(gate_result)];
-    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("; ")
+    let parts = [
+        measured_value(gate_result),
+        inconclusive_reason(gate_result),
+    ];
+    parts
+        .into_iter()
+        .filter(|part| !part.is_empty())
+        .collect::<Vec<_>>()
+        .join("; ")
 }
 
 /// The location and value of the metric.
 pub(super) fn measured_value(gate_result: &GateResult) -> String {
-    let Some(Row { namespace, location, op, unit, stat, estimate, .. }) = &gate_result.row else {
-        let place =
-            gate_result.gate.rows.single_location().map_or_else(String::new, |name| format!(" for {name}"));
+    let Some(Row {
+        namespace,
+        location,
+        op,
+        unit,
+        stat,
+        estimate,
+        ..
+    }) = &gate_result.row
+    else {
+        let place = gate_result
+            .gate
+            .rows
+            .single_location()
+            .map_or_else(String::new, |name| format!(" for {name}"));
         return format!("no data{place}: summary.csv has no matching row");
     };
-    let location = if location == EVERYWHERE { "" } else { location.as_str() };
-    let scope: Vec<&str> =
-        [namespace.as_str(), location, op].into_iter().filter(|part| !part.is_empty()).collect();
-    format!("{}: {}", scope.join(" · "), format_estimate(estimate, formatter(unit, stat)))
+    let location = if location == EVERYWHERE {
+        ""
+    } else {
+        location.as_str()
+    };
+    let scope: Vec<&str> = [namespace.as_str(), location, op]
+        .into_iter()
+        .filter(|part| !part.is_empty())
+        .collect();
+    format!(
+        "{}: {}",
+        scope.join(" · "),
+        format_estimate(estimate, formatter(unit, stat))
+    )
 }
 
 /// The reason for an inconclusive verdict; empty for other verdicts.
-fn inconclusive_reason(GateResult { verdict, row, more_trials, .. }: &GateResult) -> String {
+fn inconclusive_reason(
+    GateResult {
+        verdict,
+        row,
+        more_trials,
+        ..
+    }: &GateResult,
+) -> String {
     if *verdict != GateVerdict::Inconclusive {
         return String::new();
     }
     match (row, more_trials) {
         (None, _) => String::new(),
         (_, Some(1)) => "about 1 more trial needed".to_owned(),
-        (_, Some(more)) if *more > u64::from(TRIALS) => "too close to the bound to decide".to_owned(),
+        (_, Some(more)) if *more > u64::from(TRIALS) => {
+            "too close to the bound to decide".to_owned()
+        }
         (_, Some(more)) => format!("about {more} more trials needed"),
         (Some(row), None) => why_no_interval(row).unwrap_or_default().to_owned(),
     }
@@ -118,27 +189,40 @@ fn inconclusive_reason(GateResult { verdict, row, more_trials, .. }: &GateResult
 
 /// Why an estimate has no interval, with the remedy; `None` if it has one.
 pub(super) fn why_no_interval(row: &Row) -> Option<&'static str> {
-    row.estimate.interval.is_none().then_some(match (row.stat, row.estimate.trials) {
-        ("max", _) => "a maximum has no confidence interval; use a percentile",
-        (_, 1) => "a single trial gives no confidence interval",
-        _ => "too few values above this percentile in each trial; use a longer horizon",
-    })
+    row.estimate
+        .interval
+        .is_none()
+        .then_some(match (row.stat, row.estimate.trials) {
+            ("max", _) => "a maximum has no confidence interval; use a percentile",
+            (_, 1) => "a single trial gives no confidence interval",
+            _ => "too few values above this percentile in each trial; use a longer horizon",
+        })
 }
 
 /// The same for a gate that is inconclusive for this reason.
 pub(super) fn missing_interval(result: &GateResult) -> Option<&'static str> {
-    why_no_interval(result.row.as_ref().filter(|_| result.verdict == GateVerdict::Inconclusive)?)
+    why_no_interval(
+        result
+            .row
+            .as_ref()
+            .filter(|_| result.verdict == GateVerdict::Inconclusive)?,
+    )
 }
 
 /// The cases by verdict, one line for each gate. With a single case, the counts of verdicts.
 fn verdicts_by_gate(gates: &[GateResult]) -> Vec<String> {
     let mut by_gate: IndexMap<&str, Vec<GateResult>> = IndexMap::new();
     for result in gates {
-        by_gate.entry(&result.gate.text).or_default().push(result.clone());
+        by_gate
+            .entry(&result.gate.text)
+            .or_default()
+            .push(result.clone());
     }
     let line = |(gate, results): (&str, Vec<GateResult>)| {
-        let reason =
-            results.iter().find_map(missing_interval).map_or_else(String::new, |why| format!(" ({why})"));
+        let reason = results
+            .iter()
+            .find_map(missing_interval)
+            .map_or_else(String::new, |why| format!(" ({why})"));
         if results.iter().all(|result| result.case == results[0].case) {
             return format!("`{gate}`: {}{reason}", counts(&results));
         }
@@ -154,9 +238,12 @@ fn verdicts_by_gate(gates: &[GateResult]) -> Vec<String> {
             };
             cases[place].push(&of_case[0].case);
         }
-        let verdicts = ["✗ fails", "? inconclusive", "✓ passes", "no value"].into_iter().zip(&cases);
-        let parts =
-            verdicts.filter(|(_, cases)| !cases.is_empty()).map(|(verdict, cases)| match cases.len() {
+        let verdicts = ["✗ fails", "? inconclusive", "✓ passes", "no value"]
+            .into_iter()
+            .zip(&cases);
+        let parts = verdicts
+            .filter(|(_, cases)| !cases.is_empty())
+            .map(|(verdict, cases)| match cases.len() {
                 0..=MAX_NAMES => format!("{verdict} for {}", cases.join(", ")),
                 count => format!("{verdict} for {count} cases"),
             });
@@ -167,9 +254,23 @@ fn verdicts_by_gate(gates: &[GateResult]) -> Vec<String> {
 
 /// The number of each verdict: `pass 9, fail 1 of 10`.
 fn counts(results: &[GateResult]) -> String {
-    let counts = [GateVerdict::Pass, GateVerdict::Fail, GateVerdict::Inconclusive]
-        .map(|verdict| (verdict.name(), results.iter().filter(|other| other.verdict == verdict).count()));
+    let counts = [
+        GateVerdict::Pass,
+        GateVerdict::Fail,
+        GateVerdict::Inconclusive,
+    ]
+    .map(|verdict| {
+        (
+            verdict.name(),
+            results
+                .iter()
+                .filter(|other| other.verdict == verdict)
+                .count(),
+        )
+    });
     let counts = counts.into_iter().filter(|(_, count)| *count > 0);
-    let counts: Vec<String> = counts.map(|(name, count)| format!("{name} {count}")).collect();
+    let counts: Vec<String> = counts
+        .map(|(name, count)| format!("{name} {count}"))
+        .collect();
     format!("{} of {}", counts.join(", "), results.len())
 }

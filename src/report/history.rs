@@ -1,4 +1,5 @@
-//! The history of a trial as CSV, for consistency checkers: `client,op,key,value,start_ns,end_ns,ok,version`.
+//! The history of a trial as CSV, for consistency checkers:
+//! `client,op,key,value,start_ns,end_ns,ok,version`.
 
 use std::io::{Error, Result, Write};
 
@@ -19,8 +20,8 @@ pub enum WriteEnd {
     Commit,
 }
 
-/// Writes the history of one trial: one line for each operation, ordered by start. `judged` adds the columns
-/// `behind`, `overdue_ns` and `broken` with the verdicts of edgelag.
+/// Writes the history of one trial: one line for each operation, ordered by start. `judged` adds
+/// the columns `behind`, `overdue_ns` and `broken` with the verdicts of edgelag.
 ///
 /// # Errors
 /// If writing fails.
@@ -38,7 +39,9 @@ pub fn write_history(
     };
     let mut writer = csv::Writer::from_writer(out);
     let columns = header("history.csv", &[]);
-    writer.write_record(&columns[..if judged { columns.len() } else { 8 }]).map_err(io_error)?;
+    writer
+        .write_record(&columns[..if judged { columns.len() } else { 8 }])
+        .map_err(io_error)?;
     let violations = if judged {
         history.violations()
     } else {
@@ -55,7 +58,15 @@ pub fn write_history(
 }
 
 fn line(case: &Case, record: &Record, write_end: WriteEnd) -> Vec<String> {
-    let &Record { client, namespace, key, kind, begun, version, .. } = record;
+    let &Record {
+        client,
+        namespace,
+        key,
+        kind,
+        begun,
+        version,
+        ..
+    } = record;
     let population = &case.populations[client.population.index()].name;
     let home = &case.locations[client.home.index()].name;
     let (ended, status) = match (record.outcome, write_end) {
@@ -75,7 +86,11 @@ fn line(case: &Case, record: &Record, write_end: WriteEnd) -> Vec<String> {
     vec![
         csv_text(&format!("{population}/{home}/{}", client.number)),
         kind.name().to_owned(),
-        csv_text(&format!("{}/{}", case.namespaces[namespace.index()].name, case.key_name(namespace, key))),
+        csv_text(&format!(
+            "{}/{}",
+            case.namespaces[namespace.index()].name,
+            case.key_name(namespace, key)
+        )),
         cell_if(has_value, version.number()),
         begun.signed_nanos().to_string(),
         cell_if(status != Status::Unknown, ended.signed_nanos()),
@@ -88,14 +103,28 @@ fn verdict_cells(record: &Record, violated: ViolatedGuarantees) -> [String; 3] {
     let (behind, overdue) = match record.outcome {
         Outcome::Write { .. } => Default::default(),
         Outcome::Read { behind: 0, .. } => ("0".to_owned(), "0".to_owned()),
-        Outcome::Read { behind, first_missed } => {
-            (behind.to_string(), record.begun.since(first_missed).as_nanos().to_string())
-        }
+        Outcome::Read {
+            behind,
+            first_missed,
+        } => (
+            behind.to_string(),
+            record.begun.since(first_missed).as_nanos().to_string(),
+        ),
     };
-    let names = Guarantee::ALL.into_iter().filter(|&guarantee| violated.contains(guarantee));
-    [behind, overdue, names.map(Guarantee::name).collect::<Vec<_>>().join(" ")]
+    let names = Guarantee::ALL
+        .into_iter()
+        .filter(|&guarantee| violated.contains(guarantee));
+    [
+        behind,
+        overdue,
+        names.map(Guarantee::name).collect::<Vec<_>>().join(" "),
+    ]
 }
 
 fn cell_if(is_known: bool, value: impl ToString) -> String {
-    if is_known { value.to_string() } else { String::new() }
+    if is_known {
+        value.to_string()
+    } else {
+        String::new()
+    }
 }

@@ -18,7 +18,10 @@ pub(super) fn format_quantity(quantity: Quantity) -> fn(f64) -> String {
 /// The name of the metric of a row; `None` if it is no key metric.
 pub(super) fn name_of(row: &Row) -> Option<&'static str> {
     let is_own = |key_metric: &&KeyMetric| key_metric.key == [row.op, row.metric, row.stat];
-    KEY_METRICS.iter().find(is_own).map(|key_metric| key_metric.name)
+    KEY_METRICS
+        .iter()
+        .find(is_own)
+        .map(|key_metric| key_metric.name)
 }
 
 /// The same for titles.
@@ -35,10 +38,18 @@ pub(super) fn capitalised(name: &str) -> String {
 
 /// Formats values of this metric. A latency of zero is an answer at the user's location.
 pub(super) fn format_metric(key_metric: &KeyMetric) -> fn(f64) -> String {
-    if key_metric.key[1] == "latency" { latency } else { format_quantity(key_metric.quantity) }
+    if key_metric.key[1] == "latency" {
+        latency
+    } else {
+        format_quantity(key_metric.quantity)
+    }
 }
 
 /// A latency in seconds.
 pub(super) fn latency(value: f64) -> String {
-    if value == 0.0 { "local".to_owned() } else { seconds(value) }
+    if value == 0.0 {
+        "local".to_owned()
+    } else {
+        seconds(value)
+    }
 }

@@ -1,4 +1,5 @@
-//! Creates the result files: tables, charts and the report page. Charts are drawn from the rows of the tables.
+//! Creates the result files: tables, charts and the report page. Charts are drawn from the rows of
+//! the tables.
 
 mod beyond_limits;
 mod bundle;
@@ -64,8 +65,8 @@ pub use manifest::manifest_json;
 pub use markdown::markdown;
 pub use overview::overview;
 pub use page::{
-    COMMON_SCRIPTS, GLOBE_SCRIPT, PAGE, PageContent, PageError, THEME, WORLD_STYLE, csp_hash, embedded, head,
-    page_sources, world_script,
+    COMMON_SCRIPTS, GLOBE_SCRIPT, PAGE, PageContent, PageError, THEME, WORLD_STYLE, csp_hash,
+    embedded, head, page_sources, world_script,
 };
 pub use parts::{Part, details, formulas, reasons, sentences};
 pub use scenario_input::{InputContent, ScenarioInput};

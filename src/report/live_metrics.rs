@@ -11,14 +11,24 @@ use edgelag_scenario::text::escape;
 /// The table of all finished trials, in at most `lines` lines.
 pub fn live_metrics(cases: &[CaseTrials], lines: usize) -> String {
     let summary = summarise_overall(cases);
-    let started = cases.iter().filter(|case_trials| !case_trials.trials.is_empty());
+    let started = cases
+        .iter()
+        .filter(|case_trials| !case_trials.trials.is_empty());
     let namespaces: Vec<(&CaseTrials, &str)> = started
         .flat_map(|case_trials| {
-            case_trials.case.namespaces.iter().map(move |n| (case_trials, n.name.as_str()))
+            case_trials
+                .case
+                .namespaces
+                .iter()
+                .map(move |n| (case_trials, n.name.as_str()))
         })
         .collect();
     let lines_per_namespace = (lines / namespaces.len().max(1)).max(1);
-    let shown_count = if namespaces.len() > lines { lines - 1 } else { namespaces.len() };
+    let shown_count = if namespaces.len() > lines {
+        lines - 1
+    } else {
+        namespaces.len()
+    };
     let mut table = Table::new();
     table.load_style(NOTHING);
     for (case_trials, namespace) in &namespaces[..shown_count] {
@@ -42,16 +52,27 @@ fn rows<'a>(
     case_trials: &'a CaseTrials,
     namespace: &'a str,
 ) -> impl Iterator<Item = [String; 3]> + 'a {
-    let estimates =
-        KEY_METRICS.iter().filter(|key_metric| key_metric.in_single_runs).filter_map(|key_metric| {
+    let estimates = KEY_METRICS
+        .iter()
+        .filter(|key_metric| key_metric.in_single_runs)
+        .filter_map(|key_metric| {
             let [op, metric, stat] = key_metric.key;
-            Some((key_metric, summary.find(&case_trials.case.label, namespace, op, metric, stat)?))
+            Some((
+                key_metric,
+                summary.find(&case_trials.case.label, namespace, op, metric, stat)?,
+            ))
         });
-    estimates.enumerate().map(move |(at, (key_metric, estimate))| {
-        let label = if at == 0 { group_label(case_trials, namespace) } else { String::new() };
-        let estimate = format_estimate(&estimate, format_quantity(key_metric.quantity));
-        [label, key_metric.name.to_owned(), estimate]
-    })
+    estimates
+        .enumerate()
+        .map(move |(at, (key_metric, estimate))| {
+            let label = if at == 0 {
+                group_label(case_trials, namespace)
+            } else {
+                String::new()
+            };
+            let estimate = format_estimate(&estimate, format_quantity(key_metric.quantity));
+            [label, key_metric.name.to_owned(), estimate]
+        })
 }
 
 /// The case, the namespace and the number of finished trials.

@@ -13,8 +13,8 @@ use edgelag_world::{Execution, Obstacle};
 impl Bundle<'_> {
     /// The content of `run.json`. It does not depend on time, thread count or machine.
     ///
-    /// `asked` are the cases that were to run, `parts` what the page shows, and `files` the names of the other files in
-    /// the folder. `pictures` contains the pictures of the parts.
+    /// `asked` are the cases that were to run, `parts` what the page shows, and `files` the names
+    /// of the other files in the folder. `pictures` contains the pictures of the parts.
     pub fn manifest(
         &self,
         asked: &[Case],
@@ -22,8 +22,14 @@ impl Bundle<'_> {
         files: &[String],
         pictures: &[ResultFile],
     ) -> Vec<u8> {
-        let Bundle { scenario, results, .. } = self;
-        let cases: Vec<Value> = results.case_runs.iter().map(|run| case(run, run.case(asked))).collect();
+        let Bundle {
+            scenario, results, ..
+        } = self;
+        let cases: Vec<Value> = results
+            .case_runs
+            .iter()
+            .map(|run| case(run, run.case(asked)))
+            .collect();
         let mut manifest = json!({
             "edgelag": env!("CARGO_PKG_VERSION"),
             "scenario": self.name,
@@ -46,7 +52,8 @@ impl Bundle<'_> {
             manifest["resolved"] = scenario.resolved.as_str().into();
         }
         if !scenario.variants.is_empty() {
-            let variant = |variant: &Variant| json!({ "name": variant.name, "resolved": variant.resolved });
+            let variant =
+                |variant: &Variant| json!({ "name": variant.name, "resolved": variant.resolved });
             manifest["variants"] = scenario.variants.iter().map(variant).collect();
         }
         if !self.inputs.is_empty() {
@@ -59,18 +66,30 @@ impl Bundle<'_> {
     }
 }
 
-/// Larger pictures, of thousands of cases, stay out of manifest and page: edgelag reads no manifest above 256 MiB.
+/// Larger pictures, of thousands of cases, stay out of manifest and page: edgelag reads no manifest
+/// above 256 MiB.
 const MAX_PICTURE_BYTES: usize = 8 << 20;
 
-/// The text of a manifest, with the pictures that its parts show at the end. Those in `new` replace those that it has.
+/// The text of a manifest, with the pictures that its parts show at the end. Those in `new` replace
+/// those that it has.
 pub fn manifest_json(mut manifest: Value, new: &[ResultFile]) -> Vec<u8> {
     let picture = |part: &Value| {
         let name = part["picture"].as_str()?;
-        let new = new.iter().find(|(file, svg)| file == name && svg.len() <= MAX_PICTURE_BYTES);
+        let new = new
+            .iter()
+            .find(|(file, svg)| file == name && svg.len() <= MAX_PICTURE_BYTES);
         let new = new.map(|(_, svg)| String::from_utf8_lossy(svg).into());
-        Some((name.to_owned(), new.or_else(|| manifest["pictures"].get(name).cloned())?))
+        Some((
+            name.to_owned(),
+            new.or_else(|| manifest["pictures"].get(name).cloned())?,
+        ))
     };
-    let pictures = manifest["parts"].as_array().into_iter().flatten().filter_map(picture).collect();
+    let pictures = manifest["parts"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(picture)
+        .collect();
     manifest["pictures"] = Value::Object(pictures);
     format!("{manifest:#}\n").into_bytes()
 }
@@ -89,7 +108,10 @@ fn case(run: &CaseRun, case: &Case) -> Value {
         "namespaces": case.namespaces.iter().map(|n| n.name.clone()).collect::<Vec<_>>(),
     });
     // What prevented that reads were computed when they began.
-    let obstacles: Vec<String> = Obstacle::of_case(case).iter().map(Obstacle::to_string).collect();
+    let obstacles: Vec<String> = Obstacle::of_case(case)
+        .iter()
+        .map(Obstacle::to_string)
+        .collect();
     if run.execution == Execution::Direct && !obstacles.is_empty() {
         entry["message_by_message"] = obstacles.into();
     }
@@ -102,7 +124,16 @@ fn case(run: &CaseRun, case: &Case) -> Value {
 /// The trace that a population replays.
 fn trace(population: &Population) -> Option<Value> {
     let trace = population.trace.as_ref()?;
-    let TraceCounts { rows, beyond, before, bad, with_ttl, with_expiry, fingerprint, .. } = trace.counts;
+    let TraceCounts {
+        rows,
+        beyond,
+        before,
+        bad,
+        with_ttl,
+        with_expiry,
+        fingerprint,
+        ..
+    } = trace.counts;
     let mut entry = json!({
         "client": population.name,
         "file": trace.file,
@@ -123,8 +154,17 @@ fn trace(population: &Population) -> Option<Value> {
 
 /// The overall verdict of the gates, and the count of each verdict.
 fn gates(verdict: GateVerdict, gates: &[GateResult]) -> Value {
-    let count = |verdict| gates.iter().filter(|gate_result| gate_result.verdict == verdict).count();
-    let [pass, fail, inconclusive] =
-        [GateVerdict::Pass, GateVerdict::Fail, GateVerdict::Inconclusive].map(count);
+    let count = |verdict| {
+        gates
+            .iter()
+            .filter(|gate_result| gate_result.verdict == verdict)
+            .count()
+    };
+    let [pass, fail, inconclusive] = [
+        GateVerdict::Pass,
+        GateVerdict::Fail,
+        GateVerdict::Inconclusive,
+    ]
+    .map(count);
     json!({ "verdict": verdict.name(), "pass": pass, "fail": fail, "inconclusive": inconclusive })
 }

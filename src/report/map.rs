@@ -21,7 +21,11 @@ pub(super) fn tables(report: &Report) -> Vec<ResultFile> {
 fn locations(report: &Report) -> ResultFile {
     let row = |location: &Location| {
         let degrees = |coordinate: fn(Coordinates) -> f64| {
-            location.coordinates.map_or_else(String::new, |coordinates| csv_number(coordinate(coordinates)))
+            location
+                .coordinates
+                .map_or_else(String::new, |coordinates| {
+                    csv_number(coordinate(coordinates))
+                })
         };
         vec![
             csv_text(&location.name),
@@ -32,14 +36,21 @@ fn locations(report: &Report) -> ResultFile {
             location.upper.as_deref().map_or_else(String::new, csv_text),
         ]
     };
-    table(report, "locations.csv", |map| map.locations.iter().map(row).collect())
+    table(report, "locations.csv", |map| {
+        map.locations.iter().map(row).collect()
+    })
 }
 
 fn links(report: &Report) -> ResultFile {
     table(report, "links.csv", |map| {
         let links = map.links.iter().map(|link| {
             let usage = link.usage.name().to_owned();
-            vec![csv_text(&link.from), csv_text(&link.to), usage, csv_number(link.round_trip)]
+            vec![
+                csv_text(&link.from),
+                csv_text(&link.to),
+                usage,
+                csv_number(link.round_trip),
+            ]
         });
         links.collect()
     })
@@ -48,9 +59,17 @@ fn links(report: &Report) -> ResultFile {
 fn faults(report: &Report) -> ResultFile {
     table(report, "faults.csv", |map| {
         let rows = map.faults.iter().map(|fault| {
-            let trial = fault.trial.map_or_else(|| "*".to_owned(), |trial| trial.to_string());
+            let trial = fault
+                .trial
+                .map_or_else(|| "*".to_owned(), |trial| trial.to_string());
             let [from, to] = [fault.from, fault.to].map(csv_number);
-            vec![trial, csv_text(&fault.location), fault.kind.to_owned(), from, to]
+            vec![
+                trial,
+                csv_text(&fault.location),
+                fault.kind.to_owned(),
+                from,
+                to,
+            ]
         });
         rows.collect()
     })
@@ -61,7 +80,11 @@ fn recoveries(report: &Report) -> ResultFile {
         let rows = map.recoveries.iter().map(|recovery| {
             let mut row = vec![csv_text(&recovery.fault)];
             row.extend([recovery.kind, recovery.metric, recovery.stat].map(str::to_owned));
-            [row, csv_estimate(&recovery.estimate, Some(recovery.unit), csv_number)].concat()
+            [
+                row,
+                csv_estimate(&recovery.estimate, Some(recovery.unit), csv_number),
+            ]
+            .concat()
         });
         rows.collect()
     })
@@ -70,8 +93,13 @@ fn recoveries(report: &Report) -> ResultFile {
 /// The rows of all maps, each preceded by scenario, case and namespace.
 fn table(report: &Report, name: &str, rows: impl Fn(&Map) -> Vec<Vec<String>>) -> ResultFile {
     let map_rows = |map: &Map| {
-        let key = [report.scenario, &map.case, &map.namespace].map(csv_text).to_vec();
-        rows(map).into_iter().map(move |row| [key.clone(), row].concat()).collect::<Vec<_>>()
+        let key = [report.scenario, &map.case, &map.namespace]
+            .map(csv_text)
+            .to_vec();
+        rows(map)
+            .into_iter()
+            .map(move |row| [key.clone(), row].concat())
+            .collect::<Vec<_>>()
     };
     csv(name, report.maps.iter().flat_map(map_rows))
 }

@@ -12,7 +12,11 @@ const WIDTH: usize = 80;
 
 /// The title, the answer with its table, warnings and the gates.
 pub fn markdown(report: &Report) -> String {
-    let title = if report.title.is_empty() { report.scenario } else { report.title };
+    let title = if report.title.is_empty() {
+        report.scenario
+    } else {
+        report.title
+    };
     let answer = answer(report, WIDTH);
     let mut text = format!("## {}\n\n", escape_markdown(title));
     for sentence in &answer.lines {
@@ -26,7 +30,9 @@ pub fn markdown(report: &Report) -> String {
     }
     let gates = gates(report);
     if !gates.is_empty() {
-        let verdicts = gates.iter().map(|verdict| format!("\n- {}", escape_markdown(verdict)));
+        let verdicts = gates
+            .iter()
+            .map(|verdict| format!("\n- {}", escape_markdown(verdict)));
         text += &verdicts.chain(["\n".to_owned()]).collect::<String>();
     }
     text

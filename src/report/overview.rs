@@ -10,12 +10,14 @@ use edgelag_experiment::{Curves, EVERYWHERE, Row};
 
 /// With more cases and namespaces than this, metrics are columns.
 const MAX_COLUMNS: usize = 5;
-/// The position of the cost among the metrics of many cases: after useful operations and stale reads.
+/// The position of the cost among the metrics of many cases: after useful operations and stale
+/// reads.
 const COST_COLUMN: usize = 2;
 /// The tables have at most this number of cases and namespaces.
 pub(super) const MAX_ROWS: usize = 20;
 
-/// The key metrics of each case and namespace, in a table that fits a terminal with this number of columns.
+/// The key metrics of each case and namespace, in a table that fits a terminal with this number of
+/// columns.
 pub fn overview(report: &Report, width: usize) -> String {
     let more = match report.curves.len().saturating_sub(MAX_ROWS) {
         0 => String::new(),
@@ -30,27 +32,37 @@ pub fn overview(report: &Report, width: usize) -> String {
     format!("{text}{more}")
 }
 
-/// The table of the key metrics. Few cases are columns, with a metric in each row; many cases are rows. It can be wider
-/// than `width`.
+/// The table of the key metrics. Few cases are columns, with a metric in each row; many cases are
+/// rows. It can be wider than `width`.
 pub(super) fn key_metrics_table(report: &Report, width: usize) -> Grid {
-    let is_reported =
-        |key_metric: &KeyMetric| report.summary.rows.iter().any(|row| row.is_of(key_metric.key));
+    let is_reported = |key_metric: &KeyMetric| {
+        report
+            .summary
+            .rows
+            .iter()
+            .any(|row| row.is_of(key_metric.key))
+    };
     let mut key_metrics: Vec<KeyMetric> = KEY_METRICS
         .into_iter()
         .filter(|key_metric| key_metric.in_single_runs || report.comparison.is_some())
         .filter(is_reported)
         .collect();
     if report.curves.len() > MAX_COLUMNS {
-        // Narrow terminals lack the last columns. Latencies come before details, and users who set prices want to see
-        // the cost.
+        // Narrow terminals lack the last columns. Latencies come before details, and users who set
+        // prices want to see the cost.
         key_metrics.sort_by_key(|key_metric| !key_metric.in_single_runs);
-        if let Some(cost) = key_metrics.iter().position(|it| it.quantity == Quantity::Dollars) {
+        if let Some(cost) = key_metrics
+            .iter()
+            .position(|it| it.quantity == Quantity::Dollars)
+        {
             key_metrics[cost.min(COST_COLUMN)..=cost].rotate_right(1);
         }
         return table_of_cases(report, &key_metrics, Layout::Rows);
     }
     if let (Some(_), [_, _]) = (report.comparison, &report.curves[..]) {
-        let differences = key_metrics.iter().map(|key_metric| short_verdict(report, key_metric).into());
+        let differences = key_metrics
+            .iter()
+            .map(|key_metric| short_verdict(report, key_metric).into());
         let values = table_of_cases(report, &key_metrics, Layout::Columns).transposed();
         let table = values.with_column(std::iter::once("difference".into()).chain(differences));
         if table.fits(width) {
@@ -59,7 +71,11 @@ pub(super) fn key_metrics_table(report: &Report, width: usize) -> Grid {
     }
     let [with_intervals, without] = [Layout::ColumnsWithIntervals, Layout::Columns]
         .map(|layout| table_of_cases(report, &key_metrics, layout).transposed());
-    if with_intervals.fits(width) { with_intervals } else { without }
+    if with_intervals.fits(width) {
+        with_intervals
+    } else {
+        without
+    }
 }
 
 /// The arrangement of the cases in the final table, which decides on headings and intervals.
@@ -77,13 +93,28 @@ fn table_of_cases(report: &Report, key_metrics: &[KeyMetric], layout: Layout) ->
         _ => key_metric.name.into(),
     };
     let has_intervals = layout == Layout::ColumnsWithIntervals
-        && report.summary.rows.iter().any(|row| row.estimate.interval.is_some());
-    let corner = if has_intervals { "±: 95 % confidence" } else { "" };
-    let header = std::iter::once(corner.into()).chain(key_metrics.iter().enumerate().map(heading)).collect();
-    let best: Vec<Vec<&Row>> = key_metrics.iter().map(|key_metric| best_rows(report, key_metric)).collect();
+        && report
+            .summary
+            .rows
+            .iter()
+            .any(|row| row.estimate.interval.is_some());
+    let corner = if has_intervals {
+        "±: 95 % confidence"
+    } else {
+        ""
+    };
+    let header = std::iter::once(corner.into())
+        .chain(key_metrics.iter().enumerate().map(heading))
+        .collect();
+    let best: Vec<Vec<&Row>> = key_metrics
+        .iter()
+        .map(|key_metric| best_rows(report, key_metric))
+        .collect();
     let rows = report.curves.iter().take(MAX_ROWS).map(|curves| {
         let cell = |(at, key_metric): (usize, &KeyMetric)| {
-            let Some(row) = find_row(report, curves, key_metric.key) else { return "–".into() };
+            let Some(row) = find_row(report, curves, key_metric.key) else {
+                return "–".into();
+            };
             let formatter = format_metric(key_metric);
             let scope = (curves.case.as_str(), curves.namespace.as_str());
             let text = match (layout, split_median(&report.summary, scope, key_metric.key)) {
@@ -91,10 +122,15 @@ fn table_of_cases(report: &Report, key_metrics: &[KeyMetric], layout: Layout) ->
                 (Layout::ColumnsWithIntervals, None) => format_estimate(&row.estimate, formatter),
                 (Layout::Rows | Layout::Columns, None) => formatter(row.estimate.value),
             };
-            Cell { text, is_best: best[at].iter().any(|best| std::ptr::eq(*best, row)) }
+            Cell {
+                text,
+                is_best: best[at].iter().any(|best| std::ptr::eq(*best, row)),
+            }
         };
         let name = Cell::from(short_label(report, curves));
-        std::iter::once(name).chain(key_metrics.iter().enumerate().map(cell)).collect()
+        std::iter::once(name)
+            .chain(key_metrics.iter().enumerate().map(cell))
+            .collect()
     });
     Grid::new(std::iter::once(header).chain(rows).collect())
 }
@@ -106,24 +142,32 @@ pub(super) fn find_row<'r>(report: &'r Report, curves: &Curves, key: [&str; 3]) 
 }
 
 /// The estimates of each location; `None` unless there are several.
-pub(super) fn by_location<'r>(report: &'r Report, curves: &Curves, key: [&str; 3]) -> Option<Vec<&'r Row>> {
+pub(super) fn by_location<'r>(
+    report: &'r Report,
+    curves: &Curves,
+    key: [&str; 3],
+) -> Option<Vec<&'r Row>> {
     let own = report
         .summary
         .rows
         .iter()
         .filter(|row| (&row.case, &row.namespace) == (&curves.case, &curves.namespace));
-    let rows: Vec<&Row> =
-        own.filter(|row| row.location != EVERYWHERE && [row.op, row.metric, row.stat] == key).collect();
+    let rows: Vec<&Row> = own
+        .filter(|row| row.location != EVERYWHERE && [row.op, row.metric, row.stat] == key)
+        .collect();
     (rows.len() > 1).then_some(rows)
 }
 
-/// The rows to highlight: the best of each namespace, and those without a significant difference from it. None if no
-/// difference is significant.
+/// The rows to highlight: the best of each namespace, and those without a significant difference
+/// from it. None if no difference is significant.
 fn best_rows<'r>(report: &'r Report, key_metric: &KeyMetric) -> Vec<&'r Row> {
-    let found =
-        namespaces(report).into_iter().filter_map(|namespace| report.ranking(namespace, key_metric.key));
+    let found = namespaces(report)
+        .into_iter()
+        .filter_map(|namespace| report.ranking(namespace, key_metric.key));
     let decided = found.filter(|leaders| !leaders.worse.is_empty());
-    decided.flat_map(|leaders| std::iter::once(leaders.best).chain(leaders.equal)).collect()
+    decided
+        .flat_map(|leaders| std::iter::once(leaders.best).chain(leaders.equal))
+        .collect()
 }
 
 /// The names of all namespaces, in the order of the cases.
@@ -152,25 +196,53 @@ pub(super) fn short_label(report: &Report, curves: &Curves) -> String {
 
 /// A curve's name: the case, the namespace or both, whichever differs between curves.
 pub(super) fn curve_name(report: &Report, curves: &Curves) -> String {
-    let differs =
-        |field: fn(&Curves) -> &str| report.curves.iter().any(|other| field(other) != field(curves));
-    let case = if differs(|c| &c.case) { &*curves.case } else { "" };
-    join_names(case, if differs(|c| &c.namespace) { &curves.namespace } else { "" })
+    let differs = |field: fn(&Curves) -> &str| {
+        report
+            .curves
+            .iter()
+            .any(|other| field(other) != field(curves))
+    };
+    let case = if differs(|c| &c.case) {
+        &*curves.case
+    } else {
+        ""
+    };
+    join_names(
+        case,
+        if differs(|c| &c.namespace) {
+            &curves.namespace
+        } else {
+            ""
+        },
+    )
 }
 
 /// The causes of stale reads, one line for each case and namespace with any.
 pub(super) fn causes(report: &Report) -> Vec<String> {
     let lines = report.curves.iter().filter_map(|curves| {
-        let mut observed: Vec<_> = curves.causes.iter().filter(|point| point.count > 0).collect();
+        let mut observed: Vec<_> = curves
+            .causes
+            .iter()
+            .filter(|point| point.count > 0)
+            .collect();
         observed.sort_by_key(|point| std::cmp::Reverse(point.count));
         let shares: Vec<String> = observed
             .iter()
             .filter_map(|point| {
-                Some(format!("{} {}", point.cause.description(), percent(point.of_stale?.value)))
+                Some(format!(
+                    "{} {}",
+                    point.cause.description(),
+                    percent(point.of_stale?.value)
+                ))
             })
             .collect();
-        (!shares.is_empty())
-            .then(|| format!("causes of stale reads in {}: {}", group_label(curves), shares.join(", ")))
+        (!shares.is_empty()).then(|| {
+            format!(
+                "causes of stale reads in {}: {}",
+                group_label(curves),
+                shares.join(", ")
+            )
+        })
     });
     lines.collect()
 }

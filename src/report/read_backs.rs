@@ -10,12 +10,22 @@ pub(super) fn read_backs(report: &Report) -> Vec<String> {
     let is_stale = |row: &&Row| {
         row.metric == "stale_read_backs" && row.location == EVERYWHERE && row.estimate.value > 0.0
     };
-    report.summary.rows.iter().filter(is_stale).map(|row| line(report, row)).collect()
+    report
+        .summary
+        .rows
+        .iter()
+        .filter(is_stale)
+        .map(|row| line(report, row))
+        .collect()
 }
 
 fn line(report: &Report, stale: &Row) -> String {
     let share = format_estimate(&stale.estimate, percent);
-    let lag = |stat| report.summary.find(&stale.case, &stale.namespace, "read", "read_back_lag", stat);
+    let lag = |stat| {
+        report
+            .summary
+            .find(&stale.case, &stale.namespace, "read", "read_back_lag", stat)
+    };
     let duration = match (lag("p50"), lag("max")) {
         (Some(median), Some(longest)) => {
             format!(

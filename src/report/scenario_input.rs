@@ -1,4 +1,5 @@
-//! The files that a scenario names, as stored in `run.json`: small ones with their text, others by path and hash.
+//! The files that a scenario names, as stored in `run.json`: small ones with their text, others by
+//! path and hash.
 
 use serde::{Deserialize, Serialize};
 
@@ -41,11 +42,17 @@ impl InputContent {
     /// # Errors
     /// The file cannot be read.
     pub fn of(path: &str, file: &SourceFile) -> Result<InputContent, String> {
-        match file.read_up_to(MAX_TEXT)?.and_then(|bytes| String::from_utf8(bytes).ok()) {
+        match file
+            .read_up_to(MAX_TEXT)?
+            .and_then(|bytes| String::from_utf8(bytes).ok())
+        {
             Some(text) => Ok(InputContent::Text(text)),
             None => {
                 let sha256 = file.sha256_as_read().map_or_else(|| file.sha256(), Ok)?;
-                Ok(InputContent::File { path: path.to_owned(), sha256: hexadecimal(sha256) })
+                Ok(InputContent::File {
+                    path: path.to_owned(),
+                    sha256: hexadecimal(sha256),
+                })
             }
         }
     }

@@ -9,7 +9,13 @@ pub(super) const SATURATED: f64 = 0.95;
 
 /// The location with the highest utilisation in each case, if it is at least `from`.
 pub(super) fn server_load(report: &Report, from: f64) -> Vec<String> {
-    let server_rows = || report.summary.rows.iter().filter(|row| row.namespace == EVERY_NAMESPACE);
+    let server_rows = || {
+        report
+            .summary
+            .rows
+            .iter()
+            .filter(|row| row.namespace == EVERY_NAMESPACE)
+    };
     let mut cases: Vec<&str> = server_rows().map(|row| &*row.case).collect();
     cases.dedup();
     let lines = cases.into_iter().filter_map(|case| {
@@ -32,8 +38,7 @@ pub(super) fn server_load(report: &Report, from: f64) -> Vec<String> {
     });
     let mut lines: Vec<String> = lines.collect();
     if !report.saturated().is_empty() {
-        let warning =
-            "Some servers are always busy. If nothing limits their queues, latencies grow with the horizon.";
+        let warning = "Some servers are always busy. If nothing limits their queues, latencies grow with the horizon.";
         lines.push(warning.to_owned());
     }
     lines

@@ -13,7 +13,11 @@ pub fn shell_quote(word: &str) -> String {
 pub fn seed_and_trials(scenario: &edgelag_scenario::Scenario) -> Vec<String> {
     let common = |field: fn(&edgelag_core::case::Case) -> u64| {
         let first = field(scenario.cases.first()?);
-        scenario.cases.iter().all(|case| field(case) == first).then_some(first)
+        scenario
+            .cases
+            .iter()
+            .all(|case| field(case) == first)
+            .then_some(first)
     };
     let seed = common(|case| case.seed).map(|seed| format!("--seed {seed}"));
     let trials = common(|case| u64::from(case.trials)).map(|trials| format!("--trials {trials}"));
@@ -26,7 +30,10 @@ mod tests {
 
     #[test]
     fn quoted_words_are_literal_in_a_shell() {
-        assert_eq!(shell_quote("namespace.kv.cache.edge.ttl=59s"), "namespace.kv.cache.edge.ttl=59s");
+        assert_eq!(
+            shell_quote("namespace.kv.cache.edge.ttl=59s"),
+            "namespace.kv.cache.edge.ttl=59s"
+        );
         assert_eq!(shell_quote("a.\"$(b)'\"=1"), "'a.\"$(b)'\\''\"=1'");
         assert_eq!(shell_quote(""), "''");
     }

@@ -1,13 +1,14 @@
-//! Medians between near and far locations. If half of the operations come from near ones, hardly any takes as long as the
-//! median: it falls into the gap between their latencies, and chance decides where.
+//! Medians between near and far locations. If half of the operations come from near ones, hardly
+//! any takes as long as the median: it falls into the gap between their latencies, and chance
+//! decides where.
 
 use edgelag_experiment::{EVERYWHERE, Row, Summary};
 
 /// The shares of operations from near locations at which the median may fall into the gap.
 const HALF: std::ops::RangeInclusive<f64> = 0.45..=0.55;
 
-/// The latencies at both ends of the gap, in seconds: the medians of the slowest near location and of the fastest far one.
-/// `None` if the statistic is no median, or if there is no gap.
+/// The latencies at both ends of the gap, in seconds: the medians of the slowest near location and
+/// of the fastest far one. `None` if the statistic is no median, or if there is no gap.
 pub(super) fn split_median(
     summary: &Summary,
     (case, namespace): (&str, &str),
@@ -19,8 +20,13 @@ pub(super) fn split_median(
             && [row.op, row.metric, row.stat] == key
             && row.location != EVERYWHERE
     };
-    let rows = (key[1..] == ["latency", "p50"]).then_some(&summary.rows)?.iter().filter(is_at_location);
-    let mut medians: Vec<(f64, u64)> = rows.map(|row| (row.estimate.value, row.estimate.n)).collect();
+    let rows = (key[1..] == ["latency", "p50"])
+        .then_some(&summary.rows)?
+        .iter()
+        .filter(is_at_location);
+    let mut medians: Vec<(f64, u64)> = rows
+        .map(|row| (row.estimate.value, row.estimate.n))
+        .collect();
     medians.sort_by(|a, b| a.0.total_cmp(&b.0));
     let all: u64 = medians.iter().map(|(_, count)| count).sum();
     let mut near = 0;

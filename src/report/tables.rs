@@ -17,8 +17,19 @@ pub(super) fn tables(report: &Report) -> Vec<ResultFile> {
     let gates = (!report.gates.is_empty()).then(|| gates(report));
     let sweep = (!report.axes.is_empty()).then(|| sweep::table(report));
     let theory = (!report.theory.is_empty()).then(|| theory::table(report));
-    let of_run = [summary, latency_cdf, staleness_cdf, visibility, propagation, causes, timeline, spread];
-    let first = [comparison, solved, gates, sweep, trials].into_iter().flatten();
+    let of_run = [
+        summary,
+        latency_cdf,
+        staleness_cdf,
+        visibility,
+        propagation,
+        causes,
+        timeline,
+        spread,
+    ];
+    let first = [comparison, solved, gates, sweep, trials]
+        .into_iter()
+        .flatten();
     first
         .chain(parallel::map(&of_run, |table| table(report)))
         .chain(theory)
@@ -34,7 +45,9 @@ fn comparison(Comparison { rows }: &Comparison) -> ResultFile {
         line.extend([csv_text(&a.case), csv_text(&b.case)]);
         line.extend([a.estimate.value, b.estimate.value, difference.value].map(csv_number));
         let [lo, hi] = csv_interval(difference.interval, csv_number);
-        let needed = difference.additional_trials.map_or_else(String::new, |more| more.to_string());
+        let needed = difference
+            .additional_trials
+            .map_or_else(String::new, |more| more.to_string());
         line.extend([lo, hi, verdict_cell(row), needed]);
         line
     });
@@ -45,7 +58,12 @@ fn summary(report: &Report) -> ResultFile {
     let rows = report.summary.rows.iter().map(|row| {
         let key = [row.op, row.metric, row.stat].map(str::to_owned).to_vec();
         let place = [&*row.case, &row.namespace, &row.location];
-        line(report, place, key, csv_estimate(&row.estimate, Some(row.unit), csv_number))
+        line(
+            report,
+            place,
+            key,
+            csv_estimate(&row.estimate, Some(row.unit), csv_number),
+        )
     });
     csv("summary.csv", rows)
 }
@@ -54,8 +72,18 @@ fn trials(report: &Report) -> ResultFile {
     let rows = report.summary.trials.iter().map(|(trial, row)| {
         let key = [row.op, row.metric, row.stat].map(str::to_owned).to_vec();
         let Estimate { value, n, .. } = row.estimate;
-        let values = vec![trial.to_string(), csv_number(value), row.unit.to_owned(), n.to_string()];
-        line(report, [&row.case, &row.namespace, &row.location], key, values)
+        let values = vec![
+            trial.to_string(),
+            csv_number(value),
+            row.unit.to_owned(),
+            n.to_string(),
+        ];
+        line(
+            report,
+            [&row.case, &row.namespace, &row.location],
+            key,
+            values,
+        )
     });
     csv("trials.csv", rows)
 }
@@ -88,7 +116,11 @@ fn staleness_cdf(report: &Report) -> ResultFile {
 fn visibility(report: &Report) -> ResultFile {
     let rows = all_curves(report).flat_map(|curves| {
         curves.visibility.iter().map(move |point| {
-            let key = vec![point.source.to_owned(), point.from.to_owned(), instant(point.at)];
+            let key = vec![
+                point.source.to_owned(),
+                point.from.to_owned(),
+                instant(point.at),
+            ];
             curve_line(report, curves, key, &point.fresh, None)
         })
     });
@@ -98,7 +130,15 @@ fn visibility(report: &Report) -> ResultFile {
 fn propagation(report: &Report) -> ResultFile {
     let rows = all_curves(report).flat_map(|curves| {
         let points = curves.propagation.iter();
-        points.map(move |point| curve_line(report, curves, vec![instant(point.at)], &point.estimate, None))
+        points.map(move |point| {
+            curve_line(
+                report,
+                curves,
+                vec![instant(point.at)],
+                &point.estimate,
+                None,
+            )
+        })
     });
     csv("propagation.csv", rows)
 }
@@ -106,8 +146,14 @@ fn propagation(report: &Report) -> ResultFile {
 fn causes(report: &Report) -> ResultFile {
     let rows = all_curves(report).flat_map(|curves| {
         curves.causes.iter().map(move |point| {
-            let of_stale = point.of_stale.map_or_else(String::new, |estimate| csv_number(estimate.value));
-            let key = vec![point.cause.name().to_owned(), point.count.to_string(), of_stale];
+            let of_stale = point
+                .of_stale
+                .map_or_else(String::new, |estimate| csv_number(estimate.value));
+            let key = vec![
+                point.cause.name().to_owned(),
+                point.count.to_string(),
+                of_stale,
+            ];
             curve_line(report, curves, key, &point.of_reads, None)
         })
     });
@@ -117,7 +163,11 @@ fn causes(report: &Report) -> ResultFile {
 fn timeline(report: &Report) -> ResultFile {
     let rows = all_curves(report).flat_map(|curves| {
         curves.timeline.iter().map(move |point| {
-            let key = vec![csv_number(point.from), csv_number(point.to), point.metric.to_owned()];
+            let key = vec![
+                csv_number(point.from),
+                csv_number(point.to),
+                point.metric.to_owned(),
+            ];
             curve_line(report, curves, key, &point.estimate, Some(point.unit))
         })
     });
@@ -130,7 +180,12 @@ fn timelines_of_sites(report: &Report) -> impl Iterator<Item = Vec<String>> {
             let [from, to] = [point.from, point.to].map(csv_number);
             let key = vec![from, to, point.metric.to_owned()];
             let group = [&*site.case, EVERY_NAMESPACE, &site.location];
-            line(report, group, key, csv_estimate(&point.estimate, Some(point.unit), csv_number_short))
+            line(
+                report,
+                group,
+                key,
+                csv_estimate(&point.estimate, Some(point.unit), csv_number_short),
+            )
         })
     })
 }
@@ -138,9 +193,21 @@ fn timelines_of_sites(report: &Report) -> impl Iterator<Item = Vec<String>> {
 fn spread(report: &Report) -> ResultFile {
     let rows = report.curves.iter().flat_map(|curves| {
         curves.spread.iter().map(move |point| {
-            let mut row = [report.scenario, &curves.case, &curves.namespace].map(csv_text).to_vec();
-            let (pick, key, from) = (point.pick.to_owned(), csv_text(&point.key), csv_text(&point.from));
-            row.extend([pick, point.trial.to_string(), key, point.version.to_string(), from]);
+            let mut row = [report.scenario, &curves.case, &curves.namespace]
+                .map(csv_text)
+                .to_vec();
+            let (pick, key, from) = (
+                point.pick.to_owned(),
+                csv_text(&point.key),
+                csv_text(&point.from),
+            );
+            row.extend([
+                pick,
+                point.trial.to_string(),
+                key,
+                point.version.to_string(),
+                from,
+            ]);
             row.extend([point.began, point.committed].map(csv_number));
             row.extend([csv_text(&point.location), csv_number(point.after)]);
             row
@@ -151,7 +218,10 @@ fn spread(report: &Report) -> ResultFile {
 
 /// All curves of each case and namespace: first over all locations, then for each location.
 fn all_curves<'a>(report: &'a Report) -> impl Iterator<Item = &'a Curves> {
-    report.curves.iter().flat_map(|curves| std::iter::once(curves).chain(&curves.locations))
+    report
+        .curves
+        .iter()
+        .flat_map(|curves| std::iter::once(curves).chain(&curves.locations))
 }
 
 fn curve_line(
@@ -161,12 +231,27 @@ fn curve_line(
     estimate: &Estimate,
     unit: Option<&str>,
 ) -> Vec<String> {
-    let format_value = if curves.location == EVERYWHERE { csv_number } else { csv_number_short };
+    let format_value = if curves.location == EVERYWHERE {
+        csv_number
+    } else {
+        csv_number_short
+    };
     let place = [&*curves.case, &curves.namespace, &curves.location];
-    line(report, place, key, csv_estimate(estimate, unit, format_value))
+    line(
+        report,
+        place,
+        key,
+        csv_estimate(estimate, unit, format_value),
+    )
 }
 
 /// A row: scenario, case, namespace, location, key columns and values.
 fn line(report: &Report, place: [&str; 3], key: Vec<String>, values: Vec<String>) -> Vec<String> {
-    [report.scenario].into_iter().chain(place).map(csv_text).chain(key).chain(values).collect()
+    [report.scenario]
+        .into_iter()
+        .chain(place)
+        .map(csv_text)
+        .chain(key)
+        .chain(values)
+        .collect()
 }

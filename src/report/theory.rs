@@ -17,14 +17,29 @@ pub const NOTE: &str = "Deviation: simulation minus formula, in standard errors.
 pub(super) fn table(report: &Report) -> ResultFile {
     let rows = report.theory.iter().map(|row| {
         let simulated = &row.simulated;
-        let names = [report.scenario, &simulated.case, &simulated.namespace, &simulated.location];
+        let names = [
+            report.scenario,
+            &simulated.case,
+            &simulated.namespace,
+            &simulated.location,
+        ];
         let mut line = names.map(csv_text).to_vec();
         line.extend([simulated.op, simulated.metric, simulated.stat].map(str::to_owned));
         line.push(csv_number(simulated.estimate.value));
         line.push(simulated.unit.to_owned());
         line.push(csv_number(row.theory));
-        line.push(row.deviation.map_or_else(String::new, |deviation| format!("{deviation:.2}")));
-        line.extend([row.formula.expression, row.formula.symbols, row.formula.source].map(str::to_owned));
+        line.push(
+            row.deviation
+                .map_or_else(String::new, |deviation| format!("{deviation:.2}")),
+        );
+        line.extend(
+            [
+                row.formula.expression,
+                row.formula.symbols,
+                row.formula.source,
+            ]
+            .map(str::to_owned),
+        );
         line
     });
     csv("theory.csv", rows)
@@ -54,8 +69,15 @@ pub(super) fn lines(report: &Report) -> Vec<String> {
     for row in &report.theory {
         if !explained.contains(&row.formula) {
             explained.push(row.formula);
-            let Formula { expression, symbols, source } = row.formula;
-            lines.push(format!("{}: {expression}. {symbols}. Source: {source}.", metric(&row.simulated)));
+            let Formula {
+                expression,
+                symbols,
+                source,
+            } = row.formula;
+            lines.push(format!(
+                "{}: {expression}. {symbols}. Source: {source}.",
+                metric(&row.simulated)
+            ));
         }
     }
     lines
@@ -68,12 +90,18 @@ pub(super) fn deviation(deviation: Option<f64>) -> String {
 
 /// The metric, with the name that other tables give it.
 fn metric(row: &Row) -> String {
-    name_of(row).map_or_else(|| name_in_tables(&[row.op, row.metric, row.stat]), str::to_owned)
+    name_of(row).map_or_else(
+        || name_in_tables(&[row.op, row.metric, row.stat]),
+        str::to_owned,
+    )
 }
 
 /// The metric with its case, namespace and location, as far as there are several.
 fn label(row: &Row) -> String {
-    let place =
-        if row.location == EVERYWHERE { namespace_label(&row.namespace) } else { row.location.as_str() };
+    let place = if row.location == EVERYWHERE {
+        namespace_label(&row.namespace)
+    } else {
+        row.location.as_str()
+    };
     join_names(&join_names(&row.case, place), &metric(row))
 }

@@ -26,10 +26,15 @@ pub(super) const ANSWERED: [&str; 3] = ["read", "availability", "rate"];
 
 /// The reads of all systems that have any.
 pub(super) fn reads<'r>(report: &'r Report) -> Vec<CaseReads<'r>> {
-    let ranked = [READ_LATENCY[1], STALE].map(|key| report.comparable(key)).concat();
+    let ranked = [READ_LATENCY[1], STALE]
+        .map(|key| report.comparable(key))
+        .concat();
     let is_ranked = |row: &Row| ranked.iter().any(|other| std::ptr::eq(*other, row));
     let cases = report.curves.iter().filter_map(|curves| {
-        let (latency, stale) = (find_row(report, curves, READ_LATENCY[1])?, find_row(report, curves, STALE)?);
+        let (latency, stale) = (
+            find_row(report, curves, READ_LATENCY[1])?,
+            find_row(report, curves, STALE)?,
+        );
         Some(CaseReads {
             system: (&curves.case, &curves.namespace),
             name: curve_name(report, curves),
@@ -49,20 +54,40 @@ pub(super) const RINGS: &str = " · rings: not compared, because of failures, ov
 
 /// One point for each case. Unbeaten cases come first.
 pub(super) fn scatter(cases: &[CaseReads], tint: impl Fn(&CaseReads) -> Tint) -> Scatter {
-    let mut points: Vec<ScatterPoint> = cases.iter().map(|case| point(case, cases, tint(case))).collect();
+    let mut points: Vec<ScatterPoint> = cases
+        .iter()
+        .map(|case| point(case, cases, tint(case)))
+        .collect();
     points.sort_by_key(|point| point.role != PointRole::Front);
-    let axis = |label: String, scale, unit| Axis { label, scale, unit, range: None };
+    let axis = |label: String, scale, unit| Axis {
+        label,
+        scale,
+        unit,
+        range: None,
+    };
     Scatter {
-        x: axis("Read latency, p99 (left is faster)".to_owned(), Scale::Log, Unit::Seconds),
-        y: axis("Stale reads (lower is fresher)".to_owned(), stale_scale(cases), Unit::Share),
+        x: axis(
+            "Read latency, p99 (left is faster)".to_owned(),
+            Scale::Log,
+            Unit::Seconds,
+        ),
+        y: axis(
+            "Stale reads (lower is fresher)".to_owned(),
+            stale_scale(cases),
+            Unit::Share,
+        ),
         points,
         zero_label: "0 % stale".to_owned(),
     }
 }
 
 /// The comparable cases that no other one beats.
-pub(super) fn unbeaten<'c, 'r>(cases: &'c [CaseReads<'r>]) -> impl Iterator<Item = &'c CaseReads<'r>> {
-    cases.iter().filter(|case| role(case, cases) == PointRole::Front)
+pub(super) fn unbeaten<'c, 'r>(
+    cases: &'c [CaseReads<'r>],
+) -> impl Iterator<Item = &'c CaseReads<'r>> {
+    cases
+        .iter()
+        .filter(|case| role(case, cases) == PointRole::Front)
 }
 
 /// Whether any point is drawn as a ring.
@@ -72,7 +97,11 @@ pub(super) fn has_rings(cases: &[CaseReads]) -> bool {
 
 fn role(case: &CaseReads, cases: &[CaseReads]) -> PointRole {
     let is_better = |other: &CaseReads| {
-        other.is_comparable && beats([(other.latency, case.latency, true), (other.stale, case.stale, true)])
+        other.is_comparable
+            && beats([
+                (other.latency, case.latency, true),
+                (other.stale, case.stale, true),
+            ])
     };
     match case.is_comparable {
         false => PointRole::Incomparable,
@@ -95,7 +124,19 @@ fn point(case: &CaseReads, cases: &[CaseReads], tint: Tint) -> ScatterPoint {
 
 /// Logarithmic if the shares span more than a decade.
 fn stale_scale(cases: &[CaseReads]) -> Scale {
-    let positive = || cases.iter().map(|case| case.stale.estimate.value).filter(|share| *share > 0.0);
-    let (least, most) = (positive().fold(1.0, f64::min), positive().fold(0.0, f64::max));
-    if most > 10.0 * least { Scale::Log } else { Scale::Linear }
+    let positive = || {
+        cases
+            .iter()
+            .map(|case| case.stale.estimate.value)
+            .filter(|share| *share > 0.0)
+    };
+    let (least, most) = (
+        positive().fold(1.0, f64::min),
+        positive().fold(0.0, f64::max),
+    );
+    if most > 10.0 * least {
+        Scale::Log
+    } else {
+        Scale::Linear
+    }
 }

@@ -1,4 +1,5 @@
-//! The answer in a few sentences: how stale reads are, how long they take, and why; of several cases, the best ones.
+//! The answer in a few sentences: how stale reads are, how long they take, and why; of several
+//! cases, the best ones.
 
 use super::cost::has_traffic;
 use super::format::{dollars, format_estimate, formatter, percent, seconds};
@@ -20,27 +21,46 @@ pub(super) fn verdict(report: &Report) -> Vec<String> {
         1 => String::new(),
         _ => format!("{namespace}: "),
     };
-    let statements = |namespace: &str| match report.curves.iter().find(|it| it.namespace == namespace) {
-        Some(curves) if !has_cases => describe(report, curves),
-        _ => compare_cases(report, namespace),
-    };
+    let statements =
+        |namespace: &str| match report.curves.iter().find(|it| it.namespace == namespace) {
+            Some(curves) if !has_cases => describe(report, curves),
+            _ => compare_cases(report, namespace),
+        };
     let lines = namespaces
         .iter()
         .take(MAX_NAMESPACES)
-        .flat_map(|namespace| statements(namespace).into_iter().map(|line| prefix(namespace) + &line));
-    lines.chain(few_trials(report, &namespaces).filter(|_| has_cases)).collect()
+        .flat_map(|namespace| {
+            statements(namespace)
+                .into_iter()
+                .map(|line| prefix(namespace) + &line)
+        });
+    lines
+        .chain(few_trials(report, &namespaces).filter(|_| has_cases))
+        .collect()
 }
 
 /// How stale and how slow the reads of a namespace are, one sentence each.
 fn describe(report: &Report, curves: &Curves) -> Vec<String> {
-    let estimate = |op, metric, stat| report.summary.find(&curves.case, &curves.namespace, op, metric, stat);
+    let estimate = |op, metric, stat| {
+        report
+            .summary
+            .find(&curves.case, &curves.namespace, op, metric, stat)
+    };
     let mut sentences = Vec::new();
     if let Some(low) = lowest_availability(report, curves) {
-        sentences.push(format!("Only {} of {}s are answered.", percent(low.estimate.value), low.op));
+        sentences.push(format!(
+            "Only {} of {}s are answered.",
+            percent(low.estimate.value),
+            low.op
+        ));
     }
     sentences.extend(stale_reads(report, curves));
-    if let Some(listed) = estimate("list", "stale_rate", "rate").filter(|listed| listed.value > 0.0) {
-        sentences.push(format!("{} of the keys in lists are outdated.", percent(listed.value)));
+    if let Some(listed) = estimate("list", "stale_rate", "rate").filter(|listed| listed.value > 0.0)
+    {
+        sentences.push(format!(
+            "{} of the keys in lists are outdated.",
+            percent(listed.value)
+        ));
     }
     sentences.extend(read_latency(report, curves));
     sentences
@@ -48,24 +68,46 @@ fn describe(report: &Report, curves: &Curves) -> Vec<String> {
 
 /// The share of stale reads and its main cause.
 pub(super) fn stale_reads(report: &Report, curves: &Curves) -> Option<String> {
-    let stale = report.summary.find(&curves.case, &curves.namespace, "read", "stale_rate", "rate")?;
+    let stale = report.summary.find(
+        &curves.case,
+        &curves.namespace,
+        "read",
+        "stale_rate",
+        "rate",
+    )?;
     if stale.value > 0.0 {
-        return Some(format!("{} of reads are stale{}.", percent(stale.value), main_cause(curves)));
+        return Some(format!(
+            "{} of reads are stale{}.",
+            percent(stale.value),
+            main_cause(curves)
+        ));
     }
-    let bound = stale.interval.map(|(_, high)| format!(" (95 % confidence: below {})", percent(high)));
+    let bound = stale
+        .interval
+        .map(|(_, high)| format!(" (95 % confidence: below {})", percent(high)));
     Some(format!("No read is stale{}.", bound.unwrap_or_default()))
 }
 
 /// The median read and the slowest ones.
 pub(super) fn read_latency(report: &Report, curves: &Curves) -> Option<String> {
-    let [p50, p99] = READ_LATENCY
-        .map(|[op, metric, stat]| report.summary.find(&curves.case, &curves.namespace, op, metric, stat));
+    let [p50, p99] = READ_LATENCY.map(|[op, metric, stat]| {
+        report
+            .summary
+            .find(&curves.case, &curves.namespace, op, metric, stat)
+    });
     let (p50, p99) = (p50?.value, p99?.value);
-    let slowest =
-        if p99 > p50 { format!("; 1 in 100 takes {} or more", seconds(p99)) } else { String::new() };
+    let slowest = if p99 > p50 {
+        format!("; 1 in 100 takes {} or more", seconds(p99))
+    } else {
+        String::new()
+    };
     let median = match p50 {
         0.0 => "The median read is answered at the user's location".to_owned(),
-        median => match split_median(&report.summary, (&curves.case, &curves.namespace), READ_LATENCY[0]) {
+        median => match split_median(
+            &report.summary,
+            (&curves.case, &curves.namespace),
+            READ_LATENCY[0],
+        ) {
             Some([near, far]) => format!(
                 "Half of the reads are answered near the user, within about {}; the others take about {} or more",
                 seconds(near),
@@ -88,8 +130,11 @@ fn main_cause(curves: &Curves) -> String {
     let main = curves.causes.iter().max_by_key(|point| point.count);
     let share = main.and_then(|point| Some((point.cause, point.of_stale?.value)));
     share.map_or_else(String::new, |(cause, share)| {
-        let subject =
-            if share == 1.0 { "all of them".to_owned() } else { format!("{} of them", percent(share)) };
+        let subject = if share == 1.0 {
+            "all of them".to_owned()
+        } else {
+            format!("{} of them", percent(share))
+        };
         format!(", {subject} because {}", reason(cause))
     })
 }
@@ -104,7 +149,9 @@ fn reason(cause: Cause) -> &'static str {
         Cause::Coalesced => "they share a fetch that is older than the write",
         Cause::ReplicaBehind => "a replica does not have the write",
         Cause::LostWrite => "the write was lost with a replica",
-        Cause::ChangeStream => "the change from the source is missing or was replaced by an older one",
+        Cause::ChangeStream => {
+            "the change from the source is missing or was replaced by an older one"
+        }
         Cause::StaleIfError => "a cache serves the old value after a failed fetch",
     }
 }
@@ -119,7 +166,8 @@ struct Criterion {
 }
 
 /// The median and the 99th percentile of read latency.
-pub(super) const READ_LATENCY: [[&str; 3]; 2] = [["read", "latency", "p50"], ["read", "latency", "p99"]];
+pub(super) const READ_LATENCY: [[&str; 3]; 2] =
+    [["read", "latency", "p50"], ["read", "latency", "p99"]];
 pub(super) const MONTHLY_COST: [&str; 3] = ["*", "cost", "per_month"];
 
 static CRITERIA: [Criterion; 4] = [
@@ -149,10 +197,13 @@ static CRITERIA: [Criterion; 4] = [
     },
 ];
 
-/// The systems that the answer names as the best by a criterion, each with its case and its namespace.
+/// The systems that the answer names as the best by a criterion, each with its case and its
+/// namespace.
 pub(super) fn winners<'r>(report: &'r Report) -> Vec<(&'r str, &'r str)> {
     let best = |namespace| {
-        let leaders = CRITERIA.iter().filter_map(move |criterion| report.ranking(namespace, criterion.key));
+        let leaders = CRITERIA
+            .iter()
+            .filter_map(move |criterion| report.ranking(namespace, criterion.key));
         let named = leaders.flat_map(|Leaders { best, equal, .. }| {
             let is_short = equal.len() <= 2;
             // Longer lists are only counted.
@@ -163,18 +214,27 @@ pub(super) fn winners<'r>(report: &'r Report) -> Vec<(&'r str, &'r str)> {
     namespaces(report).into_iter().flat_map(best).collect()
 }
 
-/// The best systems by a criterion, such as `Freshest: a and b (0 %)`. `None` if no difference is significant, with several
-/// namespaces, and for `solve`, where the best system may fail a gate.
+/// The best systems by a criterion, such as `Freshest: a and b (0 %)`. `None` if no difference is
+/// significant, with several namespaces, and for `solve`, where the best system may fail a gate.
 pub(super) fn headline(report: &Report, key: [&str; 3]) -> Option<String> {
-    let [namespace] = namespaces(report)[..] else { return None };
+    let [namespace] = namespaces(report)[..] else {
+        return None;
+    };
     let criterion = CRITERIA.iter().find(|criterion| criterion.key == key)?;
-    let leaders = report.ranking(namespace, key).filter(|_| report.solved.is_none())?;
+    let leaders = report
+        .ranking(namespace, key)
+        .filter(|_| report.solved.is_none())?;
     let scope = scope(report, namespace, criterion, &leaders);
-    let Leaders { best, equal, worse, .. } = leaders;
+    let Leaders {
+        best, equal, worse, ..
+    } = leaders;
     let shown = |row: &Row| (criterion.format)(row.estimate.value);
     let (same, similar): (Vec<&Row>, Vec<&Row>) =
         equal.into_iter().partition(|row| shown(row) == shown(best));
-    let names: Vec<String> = std::iter::once(best).chain(same).map(|row| row.case.clone()).collect();
+    let names: Vec<String> = std::iter::once(best)
+        .chain(same)
+        .map(|row| row.case.clone())
+        .collect();
     let similar = match similar.len() {
         0 => String::new(),
         // The title of a chart has no room for more.
@@ -190,28 +250,47 @@ pub(super) fn headline(report: &Report, key: [&str; 3]) -> Option<String> {
     (!worse.is_empty()).then(|| format!("{}{scope}: {names} ({value}){similar}", criterion.winner))
 }
 
-/// The freshest, the fastest and the cheapest case, and the cases that cannot be ranked. The best p99 is named only if
-/// the case with the best median is significantly worse in it.
+/// The freshest, the fastest and the cheapest case, and the cases that cannot be ranked. The best
+/// p99 is named only if the case with the best median is significantly worse in it.
 fn compare_cases(report: &Report, namespace: &str) -> Vec<String> {
-    let best_median = report.ranking(namespace, READ_LATENCY[0]).map(|leaders| &leaders.best.case);
+    let best_median = report
+        .ranking(namespace, READ_LATENCY[0])
+        .map(|leaders| &leaders.best.case);
     let is_worse = |row: &&Row| Some(&row.case) == best_median;
     let ranked = CRITERIA.iter().filter_map(|criterion| {
         let leaders = report.ranking(namespace, criterion.key)?;
         let is_redundant = criterion.key == READ_LATENCY[1] && !leaders.worse.iter().any(is_worse);
-        let (scope, best) =
-            (scope(report, namespace, criterion, &leaders), describe_leaders(&leaders, criterion));
+        let (scope, best) = (
+            scope(report, namespace, criterion, &leaders),
+            describe_leaders(&leaders, criterion),
+        );
         let is_partial = criterion.key == MONTHLY_COST && !has_traffic(report, leaders.best);
-        let omitted = if is_partial { "; traffic to users has no price and is not included" } else { "" };
+        let omitted = if is_partial {
+            "; traffic to users has no price and is not included"
+        } else {
+            ""
+        };
         (!is_redundant).then(|| format!("{}{scope}: {best}{omitted}", criterion.winner))
     });
     let mut lines: Vec<String> = gated(report, namespace).into_iter().chain(ranked).collect();
     let unavailable = unavailable(report, namespace);
-    let cases =
-        report.curves.iter().filter(|curves| curves.namespace == namespace).map(|curves| &curves.case);
-    let closed: Vec<String> = cases.filter(|case| report.is_closed_among_open(case)).cloned().collect();
+    let cases = report
+        .curves
+        .iter()
+        .filter(|curves| curves.namespace == namespace)
+        .map(|curves| &curves.case);
+    let closed: Vec<String> = cases
+        .filter(|case| report.is_closed_among_open(case))
+        .cloned()
+        .collect();
     if !closed.is_empty() {
-        lines
-            .insert(0, format!("Not ranked, because closed loops ask less during faults: {}", list(&closed)));
+        lines.insert(
+            0,
+            format!(
+                "Not ranked, because closed loops ask less during faults: {}",
+                list(&closed)
+            ),
+        );
     } else if !unavailable.is_empty() {
         lines.insert(0, available(report, namespace));
     }
@@ -223,29 +302,45 @@ fn compare_cases(report: &Report, namespace: &str) -> Vec<String> {
 
 /// The cases that fail a gate. If others do not, only those are ranked.
 fn gated(report: &Report, namespace: &str) -> Option<String> {
-    let cases = report.curves.iter().filter(|curves| curves.namespace == namespace);
-    let (failing, others): (Vec<_>, Vec<_>) = cases.partition(|curves| report.fails_a_gate(&curves.case));
+    let cases = report
+        .curves
+        .iter()
+        .filter(|curves| curves.namespace == namespace);
+    let (failing, others): (Vec<_>, Vec<_>) =
+        cases.partition(|curves| report.fails_a_gate(&curves.case));
     let [failing, others] = [failing, others].map(|cases| match &cases[..] {
         [_, _, _, _, ..] => format!("{} systems", cases.len()),
-        few => list(&few.iter().map(|curves| curves.case.clone()).collect::<Vec<_>>()),
+        few => list(
+            &few.iter()
+                .map(|curves| curves.case.clone())
+                .collect::<Vec<_>>(),
+        ),
     });
     match (&*failing, &*others) {
         ("", _) => None,
         (_, "") => Some("Each system fails a gate".to_owned()),
-        _ => Some(format!("No gate fails for {others}. Not ranked, because a gate fails: {failing}")),
+        _ => Some(format!(
+            "No gate fails for {others}. Not ranked, because a gate fails: {failing}"
+        )),
     }
 }
 
-/// The cases that answer practically all operations, with the price that they pay for it. Comes first where others fail.
+/// The cases that answer practically all operations, with the price that they pay for it. Comes
+/// first where others fail.
 fn available(report: &Report, namespace: &str) -> String {
-    let answers =
-        |curves: &&Curves| curves.namespace == namespace && lowest_availability(report, curves).is_none();
+    let answers = |curves: &&Curves| {
+        curves.namespace == namespace && lowest_availability(report, curves).is_none()
+    };
     let stale = |curves: &Curves| {
-        report.summary.find(&curves.case, namespace, "read", "stale_rate", "rate").map(|it| it.value)
+        report
+            .summary
+            .find(&curves.case, namespace, "read", "stale_rate", "rate")
+            .map(|it| it.value)
     };
     let describe = |curves: &Curves| {
-        let stale =
-            stale(curves).map_or_else(String::new, |stale| format!(" (stale reads {})", percent(stale)));
+        let stale = stale(curves).map_or_else(String::new, |stale| {
+            format!(" (stale reads {})", percent(stale))
+        });
         format!("{}{stale}", curves.case)
     };
     // Only the first ones are named.
@@ -254,22 +349,39 @@ fn available(report: &Report, namespace: &str) -> String {
     let names: Vec<String> = freshest.into_iter().map(describe).collect();
     match names.is_empty() {
         true => "No system answers 99 % of all operations".to_owned(),
-        false => format!("At least 99 % of all operations are answered by {}", list(&names)),
+        false => format!(
+            "At least 99 % of all operations are answered by {}",
+            list(&names)
+        ),
     }
 }
 
-/// Names the cases that answer too few operations. If they answer their reads, the latency of reads is comparable.
+/// Names the cases that answer too few operations. If they answer their reads, the latency of reads
+/// is comparable.
 fn unavailable(report: &Report, namespace: &str) -> Vec<String> {
-    let all = || low_availabilities(&report.summary).into_iter().filter(|row| row.namespace == namespace);
+    let all = || {
+        low_availabilities(&report.summary)
+            .into_iter()
+            .filter(|row| row.namespace == namespace)
+    };
     let mut seen = std::collections::BTreeSet::new();
     let cases = all().filter(|low| seen.insert(&low.case));
     let fails_reads = |row: &&Row| all().any(|low| low.case == row.case && low.op == "read");
     let (unranked, mut partly_ranked): (Vec<&Row>, Vec<&Row>) = cases.partition(fails_reads);
     partly_ranked.retain(|row| !report.is_beyond_limits(&row.case, namespace));
-    let groups = [("Not ranked", unranked), ("Ranked only by read latency", partly_ranked)];
+    let groups = [
+        ("Not ranked", unranked),
+        ("Ranked only by read latency", partly_ranked),
+    ];
     let line = |(title, rows): (&str, Vec<&Row>)| {
-        let describe =
-            |row: &&Row| format!("{} answers only {} of {}s", row.case, percent(row.estimate.value), row.op);
+        let describe = |row: &&Row| {
+            format!(
+                "{} answers only {} of {}s",
+                row.case,
+                percent(row.estimate.value),
+                row.op
+            )
+        };
         let described: Vec<String> = rows.iter().take(2).map(describe).collect();
         let others = match rows.len() - described.len() {
             0 => String::new(),
@@ -296,25 +408,40 @@ const ENOUGH_TRIALS: u32 = 5;
 
 /// What to do if too few trials leave a ranking open.
 fn few_trials(report: &Report, namespaces: &[&str]) -> Option<String> {
-    let rankings =
-        |namespace| CRITERIA.iter().filter_map(move |criterion| report.ranking(namespace, criterion.key));
+    let rankings = |namespace| {
+        CRITERIA
+            .iter()
+            .filter_map(move |criterion| report.ranking(namespace, criterion.key))
+    };
     let mut rankings = namespaces.iter().copied().flat_map(rankings);
-    let trials =
-        rankings.find(|leaders| leaders.equal.len() + leaders.probably_worse.len() > 0)?.best.estimate.trials;
+    let trials = rankings
+        .find(|leaders| leaders.equal.len() + leaders.probably_worse.len() > 0)?
+        .best
+        .estimate
+        .trials;
     (2..ENOUGH_TRIALS).contains(&trials).then(|| {
-        format!("With {trials} trials only large differences are significant; --trials 10 shows more")
+        format!(
+            "With {trials} trials only large differences are significant; --trials 10 shows more"
+        )
     })
 }
 
 /// The number of ranked cases, if others are not comparable or have no prices.
 fn scope(report: &Report, namespace: &str, criterion: &Criterion, leaders: &Leaders) -> String {
     let ranked = 1 + leaders.equal.len() + leaders.probably_worse.len() + leaders.worse.len();
-    let measured =
-        report.summary.rows.iter().filter(|row| row.is_of(criterion.key) && row.namespace == namespace);
+    let measured = report
+        .summary
+        .rows
+        .iter()
+        .filter(|row| row.is_of(criterion.key) && row.namespace == namespace);
     if measured.count() > ranked {
         return format!(" of {ranked} comparable systems");
     }
-    let all = report.curves.iter().filter(|curves| curves.namespace == namespace).count();
+    let all = report
+        .curves
+        .iter()
+        .filter(|curves| curves.namespace == namespace)
+        .count();
     match criterion.key == MONTHLY_COST && ranked < all {
         true => format!(" of {ranked} with prices"),
         false => String::new(),
@@ -322,25 +449,35 @@ fn scope(report: &Report, namespace: &str, criterion: &Criterion, leaders: &Lead
 }
 
 fn describe_leaders(
-    Leaders { best, equal, probably_worse, worse }: &Leaders,
+    Leaders {
+        best,
+        equal,
+        probably_worse,
+        worse,
+    }: &Leaders,
     criterion: &Criterion,
 ) -> String {
     let description = (criterion.describe)(best);
     let shown = |row: &Row| formatter(row.unit, row.stat)(row.estimate.value);
     let is_single = best.estimate.trials == 1;
     let others = || equal.iter().chain(probably_worse).chain(worse);
-    let is_close = |row: &&Row| row.estimate.value != best.estimate.value && are_same_latency(best, row);
-    let are_alike = (is_single || !worse.is_empty()) && others().all(|row| shown(row) == shown(best));
+    let is_close =
+        |row: &&Row| row.estimate.value != best.estimate.value && are_same_latency(best, row);
+    let are_alike =
+        (is_single || !worse.is_empty()) && others().all(|row| shown(row) == shown(best));
     if are_alike || others().any(is_close) && others().all(|row| are_same_latency(best, row)) {
         return format!("no relevant difference ({}: {description})", best.case);
     }
     if is_single {
-        return format!("{}, {description}; one trial cannot show whether this is chance", best.case);
+        return format!(
+            "{}, {description}; one trial cannot show whether this is chance",
+            best.case
+        );
     }
     if equal.len() + probably_worse.len() > worse.len() && probably_worse.len() > 2 {
         let last = others().max_by(|a, b| a.estimate.value.total_cmp(&b.estimate.value));
-        let [first, last] =
-            [best, last.unwrap_or(best)].map(|row| format!("{} ({})", row.case, (criterion.describe)(row)));
+        let [first, last] = [best, last.unwrap_or(best)]
+            .map(|row| format!("{} ({})", row.case, (criterion.describe)(row)));
         let (trials, cases) = (best.estimate.trials, 1 + others().count());
         return format!(
             "{trials} trials are too few to rank {cases} cases; they range from {first} to {last}"
@@ -351,9 +488,15 @@ fn describe_leaders(
         (_, [], []) => return format!("no significant difference ({}: {description})", best.case),
         ([], [], [_]) => format!("significantly better than {}", names(worse)),
         ([], [], _) => "significantly better than all others".to_owned(),
-        ([], ..) => format!("probably better than {}, but not significantly", names(probably_worse)),
+        ([], ..) => format!(
+            "probably better than {}, but not significantly",
+            names(probably_worse)
+        ),
         _ if equal.iter().any(is_close) => {
-            format!("no significant or relevant difference from {}", names(equal))
+            format!(
+                "no significant or relevant difference from {}",
+                names(equal)
+            )
         }
         _ => format!("no significant difference from {}", names(equal)),
     };

@@ -1,4 +1,5 @@
-//! Which guarantees a history keeps: the verdicts, and the witnesses in words and as a space-time diagram.
+//! Which guarantees a history keeps: the verdicts, and the witnesses in words and as a space-time
+//! diagram.
 
 use edgelag_core::base::words::pluralize;
 use edgelag_core::model::workload::OpKind;
@@ -25,22 +26,43 @@ pub struct Verification<'a> {
 impl Verification<'_> {
     /// The worst verdict.
     pub fn verdict(&self) -> GateVerdict {
-        self.findings.iter().map(verdict).max().unwrap_or(GateVerdict::Pass)
+        self.findings
+            .iter()
+            .map(verdict)
+            .max()
+            .unwrap_or(GateVerdict::Pass)
     }
 
     /// The answer, a line for each guarantee, and the witnesses.
     pub fn to_text(&self) -> String {
-        let names = self.findings.iter().filter(|it| verdict(it) == self.verdict()).map(title);
+        let names = self
+            .findings
+            .iter()
+            .filter(|it| verdict(it) == self.verdict())
+            .map(title);
         let names = names.collect::<Vec<_>>().join(", ");
         let mut text = match self.verdict() {
             GateVerdict::Pass => format!("The history keeps: {names}.\n"),
-            GateVerdict::Inconclusive => format!("No violation was found, but undecided: {names}.\n"),
+            GateVerdict::Inconclusive => {
+                format!("No violation was found, but undecided: {names}.\n")
+            }
             GateVerdict::Fail => format!("The history violates: {names}.\n"),
         };
-        text += &format!("Checked {}.\n\n", pluralize(self.history.effective().count(), "operation"));
+        text += &format!(
+            "Checked {}.\n\n",
+            pluralize(self.history.effective().count(), "operation")
+        );
         for finding in self.findings {
-            let unit = if finding.guarantee.is_some() { "operation" } else { "key" };
-            let least = if finding.undecided.is_some() { "at least " } else { "" };
+            let unit = if finding.guarantee.is_some() {
+                "operation"
+            } else {
+                "key"
+            };
+            let least = if finding.undecided.is_some() {
+                "at least "
+            } else {
+                ""
+            };
             let result = match (finding.violations, finding.undecided) {
                 (0, None) => "holds".to_owned(),
                 (0, Some(reason)) => format!("undecided: {reason}"),
@@ -48,13 +70,24 @@ impl Verification<'_> {
             };
             text += &format!("  {:<21}{result}\n", title(finding));
         }
-        let is_linearizable = |it: &Finding| it.guarantee.is_none() && verdict(it) == GateVerdict::Pass;
+        let is_linearizable =
+            |it: &Finding| it.guarantee.is_none() && verdict(it) == GateVerdict::Pass;
         if self.verdict() == GateVerdict::Fail && self.findings.iter().any(is_linearizable) {
             text += "\nLinearizability ignores versions, and operations that touch overlap. Session guarantees use \
                      versions, and an operation follows one that ends when it starts.\n";
         }
-        for finding in self.findings.iter().filter(|finding| finding.violations > 0) {
-            let times = || finding.witness.iter().take(MAX_OPERATIONS).flat_map(|it| [it.start, it.end]);
+        for finding in self
+            .findings
+            .iter()
+            .filter(|finding| finding.violations > 0)
+        {
+            let times = || {
+                finding
+                    .witness
+                    .iter()
+                    .take(MAX_OPERATIONS)
+                    .flat_map(|it| [it.start, it.end])
+            };
             let needs_nanos = times().any(|a| times().any(|b| (1..1_000).contains(&a.abs_diff(b))));
             let digits = if needs_nanos { 9 } else { 6 };
             text += &format!("\nViolation of {}: {}\n", title(finding), reason(finding));
@@ -88,24 +121,55 @@ impl Verification<'_> {
         };
         let guarantees: Vec<_> = self.findings.iter().map(finding).collect();
         let (verdict, operations) = (self.verdict(), self.history.effective().count());
-        format!("{:#}\n", json!({ "verdict": verdict, "operations": operations, "guarantees": guarantees }))
+        format!(
+            "{:#}\n",
+            json!({ "verdict": verdict, "operations": operations, "guarantees": guarantees })
+        )
     }
 
     /// The first witness as an SVG picture, with a line for each client; `None` without a witness.
     pub fn to_svg(&self) -> Option<String> {
-        let finding = self.findings.iter().find(|it| (1..=MAX_OPERATIONS).contains(&it.witness.len()))?;
-        let times = finding.witness.iter().flat_map(|operation| [operation.start, operation.end]);
+        let finding = self
+            .findings
+            .iter()
+            .find(|it| (1..=MAX_OPERATIONS).contains(&it.witness.len()))?;
+        let times = finding
+            .witness
+            .iter()
+            .flat_map(|operation| [operation.start, operation.end]);
         let last_time = times.filter(|&time| time != Record::NEVER).max()?;
-        let is_shown = |it: &Record| finding.violator.map_or(!it.writes(), |violator| violator == *it);
+        let is_shown = |it: &Record| {
+            finding
+                .violator
+                .map_or(!it.writes(), |violator| violator == *it)
+        };
         let (mut clients, mut bars, mut events) = (IndexSet::new(), Vec::<Bar>::new(), Vec::new());
         for operation in &finding.witness {
             let row = clients.insert_full(operation.client).0;
-            let (from, to) = (self.seconds(operation.start), self.seconds(operation.end.min(last_time)));
+            let (from, to) = (
+                self.seconds(operation.start),
+                self.seconds(operation.end.min(last_time)),
+            );
             let overlapping = bars.iter().filter(|bar| bar.row == row && bar.to > from);
             let lane = overlapping.map(|bar| bar.lane + 1).max().unwrap_or(0);
-            let age = if is_shown(operation) { Freshness::Old } else { Freshness::New };
-            bars.push(Bar { row, lane, from, to, label: self.action(operation), age });
-            let open = if operation.end == Record::NEVER { ", and gets no answer" } else { "" };
+            let age = if is_shown(operation) {
+                Freshness::Old
+            } else {
+                Freshness::New
+            };
+            bars.push(Bar {
+                row,
+                lane,
+                from,
+                to,
+                label: self.action(operation),
+                age,
+            });
+            let open = if operation.end == Record::NEVER {
+                ", and gets no answer"
+            } else {
+                ""
+            };
             events.push(Event {
                 row,
                 at: from,
@@ -113,31 +177,52 @@ impl Verification<'_> {
                 shape: EventShape::Dot,
             });
         }
-        let row = |client| LocationLine { name: self.history.name(client).to_owned(), role: String::new() };
+        let row = |client| LocationLine {
+            name: self.history.name(client).to_owned(),
+            role: String::new(),
+        };
         let answered = finding.witness.iter().filter(|it| it.end != Record::NEVER);
         Some(space_time_svg(&SpaceTime {
             title: format!("Violation of {}", title(finding)),
             subtitle: reason(finding).to_owned(),
             rows: clients.into_iter().map(row).collect(),
-            durations: answered.map(|it| self.seconds(it.end) - self.seconds(it.start)).collect(),
+            durations: answered
+                .map(|it| self.seconds(it.end) - self.seconds(it.start))
+                .collect(),
             bars,
             arrows: Vec::new(),
             events,
-            values: ["shows the violation", "other operation, from start to end"].map(str::to_owned),
+            values: ["shows the violation", "other operation, from start to end"]
+                .map(str::to_owned),
         }))
     }
 
     /// Times that count from 1970 or from the boot of a machine are shown from the first operation.
     fn seconds(&self, nanos: i64) -> f64 {
-        let first = self.history.operations.first().map_or(0, |first| first.start);
-        let origin = if first.unsigned_abs() > 86_400_000_000_000 { first } else { 0 };
+        let first = self
+            .history
+            .operations
+            .first()
+            .map_or(0, |first| first.start);
+        let origin = if first.unsigned_abs() > 86_400_000_000_000 {
+            first
+        } else {
+            0
+        };
         (i128::from(nanos) - i128::from(origin)) as f64 / 1e9
     }
 
     fn sentence(&self, operation: &Record) -> String {
         let (client, key) = (self.short(operation.client), self.short(operation.key));
-        let version = operation.version.map(|number| format!(", version {number}")).unwrap_or_default();
-        format!("{client} {} (key {key}{version}, line {})", self.action(operation), operation.line)
+        let version = operation
+            .version
+            .map(|number| format!(", version {number}"))
+            .unwrap_or_default();
+        format!(
+            "{client} {} (key {key}{version}, line {})",
+            self.action(operation),
+            operation.line
+        )
     }
 
     fn action(&self, operation: &Record) -> String {
@@ -151,8 +236,11 @@ impl Verification<'_> {
 
     /// Names can be long, and contain control characters.
     fn short(&self, name: Name) -> String {
-        let mut letters =
-            self.history.name(name).chars().map(|c| if c.is_control() { '\u{fffd}' } else { c });
+        let mut letters = self
+            .history
+            .name(name)
+            .chars()
+            .map(|c| if c.is_control() { '\u{fffd}' } else { c });
         letters.by_ref().take(60).collect::<String>() + letters.next().map_or("", |_| "…")
     }
 }
@@ -172,10 +260,17 @@ fn title(finding: &Finding) -> String {
 /// Why the witness violates the guarantee.
 fn reason(finding: &Finding) -> &'static str {
     use Guarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
-    match (finding.guarantee, finding.violator.map(|violator| violator.writes())) {
+    match (
+        finding.guarantee,
+        finding.violator.map(|violator| violator.writes()),
+    ) {
         _ if finding.witness.is_empty() => "No small witness was found.",
-        (None, _) if finding.witness.len() == 1 => "A read returns a value that nobody had begun to write.",
-        (None, Some(_)) => "The last read returns a value that had been replaced before the read began.",
+        (None, _) if finding.witness.len() == 1 => {
+            "A read returns a value that nobody had begun to write."
+        }
+        (None, Some(_)) => {
+            "The last read returns a value that had been replaced before the read began."
+        }
         (None, None) => {
             "No order of the operations fits their times and makes each read return the last write."
         }

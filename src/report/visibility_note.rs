@@ -5,7 +5,11 @@ use edgelag_experiment::{Curves, VisibilityPoint};
 
 /// A note if, at any location, fewer writes were visible after a longer time.
 pub(super) fn visibility_note(report: &Report) -> Option<String> {
-    let falls = |curves: &Curves| ["own", "elsewhere"].iter().any(|from| falls(&curves.visibility, from));
+    let falls = |curves: &Curves| {
+        ["own", "elsewhere"]
+            .iter()
+            .any(|from| falls(&curves.visibility, from))
+    };
     report.curves.iter().any(falls).then(|| {
         "A write can become invisible again: a later read or fetch may get the value from a \
          cache or replica that is behind. So shares can fall with time."

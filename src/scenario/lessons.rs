@@ -28,11 +28,13 @@ pub struct Lesson {
     pub question: String,
     /// Why the result is as it is.
     pub finding: String,
-    /// The three moments that explain one read, each a paragraph that starts with its time in the first trial.
+    /// The three moments that explain one read, each a paragraph that starts with its time in the
+    /// first trial.
     pub why: String,
     /// When this read begins, in nanoseconds; by default, the most overdue one is explained.
     pub explained_ns: Option<u64>,
-    /// The setting whose value the learner predicts, if the question asks for one. The prediction is simulated, too.
+    /// The setting whose value the learner predicts, if the question asks for one. The prediction
+    /// is simulated, too.
     pub predicted_setting: Option<String>,
     /// The chart for the slides, by its name among the result files.
     pub chart: Option<String>,
@@ -145,7 +147,11 @@ pub fn lessons() -> &'static [Lesson] {
     PARSED.get_or_init(|| {
         let parse = |&[name, text, scenario]: &[&'static str; 3]| {
             let lesson: Lesson = toml::from_str(text).expect("a test parses all lessons");
-            Lesson { name, scenario: without_head(scenario), ..lesson }
+            Lesson {
+                name,
+                scenario: without_head(scenario),
+                ..lesson
+            }
         };
         LESSONS.iter().map(parse).collect()
     })
@@ -153,12 +159,16 @@ pub fn lessons() -> &'static [Lesson] {
 
 /// The text after the comments at its start.
 fn without_head(text: &'static str) -> &'static str {
-    let head = text.lines().take_while(|line| line.starts_with('#')).map(|line| line.len() + 1);
+    let head = text
+        .lines()
+        .take_while(|line| line.starts_with('#'))
+        .map(|line| line.len() + 1);
     &text[head.sum::<usize>()..]
 }
 
 impl Prediction {
-    /// Reads an answer: the number of a choice, or a number in the unit of the question or in a related one.
+    /// Reads an answer: the number of a choice, or a number in the unit of the question or in a
+    /// related one.
     ///
     /// # Errors
     /// The answer cannot be read; the message says what to type.
@@ -172,15 +182,21 @@ impl Prediction {
             Prediction::Number { unit, .. } => {
                 let end = answer.find(|c: char| !matches!(c, '0'..='9' | '.' | ',' | '+' | '-'));
                 let (number, typed_unit) = answer.split_at(end.unwrap_or(answer.len()));
-                let number = decimal(number).parse::<f64>().ok().filter(|number| *number >= 0.0);
+                let number = decimal(number)
+                    .parse::<f64>()
+                    .ok()
+                    .filter(|number| *number >= 0.0);
                 let factor = match typed_unit.trim() {
                     "" => Some(1.0),
-                    typed => factor(typed).zip(factor(unit)).map(|(typed, own)| typed / own),
+                    typed => factor(typed)
+                        .zip(factor(unit))
+                        .map(|(typed, own)| typed / own),
                 };
                 let is_same_kind =
                     typed_unit.trim().is_empty() || is_time(typed_unit.trim()) == is_time(unit);
-                let value =
-                    number.zip(factor.filter(|_| is_same_kind)).map(|(number, factor)| number * factor);
+                let value = number
+                    .zip(factor.filter(|_| is_same_kind))
+                    .map(|(number, factor)| number * factor);
                 value.ok_or_else(|| match unit.as_str() {
                     "" => "type a number, such as 20".to_owned(),
                     unit => format!("type a number with its unit, such as 20 {unit}"),
@@ -193,7 +209,9 @@ impl Prediction {
     pub fn is_right(&self, answer: f64) -> bool {
         match self {
             Prediction::Choice { right, .. } => answer == *right as f64,
-            Prediction::Number { accept: [from, to], .. } => (*from..=*to).contains(&answer),
+            Prediction::Number {
+                accept: [from, to], ..
+            } => (*from..=*to).contains(&answer),
         }
     }
 
@@ -208,8 +226,12 @@ impl Prediction {
     /// An answer from [`Prediction::read`] for people: the option, or the number with its unit.
     pub fn describe(&self, answer: f64) -> String {
         match self {
-            Prediction::Choice { options, .. } => format!("{answer}. {}", options[answer as usize - 1]),
-            Prediction::Number { unit, .. } => format!("{} {unit}", trimmed(answer, 6)).trim_end().to_owned(),
+            Prediction::Choice { options, .. } => {
+                format!("{answer}. {}", options[answer as usize - 1])
+            }
+            Prediction::Number { unit, .. } => format!("{} {unit}", trimmed(answer, 6))
+                .trim_end()
+                .to_owned(),
         }
     }
 }
@@ -217,7 +239,9 @@ impl Prediction {
 /// A number with a decimal point, from one with a decimal comma or with commas between thousands.
 fn decimal(number: &str) -> String {
     match number.split_once(',') {
-        Some((whole, thousands)) if thousands.len() == 3 && whole != "0" => format!("{whole}{thousands}"),
+        Some((whole, thousands)) if thousands.len() == 3 && whole != "0" => {
+            format!("{whole}{thousands}")
+        }
         _ => number.replace(',', "."),
     }
 }
@@ -234,7 +258,10 @@ fn factor(unit: &str) -> Option<f64> {
         ("min", 60.0),
         ("h", 3_600.0),
     ];
-    known.into_iter().find(|(name, _)| *name == unit).map(|(_, factor)| factor)
+    known
+        .into_iter()
+        .find(|(name, _)| *name == unit)
+        .map(|(_, factor)| factor)
 }
 
 fn is_time(unit: &str) -> bool {
@@ -245,9 +272,14 @@ impl Lesson {
     /// The misunderstanding behind a wrong answer, if it is a common one.
     pub fn misunderstanding(&self, answer: f64) -> Option<&str> {
         let is_same = |wrong: &&WrongAnswer| {
-            self.prediction.read(&wrong.answer).is_ok_and(|known| (answer - known).abs() <= known * NEAR)
+            self.prediction
+                .read(&wrong.answer)
+                .is_ok_and(|known| (answer - known).abs() <= known * NEAR)
         };
-        self.wrong_answers.iter().find(is_same).map(|wrong| wrong.because.as_str())
+        self.wrong_answers
+            .iter()
+            .find(is_same)
+            .map(|wrong| wrong.because.as_str())
     }
 }
 

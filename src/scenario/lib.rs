@@ -1,4 +1,5 @@
-//! Parses scenario text into [`Case`](edgelag_core::case::Case)s. A `Case` is always valid, so later stages need no checks.
+//! Parses scenario text into [`Case`](edgelag_core::case::Case)s. A `Case` is always valid, so
+//! later stages need no checks.
 
 mod cards;
 mod check;

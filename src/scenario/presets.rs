@@ -103,8 +103,8 @@ presets! {
     "zookeeper-sync": "Apache ZooKeeper with sync() before each read",
 }
 
-/// Systems in which the changes of one store feed or invalidate another one. They have users of their own, so no other
-/// workload can run on them.
+/// Systems in which the changes of one store feed or invalidate another one. They have users of
+/// their own, so no other workload can run on them.
 const COMPOSITIONS: &[Preset] = &[
     Preset {
         name: "object-feeds-kv",
@@ -130,27 +130,41 @@ pub fn compositions() -> &'static [Preset] {
 
 /// The preset with a name.
 pub fn preset_named(name: &str) -> Option<&'static Preset> {
-    PRESETS.iter().chain(COMPOSITIONS).find(|preset| preset.name == name)
+    PRESETS
+        .iter()
+        .chain(COMPOSITIONS)
+        .find(|preset| preset.name == name)
 }
 
-/// The help for an unknown name: presets with a similar name, or at most five with one of its words in their
-/// description. `prefix`: what the user writes before the name.
+/// The help for an unknown name: presets with a similar name, or at most five with one of its words
+/// in their description. `prefix`: what the user writes before the name.
 pub fn suggest_preset(name: &str, prefix: &str) -> String {
-    let names: Vec<&str> = PRESETS.iter().chain(COMPOSITIONS).map(|preset| preset.name).collect();
+    let names: Vec<&str> = PRESETS
+        .iter()
+        .chain(COMPOSITIONS)
+        .map(|preset| preset.name)
+        .collect();
     if let Some(near) = nearest(name, &names) {
         return format!("did you mean `{prefix}{near}`?");
     }
-    let words = name.split(|c: char| !c.is_alphanumeric()).filter(|word| word.chars().count() > 2);
+    let words = name
+        .split(|c: char| !c.is_alphanumeric())
+        .filter(|word| word.chars().count() > 2);
     let words: Vec<String> = words.take(MAX_WORDS).map(str::to_lowercase).collect();
     let is_related = |preset: &&Preset| {
         let description = format!("{} {}", preset.name, preset.about).to_lowercase();
         words.iter().any(|word| description.contains(word))
     };
     let related = presets().iter().filter(is_related).take(5);
-    let related: Vec<String> = related.map(|preset| format!("`{prefix}{}`", preset.name)).collect();
+    let related: Vec<String> = related
+        .map(|preset| format!("`{prefix}{}`", preset.name))
+        .collect();
     match related.is_empty() {
         true => "`edgelag presets` lists all presets".to_owned(),
-        false => format!("`edgelag presets` lists all presets; related: {}", related.join(", ")),
+        false => format!(
+            "`edgelag presets` lists all presets; related: {}",
+            related.join(", ")
+        ),
     }
 }
 

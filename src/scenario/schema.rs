@@ -7,7 +7,9 @@ use crate::spec::file::ScenarioFile;
 
 /// The JSON Schema (draft 7) of scenario files, for editor support.
 pub fn schema() -> Value {
-    let schema = SchemaSettings::draft07().into_generator().into_root_schema_for::<ScenarioFile>();
+    let schema = SchemaSettings::draft07()
+        .into_generator()
+        .into_root_schema_for::<ScenarioFile>();
     let mut value = schema.to_value();
     let properties = &mut value["properties"];
     properties["extends"] = serde_json::json!({
@@ -58,9 +60,13 @@ pub fn schema() -> Value {
     });
     value["title"] = "edgelag scenario".into();
     // Required keys may come from the extended scenario, so the schema requires none.
-    let definitions = value["definitions"].as_object().map(|all| all.keys().cloned().collect::<Vec<_>>());
+    let definitions = value["definitions"]
+        .as_object()
+        .map(|all| all.keys().cloned().collect::<Vec<_>>());
     for name in definitions.unwrap_or_default() {
-        value["definitions"][name].as_object_mut().map(|table| table.remove("required"));
+        value["definitions"][name]
+            .as_object_mut()
+            .map(|table| table.remove("required"));
     }
     value.as_object_mut().map(|table| table.remove("required"));
     accept_uncertain(&mut value["definitions"]);
@@ -80,12 +86,15 @@ fn accept_uncertain(schema: &mut Value) {
         Value::Array(items) => items.iter_mut().for_each(accept_uncertain),
         Value::Object(table) => {
             table.values_mut().for_each(accept_uncertain);
-            let is_number =
-                |kind: &Value| kind == "number" || kind.as_array().is_some_and(|it| it[0] == "number");
+            let is_number = |kind: &Value| {
+                kind == "number" || kind.as_array().is_some_and(|it| it[0] == "number")
+            };
             if table.contains_key("pattern") || table.get("type").is_some_and(is_number) {
                 let own = ["type", "format", "pattern", "minimum", "maximum"];
-                let certain: serde_json::Map<String, Value> =
-                    own.iter().filter_map(|key| table.remove_entry(*key)).collect();
+                let certain: serde_json::Map<String, Value> = own
+                    .iter()
+                    .filter_map(|key| table.remove_entry(*key))
+                    .collect();
                 let choices = serde_json::json!([certain, { "$ref": "#/definitions/Uncertain" }]);
                 table.insert("anyOf".to_owned(), choices);
             }

@@ -1,4 +1,5 @@
-//! Analyses of a session by its replay: why a read was stale, and the results that `edgelag run` writes.
+//! Analyses of a session by its replay: why a read was stale, and the results that `edgelag run`
+//! writes.
 
 use std::path::Path;
 
@@ -13,7 +14,9 @@ use edgelag_command::{cores, on_threads};
 use edgelag_core::base::SourceFile;
 use edgelag_experiment as experiment;
 use edgelag_experiment::why;
-use edgelag_experiment::why::{ChangePlan, Explanation, ReadHistory, Reason, SelectedRead, TrialContext};
+use edgelag_experiment::why::{
+    ChangePlan, Explanation, ReadHistory, Reason, SelectedRead, TrialContext,
+};
 use edgelag_report::why::{LineKind, Why};
 use edgelag_report::{Bundle, InputContent, PAGE, ResultFile, ScenarioInput};
 use edgelag_world::{Execution, Record, record_trial};
@@ -23,36 +26,71 @@ const MAX_EVENTS: u64 = 4_000_000;
 /// Trials that are always allowed.
 const MIN_TRIALS: u64 = 4;
 
-/// Explains a stale read of a session: what happened, and which changes would have made the read fresh.
+/// Explains a stale read of a session: what happened, and which changes would have made the read
+/// fresh.
 pub(super) fn explain(replay: &ReplayScenario, read: &LogEntry) -> Result<Value, CliError> {
     let (scenario, case) = (&replay.scenario, &replay.scenario.cases[0]);
     let (observations, history) = record_trial(case, 0).map_err(CliError::user)?;
     let is_wanted = |record: &Record| {
-        // Operations from outside begin at different times. In the replay, their clients have traces.
+        // Operations from outside begin at different times. In the replay, their clients have
+        // traces.
         record.begun == read.begun
-            && case.populations[record.client.population.index()].name.starts_with(OUTSIDE)
+            && case.populations[record.client.population.index()]
+                .name
+                .starts_with(OUTSIDE)
     };
     let record = history.records.iter().position(is_wanted);
-    let record = record.ok_or_else(|| CliError::user("the session was too long to explain this read"))?;
-    let pick = SelectedRead { record, reason: Reason::Chosen, among: 1, is_part: true };
+    let record =
+        record.ok_or_else(|| CliError::user("the session was too long to explain this read"))?;
+    let pick = SelectedRead {
+        record,
+        reason: Reason::Chosen,
+        among: 1,
+        is_part: true,
+    };
     let open = |name: &str| find_file(&replay.files, name);
     let single_case = scenario.single_case(0, 0);
-    let trial_context = TrialContext { case, single_case: &single_case, trial: 0, files: &open };
+    let trial_context = TrialContext {
+        case,
+        single_case: &single_case,
+        trial: 0,
+        files: &open,
+    };
     // The trace has another name for the key.
-    let facts = ReadHistory { key_name: read.key.clone(), ..why::facts(&trial_context, &history, pick) };
+    let facts = ReadHistory {
+        key_name: read.key.clone(),
+        ..why::facts(&trial_context, &history, pick)
+    };
     let max_trials = match case.keys_are_independent() {
         true => u64::MAX,
         false => (MAX_EVENTS / observations.events.max(1)).max(MIN_TRIALS),
     };
     let plan = ChangePlan::new(&trial_context, &facts, max_trials);
-    let tried = on_threads(cores(), || why::test_changes(&trial_context, &facts, &plan, &|_| true))?;
-    let explanation = Explanation { pick, facts, tried: tried.unwrap_or_default() };
-    let why = Why { scenario: "session", trial_context, reads: std::slice::from_ref(&explanation) };
+    let tried = on_threads(cores(), || {
+        why::test_changes(&trial_context, &facts, &plan, &|_| true)
+    })?;
+    let explanation = Explanation {
+        pick,
+        facts,
+        tried: tried.unwrap_or_default(),
+    };
+    let why = Why {
+        scenario: "session",
+        trial_context,
+        reads: std::slice::from_ref(&explanation),
+    };
     let lines = why.lines(&explanation);
     let texts = |kind| -> Vec<&str> {
-        lines.iter().filter(|line| line.kind == kind).map(|line| &*line.text).collect()
+        lines
+            .iter()
+            .filter(|line| line.kind == kind)
+            .map(|line| &*line.text)
+            .collect()
     };
-    let diagram = why.files().into_iter().find(|(name, _)| name.ends_with(".svg"));
+    let diagram = why
+        .files()
+        .into_iter()
+        .find(|(name, _)| name.ends_with(".svg"));
     Ok(json!({
         "id": read.id,
         "verdict": texts(LineKind::Verdict).pop(),
@@ -79,11 +117,21 @@ impl SessionResults {
         let results = experiment::Results::of(&outcomes);
         let input = |(name, file): &(String, SourceFile)| {
             let content = InputContent::of(&folder.join(name).display().to_string(), file);
-            Ok(ScenarioInput { variant: None, name: name.clone(), content: content.map_err(CliError::user)? })
+            Ok(ScenarioInput {
+                variant: None,
+                name: name.clone(),
+                content: content.map_err(CliError::user)?,
+            })
         };
-        let inputs = replay.files.iter().map(input).collect::<Result<Vec<_>, CliError>>()?;
-        let command =
-            format!("edgelag run {}", rerun::quote(&folder.join("scenario.toml").display().to_string()));
+        let inputs = replay
+            .files
+            .iter()
+            .map(input)
+            .collect::<Result<Vec<_>, CliError>>()?;
+        let command = format!(
+            "edgelag run {}",
+            rerun::quote(&folder.join("scenario.toml").display().to_string())
+        );
         // The name is that of `edgelag run scenario.toml`, so that the tables are equal.
         let bundle = Bundle {
             name: "scenario",

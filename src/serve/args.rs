@@ -18,23 +18,26 @@ pub struct ServeArgs {
     pub(crate) address: SocketAddr,
     #[command(flatten)]
     pub(crate) hosts: Hosts,
-    /// How simulated time passes: `real`, faster such as `10x`, or `manual`: only with operations and requests to
-    /// advance
+    /// How simulated time passes: `real`, faster such as `10x`, or `manual`: only with operations
+    /// and requests to advance
     #[arg(long, value_name = "PACE", default_value = "real")]
     pub(crate) clock: Pace,
     /// Simulated time after which the session ends
     #[arg(long, value_name = "TIME", default_value = "1d", value_parser = edgelag_command::time)]
     pub(crate) horizon: Span,
-    /// Remove the clients of the scenario. By default they read the keys that you have put, which keeps caches warm
+    /// Remove the clients of the scenario. By default they read the keys that you have put, which
+    /// keeps caches warm
     #[arg(long)]
     pub(crate) no_traffic: bool,
-    /// Open one more port for each location with clients, and print a workerd configuration that uses them
+    /// Open one more port for each location with clients, and print a workerd configuration that
+    /// uses them
     #[arg(long)]
     pub(crate) port_per_location: bool,
     /// Write each operation to a new file, as JSON lines
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) log: Option<PathBuf>,
-    /// Record the main session in a new folder: a scenario that `edgelag run` repeats, and its results
+    /// Record the main session in a new folder: a scenario that `edgelag run` repeats, and its
+    /// results
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub(crate) record: Option<PathBuf>,
 }
@@ -52,14 +55,18 @@ impl FromStr for Pace {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Pace, String> {
-        let factor =
-            || text.strip_suffix('x')?.parse().ok().filter(|factor| (0.001..=10_000.0).contains(factor));
+        let factor = || {
+            text.strip_suffix('x')?
+                .parse()
+                .ok()
+                .filter(|factor| (0.001..=10_000.0).contains(factor))
+        };
         match text {
             "manual" => Ok(Pace::Manual),
             "real" => Ok(Pace::Times(1.0)),
-            _ => factor()
-                .map(Pace::Times)
-                .ok_or_else(|| "use `manual`, `real`, or a factor from 0.001x to 10000x".to_owned()),
+            _ => factor().map(Pace::Times).ok_or_else(|| {
+                "use `manual`, `real`, or a factor from 0.001x to 10000x".to_owned()
+            }),
         }
     }
 }

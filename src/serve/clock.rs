@@ -18,7 +18,10 @@ pub(super) struct Clock {
 impl Clock {
     /// Starts at time zero.
     pub(super) fn new(pace: Pace) -> Clock {
-        Clock { pace, reached: (Time::ZERO, Instant::now()) }
+        Clock {
+            pace,
+            reached: (Time::ZERO, Instant::now()),
+        }
     }
 
     pub(super) fn pace(&self) -> Pace {
@@ -38,14 +41,18 @@ impl Clock {
 
     /// The simulated time that real time has reached; `None` if the clock is manual.
     pub(super) fn present(&self) -> Option<Time> {
-        let Pace::Times(factor) = self.pace else { return None };
+        let Pace::Times(factor) = self.pace else {
+            return None;
+        };
         let (from, at) = self.reached;
         Some(from + Span::from_nanos_f64(at.elapsed().as_nanos() as f64 * factor))
     }
 
     /// Real time until a simulated time; `None` if the clock is manual.
     pub(super) fn until(&self, time: Time) -> Option<Duration> {
-        let Pace::Times(factor) = self.pace else { return None };
+        let Pace::Times(factor) = self.pace else {
+            return None;
+        };
         let remaining = time.since(self.present()?).as_nanos() as f64 / factor;
         Some(Duration::from_nanos(remaining as u64))
     }
@@ -53,5 +60,7 @@ impl Clock {
 
 /// The real time in seconds since 1970.
 pub(super) fn unix_seconds() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
+    SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .map_or(0, |since| since.as_secs())
 }

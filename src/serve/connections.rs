@@ -27,7 +27,8 @@ use edgelag_core::base::LocationIx;
 const CONNECTIONS: u64 = 16_384;
 /// How long a connection may take to send the rest of an answer before it is closed.
 const CLOSING_TIMEOUT: Duration = Duration::from_secs(2);
-/// A connection is closed after this time without a complete head of a request, or if the client does not read an answer.
+/// A connection is closed after this time without a complete head of a request, or if the client
+/// does not read an answer.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// While a client waits for a connection, an idle one is closed after each such interval.
 const CLOSING_INTERVAL: Duration = Duration::from_millis(1);
@@ -44,7 +45,10 @@ pub(super) struct Connections {
 
 impl Connections {
     pub(super) fn new(ports: usize) -> Connections {
-        Connections { free: Arc::new(Semaphore::new(max_connections(ports))), crowded: Notify::new() }
+        Connections {
+            free: Arc::new(Semaphore::new(max_connections(ports))),
+            crowded: Notify::new(),
+        }
     }
 
     /// Waits until another connection can be opened.
@@ -59,8 +63,8 @@ impl Connections {
     }
 }
 
-/// The number of connections that may be open at the same time. Raises the limit of the system if possible; it is often
-/// 1,024 files for each process.
+/// The number of connections that may be open at the same time. Raises the limit of the system if
+/// possible; it is often 1,024 files for each process.
 #[cfg(unix)]
 fn max_connections(ports: usize) -> usize {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -72,7 +76,13 @@ fn max_connections(ports: usize) -> usize {
     let wanted = (CONNECTIONS + others).min(maximum.unwrap_or(u64::MAX));
     if current.is_some_and(|current| current < wanted) {
         // If this fails, the present limit applies.
-        let _ = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), maximum });
+        let _ = setrlimit(
+            Resource::Nofile,
+            Rlimit {
+                current: Some(wanted),
+                maximum,
+            },
+        );
     }
     let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     files.saturating_sub(others).clamp(1, CONNECTIONS) as usize
@@ -93,7 +103,9 @@ pub(super) async fn accept(
     loop {
         match listener.accept().await {
             Ok((stream, _)) => {
-                let Some(reserved) = connections.reserve().await else { return };
+                let Some(reserved) = connections.reserve().await else {
+                    return;
+                };
                 let (server, connections) = (Arc::clone(&server), Arc::clone(&connections));
                 tokio::spawn(async move {
                     serve_connection(stream, location, &server, &connections).await;
@@ -113,17 +125,21 @@ async fn serve_connection(
     server: &Server,
     connections: &Connections,
 ) {
-    // Otherwise the end of a long answer could wait for an acknowledgement. The answer is complete even without it.
+    // Otherwise the end of a long answer could wait for an acknowledgement. The answer is complete
+    // even without it.
     let _ = stream.set_nodelay(true);
     // Counts the beginning and the end of each request, so it is odd while an answer is computed.
     let activity = AtomicU32::new(0);
     let service = service_fn(async |request| {
         activity.fetch_add(1, Ordering::Relaxed);
-        let mut answer =
-            answer(server, request, location).await.unwrap_or_else(|rejection| failed(&rejection));
+        let mut answer = answer(server, request, location)
+            .await
+            .unwrap_or_else(|rejection| failed(&rejection));
         // A browser must not run a value as a page of this server.
         let headers = answer.headers_mut();
-        headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static("application/octet-stream"));
+        headers
+            .entry(CONTENT_TYPE)
+            .or_insert(HeaderValue::from_static("application/octet-stream"));
         headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
         activity.fetch_add(1, Ordering::Relaxed);
         Ok::<_, Infallible>(answer)

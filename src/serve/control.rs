@@ -1,4 +1,5 @@
-//! The paths below `/edgelag/`: the clock, the log, explanations, results, and a page that shows all of this.
+//! The paths below `/edgelag/`: the clock, the log, explanations, results, and a page that shows
+//! all of this.
 
 use std::path::Path;
 
@@ -22,19 +23,29 @@ use edgelag_report::GLOBE_SCRIPT;
 const HTML: &str = "text/html; charset=utf-8";
 
 /// Answers a request to the session itself.
-pub(super) async fn answer<B>(server: &Server, request: &Request<B>) -> Result<Answered, Rejection> {
+pub(super) async fn answer<B>(
+    server: &Server,
+    request: &Request<B>,
+) -> Result<Answered, Rejection> {
     let query = Query::of(request.uri())?;
     let path = path_after(request, 1)?;
     let store = || server.store(request);
     match (request.method(), path.join("/").as_str()) {
         (&Method::GET, "clock") => advance(&store()?, Span::ZERO).await,
         (&Method::POST, "clock") => {
-            let pace = query.get("pace").ok_or_else(|| Rejection::bad_request("Missing parameter: pace"))?;
+            let pace = query
+                .get("pace")
+                .ok_or_else(|| Rejection::bad_request("Missing parameter: pace"))?;
             let pace: Pace = pace.parse().map_err(Rejection::bad_request)?;
-            store()?.ask(|reply| StoreRequest::SetPace(pace, reply)).await.map(clock)
+            store()?
+                .ask(|reply| StoreRequest::SetPace(pace, reply))
+                .await
+                .map(clock)
         }
         (&Method::POST, "advance") => {
-            let seconds = query.get("seconds").and_then(|text| text.parse::<f64>().ok());
+            let seconds = query
+                .get("seconds")
+                .and_then(|text| text.parse::<f64>().ok());
             let seconds = seconds.filter(|seconds| (0.0..=1e9).contains(seconds));
             let message = "Send the time to advance, for example ?seconds=30";
             let seconds = seconds.ok_or_else(|| Rejection::bad_request(message))?;
@@ -42,21 +53,33 @@ pub(super) async fn answer<B>(server: &Server, request: &Request<B>) -> Result<A
         }
         (&Method::GET, "log") => {
             let since = query.number("since")?.unwrap_or(0);
-            store()?.ask(|reply| StoreRequest::Log(since, reply)).await.map(|entries| json(&entries))
+            store()?
+                .ask(|reply| StoreRequest::Log(since, reply))
+                .await
+                .map(|entries| json(&entries))
         }
         (&Method::GET, "map") => {
-            let place = server.places.central(query.get("namespace").or(first_namespace(server)))?;
+            let place = server
+                .places
+                .central(query.get("namespace").or(first_namespace(server)))?;
             let key = query.get("key").unwrap_or_default().to_owned();
-            let map = store()?.ask(|reply| StoreRequest::Map(place, key, reply)).await;
+            let map = store()?
+                .ask(|reply| StoreRequest::Map(place, key, reply))
+                .await;
             map.map(|locations| json(&locations))
         }
         (&Method::GET, "why") => {
-            let id = query.number("id")?.ok_or_else(|| Rejection::bad_request("Missing parameter: id"))?;
+            let id = query
+                .number("id")?
+                .ok_or_else(|| Rejection::bad_request("Missing parameter: id"))?;
             let (store, request) = (store()?, |reply| StoreRequest::Read(id, reply));
-            let explained =
-                server.analyse(&store, request, |session, (read, recording): (LogEntry, Recording)| {
+            let explained = server.analyse(
+                &store,
+                request,
+                |session, (read, recording): (LogEntry, Recording)| {
                     explain(&recording.replay(session)?, &read)
-                });
+                },
+            );
             explained.await.map(|explanation| json(&explanation))
         }
         (&Method::GET, "report") => {
@@ -71,8 +94,10 @@ pub(super) async fn answer<B>(server: &Server, request: &Request<B>) -> Result<A
         (&Method::POST, "results") => write_results(server, request).await,
         (&Method::POST, "reset") => {
             let name = session_name(request)?;
-            let message =
-                || "The main session is recorded; name another one with the header EL-Session".to_owned();
+            let message = || {
+                "The main session is recorded; name another one with the header EL-Session"
+                    .to_owned()
+            };
             reject_if(name.is_empty() && server.folder.is_some(), message)?;
             server.sessions.reset(&name);
             Ok(json(&json!({})))
@@ -88,12 +113,20 @@ pub(super) async fn answer<B>(server: &Server, request: &Request<B>) -> Result<A
 }
 
 async fn write_results<B>(server: &Server, request: &Request<B>) -> Result<Answered, Rejection> {
-    let message = "Start the server with --record DIR, which receives the results of the main session";
+    let message =
+        "Start the server with --record DIR, which receives the results of the main session";
     let is_main = session_name(request)?.is_empty();
-    let folder = server.folder.clone().filter(|_| is_main).ok_or_else(|| Rejection::bad_request(message))?;
+    let folder = server
+        .folder
+        .clone()
+        .filter(|_| is_main)
+        .ok_or_else(|| Rejection::bad_request(message))?;
     let results = folder.join(RESULTS).display().to_string();
-    let write = move |session: &Session, recording| complete(recording)?.write_results(session, &folder);
-    server.analyse(&server.store(request)?, StoreRequest::Recording, write).await?;
+    let write =
+        move |session: &Session, recording| complete(recording)?.write_results(session, &folder);
+    server
+        .analyse(&server.store(request)?, StoreRequest::Recording, write)
+        .await?;
     Ok(json(&json!({ "results": results })))
 }
 
@@ -116,12 +149,18 @@ fn page() -> Answered {
     let mut page = typed(HTML, include_str!("page.html"));
     let policy = "default-src 'none'; connect-src 'self'; img-src data:; script-src 'self' 'unsafe-inline'; \
                   style-src 'unsafe-inline'; frame-ancestors 'none'";
-    page.headers_mut().insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
+    page.headers_mut().insert(
+        header::CONTENT_SECURITY_POLICY,
+        HeaderValue::from_static(policy),
+    );
     page
 }
 
 async fn advance(store: &StoreClient, span: Span) -> Result<Answered, Rejection> {
-    store.ask(|reply| StoreRequest::Advance(span, reply)).await.map(clock)
+    store
+        .ask(|reply| StoreRequest::Advance(span, reply))
+        .await
+        .map(clock)
 }
 
 fn clock(ClockState { now, pace }: ClockState) -> Answered {

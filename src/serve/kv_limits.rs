@@ -1,6 +1,7 @@
-//! Published limits of Workers KV (developers.cloudflare.com/kv/platform/limits and the API reference, stored 2026). The
-//! scenario sets the limit of writes per key, `quota.writes_per_key`, and can set others in `limits`. The texts of
-//! errors are those that miniflare 4.20260426 has for the platform.
+//! Published limits of Workers KV (developers.cloudflare.com/kv/platform/limits and the API
+//! reference, stored 2026). The scenario sets the limit of writes per key, `quota.writes_per_key`,
+//! and can set others in `limits`. The texts of errors are those that miniflare 4.20260426 has for
+//! the platform.
 
 use super::rejection::{Rejection, reject_if};
 use super::store_client::{Action, Expiration, NewValue};
@@ -24,23 +25,33 @@ pub(super) const BULK_KEYS: usize = 10_000;
 /// Maximum size of a bulk request of the REST API in bytes.
 pub(super) const BULK_BYTES: usize = 100 << 20;
 
-/// Checks an operation against the limits of its system, and those of Workers KV. `now` is in seconds since 1970.
+/// Checks an operation against the limits of its system, and those of Workers KV. `now` is in
+/// seconds since 1970.
 pub(super) fn check_limits(
     action: &Action,
     limits: Option<&SystemLimits>,
     now: u64,
 ) -> Result<(), Rejection> {
     match action {
-        Action::Get { cache_ttl: Some(ttl) } => {
-            let minimum = limits.and_then(|limits| limits.min_ttl).unwrap_or(MIN_CACHE_TTL);
+        Action::Get {
+            cache_ttl: Some(ttl),
+        } => {
+            let minimum = limits
+                .and_then(|limits| limits.min_ttl)
+                .unwrap_or(MIN_CACHE_TTL);
             let [ttl, minimum] = [*ttl, minimum].map(Span::as_secs_f64);
             reject_if(ttl < minimum, || {
                 format!("Invalid cache_ttl of {ttl}. Cache TTL must be at least {minimum}.")
             })
         }
-        Action::Put(NewValue { bytes, expiration, .. }) => {
+        Action::Put(NewValue {
+            bytes, expiration, ..
+        }) => {
             let (size, limit) = (bytes.len() as u64, limits.and_then(|limits| limits.value));
-            if let Some(limit) = limit.map(|limit| limit.as_u64()).filter(|&limit| size > limit) {
+            if let Some(limit) = limit
+                .map(|limit| limit.as_u64())
+                .filter(|&limit| size > limit)
+            {
                 let message = format!("Value length of {size} exceeds limit of {limit}.");
                 return Err(Rejection::too_large(message));
             }

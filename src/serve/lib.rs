@@ -57,23 +57,40 @@ type Entrance = (TcpListener, Option<LocationIx>);
 pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
     let session = Arc::new(Session::load(args)?);
     let signals = Signals::listen()?;
-    let locations = session.client_locations.iter().filter(|_| args.port_per_location).copied().map(Some);
+    let locations = session
+        .client_locations
+        .iter()
+        .filter(|_| args.port_per_location)
+        .copied()
+        .map(Some);
     let entrances = (0..).zip([None].into_iter().chain(locations));
     let entrances = entrances.map(|(offset, location)| Ok((bind(args, offset)?, location)));
     let entrances: Vec<Entrance> = entrances.collect::<Result<_, CliError>>()?;
     let address = entrances[0].0.local_addr().unwrap_or(args.address);
     let log = Log::create(args.log.as_deref(), format!("http://{address}/edgelag/"))?;
-    let recorder = args.record.as_deref().map(|folder| Recorder::in_folder(folder, &session)).transpose()?;
-    let sessions =
-        Arc::new(Sessions::new(Arc::clone(&session), args.clock, log, recorder.unwrap_or_default())?);
+    let recorder = args
+        .record
+        .as_deref()
+        .map(|folder| Recorder::in_folder(folder, &session))
+        .transpose()?;
+    let sessions = Arc::new(Sessions::new(
+        Arc::clone(&session),
+        args.clock,
+        log,
+        recorder.unwrap_or_default(),
+    )?);
     announce(args, &session, &entrances)?;
     let server = Server::new(Arc::clone(&sessions), Arc::clone(&session), args);
-    let served = run_server(entrances, server, || sessions.has_failed() || signals.exit_code().is_some());
+    let served = run_server(entrances, server, || {
+        sessions.has_failed() || signals.exit_code().is_some()
+    });
     let recording = sessions.finish()?.finish(&session)?;
     served.map_err(|error| CliError::io("starting the server", &error))?;
     if let Some(folder) = &args.record {
         let scenario = display_path(&folder.join("scenario.toml"));
-        print_message(&format!("the session is recorded; repeat it with: edgelag run {scenario}"));
+        print_message(&format!(
+            "the session is recorded; repeat it with: edgelag run {scenario}"
+        ));
         // The results of a part would look like those of the whole.
         if !recording.is_cut {
             print_message(&format!(
@@ -83,18 +100,34 @@ pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
             recording.write_results(&session, folder)?;
         }
     }
-    Ok(signals.exit_code().map_or(ExitCode::SUCCESS, ExitCode::from))
+    Ok(signals
+        .exit_code()
+        .map_or(ExitCode::SUCCESS, ExitCode::from))
 }
 
 /// Accepts connections until `has_ended`.
-fn run_server(entrances: Vec<Entrance>, server: Server, has_ended: impl Fn() -> bool) -> std::io::Result<()> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+fn run_server(
+    entrances: Vec<Entrance>,
+    server: Server,
+    has_ended: impl Fn() -> bool,
+) -> std::io::Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
     let served = runtime.block_on(async {
-        let (server, connections) = (Arc::new(server), Arc::new(Connections::new(entrances.len())));
+        let (server, connections) = (
+            Arc::new(server),
+            Arc::new(Connections::new(entrances.len())),
+        );
         for (listener, location) in entrances {
             listener.set_nonblocking(true)?;
             let listener = tokio::net::TcpListener::from_std(listener)?;
-            tokio::spawn(accept(listener, location, Arc::clone(&server), Arc::clone(&connections)));
+            tokio::spawn(accept(
+                listener,
+                location,
+                Arc::clone(&server),
+                Arc::clone(&connections),
+            ));
         }
         while !has_ended() {
             tokio::time::sleep(CHECK_INTERVAL).await;
@@ -111,9 +144,12 @@ fn bind(args: &ServeArgs, offset: u16) -> Result<TcpListener, CliError> {
     let mut address = args.address;
     if address.port() != 0 {
         let port = address.port().checked_add(offset);
-        address.set_port(port.ok_or_else(|| CliError::user("there are not enough ports after `--address`"))?);
+        address.set_port(
+            port.ok_or_else(|| CliError::user("there are not enough ports after `--address`"))?,
+        );
     }
-    TcpListener::bind(address).map_err(|error| CliError::io(format!("listening on {address}"), &error))
+    TcpListener::bind(address)
+        .map_err(|error| CliError::io(format!("listening on {address}"), &error))
 }
 
 /// Prints the address. With a port for each location, the output is a configuration for workerd.

@@ -1,5 +1,5 @@
-//! Lists that the locations of Workers keep for a while. Cloudflare documents that a change can take up to 60 s to appear
-//! in a list (developers.cloudflare.com/kv/api/list-keys, stored 2025).
+//! Lists that the locations of Workers keep for a while. Cloudflare documents that a change can
+//! take up to 60 s to appear in a list (developers.cloudflare.com/kv/api/list-keys, stored 2025).
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,8 @@ const MAX_PAGES: usize = 100;
 pub(super) struct CachedLists(BTreeMap<ListQuery, (Time, Page)>);
 
 impl CachedLists {
-    /// The page that a location returns at `now`: its cached page, or else a new one, which it keeps for `ttl`.
+    /// The page that a location returns at `now`: its cached page, or else a new one, which it
+    /// keeps for `ttl`.
     pub(super) fn page(
         &mut self,
         query: ListQuery,

@@ -35,8 +35,8 @@ pub(super) struct LogEntry {
     /// Why it failed, if it did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) failure: Option<&'static str>,
-    /// The version that it returned or wrote, from 1; 0 if the key had never been written. A key that takes over
-    /// the number of a former one continues its versions.
+    /// The version that it returned or wrote, from 1; 0 if the key had never been written. A key
+    /// that takes over the number of a former one continues its versions.
     pub(super) version: u32,
     /// The judgement of a successful get.
     #[serde(flatten)]
@@ -83,31 +83,57 @@ impl Log {
     /// Creates the log of the main session, and its file.
     pub(super) fn create(path: Option<&Path>, page: String) -> Result<Log, CliError> {
         let file = path.map(new_file).transpose()?.map(Arc::new);
-        Ok(Log { file, page, ..Log::default() })
+        Ok(Log {
+            file,
+            page,
+            ..Log::default()
+        })
     }
 
     /// The same log for another session.
     pub(super) fn of_session(&self, session: &str) -> Log {
-        Log { session: session.to_owned(), ..self.clone() }
+        Log {
+            session: session.to_owned(),
+            ..self.clone()
+        }
     }
 
     /// Adds an operation, and numbers it.
     pub(super) fn add(&mut self, entry: LogEntry) -> Result<LogEntry, CliError> {
-        let entry = LogEntry { id: self.next_id, session: self.session.clone(), ..entry };
+        let entry = LogEntry {
+            id: self.next_id,
+            session: self.session.clone(),
+            ..entry
+        };
         self.next_id += 1;
         if let Some(mut file) = self.file.as_deref() {
             // One call for each line, so that the lines of sessions do not mix.
             let written = file.write_all(format!("{}\n", json!(entry)).as_bytes());
             written.map_err(|error| CliError::io("writing the log", &error))?;
         }
-        let LogEntry { id, location, namespace, key, judgement, .. } = &entry;
-        if let Some(Judgement { cause: Some(cause), .. }) = judgement
+        let LogEntry {
+            id,
+            location,
+            namespace,
+            key,
+            judgement,
+            ..
+        } = &entry;
+        if let Some(Judgement {
+            cause: Some(cause), ..
+        }) = judgement
             && self.named.len() < NAMED
             && self.named.insert((namespace.clone(), key.clone()))
         {
-            let session = if self.session.is_empty() { "" } else { "&session=" };
+            let session = if self.session.is_empty() {
+                ""
+            } else {
+                "&session="
+            };
             let link = format!("{}?why={id}{session}{}", self.page, encode(&self.session));
-            print_message(&format!("stale read of {key:?} at {location} ({cause}): {link}"));
+            print_message(&format!(
+                "stale read of {key:?} at {location} ({cause}): {link}"
+            ));
         }
         if self.entries.len() == KEPT {
             self.entries.pop_front();
@@ -118,12 +144,17 @@ impl Log {
 
     /// The operation with this number, if it is in memory.
     pub(super) fn find(&self, id: u64) -> Option<&LogEntry> {
-        self.entries.get(id.checked_sub(self.entries.front()?.id)? as usize)
+        self.entries
+            .get(id.checked_sub(self.entries.front()?.id)? as usize)
     }
 
     /// The operations in memory from this number on.
     pub(super) fn since(&self, id: u64) -> Vec<LogEntry> {
-        self.entries.iter().filter(|entry| entry.id >= id).cloned().collect()
+        self.entries
+            .iter()
+            .filter(|entry| entry.id >= id)
+            .cloned()
+            .collect()
     }
 }
 

@@ -16,7 +16,10 @@ pub(super) struct Rejection {
 
 impl Rejection {
     pub(super) fn new(status: StatusCode, message: impl Into<String>) -> Rejection {
-        Rejection { status, message: message.into() }
+        Rejection {
+            status,
+            message: message.into(),
+        }
     }
 
     pub(super) fn bad_request(message: impl Into<String>) -> Rejection {
@@ -47,13 +50,14 @@ impl From<Failure> for Rejection {
 pub(super) fn check_key(key: &str) -> Result<(), Rejection> {
     match key {
         "" => Err(Rejection::bad_request("Key names must not be empty")),
-        "." | ".." => {
-            Err(Rejection::bad_request(format!("Illegal key name \"{key}\". Please use a different name.")))
-        }
+        "." | ".." => Err(Rejection::bad_request(format!(
+            "Illegal key name \"{key}\". Please use a different name."
+        ))),
         _ if key.len() > KEY_BYTES => {
             let (status, length) = (StatusCode::URI_TOO_LONG, key.len());
-            let message =
-                format!("UTF-8 encoded length of {length} exceeds key length limit of {KEY_BYTES}.");
+            let message = format!(
+                "UTF-8 encoded length of {length} exceeds key length limit of {KEY_BYTES}."
+            );
             Err(Rejection::new(status, message))
         }
         _ => Ok(()),
@@ -62,10 +66,19 @@ pub(super) fn check_key(key: &str) -> Result<(), Rejection> {
 
 /// Checks the name of a namespace or a session.
 pub(super) fn check_name(name: &str) -> Result<(), Rejection> {
-    reject_if(name.len() > 256, || "The name of a namespace or a session can have 256 bytes".to_owned())
+    reject_if(name.len() > 256, || {
+        "The name of a namespace or a session can have 256 bytes".to_owned()
+    })
 }
 
 /// Rejects an invalid request with a message.
-pub(super) fn reject_if(is_invalid: bool, message: impl FnOnce() -> String) -> Result<(), Rejection> {
-    if is_invalid { Err(Rejection::bad_request(message())) } else { Ok(()) }
+pub(super) fn reject_if(
+    is_invalid: bool,
+    message: impl FnOnce() -> String,
+) -> Result<(), Rejection> {
+    if is_invalid {
+        Err(Rejection::bad_request(message()))
+    } else {
+        Ok(())
+    }
 }

@@ -6,7 +6,11 @@ use super::rejection::Rejection;
 
 /// The segments of a path, decoded.
 pub(super) fn segments(uri: &Uri) -> Result<Vec<String>, Rejection> {
-    uri.path().trim_start_matches('/').split('/').map(|segment| decode(segment, false)).collect()
+    uri.path()
+        .trim_start_matches('/')
+        .split('/')
+        .map(|segment| decode(segment, false))
+        .collect()
 }
 
 /// The parameters after the question mark of a URL.
@@ -15,7 +19,11 @@ pub(super) struct Query(Vec<(String, String)>);
 
 impl Query {
     pub(super) fn of(uri: &Uri) -> Result<Query, Rejection> {
-        let pairs = uri.query().unwrap_or_default().split('&').filter(|pair| !pair.is_empty());
+        let pairs = uri
+            .query()
+            .unwrap_or_default()
+            .split('&')
+            .filter(|pair| !pair.is_empty());
         let decoded = pairs.map(|pair| {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
             Ok((decode(name, true)?, decode(value, true)?))
@@ -26,14 +34,18 @@ impl Query {
     /// The value of a parameter; `None` if it is missing or empty.
     pub(super) fn get(&self, name: &str) -> Option<&str> {
         let found = self.0.iter().find(|(other, _)| other == name);
-        found.map(|(_, value)| value.as_str()).filter(|value| !value.is_empty())
+        found
+            .map(|(_, value)| value.as_str())
+            .filter(|value| !value.is_empty())
     }
 
     /// The value of a parameter that is a whole number.
     pub(super) fn number(&self, name: &str) -> Result<Option<u64>, Rejection> {
         let parse = |text: &str| {
             text.parse().map_err(|_| {
-                Rejection::bad_request(format!("Invalid {name} of {text}. Please specify an integer."))
+                Rejection::bad_request(format!(
+                    "Invalid {name} of {text}. Please specify an integer."
+                ))
             })
         };
         self.get(name).map(parse).transpose()
@@ -67,7 +79,13 @@ fn decode(text: &str, is_query: bool) -> Result<String, Rejection> {
 /// Percent-encodes all characters except letters, digits, and `-`, `_`, `.`, `~`.
 pub(super) fn encode(text: &str) -> String {
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte);
-    let encoded = |byte: u8| if plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") };
+    let encoded = |byte: u8| {
+        if plain(byte) {
+            char::from(byte).to_string()
+        } else {
+            format!("%{byte:02X}")
+        }
+    };
     text.bytes().map(encoded).collect()
 }
 
@@ -77,7 +95,9 @@ pub(super) fn form_parts<'b, const N: usize>(
     body: &'b [u8],
     names: [&str; N],
 ) -> Option<[Option<&'b [u8]>; N]> {
-    let boundary = content_type.split(';').find_map(|part| part.trim().strip_prefix("boundary="))?;
+    let boundary = content_type
+        .split(';')
+        .find_map(|part| part.trim().strip_prefix("boundary="))?;
     let separator = format!("\r\n--{}", boundary.trim_matches('"'));
     let mut found = [None; N];
     // The first separator has no line break before it.
@@ -96,20 +116,27 @@ pub(super) fn form_parts<'b, const N: usize>(
 }
 
 fn position(text: &[u8], wanted: &[u8]) -> Option<usize> {
-    text.windows(wanted.len()).position(|window| window == wanted)
+    text.windows(wanted.len())
+        .position(|window| window == wanted)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// The encodings of a key with a space, a slash, a question mark and a letter outside ASCII (RFC 3986).
+    /// The encodings of a key with a space, a slash, a question mark and a letter outside ASCII
+    /// (RFC 3986).
     #[test]
     fn keys_are_decoded_from_paths_and_queries() {
-        let uri: Uri = "/a%20b%2Fc%3F%C3%BC?prefix=x+y%26z&limit=3&cursor=".parse().unwrap();
+        let uri: Uri = "/a%20b%2Fc%3F%C3%BC?prefix=x+y%26z&limit=3&cursor="
+            .parse()
+            .unwrap();
         assert_eq!(segments(&uri).unwrap(), ["a b/c?ü"]);
         let query = Query::of(&uri).unwrap();
-        assert_eq!((query.get("prefix"), query.get("cursor")), (Some("x y&z"), None));
+        assert_eq!(
+            (query.get("prefix"), query.get("cursor")),
+            (Some("x y&z"), None)
+        );
         assert_eq!(query.number("limit").unwrap(), Some(3));
         assert_eq!(encode("a b/c?ü"), "a%20b%2Fc%3F%C3%BC");
         for broken in ["/%", "/%2", "/%+1", "/%ff"] {
@@ -122,8 +149,15 @@ mod tests {
     fn forms_are_divided_at_their_boundary() {
         let body = b"--xy\r\nContent-Disposition: form-data; name=\"value\"; filename=\"blob\"\r\nContent-Type: a/b\r\n\r\n\
             one\r\n--x\r\n--xy\r\nContent-Disposition: form-data; name=\"metadata\"\r\n\r\n{}\r\n--xy--\r\n";
-        let parts = form_parts("multipart/form-data; boundary=xy", body, ["metadata", "value"]);
+        let parts = form_parts(
+            "multipart/form-data; boundary=xy",
+            body,
+            ["metadata", "value"],
+        );
         assert_eq!(parts, Some([Some(&b"{}"[..]), Some(&b"one\r\n--x"[..])]));
-        assert_eq!(form_parts("multipart/form-data; boundary=z", body, ["value"]), None);
+        assert_eq!(
+            form_parts("multipart/form-data; boundary=z", body, ["value"]),
+            None
+        );
     }
 }

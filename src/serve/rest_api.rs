@@ -1,4 +1,5 @@
-//! The paths of Cloudflare's REST API that `wrangler kv` uses. These requests enter at the location of the first replica.
+//! The paths of Cloudflare's REST API that `wrangler kv` uses. These requests enter at the location
+//! of the first replica.
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
@@ -22,12 +23,18 @@ pub(super) async fn answer(server: &Server, request: Request<Incoming>) -> Answe
     match route(server, request).await {
         Ok(answer) => answer,
         Err(rejection) => {
-            // The codes of other failures are not published, except 10000, after which wrangler asks for a new login.
+            // The codes of other failures are not published, except 10000, after which wrangler
+            // asks for a new login.
             let status = rejection.status;
-            let code = if status == StatusCode::NOT_FOUND { KEY_NOT_FOUND } else { status.as_u16() };
+            let code = if status == StatusCode::NOT_FOUND {
+                KEY_NOT_FOUND
+            } else {
+                status.as_u16()
+            };
             let errors = json!([{ "code": code, "message": rejection.message }]);
-            let mut answer =
-                json(&json!({ "success": false, "errors": errors, "messages": [], "result": null }));
+            let mut answer = json(
+                &json!({ "success": false, "errors": errors, "messages": [], "result": null }),
+            );
             *answer.status_mut() = rejection.status;
             answer
         }
@@ -41,9 +48,14 @@ async fn route(server: &Server, request: Request<Incoming>) -> Result<Answered, 
         return Err(not_found("Only the paths of KV namespaces are available"));
     };
     let method = request.method().clone();
-    let [namespace, rest @ ..] = rest else { return namespaces(server, request).await };
-    let target =
-        &Target { server, place: server.places.central(Some(namespace))?, store: server.store(&request)? };
+    let [namespace, rest @ ..] = rest else {
+        return namespaces(server, request).await;
+    };
+    let target = &Target {
+        server,
+        place: server.places.central(Some(namespace))?,
+        store: server.store(&request)?,
+    };
     match (method, rest) {
         (Method::GET, ["values", key]) => {
             let found = target.operate(key, Action::Get { cache_ttl: None }).await?;
@@ -54,7 +66,9 @@ async fn route(server: &Server, request: Request<Incoming>) -> Result<Answered, 
         }
         (Method::GET, ["metadata", key]) => {
             let found = target.operate(key, Action::Get { cache_ttl: None }).await?;
-            let content = found.content.ok_or_else(|| not_found("get: 'key not found'"))?;
+            let content = found
+                .content
+                .ok_or_else(|| not_found("get: 'key not found'"))?;
             Ok(success(metadata_value(content.metadata.as_ref())))
         }
         (Method::PUT, ["values", key]) => {
@@ -71,14 +85,21 @@ async fn route(server: &Server, request: Request<Incoming>) -> Result<Answered, 
         (Method::POST, ["bulk", "get"]) => get_several(target, request.into_body()).await,
         (Method::DELETE, ["bulk"]) | (Method::POST, ["bulk", "delete"]) => {
             let keys: Vec<String> = parsed(server, request.into_body()).await?;
-            operate(target, keys.iter().map(|key| target.operation(key, Action::Delete))).await
+            operate(
+                target,
+                keys.iter().map(|key| target.operation(key, Action::Delete)),
+            )
+            .await
         }
-        (Method::DELETE, []) => Err(Rejection::bad_request("The scenario defines the namespaces")),
+        (Method::DELETE, []) => Err(Rejection::bad_request(
+            "The scenario defines the namespaces",
+        )),
         _ => Err(not_found("This path of the API is not available")),
     }
 }
 
-/// Lists the namespaces. A new one gets its title as identifier: the scenario defines what it stands for.
+/// Lists the namespaces. A new one gets its title as identifier: the scenario defines what it
+/// stands for.
 async fn namespaces(server: &Server, request: Request<Incoming>) -> Result<Answered, Rejection> {
     #[derive(Deserialize)]
     struct Title {
@@ -92,16 +113,31 @@ async fn namespaces(server: &Server, request: Request<Incoming>) -> Result<Answe
     }
     let query = Query::of(request.uri())?;
     let is_first_page = query.number("page")?.unwrap_or(1) <= 1;
-    let names = server.places.namespace_names().iter().filter(|_| is_first_page);
+    let names = server
+        .places
+        .namespace_names()
+        .iter()
+        .filter(|_| is_first_page);
     let all: Vec<Value> = names.map(|name| describe(name)).collect();
     let count = all.len();
-    Ok(with_info(all.into(), json!({ "count": count, "total_count": count, "page": 1, "per_page": 1000 })))
+    Ok(with_info(
+        all.into(),
+        json!({ "count": count, "total_count": count, "page": 1, "per_page": 1000 }),
+    ))
 }
 
 async fn list(target: &Target<'_>, request: &Request<Incoming>) -> Result<Answered, Rejection> {
     let (keys, cursor) = list_page(target, &Query::of(request.uri())?, false).await?;
-    let describe = |ListedKey { name, expiration, metadata }| {
-        json!(ListedKey { name, expiration, metadata: metadata.map(|text| metadata_value(Some(&text))) })
+    let describe = |ListedKey {
+                        name,
+                        expiration,
+                        metadata,
+                    }| {
+        json!(ListedKey {
+            name,
+            expiration,
+            metadata: metadata.map(|text| metadata_value(Some(&text)))
+        })
     };
     let info = json!({ "count": keys.len(), "cursor": cursor.unwrap_or_default() });
     Ok(with_info(keys.into_iter().map(describe).collect(), info))
@@ -111,20 +147,35 @@ async fn list(target: &Target<'_>, request: &Request<Incoming>) -> Result<Answer
 async fn uploaded(server: &Server, request: Request<Incoming>) -> Result<NewValue, Rejection> {
     let query = Query::of(request.uri())?;
     let expiration = expiration(query.number("expiration")?, query.number("expiration_ttl")?);
-    let content_type = request.headers().get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
-    let content_type = content_type.filter(|text| text.starts_with("multipart/form-data")).map(str::to_owned);
+    let content_type = request
+        .headers()
+        .get(header::CONTENT_TYPE)
+        .and_then(|value| value.to_str().ok());
+    let content_type = content_type
+        .filter(|text| text.starts_with("multipart/form-data"))
+        .map(str::to_owned);
     let Some(content_type) = content_type else {
         let bytes = server.read_body(request.into_body(), VALUE_BYTES).await?;
-        return Ok(NewValue { bytes, metadata: None, expiration });
+        return Ok(NewValue {
+            bytes,
+            metadata: None,
+            expiration,
+        });
     };
     // The form adds a few lines around both parts.
-    let body = server.read_body(request.into_body(), VALUE_BYTES + METADATA_BYTES + 4_096).await?;
+    let body = server
+        .read_body(request.into_body(), VALUE_BYTES + METADATA_BYTES + 4_096)
+        .await?;
     let parts = form_parts(&content_type, &body, ["value", "metadata"]);
     let Some([Some(value), metadata]) = parts else {
         return Err(Rejection::bad_request("The form has no part `value`"));
     };
     let metadata = check_metadata(metadata.map(|text| String::from_utf8_lossy(text).into_owned()))?;
-    Ok(NewValue { bytes: body.slice_ref(value), metadata, expiration })
+    Ok(NewValue {
+        bytes: body.slice_ref(value),
+        metadata,
+        expiration,
+    })
 }
 
 /// A key and its value in a bulk put.
@@ -144,13 +195,17 @@ async fn put_several(target: &Target<'_>, body: Incoming) -> Result<Answered, Re
     let operation = |pair: KeyValue| {
         let bytes = match pair.base64 {
             false => pair.value.into_bytes(),
-            true => {
-                BASE64_STANDARD.decode(pair.value).map_err(|_| Rejection::bad_request("Invalid base64"))?
-            }
+            true => BASE64_STANDARD
+                .decode(pair.value)
+                .map_err(|_| Rejection::bad_request("Invalid base64"))?,
         };
         let metadata = check_metadata(pair.metadata.map(|metadata| metadata.to_string()))?;
         let expiration = expiration(pair.expiration, pair.expiration_ttl);
-        let value = NewValue { bytes: Bytes::from(bytes), metadata, expiration };
+        let value = NewValue {
+            bytes: Bytes::from(bytes),
+            metadata,
+            expiration,
+        };
         target.operation(&pair.key, Action::Put(value))
     };
     operate(target, pairs.into_iter().map(operation)).await
@@ -163,14 +218,23 @@ async fn operate(
 ) -> Result<Answered, Rejection> {
     let operations: Vec<Operation> = operations.collect::<Result<_, _>>()?;
     if operations.len() > BULK_KEYS {
-        return Err(Rejection::bad_request(format!("A request can contain at most {BULK_KEYS} keys")));
+        return Err(Rejection::bad_request(format!(
+            "A request can contain at most {BULK_KEYS} keys"
+        )));
     }
     let count = operations.len();
-    let answers = target.store.ask(|reply| StoreRequest::Operate(operations, reply)).await?;
-    let failed = answers.into_iter().filter(|answer| answer.failure.is_some());
+    let answers = target
+        .store
+        .ask(|reply| StoreRequest::Operate(operations, reply))
+        .await?;
+    let failed = answers
+        .into_iter()
+        .filter(|answer| answer.failure.is_some());
     let unsuccessful: Vec<String> = failed.map(|answer| answer.entry.key).collect();
     let successful = count - unsuccessful.len();
-    Ok(success(json!({ "successful_key_count": successful, "unsuccessful_keys": unsuccessful })))
+    Ok(success(
+        json!({ "successful_key_count": successful, "unsuccessful_keys": unsuccessful }),
+    ))
 }
 
 async fn get_several(target: &Target<'_>, body: Incoming) -> Result<Answered, Rejection> {
@@ -179,9 +243,13 @@ async fn get_several(target: &Target<'_>, body: Incoming) -> Result<Answered, Re
 }
 
 /// Parses the JSON body of a request.
-async fn parsed<T: for<'de> Deserialize<'de>>(server: &Server, body: Incoming) -> Result<T, Rejection> {
+async fn parsed<T: for<'de> Deserialize<'de>>(
+    server: &Server,
+    body: Incoming,
+) -> Result<T, Rejection> {
     let body = server.read_body(body, BULK_BYTES).await?;
-    serde_json::from_slice(&body).map_err(|error| Rejection::bad_request(format!("Invalid request: {error}")))
+    serde_json::from_slice(&body)
+        .map_err(|error| Rejection::bad_request(format!("Invalid request: {error}")))
 }
 
 fn not_found(message: &str) -> Rejection {
@@ -193,5 +261,7 @@ fn success(result: Value) -> Answered {
 }
 
 fn with_info(result: Value, info: Value) -> Answered {
-    json(&json!({ "success": true, "errors": [], "messages": [], "result": result, "result_info": info }))
+    json(
+        &json!({ "success": true, "errors": [], "messages": [], "result": result, "result_info": info }),
+    )
 }

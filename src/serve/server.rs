@@ -1,4 +1,5 @@
-//! What all connections share: the way to the simulation, limits for bodies, and the forms of answers.
+//! What all connections share: the way to the simulation, limits for bodies, and the forms of
+//! answers.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -25,9 +26,11 @@ use edgelag_core::base::LocationIx;
 
 /// Maximum time for the body of a request.
 const BODY_TIMEOUT: Duration = Duration::from_secs(30);
-/// How many bodies above a size, in bytes, are read at the same time. Further ones wait. The smallest need no limit.
+/// How many bodies above a size, in bytes, are read at the same time. Further ones wait. The
+/// smallest need no limit.
 const LARGE_BODIES: [(u64, usize); 2] = [(1 << 20, 16), (64 << 10, 512)];
-/// The rest of a body that is too large is ignored up to this size, so that the client can read the answer.
+/// The rest of a body that is too large is ignored up to this size, so that the client can read the
+/// answer.
 const IGNORED_BYTES: usize = 200 << 20;
 
 const LOCATION: HeaderName = HeaderName::from_static("el-location");
@@ -58,18 +61,34 @@ pub(super) struct Target<'s> {
 impl Target<'_> {
     /// An operation on a key there.
     pub(super) fn operation(&self, key: &str, action: Action) -> Result<Operation, Rejection> {
-        check_key(key).map(|()| Operation { place: self.place.clone(), key: key.to_owned(), action })
+        check_key(key).map(|()| Operation {
+            place: self.place.clone(),
+            key: key.to_owned(),
+            action,
+        })
     }
 
     /// Executes one operation.
     pub(super) async fn operate(&self, key: &str, action: Action) -> Result<Answer, Rejection> {
-        Ok(self.operate_all(vec![self.operation(key, action)?]).await?.remove(0))
+        Ok(self
+            .operate_all(vec![self.operation(key, action)?])
+            .await?
+            .remove(0))
     }
 
     /// Executes operations; fails if one of them does.
-    pub(super) async fn operate_all(&self, operations: Vec<Operation>) -> Result<Vec<Answer>, Rejection> {
-        let answers = self.store.ask(|reply| StoreRequest::Operate(operations, reply)).await?;
-        answers.iter().find_map(|answer| answer.failure).map_or(Ok(answers), |failure| Err(failure.into()))
+    pub(super) async fn operate_all(
+        &self,
+        operations: Vec<Operation>,
+    ) -> Result<Vec<Answer>, Rejection> {
+        let answers = self
+            .store
+            .ask(|reply| StoreRequest::Operate(operations, reply))
+            .await?;
+        answers
+            .iter()
+            .find_map(|answer| answer.failure)
+            .map_or(Ok(answers), |failure| Err(failure.into()))
     }
 }
 
@@ -81,11 +100,19 @@ impl Server {
         let large_bodies = LARGE_BODIES.map(|(_, count)| Semaphore::new(count));
         let analyses = Arc::new(Semaphore::new(1));
         let (hosts, folder) = (args.hosts.clone(), args.record.clone());
-        Server { sessions, hosts, places: Places::of(&session.case), folder, session, large_bodies, analyses }
+        Server {
+            sessions,
+            hosts,
+            places: Places::of(&session.case),
+            folder,
+            session,
+            large_bodies,
+            analyses,
+        }
     }
 
-    /// Analyses what `request` returns on another thread, while the server answers other requests. Recordings are large,
-    /// so the next one is requested only when the analysis before has ended.
+    /// Analyses what `request` returns on another thread, while the server answers other requests.
+    /// Recordings are large, so the next one is requested only when the analysis before has ended.
     pub(super) async fn analyse<R: Send + 'static, T: Send + 'static>(
         &self,
         store: &StoreClient,
@@ -101,9 +128,12 @@ impl Server {
             drop(permit);
             result
         });
-        let analysed = analysed.await.map_err(|_| failed("The analysis has failed".to_owned()))?;
-        analysed
-            .map_err(|(CliError::User(message) | CliError::Io(message))| failed(message.trim().to_owned()))
+        let analysed = analysed
+            .await
+            .map_err(|_| failed("The analysis has failed".to_owned()))?;
+        analysed.map_err(|(CliError::User(message) | CliError::Io(message))| {
+            failed(message.trim().to_owned())
+        })
     }
 
     /// The session that a request names.
@@ -122,12 +152,14 @@ impl Server {
             (Some(name), _) => self.places.location(name)?,
             (None, Some(location)) => location,
             (None, None) => {
-                let message =
-                    "No location: send the header EL-Location, or use the ports of --port-per-location";
+                let message = "No location: send the header EL-Location, or use the ports of --port-per-location";
                 return Err(Rejection::bad_request(message));
             }
         };
-        Ok(Place { location, ..self.places.central(header(NAMESPACE))? })
+        Ok(Place {
+            location,
+            ..self.places.central(header(NAMESPACE))?
+        })
     }
 
     /// Reads a body of at most `limit` bytes.
@@ -138,19 +170,32 @@ impl Server {
             Some(group) => self.large_bodies[group].acquire().await.ok(),
             None => None,
         };
-        let is_late = |_| Rejection::new(StatusCode::REQUEST_TIMEOUT, "The body did not arrive in time");
-        timeout(BODY_TIMEOUT, collect(body, limit)).await.map_err(is_late)?
+        let is_late = |_| {
+            Rejection::new(
+                StatusCode::REQUEST_TIMEOUT,
+                "The body did not arrive in time",
+            )
+        };
+        timeout(BODY_TIMEOUT, collect(body, limit))
+            .await
+            .map_err(is_late)?
     }
 }
 
 fn header_text<B>(request: &Request<B>, name: HeaderName) -> Option<&str> {
-    request.headers().get(name).and_then(|value| std::str::from_utf8(value.as_bytes()).ok())
+    request
+        .headers()
+        .get(name)
+        .and_then(|value| std::str::from_utf8(value.as_bytes()).ok())
 }
 
 /// The name of the session of a request, from a header or a parameter; empty for the main one.
 pub(super) fn session_name<B>(request: &Request<B>) -> Result<String, Rejection> {
     let query = Query::of(request.uri())?;
-    Ok(header_text(request, SESSION).or(query.get("session")).unwrap_or_default().to_owned())
+    Ok(header_text(request, SESSION)
+        .or(query.get("session"))
+        .unwrap_or_default()
+        .to_owned())
 }
 
 async fn collect(mut body: Incoming, limit: usize) -> Result<Bytes, Rejection> {
@@ -158,7 +203,9 @@ async fn collect(mut body: Incoming, limit: usize) -> Result<Bytes, Rejection> {
     let mut size = 0;
     while let Some(frame) = body.frame().await {
         let frame = frame.map_err(|_| Rejection::bad_request("The body is incomplete"))?;
-        let Ok(data) = frame.into_data() else { continue };
+        let Ok(data) = frame.into_data() else {
+            continue;
+        };
         size += data.len();
         if size <= limit {
             bytes.extend_from_slice(&data);
@@ -170,7 +217,9 @@ async fn collect(mut body: Incoming, limit: usize) -> Result<Bytes, Rejection> {
         }
     }
     match size > limit {
-        true => Err(Rejection::too_large(format!("Value length of {size} exceeds limit of {limit}."))),
+        true => Err(Rejection::too_large(format!(
+            "Value length of {size} exceeds limit of {limit}."
+        ))),
         false => Ok(bytes.into()),
     }
 }
@@ -183,18 +232,27 @@ pub(super) fn ok(body: impl Into<Bytes>) -> Answered {
 /// A successful answer of a media type.
 pub(super) fn typed(media_type: &'static str, body: impl Into<Bytes>) -> Answered {
     let mut answer = ok(body);
-    answer.headers_mut().insert(header::CONTENT_TYPE, header::HeaderValue::from_static(media_type));
+    answer.headers_mut().insert(
+        header::CONTENT_TYPE,
+        header::HeaderValue::from_static(media_type),
+    );
     answer
 }
 
 /// A successful answer in JSON.
 pub(super) fn json(value: &impl serde::Serialize) -> Answered {
-    typed("application/json", serde_json::to_vec(value).expect("all keys are strings"))
+    typed(
+        "application/json",
+        serde_json::to_vec(value).expect("all keys are strings"),
+    )
 }
 
 /// A failure as text. Workers see only the reason phrase, so it contains the message, too.
 pub(super) fn failed(rejection: &Rejection) -> Answered {
-    let mut answer = typed("text/plain; charset=utf-8", rejection.message.clone() + "\n");
+    let mut answer = typed(
+        "text/plain; charset=utf-8",
+        rejection.message.clone() + "\n",
+    );
     *answer.status_mut() = rejection.status;
     if let Ok(reason) = ReasonPhrase::try_from(rejection.message.as_bytes()) {
         answer.extensions_mut().insert(reason);

@@ -1,4 +1,5 @@
-//! The scenario of a session: the user's scenario with clients whose operations come from outside the simulation.
+//! The scenario of a session: the user's scenario with clients whose operations come from outside
+//! the simulation.
 
 use indexmap::IndexSet;
 use serde_json::json;
@@ -39,24 +40,42 @@ pub(super) struct ReplayScenario {
 impl Session {
     /// Loads the scenario and adds the clients.
     pub(super) fn load(args: &ServeArgs) -> Result<Session, CliError> {
-        let Loaded { scenario, files, .. } = source::scenario(&args.scenario)?;
+        let Loaded {
+            scenario, files, ..
+        } = source::scenario(&args.scenario)?;
         check(&scenario, args.no_traffic)?;
-        let files: Vec<_> = files.into_iter().map(|file| (file.name, file.content)).collect();
+        let files: Vec<_> = files
+            .into_iter()
+            .map(|file| (file.name, file.content))
+            .collect();
         let names = client_locations(&scenario.cases[0]);
         let settings = settings(&scenario, args);
         let mut scenario = load_text(&scenario.resolved, &settings, &files)?;
         let case = scenario.cases.remove(0);
         let position = |name: &String| case.locations.iter().position(|place| place.name == *name);
-        let client_locations = names.iter().filter_map(position).map(LocationIx::from_position).collect();
+        let client_locations = names
+            .iter()
+            .filter_map(position)
+            .map(LocationIx::from_position)
+            .collect();
         let clients_of = |namespace: NamespaceIx| {
             let is_outside = |clients: &Population| {
                 clients.name == outside_clients(&case.namespaces[namespace.index()].name)
             };
-            case.populations.iter().position(is_outside).map(PopulationIx::from_position)
+            case.populations
+                .iter()
+                .position(is_outside)
+                .map(PopulationIx::from_position)
         };
         let namespaces = (0..case.namespaces.len()).map(NamespaceIx::from_position);
         let outside = namespaces.filter_map(clients_of).collect();
-        Ok(Session { text: scenario.resolved, case, files, outside, client_locations })
+        Ok(Session {
+            text: scenario.resolved,
+            case,
+            files,
+            outside,
+            client_locations,
+        })
     }
 
     /// The name of a location.
@@ -68,7 +87,9 @@ impl Session {
 /// The names of the locations where a case has clients.
 fn client_locations(case: &Case) -> IndexSet<String> {
     let locations = case.populations.iter().flat_map(|clients| &clients.at);
-    locations.map(|location| case.locations[location.index()].name.clone()).collect()
+    locations
+        .map(|location| case.locations[location.index()].name.clone())
+        .collect()
 }
 
 /// Loads a scenario with settings of this command.
@@ -77,14 +98,25 @@ pub(super) fn load_text(
     settings: &[String],
     files: &[(String, SourceFile)],
 ) -> Result<Scenario, CliError> {
-    let settings: Vec<_> = settings.iter().map(|setting| ("serve".to_owned(), setting.clone())).collect();
-    load("session", text.as_bytes(), &settings, &|name| find_file(files, name)).map_err(CliError::user)
+    let settings: Vec<_> = settings
+        .iter()
+        .map(|setting| ("serve".to_owned(), setting.clone()))
+        .collect();
+    load("session", text.as_bytes(), &settings, &|name| {
+        find_file(files, name)
+    })
+    .map_err(CliError::user)
 }
 
 /// One of the files that were read with the scenario.
-pub(super) fn find_file(files: &[(String, SourceFile)], wanted: &str) -> Result<SourceFile, String> {
+pub(super) fn find_file(
+    files: &[(String, SourceFile)],
+    wanted: &str,
+) -> Result<SourceFile, String> {
     let found = files.iter().find(|(name, _)| name == wanted);
-    found.map(|(_, file)| file.clone()).ok_or_else(|| "it was not read before".to_owned())
+    found
+        .map(|(_, file)| file.clone())
+        .ok_or_else(|| "it was not read before".to_owned())
 }
 
 /// The name of the clients of a namespace whose operations come from outside.
@@ -101,13 +133,21 @@ fn check(scenario: &Scenario, no_traffic: bool) -> Result<(), CliError> {
             scenario.cases.len()
         )));
     };
-    if let Some(merging) = case.namespaces.iter().find(|namespace| namespace.conflicts.merges()) {
+    if let Some(merging) = case
+        .namespaces
+        .iter()
+        .find(|namespace| namespace.conflicts.merges())
+    {
         return Err(CliError::user(format!(
             "the replicas of namespace `{}` merge concurrent writes; `serve` cannot merge values",
             merging.name
         )));
     }
-    if let Some(fed) = case.namespaces.iter().find(|namespace| namespace.change_stream.is_some()) {
+    if let Some(fed) = case
+        .namespaces
+        .iter()
+        .find(|namespace| namespace.change_stream.is_some())
+    {
         return Err(CliError::user(format!(
             "the values of namespace `{}` arrive from another one, which `serve` does not support\n  = help: remove \
              `source`",
@@ -115,7 +155,12 @@ fn check(scenario: &Scenario, no_traffic: bool) -> Result<(), CliError> {
         )));
     }
     let reads_several = |clients: &&Population| clients.keys_per_read > 1;
-    if let Some(clients) = case.populations.iter().find(reads_several).filter(|_| !no_traffic) {
+    if let Some(clients) = case
+        .populations
+        .iter()
+        .find(reads_several)
+        .filter(|_| !no_traffic)
+    {
         return Err(CliError::user(format!(
             "clients `{}` read several keys at once, which `serve` does not support\n  = help: remove all simulated \
              clients: --no-traffic",
@@ -140,17 +185,21 @@ fn check(scenario: &Scenario, no_traffic: bool) -> Result<(), CliError> {
     }
 }
 
-/// The settings that turn a scenario into that of a session. At first, no key exists and the caches are empty. Simulated
-/// clients only read, so that all values come from outside.
+/// The settings that turn a scenario into that of a session. At first, no key exists and the caches
+/// are empty. Simulated clients only read, so that all values come from outside.
 fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     let case = &scenario.cases[0];
     let horizon = args.horizon.as_secs_f64();
-    let mut settings: Vec<String> =
-        ["start=cold", "warmup=0s", "trials=1", "gates=[]"].map(str::to_owned).into();
+    let mut settings: Vec<String> = ["start=cold", "warmup=0s", "trials=1", "gates=[]"]
+        .map(str::to_owned)
+        .into();
     settings.push(format!("horizon={horizon}s"));
     let tables = case.namespaces.iter().enumerate().map(|(at, namespace)| {
         let name = json!(outside_clients(&namespace.name));
-        (name, outside_table(scenario, NamespaceIx::from_position(at)))
+        (
+            name,
+            outside_table(scenario, NamespaceIx::from_position(at)),
+        )
     });
     for namespace in &case.namespaces {
         let keys = format!("namespace.{}.keys", quoted(&namespace.name));
@@ -160,7 +209,9 @@ fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
         }
     }
     if args.no_traffic {
-        let tables: Vec<String> = tables.map(|(name, table)| format!("{name} = {table}")).collect();
+        let tables: Vec<String> = tables
+            .map(|(name, table)| format!("{name} = {table}"))
+            .collect();
         settings.push(format!("client={{ {} }}", tables.join(", ")));
         return settings;
     }
@@ -190,14 +241,23 @@ pub(super) fn clients_with(
     table.into()
 }
 
-/// The table of the clients at all locations whose operations come from outside. Their `access` delay is that of the
-/// first simulated clients of the namespace.
+/// The table of the clients at all locations whose operations come from outside. Their `access`
+/// delay is that of the first simulated clients of the namespace.
 fn outside_table(scenario: &Scenario, namespace: NamespaceIx) -> String {
     let case = &scenario.cases[0];
-    let locations: Vec<&str> = case.locations.iter().map(|place| place.name.as_str()).collect();
-    let similar = case.populations.iter().find(|clients| clients.namespace == namespace);
+    let locations: Vec<&str> = case
+        .locations
+        .iter()
+        .map(|place| place.name.as_str())
+        .collect();
+    let similar = case
+        .populations
+        .iter()
+        .find(|clients| clients.namespace == namespace);
     let access = similar.and_then(|clients| {
-        let access = scenario.single_case(0, 0).at(&format!("client.{}.access", quoted(&clients.name)))?;
+        let access = scenario
+            .single_case(0, 0)
+            .at(&format!("client.{}.access", quoted(&clients.name)))?;
         Some(format!(", access = {access}"))
     });
     format!(

@@ -1,4 +1,5 @@
-//! The sessions of a server. Each has a thread, a clock and values of its own, so tests can run in parallel.
+//! The sessions of a server. Each has a thread, a clock and values of its own, so tests can run in
+//! parallel.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
@@ -17,7 +18,8 @@ use edgelag_command::failure::CliError;
 use edgelag_command::output::print_message;
 use edgelag_world::live;
 
-/// Maximum number of named sessions. A further one ends the session that was not used for the longest time.
+/// Maximum number of named sessions. A further one ends the session that was not used for the
+/// longest time.
 const MAX_SESSIONS: usize = 256;
 
 /// The way to a session, and its thread, which ends when all ways to it have been dropped.
@@ -41,8 +43,15 @@ impl Sessions {
         log: Log,
         recorder: Recorder,
     ) -> Result<Sessions, CliError> {
-        let sessions = Sessions { scenario, pace, log, running: Mutex::default() };
-        let main = sessions.start("", recorder).map_err(|error| CliError::io("starting a thread", &error))?;
+        let sessions = Sessions {
+            scenario,
+            pace,
+            log,
+            running: Mutex::default(),
+        };
+        let main = sessions
+            .start("", recorder)
+            .map_err(|error| CliError::io("starting a thread", &error))?;
         sessions.lock().insert(String::new(), main);
         Ok(sessions)
     }
@@ -53,26 +62,45 @@ impl Sessions {
 
     fn start(&self, name: &str, recorder: Recorder) -> std::io::Result<Running> {
         let (client, requests) = StoreClient::new();
-        let (scenario, pace, log) = (Arc::clone(&self.scenario), self.pace, self.log.of_session(name));
+        let (scenario, pace, log) = (
+            Arc::clone(&self.scenario),
+            self.pace,
+            self.log.of_session(name),
+        );
         let run = move || {
-            live(&scenario.case, 0, |live| Store::new(live, &scenario, pace, log, recorder).run(&requests))
+            live(&scenario.case, 0, |live| {
+                Store::new(live, &scenario, pace, log, recorder).run(&requests)
+            })
         };
-        Ok((client, thread::Builder::new().name("simulation".to_owned()).spawn(run)?))
+        Ok((
+            client,
+            thread::Builder::new()
+                .name("simulation".to_owned())
+                .spawn(run)?,
+        ))
     }
 
     /// The session with this name, which starts if there is none.
     pub(super) fn get(&self, name: &str) -> Result<StoreClient, Rejection> {
         check_name(name)?;
         let mut running = self.lock();
-        let failed =
-            |error| Rejection::new(StatusCode::SERVICE_UNAVAILABLE, format!("No new session: {error}"));
-        let session = running.shift_remove(name).map_or_else(|| self.start(name, Recorder::default()), Ok);
+        let failed = |error| {
+            Rejection::new(
+                StatusCode::SERVICE_UNAVAILABLE,
+                format!("No new session: {error}"),
+            )
+        };
+        let session = running
+            .shift_remove(name)
+            .map_or_else(|| self.start(name, Recorder::default()), Ok);
         let session = session.map_err(failed)?;
         let client = session.0.clone();
         running.insert(name.to_owned(), session);
         if running.len() > 1 + MAX_SESSIONS {
             let oldest = running.keys().position(|name| !name.is_empty());
-            let name = running.shift_remove_index(oldest.unwrap_or_default()).map(|(name, _)| name);
+            let name = running
+                .shift_remove_index(oldest.unwrap_or_default())
+                .map(|(name, _)| name);
             print_message(&format!(
                 "note: session {:?} ends, because there are too many",
                 name.unwrap_or_default()
@@ -88,7 +116,9 @@ impl Sessions {
 
     /// Whether an error has ended the main session.
     pub(super) fn has_failed(&self) -> bool {
-        self.lock().get("").is_some_and(|(_, thread)| thread.is_finished())
+        self.lock()
+            .get("")
+            .is_some_and(|(_, thread)| thread.is_finished())
     }
 
     /// Ends all sessions. Returns what happened in the main one.
@@ -97,6 +127,8 @@ impl Sessions {
             return Ok(Recorder::default());
         };
         drop(client);
-        thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        thread
+            .join()
+            .unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     }
 }

@@ -148,7 +148,8 @@ impl StoreClient {
         request: impl FnOnce(Reply<T>) -> StoreRequest,
     ) -> Result<T, Rejection> {
         let (reply, answer) = oneshot::channel();
-        let has_ended = || Rejection::new(StatusCode::SERVICE_UNAVAILABLE, "The simulation has ended");
+        let has_ended =
+            || Rejection::new(StatusCode::SERVICE_UNAVAILABLE, "The simulation has ended");
         self.0.send(request(reply)).map_err(|_| has_ended())?;
         answer.await.unwrap_or_else(|_| Err(has_ended()))
     }

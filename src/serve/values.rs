@@ -48,7 +48,8 @@ pub(super) struct Values {
 struct Key {
     /// The values with the numbers of their versions.
     written: Vec<(u32, Arc<Content>)>,
-    /// The oldest version with a value that a replica had, or could still get, at the time `checked`.
+    /// The oldest version with a value that a replica had, or could still get, at the time
+    /// `checked`.
     oldest: u32,
     checked: Time,
     last_use: Time,
@@ -58,14 +59,23 @@ struct Key {
 
 impl Values {
     pub(super) fn new(namespace: &Namespace) -> Values {
-        let tiers = namespace.edge.iter().chain(namespace.upper.iter().map(|upper| &upper.rules));
+        let tiers = namespace
+            .edge
+            .iter()
+            .chain(namespace.upper.iter().map(|upper| &upper.rules));
         let local = namespace.local.map_or(Span::ZERO, |local| local.ttl);
-        let cached =
-            tiers.fold(IN_TRANSIT + local, |sum, tier| sum + tier.longest_use() + tier.stale_if_error);
-        Values { max_keys: namespace.catalogue.count(), cached, ..Values::default() }
+        let cached = tiers.fold(IN_TRANSIT + local, |sum, tier| {
+            sum + tier.longest_use() + tier.stale_if_error
+        });
+        Values {
+            max_keys: namespace.catalogue.count(),
+            cached,
+            ..Values::default()
+        }
     }
 
-    /// The number of a key that is used now, after [`Values::check_room`]. New keys get the next number, or else a free one.
+    /// The number of a key that is used now, after [`Values::check_room`]. New keys get the next
+    /// number, or else a free one.
     pub(super) fn number(&mut self, name: KeyName, now: Time, cache_ttl: Option<Span>) -> KeyId {
         let number = *self.numbers.entry(name).or_insert_with(|| {
             if self.keys.len() == self.max_keys {
@@ -85,10 +95,17 @@ impl Values {
     }
 
     /// Checks that there is room for further bytes, and for those keys that are new.
-    pub(super) fn check_room(&self, bytes: usize, keys: BTreeSet<KeyName>) -> Result<(), Rejection> {
+    pub(super) fn check_room(
+        &self,
+        bytes: usize,
+        keys: BTreeSet<KeyName>,
+    ) -> Result<(), Rejection> {
         let new = keys.iter().filter(|key| self.find(key).is_none()).count();
         let message = if self.bytes + bytes > MAX_BYTES {
-            format!("the values that replicas and caches may have exceed {} MiB", MAX_BYTES >> 20)
+            format!(
+                "the values that replicas and caches may have exceed {} MiB",
+                MAX_BYTES >> 20
+            )
         } else if new > self.max_keys - self.keys.len() + self.free[0].len() {
             format!(
                 "the scenario has only {} keys, and deleted or missing keys count until no cache knows them; \
@@ -104,7 +121,9 @@ impl Values {
     /// Stores the value of a version.
     pub(super) fn store(&mut self, key: KeyId, version: Version, content: Arc<Content>) {
         self.bytes += content.bytes.len();
-        self.keys[key.index()].written.push((version.number(), content));
+        self.keys[key.index()]
+            .written
+            .push((version.number(), content));
     }
 
     /// The value of a version; `None` if it is a delete, was never written, or has expired.
@@ -113,12 +132,19 @@ impl Values {
             return None;
         }
         let mut newest_first = self.keys[key.index()].written.iter().rev();
-        newest_first.find(|(number, _)| *number == version.number()).map(|(_, content)| content)
+        newest_first
+            .find(|(number, _)| *number == version.number())
+            .map(|(_, content)| content)
     }
 
-    /// If all caches have been renewed since the last release: drops the values that no replica had then, and frees the
-    /// numbers of unused keys without values. Returns these keys. `held` gives the versions of a key at all replicas.
-    pub(super) fn release(&mut self, now: Time, held: impl Fn(KeyId) -> Vec<Version>) -> Vec<KeyId> {
+    /// If all caches have been renewed since the last release: drops the values that no replica had
+    /// then, and frees the numbers of unused keys without values. Returns these keys. `held` gives
+    /// the versions of a key at all replicas.
+    pub(super) fn release(
+        &mut self,
+        now: Time,
+        held: impl Fn(KeyId) -> Vec<Version>,
+    ) -> Vec<KeyId> {
         if now.since(self.last_release) < self.cached {
             return Vec::new();
         }
@@ -131,10 +157,17 @@ impl Values {
                 return true;
             }
             let last = std::mem::replace(&mut key.checked, now);
-            let dropped = key.written.extract_if(.., |(version, _)| *version < key.oldest);
-            self.bytes -= dropped.map(|(_, content)| content.bytes.len()).sum::<usize>();
+            let dropped = key
+                .written
+                .extract_if(.., |(version, _)| *version < key.oldest);
+            self.bytes -= dropped
+                .map(|(_, content)| content.bytes.len())
+                .sum::<usize>();
             let versions = held(number).into_iter();
-            key.oldest = versions.map(|it| it.number() + u32::from(it.is_absent())).min().unwrap_or(0);
+            key.oldest = versions
+                .map(|it| it.number() + u32::from(it.is_absent()))
+                .min()
+                .unwrap_or(0);
             let is_unused = key.written.is_empty() && key.last_use <= last;
             if is_unused {
                 key.cache_ttl = Span::ZERO;
@@ -160,7 +193,8 @@ impl Values {
         };
         let start = start.map(|key| (namespace.to_owned(), key.to_owned()));
         let found = self.numbers.range((start, Bound::Unbounded));
-        let found = found.take_while(move |((name, key), _)| name == namespace && key.starts_with(prefix));
+        let found =
+            found.take_while(move |((name, key), _)| name == namespace && key.starts_with(prefix));
         found.map(|((_, key), &number)| (key, number))
     }
 }

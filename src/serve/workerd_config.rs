@@ -21,7 +21,10 @@ pub(super) fn text(ports: &[(&str, SocketAddr)]) -> String {
         // Identifiers of Cap'n Proto contain only letters and digits.
         let name = format!("at{at}");
         let port = usize::from(FIRST_PORT) + at;
-        let _ = writeln!(services, "    (name = \"worker-{location}\", worker = .{name}),");
+        let _ = writeln!(
+            services,
+            "    (name = \"worker-{location}\", worker = .{name}),"
+        );
         let _ = writeln!(
             services,
             "    (name = \"kv-{location}\", external = (address = \"{address}\", http = ())),"

@@ -1,4 +1,5 @@
-//! Streams of changes: a write that commits in one namespace is then written to those that have it as their source.
+//! Streams of changes: a write that commits in one namespace is then written to those that have it
+//! as their source.
 
 use std::iter;
 
@@ -43,8 +44,9 @@ struct LastChange {
 }
 
 impl World<'_> {
-    /// From its commit on, a write to the original source is the newest one in all namespaces that receive it later.
-    /// `from` is the location that sent it, and `record` belongs to the history, if there is one.
+    /// From its commit on, a write to the original source is the newest one in all namespaces that
+    /// receive it later. `from` is the location that sent it, and `record` belongs to the history,
+    /// if there is one.
     pub(crate) fn announce(
         &mut self,
         source: NamespaceIx,
@@ -52,17 +54,30 @@ impl World<'_> {
         write: CommittedWrite,
         (from, record): (LocationIx, Option<Record>),
     ) {
-        let CommittedWrite { at: now, key, coordinator: at, rng_stream } = write;
+        let CommittedWrite {
+            at: now,
+            key,
+            coordinator: at,
+            rng_stream,
+        } = write;
         for (to, _) in self.context.trial.case.fed_by(source) {
             let expires = self.namespaces[source.index()].expiry(key, version);
             let ledger = self.namespaces[to.index()].ledger();
             let version = ledger.issue_stamped(key, version.number(), version.is_absent());
             ledger.commit(key, version, now);
             if expires != Time::NEVER {
-                self.namespaces[to.index()].replicas.set_expiry(key, version, expires);
+                self.namespaces[to.index()]
+                    .replicas
+                    .set_expiry(key, version, expires);
             }
             self.notify_observers(|observers, world| {
-                let write = StartedWrite { key, version, stream: rng_stream, from, began: now };
+                let write = StartedWrite {
+                    key,
+                    version,
+                    stream: rng_stream,
+                    from,
+                    began: now,
+                };
                 observers.follow(world, to, write);
                 observers.committed(world, to, (key, version), from, rng_stream);
             });
@@ -75,7 +90,15 @@ impl World<'_> {
                 at,
                 version,
             });
-            self.announce(to, version, CommittedWrite { rng_stream, ..write }, (from, record));
+            self.announce(
+                to,
+                version,
+                CommittedWrite {
+                    rng_stream,
+                    ..write
+                },
+                (from, record),
+            );
         }
     }
 
@@ -85,8 +108,17 @@ impl World<'_> {
     }
 
     /// Sends a write that has committed in a namespace to those that have it as their source.
-    pub(crate) fn send_changes(&mut self, source: NamespaceIx, version: Version, write: CommittedWrite) {
-        let CommittedWrite { key, coordinator: from, .. } = write;
+    pub(crate) fn send_changes(
+        &mut self,
+        source: NamespaceIx,
+        version: Version,
+        write: CommittedWrite,
+    ) {
+        let CommittedWrite {
+            key,
+            coordinator: from,
+            ..
+        } = write;
         for (to, stream) in self.context.trial.case.fed_by(source) {
             let rng_stream = self.change_of(to, write.rng_stream);
             if stream.lost.occurs(Purpose::Loss.of(rng_stream).bits()) {
@@ -94,16 +126,41 @@ impl World<'_> {
             }
             let phase = Purpose::ChangeBatch.of(self.namespaces[to.index()].stream);
             let due = stream.sent_at(write.at, phase, Purpose::ChangeLag.of(rng_stream));
-            let due = self.context.faults.as_ref().map_or(due, |faults| faults.sends_change(to, due));
-            let last = self.changes.last.entry((to, key)).or_insert(LastChange { version, due });
-            let due = if stream.unordered { due } else { due.max(last.due) };
-            *last = LastChange { version: version.max(last.version), due: due.max(last.due) };
-            let again = self.context.faults.as_ref().and_then(|faults| faults.sends_change_again(to, due));
+            let due = self
+                .context
+                .faults
+                .as_ref()
+                .map_or(due, |faults| faults.sends_change(to, due));
+            let last = self
+                .changes
+                .last
+                .entry((to, key))
+                .or_insert(LastChange { version, due });
+            let due = if stream.unordered {
+                due
+            } else {
+                due.max(last.due)
+            };
+            *last = LastChange {
+                version: version.max(last.version),
+                due: due.max(last.due),
+            };
+            let again = self
+                .context
+                .faults
+                .as_ref()
+                .and_then(|faults| faults.sends_change_again(to, due));
             let again = again.map(|due| (due, Purpose::Retry.nth(rng_stream, 0)));
             for (due, rng_stream) in iter::once((due, rng_stream)).chain(again) {
-                let request = Request { namespace: to, from, key, rng_stream };
+                let request = Request {
+                    namespace: to,
+                    from,
+                    key,
+                    rng_stream,
+                };
                 let change = self.changes.waiting.insert(Change { request, version });
-                self.context.at(due, priority::WRITE_BEGINS, Event::ChangeDue(change));
+                self.context
+                    .at(due, priority::WRITE_BEGINS, Event::ChangeDue(change));
             }
         }
     }
@@ -114,11 +171,18 @@ impl World<'_> {
         self.request(Requester::Change(id), ExchangeKind::Write, request);
     }
 
-    /// A change has been written. If that has failed, it is sent again later, unless the stream has a newer change of the
-    /// key by then.
+    /// A change has been written. If that has failed, it is sent again later, unless the stream has
+    /// a newer change of the key by then.
     pub(crate) fn end_change(&mut self, id: ChangeId, result: Snapshot) {
-        let Change { request: Request { namespace, key, .. }, version } = self.changes.waiting[id];
-        let is_newest = self.changes.last.get(&(namespace, key)).is_some_and(|last| last.version == version);
+        let Change {
+            request: Request { namespace, key, .. },
+            version,
+        } = self.changes.waiting[id];
+        let is_newest = self
+            .changes
+            .last
+            .get(&(namespace, key))
+            .is_some_and(|last| last.version == version);
         let now = self.context.now();
         if result.failure.is_none() || !is_newest || now >= self.context.trial.case.horizon {
             self.changes.waiting.remove(id);
@@ -126,6 +190,7 @@ impl World<'_> {
         }
         let request = &mut self.changes.waiting[id].request;
         request.rng_stream = Purpose::Retry.of(request.rng_stream);
-        self.context.after(RESENT_AFTER, priority::WRITE_BEGINS, Event::ChangeDue(id));
+        self.context
+            .after(RESENT_AFTER, priority::WRITE_BEGINS, Event::ChangeDue(id));
     }
 }

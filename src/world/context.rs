@@ -1,5 +1,5 @@
-//! State that all subsystems use: the trial, the clock with its pending events, the active faults, the trace, and the
-//! number of events.
+//! State that all subsystems use: the trial, the clock with its pending events, the active faults,
+//! the trace, and the number of events.
 
 use crate::event::Event;
 use crate::faults::Faults;
@@ -17,14 +17,15 @@ pub(crate) struct Context<'a> {
     pub(crate) faults: Option<Box<Faults<'a>>>,
     /// Records everything that happens to one key; `None` if no key is traced.
     pub(crate) tracer: Option<Box<Tracer>>,
-    /// The sum over all operations of a hash of random stream, answer time and returned version. Equal fingerprints
-    /// mean equal answers.
+    /// The sum over all operations of a hash of random stream, answer time and returned version.
+    /// Equal fingerprints mean equal answers.
     pub(crate) fingerprint: u64,
     /// Number of events so far.
     pub(crate) events: u64,
     /// The last instant at which reads have had their turn.
     pub(crate) reads_begun: Time,
-    /// Until this time, faults affect reads in the same way as now. Used only by the direct execution.
+    /// Until this time, faults affect reads in the same way as now. Used only by the direct
+    /// execution.
     pub(crate) steady_until: Time,
 }
 
@@ -33,7 +34,17 @@ impl<'a> Context<'a> {
         let pending = Pending::default();
         let (faults, tracer, fingerprint, events) = (None, None, 0, 0);
         let (reads_begun, steady_until) = (Time::MIN, Time::NEVER);
-        Context { trial, part, pending, faults, tracer, fingerprint, events, reads_begun, steady_until }
+        Context {
+            trial,
+            part,
+            pending,
+            faults,
+            tracer,
+            fingerprint,
+            events,
+            reads_begun,
+            steady_until,
+        }
     }
 
     #[inline]
@@ -44,7 +55,9 @@ impl<'a> Context<'a> {
     /// The faults, if any is active now.
     #[inline]
     pub(crate) fn active_faults(&self) -> Option<&Faults<'a>> {
-        self.faults.as_deref().filter(|faults| !faults.active.is_empty())
+        self.faults
+            .as_deref()
+            .filter(|faults| !faults.active.is_empty())
     }
 
     /// Schedules an event at a time.
@@ -62,17 +75,27 @@ impl<'a> Context<'a> {
     /// Adds the answer to an operation to the fingerprint.
     #[inline]
     pub(crate) fn count_answer(&mut self, rng_stream: RngStream, at: Time, version: Version) {
-        let answer = rng_stream.substream(at.label() ^ u64::from(version.number()).rotate_right(20)).bits();
+        let answer = rng_stream
+            .substream(at.label() ^ u64::from(version.number()).rotate_right(20))
+            .bits();
         self.fingerprint = self.fingerprint.wrapping_add(answer);
     }
 
     /// Records a step of a key if the key is traced. Calls `what` only in this case.
     #[inline]
-    pub(crate) fn note(&mut self, namespace: NamespaceIx, key: KeyId, what: impl FnOnce() -> StepKind) {
+    pub(crate) fn note(
+        &mut self,
+        namespace: NamespaceIx,
+        key: KeyId,
+        what: impl FnOnce() -> StepKind,
+    ) {
         if let Some(tracer) = &mut self.tracer
             && tracer.watches(namespace, key)
         {
-            tracer.note(Step { at: self.pending.now(), what: what() });
+            tracer.note(Step {
+                at: self.pending.now(),
+                what: what(),
+            });
         }
     }
 
@@ -81,11 +104,15 @@ impl<'a> Context<'a> {
         if let Some(tracer) = &mut self.tracer
             && tracer.is_in(namespace)
         {
-            tracer.note(Step { at: self.pending.now(), what });
+            tracer.note(Step {
+                at: self.pending.now(),
+                what,
+            });
         }
     }
 
-    /// Records that a message is sent. Without a delay, sender and receiver share a location and no message is needed.
+    /// Records that a message is sent. Without a delay, sender and receiver share a location and no
+    /// message is needed.
     #[inline]
     pub(crate) fn note_sent(
         &mut self,
@@ -115,6 +142,10 @@ impl<'a> Context<'a> {
         (namespace, key, rng_stream): Subject,
         (from, to): (LocationIx, LocationIx),
     ) {
-        self.note(namespace, key, || StepKind::Lost { trace_id: RequestTrace::of(rng_stream), from, to });
+        self.note(namespace, key, || StepKind::Lost {
+            trace_id: RequestTrace::of(rng_stream),
+            from,
+            to,
+        });
     }
 }

@@ -17,7 +17,8 @@ pub(crate) const NO_WAITER: u32 = u32::MAX;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ClosedLoopId(pub(crate) u32);
 
-/// The index of an attempt with a timeout or hedged reads. Indices are reused; `number` identifies the attempt.
+/// The index of an attempt with a timeout or hedged reads. Indices are reused; `number` identifies
+/// the attempt.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct TimerId {
     pub(crate) place: u32,
@@ -118,15 +119,18 @@ pub(crate) enum MembershipChange {
     Detected(u16),
     /// A replica returns.
     Up(u16),
-    /// A replica's request for missed writes reaches the leader, or another replica if there is no leader.
+    /// A replica's request for missed writes reaches the leader, or another replica if there is no
+    /// leader.
     RequestsMissed(u16),
     /// A replica receives its missed writes.
     CaughtUp(u16),
     /// A replica receives the votes of a majority. The second value is the number of the election.
     Elected(u16, u16),
-    /// A replica that lost its disk searches for a source to copy. The second value is the number of the loss.
+    /// A replica that lost its disk searches for a source to copy. The second value is the number
+    /// of the loss.
     CopiesData(u16, u16),
-    /// A replica that lost its disk has copied the data of others. The second value is the number of the loss.
+    /// A replica that lost its disk has copied the data of others. The second value is the number
+    /// of the loss.
     DataCopied(u16, u16),
 }
 
@@ -145,7 +149,8 @@ pub(crate) enum ObserverEvent {
     ProbeDue(ProbedWriteId, u16),
     /// A followed write commits, if writes were simulated before reads.
     Follow(FollowedWriteId),
-    /// Checks whether a location would serve a followed write. The second value is the index of the location.
+    /// Checks whether a location would serve a followed write. The second value is the index of the
+    /// location.
     CheckVisibility(FollowedWriteId, u16),
     /// Checks whether users would see their own writes to a key that read-backs have missed.
     CheckOwnWrites(NamespaceIx, KeyId),
@@ -194,7 +199,8 @@ pub(crate) enum Event {
     ReadAnswered(Requester, Time),
     /// A replica's answer to a read that was computed when it began reaches the coordinator.
     LateAnswer(u32),
-    /// An acknowledged write stores its value in an edge cache, if writes were simulated before reads.
+    /// An acknowledged write stores its value in an edge cache, if writes were simulated before
+    /// reads.
     WriteThrough(WriteThroughId),
     /// A change from another namespace is sent to the replicas.
     ChangeDue(ChangeId),
@@ -215,7 +221,8 @@ pub(crate) enum Event {
 const _: () = assert!(size_of::<Event>() == 24);
 
 impl Event {
-    /// Whether the event is counted when it is handled. Other events carry no message, or were counted before.
+    /// Whether the event is counted when it is handled. Other events carry no message, or were
+    /// counted before.
     pub(crate) fn is_counted(&self) -> bool {
         match self {
             Event::OperationAtLocation(_)

@@ -14,7 +14,8 @@ edgelag_core::named! {
         /// Computes reads immediately if nothing can change their course.
         #[default]
         Direct = "direct",
-        /// Simulates every message as an event, in order of time. The reference for the direct execution.
+        /// Simulates every message as an event, in order of time. The reference for the direct
+        /// execution.
         General = "general",
     }
 }
@@ -46,10 +47,13 @@ pub enum Obstacle {
 }
 
 impl Obstacle {
-    /// What prevents that the reads of a case are computed when they begin. Then they are simulated as in the general
-    /// execution.
+    /// What prevents that the reads of a case are computed when they begin. Then they are simulated
+    /// as in the general execution.
     pub fn of_case(case: &Case) -> Vec<Obstacle> {
-        case.namespaces.iter().filter_map(|namespace| Obstacle::of(case, namespace)).collect()
+        case.namespaces
+            .iter()
+            .filter_map(|namespace| Obstacle::of(case, namespace))
+            .collect()
     }
 
     /// What prevents it for one namespace.
@@ -59,7 +63,11 @@ impl Obstacle {
         let is_busy = |at: &LocationIx| case.may_queue(*at);
         match capabilities.coupled {
             _ if namespace.conflicts.merges() => Some(Obstacle::Merging(name())),
-            _ if namespace.change_stream.as_ref().is_some_and(|stream| stream.overwrites) => {
+            _ if namespace
+                .change_stream
+                .as_ref()
+                .is_some_and(|stream| stream.overwrites) =>
+            {
                 Some(Obstacle::Overwriting(name()))
             }
             Some(coupling @ (Coupling::Waits | Coupling::Ordered | Coupling::Past)) => {
@@ -70,8 +78,15 @@ impl Obstacle {
             {
                 Some(Obstacle::Steps(name()))
             }
-            _ if namespace.quota.is_some_and(|quota| quota.limits_reads()) => Some(Obstacle::Quota(name())),
-            _ if case.sites.iter().flatten().any(|site| site.bandwidth.is_some()) => {
+            _ if namespace.quota.is_some_and(|quota| quota.limits_reads()) => {
+                Some(Obstacle::Quota(name()))
+            }
+            _ if case
+                .sites
+                .iter()
+                .flatten()
+                .any(|site| site.bandwidth.is_some()) =>
+            {
                 Some(Obstacle::Links(name()))
             }
             _ if namespace.placement.at.iter().any(is_busy) => Some(Obstacle::Servers(name())),

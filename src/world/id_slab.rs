@@ -30,7 +30,9 @@ impl<I: From<usize> + Into<usize>, T> IdSlab<I, T> {
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (I, &T)> {
-        self.items.iter().map(|(index, item)| (I::from(index), item))
+        self.items
+            .iter()
+            .map(|(index, item)| (I::from(index), item))
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -56,6 +58,9 @@ impl<I: Into<usize>, T> IndexMut<I> for IdSlab<I, T> {
 
 impl<I, T> Default for IdSlab<I, T> {
     fn default() -> IdSlab<I, T> {
-        IdSlab { items: Slab::new(), ids: PhantomData }
+        IdSlab {
+            items: Slab::new(),
+            ids: PhantomData,
+        }
     }
 }

@@ -12,8 +12,8 @@ use edgelag_core::base::{KeyId, NamespaceIx, Time, Version};
 use edgelag_core::case::Case;
 use edgelag_core::observe::Observations;
 
-/// Runs one trial whose reads cannot influence writes by the direct execution. Simulates the reads of all groups of locations either key by key or in
-/// order of time.
+/// Runs one trial whose reads cannot influence writes by the direct execution. Simulates the reads
+/// of all groups of locations either key by key or in order of time.
 ///
 /// # Errors
 /// If the trial exceeds a limit.
@@ -43,15 +43,18 @@ pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, Tri
     let namespace = &world.namespaces[0];
     let of_key = |key| {
         let replicas = 0..namespace.placement.count();
-        let held: Vec<Version> =
-            replicas.map(|replica| namespace.replicas.version_at(replica, key, Time::NEVER)).collect();
+        let held: Vec<Version> = replicas
+            .map(|replica| namespace.replicas.version_at(replica, key, Time::NEVER))
+            .collect();
         let is_outdated = match &namespace.truth {
             Truth::Live(ledger) => ledger.is_outranked(key, held[0]),
             _ => unreachable!("a trial by general execution has a live ledger"),
         };
         FinalVersions { held, is_outdated }
     };
-    Ok((0..namespace.spec.catalogue.count() as u32).map(|key| of_key(KeyId(key))).collect())
+    Ok((0..namespace.spec.catalogue.count() as u32)
+        .map(|key| of_key(KeyId(key)))
+        .collect())
 }
 
 /// The results of a traced trial.
@@ -64,8 +67,8 @@ pub struct TracedTrial {
     pub trace: Trace,
 }
 
-/// Runs one trial as [`record_trial`](crate::record_trial) does, and also records everything that happens to one
-/// key.
+/// Runs one trial as [`record_trial`](crate::record_trial) does, and also records everything that
+/// happens to one key.
 ///
 /// # Errors
 /// If the trial exceeds a limit.
@@ -75,9 +78,14 @@ pub fn trace_trial(
     namespace: NamespaceIx,
     key: KeyId,
 ) -> Result<TracedTrial, TrialError> {
-    let (observations, history, tracer) = run_recorded(case, trial, Some(Tracer::of_steps(namespace, key)))?;
+    let (observations, history, tracer) =
+        run_recorded(case, trial, Some(Tracer::of_steps(namespace, key)))?;
     let steps = tracer.map_or_else(Vec::new, Tracer::into_steps);
-    Ok(TracedTrial { observations, history, trace: Trace { steps } })
+    Ok(TracedTrial {
+        observations,
+        history,
+        trace: Trace { steps },
+    })
 }
 
 /// Does the same as [`replay`](crate::replay), but simulates all keys.
@@ -89,5 +97,9 @@ pub fn replay_all_keys(
     wanted: RequestTrace,
 ) -> Option<OperationEnd> {
     let trial = Trial::new(case, trial, &|_| true);
-    run_until_end(World::new(&trial, Part::Everything), (namespace, key), wanted)
+    run_until_end(
+        World::new(&trial, Part::Everything),
+        (namespace, key),
+        wanted,
+    )
 }

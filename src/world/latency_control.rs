@@ -1,10 +1,12 @@
-//! A control variate for percentiles of latencies. They vary between trials mostly because each trial draws detours for
-//! its network. What the same few operations take in the network of each trial, and on average over thousands of networks,
-//! follows from message delays alone. The difference is the luck of the trials, and is subtracted.
+//! A control variate for percentiles of latencies. They vary between trials mostly because each
+//! trial draws detours for its network. What the same few operations take in the network of each
+//! trial, and on average over thousands of networks, follows from message delays alone. The
+//! difference is the luck of the trials, and is subtracted.
 //!
-//! The coefficient is 1, not estimated: two to ten trials would fit it to their own noise, and intervals would be too
-//! narrow. It is right wherever latencies consist of such delays. Elsewhere, as with queues, long faults or retries, the
-//! computed percentiles differ from the measured ones, and [`SampledEstimate::with_control`] does not use them.
+//! The coefficient is 1, not estimated: two to ten trials would fit it to their own noise, and
+//! intervals would be too narrow. It is right wherever latencies consist of such delays. Elsewhere,
+//! as with queues, long faults or retries, the computed percentiles differ from the measured ones,
+//! and [`SampledEstimate::with_control`] does not use them.
 
 use edgelag_core::base::{KeyId, LocationIx, Rng, RngStream, Span, parallel};
 use edgelag_core::case::{Case, Namespace};
@@ -65,10 +67,15 @@ const CACHED_MARGIN: f64 = 0.03;
 const SHARES: [f64; 6] = [0.5, 0.9, 0.95, 0.99, 0.999, 0.9999];
 
 impl LatencyControl {
-    /// For the trials with these numbers; `None` if all have the same network. Also with faults: they slow only some
-    /// operations down, and by how much differs between trials in other ways than in the networks. The same holds for
-    /// uncertain inputs.
-    pub fn new(case: &Case, namespace: usize, numbers: &[u32], trials: &[Observations]) -> Option<Self> {
+    /// For the trials with these numbers; `None` if all have the same network. Also with faults:
+    /// they slow only some operations down, and by how much differs between trials in other ways
+    /// than in the networks. The same holds for uncertain inputs.
+    pub fn new(
+        case: &Case,
+        namespace: usize,
+        numbers: &[u32],
+        trials: &[Observations],
+    ) -> Option<Self> {
         if !case.faults.is_empty() || !case.futures.inputs.is_empty() {
             return None;
         }
@@ -83,8 +90,9 @@ impl LatencyControl {
             batches: Vec::new(),
         };
         let network = |number| RngStream::of_trial(case.seed, number).named("detours");
-        let of_trial =
-            |&number: &u32| control.percentiles(&TrialNetwork::of_trial(&case.network, network(number)));
+        let of_trial = |&number: &u32| {
+            control.percentiles(&TrialNetwork::of_trial(&case.network, network(number)))
+        };
         control.trials = numbers.iter().map(of_trial).collect();
         if control.trials.windows(2).all(|pair| pair[0] == pair[1]) {
             return None;
@@ -94,7 +102,8 @@ impl LatencyControl {
         Some(control)
     }
 
-    /// Removes the luck of the trials' networks from a percentile at one location, or over all of them.
+    /// Removes the luck of the trials' networks from a percentile at one location, or over all of
+    /// them.
     pub fn apply(
         &self,
         op: OpKind,
@@ -107,37 +116,56 @@ impl LatencyControl {
             OpKind::Write | OpKind::Delete => ExchangeKind::Write,
             OpKind::Update | OpKind::List => return estimate,
         };
-        let Some(at) = SHARES.iter().position(|&other| other == share) else { return estimate };
+        let Some(at) = SHARES.iter().position(|&other| other == share) else {
+            return estimate;
+        };
         let at = self.scope(kind, location) + at;
-        let [trials, batches] =
-            [&self.trials, &self.batches].map(|rows| rows.iter().map(|row| row[at]).collect::<Vec<f64>>());
+        let [trials, batches] = [&self.trials, &self.batches]
+            .map(|rows| rows.iter().map(|row| row[at]).collect::<Vec<f64>>());
         estimate.with_control(&trials, &batches)
     }
 
-    /// The position of the first percentile of a kind of operation at one location, or over all of them.
+    /// The position of the first percentile of a kind of operation at one location, or over all of
+    /// them.
     fn scope(&self, kind: ExchangeKind, location: Option<usize>) -> usize {
         (kind as usize * (self.locations + 1) + location.unwrap_or(self.locations)) * SHARES.len()
     }
 
-    /// The mean percentiles over a batch of networks. The detours of each pair of locations are stratified: they form a
-    /// lattice with a random shift (Cranley and Patterson, SIAM Journal on Numerical Analysis 13, 1976).
+    /// The mean percentiles over a batch of networks. The detours of each pair of locations are
+    /// stratified: they form a lattice with a random shift (Cranley and Patterson, SIAM Journal on
+    /// Numerical Analysis 13, 1976).
     fn means(&self, case: &Case, stream: RngStream) -> Vec<f64> {
         let mut means = Vec::new();
         // By name, so that a further location does not change the detours of others.
-        let labels: Vec<u64> = case.locations.iter().map(|place| stream.named(&place.name).bits()).collect();
+        let labels: Vec<u64> = case
+            .locations
+            .iter()
+            .map(|place| stream.named(&place.name).bits())
+            .collect();
         // Detours take long to draw, and most pairs exchange no messages.
         let mut is_used = vec![vec![false; self.locations]; self.locations];
-        for [a, b] in self.ways.iter().map(|(_, ends)| ends.map(LocationIx::index)) {
+        for [a, b] in self
+            .ways
+            .iter()
+            .map(|(_, ends)| ends.map(LocationIx::index))
+        {
             (is_used[a][b], is_used[b][a]) = (true, true);
         }
         for network in 0..NETWORKS {
-            let percentiles = self.percentiles(&TrialNetwork::with_detours(&case.network, |a, b| {
-                let pair = stream.substream(labels[a].wrapping_add(labels[b])).bits();
-                let step = u64::from(network).wrapping_mul(pair | 1) << (u64::BITS - NETWORKS.ilog2());
-                is_used[a][b].then(|| ((pair.wrapping_add(step) >> 12) as f64 + 0.5) / (1u64 << 52) as f64)
-            }));
+            let percentiles =
+                self.percentiles(&TrialNetwork::with_detours(&case.network, |a, b| {
+                    let pair = stream.substream(labels[a].wrapping_add(labels[b])).bits();
+                    let step =
+                        u64::from(network).wrapping_mul(pair | 1) << (u64::BITS - NETWORKS.ilog2());
+                    is_used[a][b].then(|| {
+                        ((pair.wrapping_add(step) >> 12) as f64 + 0.5) / (1u64 << 52) as f64
+                    })
+                }));
             means.resize(percentiles.len(), 0.0);
-            means.iter_mut().zip(percentiles).for_each(|(mean, value)| *mean += value / f64::from(NETWORKS));
+            means
+                .iter_mut()
+                .zip(percentiles)
+                .for_each(|(mean, value)| *mean += value / f64::from(NETWORKS));
         }
         means
     }
@@ -148,15 +176,21 @@ impl LatencyControl {
         let base = |&([out, back], [a, b]): &Way| {
             links.delay_of(out, a, b).base() + links.delay_of(back, b, a).base()
         };
-        let (bases, mut answers): (Vec<Span>, _) = (self.ways.iter().map(base).collect(), Vec::new());
+        let (bases, mut answers): (Vec<Span>, _) =
+            (self.ways.iter().map(base).collect(), Vec::new());
         for of_kind in self.operations.chunk_by(|a, b| a.kind == b.kind) {
-            let latency = |operation: &Operation| (operation.latency(&bases, &mut answers), operation.rates);
+            let latency =
+                |operation: &Operation| (operation.latency(&bases, &mut answers), operation.rates);
             let mut latencies: Vec<(Span, [f64; 2])> = of_kind.iter().map(latency).collect();
             let mut begin = 0;
             for at_location in of_kind.chunk_by(|a, b| a.from == b.from) {
                 let scope = self.scope(of_kind[0].kind, Some(at_location[0].from.index()));
                 let end = begin + at_location.len();
-                write_percentiles(&mut latencies[begin..end], self.seconds, &mut percentiles[scope..]);
+                write_percentiles(
+                    &mut latencies[begin..end],
+                    self.seconds,
+                    &mut percentiles[scope..],
+                );
                 begin = end;
             }
             let scope = self.scope(of_kind[0].kind, None);
@@ -178,24 +212,32 @@ impl RoundTrip {
         for link in [links.delay_of(legs[0], a, b), links.delay_of(legs[1], b, a)] {
             random += link.delay(rng) - link.base();
         }
-        // The operations of a location are drawn one after another, so their ways are among the last ones.
+        // The operations of a location are drawn one after another, so their ways are among the
+        // last ones.
         let recent = ways.len().saturating_sub(RECENT_WAYS)..ways.len();
-        let way = recent.rev().find(|&way| ways[way] == (legs, [a, b])).unwrap_or_else(|| {
-            ways.push((legs, [a, b]));
-            ways.len() - 1
-        });
+        let way = recent
+            .rev()
+            .find(|&way| ways[way] == (legs, [a, b]))
+            .unwrap_or_else(|| {
+                ways.push((legs, [a, b]));
+                ways.len() - 1
+            });
         RoundTrip { way, random }
     }
 }
 
 impl Operation {
-    /// Its duration, given the time that each way takes without the random part. Uses the memory of `answers`.
+    /// Its duration, given the time that each way takes without the random part. Uses the memory of
+    /// `answers`.
     fn latency(&self, bases: &[Span], answers: &mut Vec<Span>) -> Span {
         let duration = |round_trip: &RoundTrip| round_trip.random + bases[round_trip.way];
         answers.clear();
         answers.extend(self.asked.iter().map(duration));
         answers.sort_unstable();
-        let answered = self.needed.checked_sub(1).and_then(|last| answers.get(last).copied());
+        let answered = self
+            .needed
+            .checked_sub(1)
+            .and_then(|last| answers.get(last).copied());
         duration(&self.access) + answered.unwrap_or_default()
     }
 }
@@ -208,10 +250,20 @@ fn operations(
     stream: RngStream,
     ways: &mut Vec<Way>,
 ) -> Vec<Operation> {
-    let Namespace { policy, placement, capabilities, catalogue, .. } = &case.namespaces[index];
+    let Namespace {
+        policy,
+        placement,
+        capabilities,
+        catalogue,
+        ..
+    } = &case.namespaces[index];
     let links = TrialNetwork::of_trial(&case.network, stream);
-    let clients = case.populations.iter().filter(|clients| clients.namespace.index() == index);
-    let arrivals = clients.flat_map(|clients| clients.streams.iter().map(move |stream| (clients, stream)));
+    let clients = case
+        .populations
+        .iter()
+        .filter(|clients| clients.namespace.index() == index);
+    let arrivals =
+        clients.flat_map(|clients| clients.streams.iter().map(move |stream| (clients, stream)));
     let kinds = arrivals.flat_map(|it| [(it, ExchangeKind::Read), (it, ExchangeKind::Write)]);
     let mut operations = Vec::new();
     for (((clients, arrivals), kind), number) in
@@ -220,8 +272,13 @@ fn operations(
         let stream = stream.named(&clients.name).substream(number);
         let (from, mut rng) = (arrivals.location, stream.rng());
         let coordinator = policy.coordinator(kind, from, placement);
-        let mut access =
-            RoundTrip::draw([Leg::Request, Leg::Response], [from, coordinator], &links, &mut rng, ways);
+        let mut access = RoundTrip::draw(
+            [Leg::Request, Leg::Response],
+            [from, coordinator],
+            &links,
+            &mut rng,
+            ways,
+        );
         if coordinator == from {
             access.random = Span::ZERO;
         }
@@ -243,7 +300,8 @@ fn operations(
                 })
             }
             ExchangeKind::Write => {
-                (0..placement.count()).for_each(|replica| ask(replica, [Leg::WriteRequest, Leg::WriteAck]));
+                (0..placement.count())
+                    .for_each(|replica| ask(replica, [Leg::WriteRequest, Leg::WriteAck]));
                 policy.awaited(placement.count())
             }
         };
@@ -254,40 +312,62 @@ fn operations(
             }
             ExchangeKind::Write => [arrivals.writes_per_second(), 0.0],
         };
-        operations.push(Operation { kind, from, rates, access, asked, needed: usize::from(needed) });
+        operations.push(Operation {
+            kind,
+            from,
+            rates,
+            access,
+            asked,
+            needed: usize::from(needed),
+        });
     }
     operations.retain(|operation: &Operation| operation.rates != [0.0, 0.0]);
     operations.sort_by_key(|operation| (operation.kind as usize, operation.from));
     operations
 }
 
-/// The share of reads from a location for which the replicas are asked. With an upper tier, latencies also depend on its
-/// caches, so there is no control for reads.
-fn share_of_misses(case: &Case, namespace: usize, trials: &[Observations], location: LocationIx) -> f64 {
-    let tallies =
-        trials.iter().filter_map(|trial| trial.namespaces[namespace].locations[location.index()].as_ref());
+/// The share of reads from a location for which the replicas are asked. With an upper tier,
+/// latencies also depend on its caches, so there is no control for reads.
+fn share_of_misses(
+    case: &Case,
+    namespace: usize,
+    trials: &[Observations],
+    location: LocationIx,
+) -> f64 {
+    let tallies = trials
+        .iter()
+        .filter_map(|trial| trial.namespaces[namespace].locations[location.index()].as_ref());
     let (asked, reads) = tallies.fold((0, 0), |(asked, reads), tally| {
         let judged = [OpKind::Read, OpKind::Update].map(|op| tally.op(op).judged.reads);
         (asked + tally.origin_requests, reads + judged[0] + judged[1])
     });
     let has_upper = case.namespaces[namespace].upper.is_some();
-    if has_upper { 0.0 } else { (asked as f64 / reads.max(1) as f64).min(1.0) }
+    if has_upper {
+        0.0
+    } else {
+        (asked as f64 / reads.max(1) as f64).min(1.0)
+    }
 }
 
-/// Writes the percentiles of latencies with their rates. The location mix of a trial, and so the rank of a percentile, varies
-/// as the number of its operations allows. The mean over the likely ranks is what trials with this network show on average,
-/// also between near and far locations. A percentile close to the share of cached reads is not a number: from trial to
-/// trial, it is the latency of a cache or of the replicas.
+/// Writes the percentiles of latencies with their rates. The location mix of a trial, and so the
+/// rank of a percentile, varies as the number of its operations allows. The mean over the likely
+/// ranks is what trials with this network show on average, also between near and far locations. A
+/// percentile close to the share of cached reads is not a number: from trial to trial, it is the
+/// latency of a cache or of the replicas.
 fn write_percentiles(latencies: &mut [(Span, [f64; 2])], seconds: f64, percentiles: &mut [f64]) {
     latencies.sort_unstable_by_key(|(latency, _)| *latency);
-    let [asked, cached] = [0, 1].map(|at| latencies.iter().map(|(_, rates)| rates[at]).sum::<f64>());
+    let [asked, cached] =
+        [0, 1].map(|at| latencies.iter().map(|(_, rates)| rates[at]).sum::<f64>());
     let total = asked + cached;
     // The latencies below the ranks of one percentile are usually below those of the next.
     let (mut rest, mut skipped) = (&*latencies, cached);
     for (percentile, share) in percentiles.iter_mut().zip(SHARES) {
         // Uniformly distributed ranks with the variance of a binomial distribution.
         let margin = (3.0 * share * (1.0 - share) / (total * seconds)).sqrt();
-        let (first, last) = ((share - margin).max(0.0) * total, (share + margin).min(1.0) * total);
+        let (first, last) = (
+            (share - margin).max(0.0) * total,
+            (share + margin).min(1.0) * total,
+        );
         if skipped > first {
             (rest, skipped) = (&*latencies, cached);
         }
@@ -301,10 +381,15 @@ fn write_percentiles(latencies: &mut [(Span, [f64; 2])], seconds: f64, percentil
             if below >= last {
                 break;
             }
-            sum += latency.as_nanos() as f64 * ((below + rate).min(last) - below.max(first)).max(0.0);
+            sum +=
+                latency.as_nanos() as f64 * ((below + rate).min(last) - below.max(first)).max(0.0);
             below += rate;
         }
         let is_cached = cached > 0.0 && (cached / total - share).abs() < CACHED_MARGIN + margin;
-        *percentile = if is_cached { f64::NAN } else { sum / (last - first) };
+        *percentile = if is_cached {
+            f64::NAN
+        } else {
+            sum / (last - first)
+        };
     }
 }

@@ -84,29 +84,37 @@ impl<'a> World<'a> {
         World::with_selection(trial, part, Selection::Part(part))
     }
 
-    /// Creates a world in which everything that happens to one key is the same as in the whole trial. Leaves out the
-    /// reads of all other keys if they cannot influence it.
+    /// Creates a world in which everything that happens to one key is the same as in the whole
+    /// trial. Leaves out the reads of all other keys if they cannot influence it.
     fn of_key(trial: &'a Trial<'a>, namespace: NamespaceIx, key: KeyId) -> World<'a> {
         if !trial.case.keys_are_independent() {
             return World::new(trial, Part::Everything);
         }
         let selection = Selection::ReadsOf(namespace, key);
-        World { observers: None, ..World::with_selection(trial, Part::Everything, selection) }
+        World {
+            observers: None,
+            ..World::with_selection(trial, Part::Everything, selection)
+        }
     }
 
     fn with_selection(trial: &'a Trial<'a>, part: Part, selection: Selection) -> World<'a> {
         let case = trial.case;
         let namespaces = (0..case.namespaces.len()).map(NamespaceIx::from_position);
         let mut world = World {
-            namespaces: namespaces.map(|namespace| NamespaceState::new(trial, namespace, part)).collect(),
+            namespaces: namespaces
+                .map(|namespace| NamespaceState::new(trial, namespace, part))
+                .collect(),
             clients: Clients::new(case, ArrivalQueue::of(trial, selection)),
             recorder: Recorder::of_sessions(case),
             stations: Stations::new(trial),
             observers: Observers::of_case(case, part),
             ..World::empty(trial, part)
         };
-        world.tiers.bounded_caches =
-            if part == Part::Everything { BoundedCaches::new(case, |_| true) } else { None };
+        world.tiers.bounded_caches = if part == Part::Everything {
+            BoundedCaches::new(case, |_| true)
+        } else {
+            None
+        };
         world.tiers.ttl_overrides = TtlOverrides::of_case(case);
         world.context.faults = Faults::of_trial(trial);
         world.context.schedule_faults();
@@ -119,7 +127,10 @@ impl<'a> World<'a> {
         World {
             context: Context::new(trial, part),
             namespaces: Vec::new(),
-            clients: Clients::new(trial.case, ArrivalQueue::new(trial, Vec::new(), Selection::Part(part))),
+            clients: Clients::new(
+                trial.case,
+                ArrivalQueue::new(trial, Vec::new(), Selection::Part(part)),
+            ),
             recorder: None,
             tiers: Tiers::default(),
             exchanges: Exchanges::default(),
@@ -136,8 +147,8 @@ impl<'a> World<'a> {
         while (0..EVENTS_BETWEEN_CHECKS).all(|_| self.step()) && !self.must_repeat() {
             self.stations.check_limit()?;
             let case = self.context.trial.case;
-            let progress =
-                self.context.now().since(case.begins()).as_secs_f64() / case.simulated().as_secs_f64();
+            let progress = self.context.now().since(case.begins()).as_secs_f64()
+                / case.simulated().as_secs_f64();
             let progress = progress.min(1.0);
             if !on_progress(progress - reported) {
                 return Err(TrialError::Cancelled);
@@ -147,16 +158,33 @@ impl<'a> World<'a> {
         if !self.must_repeat() {
             self.stations.check_limit()?;
         }
-        if on_progress(1.0 - reported) { Ok(()) } else { Err(TrialError::Cancelled) }
+        if on_progress(1.0 - reported) {
+            Ok(())
+        } else {
+            Err(TrialError::Cancelled)
+        }
     }
 
-    /// Handles the next event or arrival, whichever comes first. Returns `false` if neither remains.
+    /// Handles the next event or arrival, whichever comes first. Returns `false` if neither
+    /// remains.
     #[inline(always)]
     fn step(&mut self) -> bool {
-        // Rows of a trace with the same time begin in order, so a write waits for the read in the row before it.
-        let in_turn =
-            |(at, turn)| (at, if at == self.context.reads_begun { priority::READ_BEGINS } else { turn });
-        let (arrival, event) = (self.clients.arrivals.next().map(in_turn), self.context.pending.next());
+        // Rows of a trace with the same time begin in order, so a write waits for the read in the
+        // row before it.
+        let in_turn = |(at, turn)| {
+            (
+                at,
+                if at == self.context.reads_begun {
+                    priority::READ_BEGINS
+                } else {
+                    turn
+                },
+            )
+        };
+        let (arrival, event) = (
+            self.clients.arrivals.next().map(in_turn),
+            self.context.pending.next(),
+        );
         let arrives = arrival.is_some_and(|arrival| event.is_none_or(|event| arrival < event));
         let next = if arrives { arrival } else { event };
         self.judge_computed(next.map_or(Time::NEVER, |(at, _)| at));
@@ -211,8 +239,12 @@ impl<'a> World<'a> {
             }
             Event::RequestAtCoordinator(exchange) => self.reach_coordinator(exchange),
             Event::ReplyAtRequester(exchange) => self.receive_reply(exchange),
-            Event::MessageAtMember(exchange, node, message) => self.reach_member(exchange, node, message),
-            Event::ReplicaReads(exchange, by) => self.deliver(exchange, Node::Replica(by), Message::Read),
+            Event::MessageAtMember(exchange, node, message) => {
+                self.reach_member(exchange, node, message)
+            }
+            Event::ReplicaReads(exchange, by) => {
+                self.deliver(exchange, Node::Replica(by), Message::Read)
+            }
             Event::LateAnswer(read) => self.receive_late_answer(read),
             Event::ReadAnswered(requester, begun) => self.receive_answer_ahead(requester, begun),
             Event::WriteThrough(write) => self.replay_write_through(write),

@@ -1,8 +1,9 @@
-//! A trial whose clients are partly outside the simulation: another program starts their operations one by one, and
-//! decides how far time moves.
+//! A trial whose clients are partly outside the simulation: another program starts their operations
+//! one by one, and decides how far time moves.
 //!
-//! Each operation, whether from outside or of a simulated client, is simulated like the row of a replayed trace, with the
-//! same random numbers. So a session can be recorded as traces, and their replay returns the same answers.
+//! Each operation, whether from outside or of a simulated client, is simulated like the row of a
+//! replayed trace, with the same random numbers. So a session can be recorded as traces, and their
+//! replay returns the same answers.
 
 use rustc_hash::FxHashSet;
 
@@ -35,7 +36,8 @@ pub struct Live<'a> {
 /// An operation that comes from outside the simulation, or from a simulated client.
 #[derive(Clone, Copy, Debug)]
 pub struct OutsideOperation {
-    /// Its clients; for those outside, see [`Population::is_outside`](edgelag_core::case::Population::is_outside).
+    /// Its clients; for those outside, see
+    /// [`Population::is_outside`](edgelag_core::case::Population::is_outside).
     pub population: PopulationIx,
     /// The location at which it enters.
     pub location: LocationIx,
@@ -69,7 +71,13 @@ pub fn live<T>(case: &Case, trial: u32, session: impl FnOnce(Live) -> T) -> T {
     world.tiers.ttl_overrides = Some(Box::default());
     let begun = vec![0; case.populations.len()];
     let (operations, written) = (Vec::new(), FxHashSet::default());
-    let mut live = Live { world, now: Time::MIN, begun, operations, written };
+    let mut live = Live {
+        world,
+        now: Time::MIN,
+        begun,
+        operations,
+        written,
+    };
     live.run_while(|next| next < (Time::ZERO, Priority(0)));
     live.now = Time::ZERO;
     session(live)
@@ -86,8 +94,8 @@ impl Live<'_> {
         self.next().map(|(at, _)| at)
     }
 
-    /// The operations since the last call, with their times. Those of closed loops are not included: a replay repeats
-    /// them.
+    /// The operations since the last call, with their times. Those of closed loops are not
+    /// included: a replay repeats them.
     pub fn take_operations(&mut self) -> Vec<(Time, OutsideOperation)> {
         std::mem::take(&mut self.operations)
     }
@@ -99,7 +107,8 @@ impl Live<'_> {
 
     /// Begins an operation one nanosecond from now. Returns its number, for [`Live::record`].
     pub fn begin(&mut self, operation: OutsideOperation) -> usize {
-        let namespace = self.world.context.trial.case.populations[operation.population.index()].namespace;
+        let namespace =
+            self.world.context.trial.case.populations[operation.population.index()].namespace;
         if operation.kind != OpKind::Read {
             self.written.insert((namespace, operation.key));
         }
@@ -114,19 +123,42 @@ impl Live<'_> {
 
     /// The arrival of the next operation of a population.
     fn next_arrival(&mut self, at: Time, operation: &OutsideOperation) -> NextArrival {
-        let &OutsideOperation { population, location, key, kind, .. } = operation;
+        let &OutsideOperation {
+            population,
+            location,
+            key,
+            kind,
+            ..
+        } = operation;
         let trial = self.world.context.trial;
         let begun = &mut self.begun[population.index()];
         let rng_stream = trial.streams.replayed(population.index()).substream(*begun);
         *begun += 1;
-        let namespace = &trial.case.namespaces[trial.case.populations[population.index()].namespace.index()];
-        let arrival = Arrival { at, rng_stream, key, sub: sub_cache(namespace, rng_stream), kind };
-        NextArrival { arrival, population, location }
+        let namespace =
+            &trial.case.namespaces[trial.case.populations[population.index()].namespace.index()];
+        let arrival = Arrival {
+            at,
+            rng_stream,
+            key,
+            sub: sub_cache(namespace, rng_stream),
+            kind,
+        };
+        NextArrival {
+            arrival,
+            population,
+            location,
+        }
     }
 
     fn enter(&mut self, next: NextArrival, operation: OutsideOperation) {
         self.operations.push((next.arrival.at, operation));
-        self.world.enter(next, Some(RowTtls { cache: operation.ttl, value: operation.expires }));
+        self.world.enter(
+            next,
+            Some(RowTtls {
+                cache: operation.ttl,
+                value: operation.expires,
+            }),
+        );
     }
 
     /// The operation with this number. It is in progress until it has an end.
@@ -154,7 +186,12 @@ impl Live<'_> {
     }
 
     /// The version of a key at the replica nearest to a location.
-    pub fn nearest_version(&self, namespace: NamespaceIx, location: LocationIx, key: KeyId) -> Version {
+    pub fn nearest_version(
+        &self,
+        namespace: NamespaceIx,
+        location: LocationIx,
+        key: KeyId,
+    ) -> Version {
         let state = &self.world.namespaces[namespace.index()];
         state.version_near(location, key, self.now)
     }
@@ -173,18 +210,33 @@ impl Live<'_> {
         };
         let in_edge = in_tier(Tier::Edge).map(|version| (version, Holder::EdgeCache));
         let in_upper = || Some((in_tier(Tier::Upper)?, Holder::UpperCache));
-        let at_replica = || (self.nearest_version(namespace, location, key), Holder::Replica);
+        let at_replica = || {
+            (
+                self.nearest_version(namespace, location, key),
+                Holder::Replica,
+            )
+        };
         in_edge.or_else(in_upper).unwrap_or_else(at_replica)
     }
 
     fn records(&self) -> &[Record] {
-        self.world.recorder.as_ref().map_or(&[], |recorder| recorder.records())
+        self.world
+            .recorder
+            .as_ref()
+            .map_or(&[], |recorder| recorder.records())
     }
 
     /// The time and priority of the next event or arrival.
     fn next(&self) -> Option<(Time, Priority)> {
-        let World { clients, context, .. } = &self.world;
-        clients.arrivals.next().into_iter().chain(context.pending.next()).min()
+        let World {
+            clients, context, ..
+        } = &self.world;
+        clients
+            .arrivals
+            .next()
+            .into_iter()
+            .chain(context.pending.next())
+            .min()
     }
 
     /// Handles events as long as the next one meets a condition.
@@ -192,19 +244,35 @@ impl Live<'_> {
         while self.next().is_some_and(&condition) && self.step() {}
     }
 
-    /// Handles the next event or arrival. Skips operations of simulated clients on keys that have not been written from
-    /// outside: nobody knows these keys yet, and their absence must not be cached. Returns `false` at the end.
+    /// Handles the next event or arrival. Skips operations of simulated clients on keys that have
+    /// not been written from outside: nobody knows these keys yet, and their absence must not be
+    /// cached. Returns `false` at the end.
     fn step(&mut self) -> bool {
-        let World { clients, context, .. } = &mut self.world;
+        let World {
+            clients, context, ..
+        } = &mut self.world;
         let arrival = clients.arrivals.next();
-        if arrival.is_none_or(|arrival| context.pending.next().is_some_and(|event| event <= arrival)) {
+        if arrival
+            .is_none_or(|arrival| context.pending.next().is_some_and(|event| event <= arrival))
+        {
             return self.world.step();
         }
         let drawn = clients.arrivals.pop(context.trial);
-        let NextArrival { arrival: Arrival { at, key, kind, .. }, population, location } = drawn;
+        let NextArrival {
+            arrival: Arrival { at, key, kind, .. },
+            population,
+            location,
+        } = drawn;
         let namespace = context.trial.case.populations[population.index()].namespace;
         if self.written.contains(&(namespace, key)) {
-            let operation = OutsideOperation { population, location, key, kind, ttl: None, expires: None };
+            let operation = OutsideOperation {
+                population,
+                location,
+                key,
+                kind,
+                ttl: None,
+                expires: None,
+            };
             let next = self.next_arrival(at, &operation);
             self.enter(next, operation);
         }

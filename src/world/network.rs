@@ -1,5 +1,5 @@
-//! Decides whether a message arrives and how long it takes, from network delays and active faults. Senders are not
-//! notified of lost messages.
+//! Decides whether a message arrives and how long it takes, from network delays and active faults.
+//! Senders are not notified of lost messages.
 
 use crate::context::Context;
 use crate::event::{Event, FaultPhase};
@@ -15,20 +15,23 @@ use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::{Delivery, Election, Node};
 
 impl Context<'_> {
-    /// The delay of a read that a coordinator sends back to its requester, who sends it to another one.
+    /// The delay of a read that a coordinator sends back to its requester, who sends it to another
+    /// one.
     pub(crate) fn redirection_delay(
         &self,
         namespace: NamespaceIx,
         [old, requester, new]: [LocationIx; 3],
         rng_stream: RngStream,
     ) -> Result<Span, Dropped> {
-        let [down, up] = [Purpose::CoordinatorDown, Purpose::CoordinatorUp].map(|leg| leg.of(rng_stream));
+        let [down, up] =
+            [Purpose::CoordinatorDown, Purpose::CoordinatorUp].map(|leg| leg.of(rng_stream));
         let back = self.message_delay(namespace, Leg::Response, (old, requester), down)?;
         let out = self.message_delay(namespace, Leg::Request, (requester, new), up)?;
         Ok(back.unwrap_or_default() + out.unwrap_or_default())
     }
 
-    /// The delay of a request or its answer; `None` within one location, where no message is needed.
+    /// The delay of a request or its answer; `None` within one location, where no message is
+    /// needed.
     #[inline]
     pub(crate) fn message_delay(
         &self,
@@ -40,12 +43,14 @@ impl Context<'_> {
         let delay = self.trial.hop(leg, from, to, rng_stream);
         match self.active_faults() {
             None => Ok(delay),
-            Some(faults) => self.delay_with_faults(faults, (from, to), delay, (namespace, rng_stream)),
+            Some(faults) => {
+                self.delay_with_faults(faults, (from, to), delay, (namespace, rng_stream))
+            }
         }
     }
 
-    /// As [`Context::message_delay`], for messages between clients and a location that is not their own. Only faults of
-    /// links affect them, not faults of the sites.
+    /// As [`Context::message_delay`], for messages between clients and a location that is not their
+    /// own. Only faults of links affect them, not faults of the sites.
     pub(crate) fn client_message_delay(
         &self,
         namespace: NamespaceIx,
@@ -54,9 +59,18 @@ impl Context<'_> {
         rng_stream: RngStream,
     ) -> Result<Option<Span>, Dropped> {
         let delay = self.trial.hop(leg, from, to, rng_stream);
-        let (Some(delay), Some(faults)) = (delay, &self.faults) else { return Ok(delay) };
+        let (Some(delay), Some(faults)) = (delay, &self.faults) else {
+            return Ok(delay);
+        };
         let patience = patience(&self.trial.case.namespaces[namespace.index()]);
-        let sent = Transmission { from, to, at: self.now(), delay, rng_stream, patience };
+        let sent = Transmission {
+            from,
+            to,
+            at: self.now(),
+            delay,
+            rng_stream,
+            patience,
+        };
         Ok(Some(delay + faults.link_delay(sent)?))
     }
 
@@ -70,14 +84,22 @@ impl Context<'_> {
     ) -> Result<Option<Span>, Dropped> {
         let base = delay.unwrap_or_default();
         let patience = patience(&self.trial.case.namespaces[namespace.index()]);
-        let sent = Transmission { from, to, at: self.now(), delay: base, rng_stream, patience };
+        let sent = Transmission {
+            from,
+            to,
+            at: self.now(),
+            delay: base,
+            rng_stream,
+            patience,
+        };
         match faults.extra_delay(sent)? {
             Span::ZERO => Ok(delay),
             extra => Ok(Some(base + extra)),
         }
     }
 
-    /// Whether a location cannot serve clients of a namespace: the site or its edge caches are down.
+    /// Whether a location cannot serve clients of a namespace: the site or its edge caches are
+    /// down.
     #[inline]
     pub(crate) fn is_closed(&self, namespace: NamespaceIx, location: LocationIx) -> bool {
         self.active_faults().is_some_and(|faults| {
@@ -90,27 +112,50 @@ impl Context<'_> {
     #[inline]
     pub(crate) fn is_impaired(&self, namespace: NamespaceIx, location: LocationIx) -> bool {
         let is_slow = |faults: &Faults| faults.added_delay(location) > Span::ZERO;
-        self.active_faults().is_some_and(|faults| is_slow(faults) || self.is_closed(namespace, location))
+        self.active_faults()
+            .is_some_and(|faults| is_slow(faults) || self.is_closed(namespace, location))
     }
 
-    /// The upper cache that a location asks; `None` if there is none, or if it is known to be down or unreachable.
-    pub(crate) fn upper_to_ask(&self, namespace: NamespaceIx, location: LocationIx) -> Option<LocationIx> {
+    /// The upper cache that a location asks; `None` if there is none, or if it is known to be down
+    /// or unreachable.
+    pub(crate) fn upper_to_ask(
+        &self,
+        namespace: NamespaceIx,
+        location: LocationIx,
+    ) -> Option<LocationIx> {
         let upper = self.upper_location(namespace, location)?;
-        let avoided = self.faults.as_ref().is_some_and(|faults| faults.is_avoided(location, upper));
+        let avoided = self
+            .faults
+            .as_ref()
+            .is_some_and(|faults| faults.is_avoided(location, upper));
         (!avoided).then_some(upper)
     }
 
     /// The location of the upper cache that serves a location.
-    pub(crate) fn upper_location(&self, namespace: NamespaceIx, location: LocationIx) -> Option<LocationIx> {
-        let upper = self.trial.case.namespaces[namespace.index()].upper.as_ref()?;
+    pub(crate) fn upper_location(
+        &self,
+        namespace: NamespaceIx,
+        location: LocationIx,
+    ) -> Option<LocationIx> {
+        let upper = self.trial.case.namespaces[namespace.index()]
+            .upper
+            .as_ref()?;
         Some(upper.at[usize::from(upper.serving[location.index()])])
     }
 
     /// Schedules the beginning, detection and end of each fault.
     pub(crate) fn schedule_faults(&mut self) {
-        let Context { faults: Some(faults), pending, .. } = self else { return };
+        let Context {
+            faults: Some(faults),
+            pending,
+            ..
+        } = self
+        else {
+            return;
+        };
         for (at, window) in (0..).zip(&faults.windows) {
-            let mut schedule = |time, phase| pending.at(time, priority::WRITE, Event::Fault(at, phase));
+            let mut schedule =
+                |time, phase| pending.at(time, priority::WRITE, Event::Fault(at, phase));
             schedule(window.from, FaultPhase::Begins);
             if window.detected < window.until {
                 schedule(window.detected, FaultPhase::Detected);
@@ -145,7 +190,10 @@ impl NamespaceState<'_> {
         trip: MemberMessage,
         coordinator: LocationIx,
     ) -> (LocationIx, LocationIx) {
-        (self.location_of(trip.from, coordinator), self.location_of(trip.to, coordinator))
+        (
+            self.location_of(trip.from, coordinator),
+            self.location_of(trip.to, coordinator),
+        )
     }
 
     /// The delay of a message; `None` if its sender is down.
@@ -155,37 +203,69 @@ impl NamespaceState<'_> {
         context: &Context,
         outgoing: OutgoingMessage,
     ) -> Option<Result<Span, Dropped>> {
-        let OutgoingMessage { coordinator, trip, delivery, rng_stream: exchange } = outgoing;
+        let OutgoingMessage {
+            coordinator,
+            trip,
+            delivery,
+            rng_stream: exchange,
+        } = outgoing;
         if !self.is_up(trip.from, coordinator) {
             return None;
         }
         let rng_stream = match delivery {
             Delivery::Independent | Delivery::InOrder | Delivery::Paced(_) => exchange,
-            Delivery::Batched(label) => Purpose::Together.of(self.stream).substream(u64::from(label)),
+            Delivery::Batched(label) => Purpose::Together
+                .of(self.stream)
+                .substream(u64::from(label)),
         };
         let delay = context.trial.leg(self.spec, coordinator, trip, rng_stream);
-        let Some(faults) = context.faults.as_deref().filter(|faults| !faults.is_calm(context.now())) else {
+        let Some(faults) = context
+            .faults
+            .as_deref()
+            .filter(|faults| !faults.is_calm(context.now()))
+        else {
             return Some(Ok(delay));
         };
         let (from, to) = self.endpoints_of(trip, coordinator);
         let (at, rng_stream, patience) = (context.now(), trip.draws(exchange), patience(self.spec));
-        let sent = Transmission { from, to, at, delay, rng_stream, patience };
+        let sent = Transmission {
+            from,
+            to,
+            at,
+            delay,
+            rng_stream,
+            patience,
+        };
         let extra = match delivery {
             Delivery::InOrder => self.stream_delay(faults, sent),
-            Delivery::Independent | Delivery::Batched(_) | Delivery::Paced(_) => faults.extra_delay(sent),
+            Delivery::Independent | Delivery::Batched(_) | Delivery::Paced(_) => {
+                faults.extra_delay(sent)
+            }
         };
         Some(extra.map(|extra| delay + extra))
     }
 
-    /// How long a value waits at the replica of a location if it is to be sent after `wait`: until the replica is up then, or
-    /// again. `None` if a fault destroys it before.
-    pub(crate) fn wait_to_send(&self, context: &Context, at: LocationIx, wait: Span) -> Option<Span> {
-        let Some(faults) = context.faults.as_ref().filter(|_| wait > Span::ZERO) else { return Some(wait) };
+    /// How long a value waits at the replica of a location if it is to be sent after `wait`: until
+    /// the replica is up then, or again. `None` if a fault destroys it before.
+    pub(crate) fn wait_to_send(
+        &self,
+        context: &Context,
+        at: LocationIx,
+        wait: Span,
+    ) -> Option<Span> {
+        let Some(faults) = context.faults.as_ref().filter(|_| wait > Span::ZERO) else {
+            return Some(wait);
+        };
         let replicas = (self.index, &self.placement.at[..]);
-        let is_within = |start: Option<Time>| start.is_some_and(|start| start < context.now() + wait);
+        let is_within =
+            |start: Option<Time>| start.is_some_and(|start| start < context.now() + wait);
         let loses_disk = |effect: &FaultEffect| effect.takes_down(at, replicas) == Some(Disk::Lost);
         // A promoted backup never receives what the old primary had not sent.
-        let promotion = self.spec.capabilities.election.filter(|election| election.is_promotion());
+        let promotion = self
+            .spec
+            .capabilities
+            .election
+            .filter(|election| election.is_promotion());
         let takes_down = |effect: &FaultEffect| effect.takes_down(at, replicas).is_some();
         let is_destroyed = is_within(faults.next_start(context.now(), Span::ZERO, loses_disk))
             || promotion.is_some_and(|Election { timeout, .. }| {
@@ -198,43 +278,82 @@ impl NamespaceState<'_> {
     /// The delay of a message between two replicas without jitter and faults.
     pub(crate) fn base_delay(&self, context: &Context, from: u16, to: u16) -> Span {
         let [from, to] = [from, to].map(|replica| self.placement.at[usize::from(replica)]);
-        context.trial.links.delay_of(Leg::WriteRequest, from, to).base()
+        context
+            .trial
+            .links
+            .delay_of(Leg::WriteRequest, from, to)
+            .base()
     }
 
     /// The delay of a message between two replicas over their connection.
-    pub(crate) fn connection_delay(&self, context: &Context, from: u16, to: u16) -> Result<Span, Dropped> {
+    pub(crate) fn connection_delay(
+        &self,
+        context: &Context,
+        from: u16,
+        to: u16,
+    ) -> Result<Span, Dropped> {
         let delay = self.base_delay(context, from, to);
-        let Some(faults) = &context.faults else { return Ok(delay) };
+        let Some(faults) = &context.faults else {
+            return Ok(delay);
+        };
         let [from, to] = [from, to].map(|replica| self.placement.at[usize::from(replica)]);
         let rng_stream = self.stream.named("missed");
         // A request for missed writes is repeated when the connection resumes.
         let (at, patience) = (context.now(), Span::ZERO);
-        Ok(delay + self.stream_delay(faults, Transmission { from, to, at, delay, rng_stream, patience })?)
+        Ok(delay
+            + self.stream_delay(
+                faults,
+                Transmission {
+                    from,
+                    to,
+                    at,
+                    delay,
+                    rng_stream,
+                    patience,
+                },
+            )?)
     }
 
-    /// The delay that faults add to a message over the connection that two replicas share. After a link failure, it resumes
-    /// later. What it could not deliver within `patience`, replicas then request.
+    /// The delay that faults add to a message over the connection that two replicas share. After a
+    /// link failure, it resumes later. What it could not deliver within `patience`, replicas then
+    /// request.
     fn stream_delay(&self, faults: &Faults, sent: Transmission) -> Result<Span, Dropped> {
-        let Transmission { from, to, at, patience, .. } = sent;
+        let Transmission {
+            from,
+            to,
+            at,
+            patience,
+            ..
+        } = sent;
         let is_cut = faults.is_partitioned(from, to);
-        let silence =
-            if self.keeps_connections() { faults.remaining_silence(from, to, at) } else { Span::ZERO };
+        let silence = if self.keeps_connections() {
+            faults.remaining_silence(from, to, at)
+        } else {
+            Span::ZERO
+        };
         if is_cut && silence > patience {
             return Err(Dropped);
         }
         let patience = if is_cut { patience } else { STREAM_PATIENCE };
-        Ok(silence + faults.extra_delay(Transmission { at: at + silence, patience, ..sent })?)
+        Ok(silence
+            + faults.extra_delay(Transmission {
+                at: at + silence,
+                patience,
+                ..sent
+            })?)
     }
 
-    /// Whether connections between replicas survive a link failure. Replicas that elect a leader replace silent
-    /// connections, because they expect heartbeats: etcd does so after 5 s.
+    /// Whether connections between replicas survive a link failure. Replicas that elect a leader
+    /// replace silent connections, because they expect heartbeats: etcd does so after 5 s.
     pub(crate) fn keeps_connections(&self) -> bool {
         self.spec.capabilities.election.is_none() || self.spec.capabilities.promotes()
     }
 
     /// Whether two replicas can exchange messages in both directions.
     pub(crate) fn reaches(&self, context: &Context, one: u16, other: u16) -> bool {
-        let Some(faults) = &context.faults else { return true };
+        let Some(faults) = &context.faults else {
+            return true;
+        };
         let [one, other] = [one, other].map(|replica| self.placement.at[usize::from(replica)]);
         !faults.is_partitioned(one, other) && !faults.is_partitioned(other, one)
     }

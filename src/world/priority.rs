@@ -1,5 +1,5 @@
-//! The order of events at the same instant. Effects of writes come before effects of reads, so that all writes of a
-//! trial can be simulated before its reads. Observers come last.
+//! The order of events at the same instant. Effects of writes come before effects of reads, so that
+//! all writes of a trial can be simulated before its reads. Observers come last.
 
 use edgelag_core::engine::Priority;
 use edgelag_core::model::replication::ExchangeKind;

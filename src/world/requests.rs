@@ -6,7 +6,9 @@ use crate::priority;
 use crate::trace::Tier;
 use crate::trial::initial_entries::CacheId;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, RngStream, Span, Time, Version};
+use edgelag_core::base::{
+    KeyId, LocationIx, NamespaceIx, PopulationIx, Rng, RngStream, Span, Time, Version,
+};
 use edgelag_core::case::Namespace;
 use edgelag_core::engine::Priority;
 use edgelag_core::model::cache::Snapshot;
@@ -54,8 +56,19 @@ pub(crate) struct Client {
 impl Operation {
     /// The request to the replicas, if no cache sends it.
     pub(crate) fn request(&self) -> Request {
-        let &Operation { namespace, location, key, rng_stream, .. } = self;
-        Request { namespace, from: location, key, rng_stream }
+        let &Operation {
+            namespace,
+            location,
+            key,
+            rng_stream,
+            ..
+        } = self;
+        Request {
+            namespace,
+            from: location,
+            key,
+            rng_stream,
+        }
     }
 
     /// The priority of its messages between client and location.
@@ -85,19 +98,27 @@ pub(crate) fn draw_sub_cache(namespace: &Namespace, rng: &mut Rng) -> u16 {
 
 /// Draws the process that handles a read at its location, and so its local cache.
 pub(crate) fn local_sub_cache(namespace: &Namespace, rng_stream: RngStream) -> u16 {
-    one_of(namespace.local.as_ref().map(|rules| rules.sub_caches), Purpose::LocalSub, rng_stream)
+    one_of(
+        namespace.local.as_ref().map(|rules| rules.sub_caches),
+        Purpose::LocalSub,
+        rng_stream,
+    )
 }
 
 /// Draws the sub-cache of the upper tier for a read.
 pub(crate) fn upper_sub_cache(namespace: &Namespace, rng_stream: RngStream) -> u16 {
-    one_of(namespace.upper.as_ref().map(|upper| upper.rules.sub_caches), Purpose::UpperSub, rng_stream)
+    one_of(
+        namespace.upper.as_ref().map(|upper| upper.rules.sub_caches),
+        Purpose::UpperSub,
+        rng_stream,
+    )
 }
 
 #[inline]
 fn one_of(caches: Option<u16>, purpose: Purpose, rng_stream: RngStream) -> u16 {
-    caches
-        .filter(|&caches| caches > 1)
-        .map_or(0, |caches| purpose.of(rng_stream).rng().random_range(0..caches))
+    caches.filter(|&caches| caches > 1).map_or(0, |caches| {
+        purpose.of(rng_stream).rng().random_range(0..caches)
+    })
 }
 
 /// The first phase of an operation.
@@ -109,7 +130,8 @@ pub(crate) fn first_phase(kind: OpKind, updates: &UpdatesSpec) -> Phase {
     }
 }
 
-/// An operation that is about to begin. Its kind, key and sub-cache are drawn from its own random stream.
+/// An operation that is about to begin. Its kind, key and sub-cache are drawn from its own random
+/// stream.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Arrival {
     pub(crate) at: Time,
@@ -156,7 +178,8 @@ pub(crate) struct JudgedRead {
     pub(crate) at: Time,
 }
 
-/// A fetch by which a cache gets a key from the upper tier or the replicas. It fills one cache line.
+/// A fetch by which a cache gets a key from the upper tier or the replicas. It fills one cache
+/// line.
 #[derive(Clone, Copy, Debug)]
 #[repr(align(64))]
 pub(crate) struct Fetch {
@@ -177,7 +200,8 @@ pub(crate) struct Fetch {
     /// Whether the result must satisfy the session token of the read that waits for it.
     pub(crate) has_token: bool,
     pub(crate) is_measured: bool,
-    /// The head of the linked list of waiting requests: operations at the edge, edge fetches at the upper tier.
+    /// The head of the linked list of waiting requests: operations at the edge, edge fetches at the
+    /// upper tier.
     pub(crate) waiting: u32,
     /// The next edge fetch in the linked list of those that wait for the same upper fetch.
     pub(crate) next: u32,
@@ -199,8 +223,19 @@ impl Fetch {
 
     /// The cache that stores the result.
     pub(crate) fn cache_id(&self) -> CacheId {
-        let &Fetch { namespace, tier, location, sub, .. } = self;
-        CacheId { namespace, tier, location, sub }
+        let &Fetch {
+            namespace,
+            tier,
+            location,
+            sub,
+            ..
+        } = self;
+        CacheId {
+            namespace,
+            tier,
+            location,
+            sub,
+        }
     }
 }
 
@@ -227,7 +262,11 @@ pub(crate) struct SentValue {
 
 impl SentValue {
     pub(crate) fn new(namespace: NamespaceIx, key: KeyId, version: Version) -> SentValue {
-        SentValue { namespace, key, is_absent: version.is_absent() }
+        SentValue {
+            namespace,
+            key,
+            is_absent: version.is_absent(),
+        }
     }
 }
 
@@ -242,7 +281,8 @@ pub(crate) struct WriteThrough {
     pub(crate) snapshot: Snapshot,
 }
 
-/// The times to live that the row of a trace, or a client outside the simulation, sets for its operation.
+/// The times to live that the row of a trace, or a client outside the simulation, sets for its
+/// operation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct RowTtls {
     /// For caches.

@@ -1,4 +1,5 @@
-//! Runs one trial: for its measurements, its history, a trace of one key, or the end of one operation.
+//! Runs one trial: for its measurements, its history, a trace of one key, or the end of one
+//! operation.
 
 use crate::execution::Execution;
 use crate::observer::isolated;
@@ -13,8 +14,8 @@ use edgelag_core::case::Case;
 use edgelag_core::model::price::CostItem;
 use edgelag_core::observe::{FaultPeriod, Observations};
 
-/// Runs one trial of a case. The direct execution uses up to `threads` threads of the pool if reads cannot influence
-/// writes, or keys one another; otherwise only the current thread is used.
+/// Runs one trial of a case. The direct execution uses up to `threads` threads of the pool if reads
+/// cannot influence writes, or keys one another; otherwise only the current thread is used.
 ///
 /// # Errors
 /// If `on_progress` returns `false`, or if the trial exceeds a limit.
@@ -48,8 +49,8 @@ pub fn run_trial(
     }
 }
 
-/// Runs one trial of a case by general execution, and records all operations of clients. The measurements are those of
-/// [`run_trial`].
+/// Runs one trial of a case by general execution, and records all operations of clients. The
+/// measurements are those of [`run_trial`].
 ///
 /// # Errors
 /// If the trial exceeds a limit.
@@ -68,8 +69,8 @@ pub struct TracedKey {
     pub faults: Vec<FaultPeriod>,
 }
 
-/// Runs one trial by general execution, and records everything that happens to one key. Leaves out the reads of other
-/// keys if they cannot influence it, which is much faster.
+/// Runs one trial by general execution, and records everything that happens to one key. Leaves out
+/// the reads of other keys if they cannot influence it, which is much faster.
 ///
 /// # Errors
 /// If the trial exceeds a limit.
@@ -108,15 +109,29 @@ fn traced_world<'a>(trial: &'a Trial<'a>, namespace: NamespaceIx, key: KeyId) ->
 
 impl TracedKey {
     fn of(mut world: World, namespace: NamespaceIx, key: KeyId) -> TracedKey {
-        let steps = world.context.tracer.take().map_or_else(Vec::new, |tracer| tracer.into_steps());
+        let steps = world
+            .context
+            .tracer
+            .take()
+            .map_or_else(Vec::new, |tracer| tracer.into_steps());
         let mut history = world.take_history();
-        history.records.retain(|record| (record.namespace, record.key) == (namespace, key));
-        let faults = world.context.faults.map_or_else(Vec::new, |faults| faults.occurrences());
-        TracedKey { history, trace: Trace { steps }, faults }
+        history
+            .records
+            .retain(|record| (record.namespace, record.key) == (namespace, key));
+        let faults = world
+            .context
+            .faults
+            .map_or_else(Vec::new, |faults| faults.occurrences());
+        TracedKey {
+            history,
+            trace: Trace { steps },
+            faults,
+        }
     }
 }
 
-/// Runs one trial by general execution, and records all operations of clients. Returns the tracer with its recording.
+/// Runs one trial by general execution, and records all operations of clients. Returns the tracer
+/// with its recording.
 pub(crate) fn run_recorded(
     case: &Case,
     trial: u32,
@@ -135,8 +150,8 @@ pub(crate) fn run_recorded(
     Ok((observations, history, tracer))
 }
 
-/// Runs one trial of a case until the `wanted` operation on a key ends, and returns its end; `None` if it never ends.
-/// Leaves out the reads of other keys if they cannot influence it.
+/// Runs one trial of a case until the `wanted` operation on a key ends, and returns its end; `None`
+/// if it never ends. Leaves out the reads of other keys if they cannot influence it.
 pub fn replay(
     case: &Case,
     trial: u32,
@@ -145,7 +160,11 @@ pub fn replay(
     wanted: RequestTrace,
 ) -> Option<OperationEnd> {
     let trial = Trial::new(case, trial, &|_| true);
-    run_until_end(World::of_key(&trial, namespace, key), (namespace, key), wanted)
+    run_until_end(
+        World::of_key(&trial, namespace, key),
+        (namespace, key),
+        wanted,
+    )
 }
 
 /// Runs a world until the `wanted` operation on a key ends.
@@ -154,10 +173,17 @@ pub(crate) fn run_until_end(
     (namespace, key): (NamespaceIx, KeyId),
     wanted: RequestTrace,
 ) -> Option<OperationEnd> {
-    world.context.tracer = Some(Box::new(Tracer { namespace, key, recording: Recording::End(wanted, None) }));
+    world.context.tracer = Some(Box::new(Tracer {
+        namespace,
+        key,
+        recording: Recording::End(wanted, None),
+    }));
     loop {
-        if let Some(Recording::End(_, Some(end))) =
-            world.context.tracer.as_ref().map(|tracer| &tracer.recording)
+        if let Some(Recording::End(_, Some(end))) = world
+            .context
+            .tracer
+            .as_ref()
+            .map(|tracer| &tracer.recording)
         {
             return Some(*end);
         }
@@ -167,14 +193,26 @@ pub(crate) fn run_until_end(
     }
 }
 
-/// Adds up the sizes of all values that exist at the start of the trial, for namespaces with a price for storage.
+/// Adds up the sizes of all values that exist at the start of the trial, for namespaces with a
+/// price for storage.
 fn measure_storage(trial: &Trial, observations: &mut Observations) {
-    for (namespace, tally) in trial.case.namespaces.iter().zip(&mut observations.namespaces) {
-        if namespace.price.as_ref().is_some_and(|price| price.charges(CostItem::Storage)) {
+    for (namespace, tally) in trial
+        .case
+        .namespaces
+        .iter()
+        .zip(&mut observations.namespaces)
+    {
+        if namespace
+            .price
+            .as_ref()
+            .is_some_and(|price| price.charges(CostItem::Storage))
+        {
             let (catalogue, stream) = (&namespace.catalogue, trial.stream(namespace));
             let keys = (0..catalogue.count() as u32).map(KeyId);
             let existing = keys.filter(|&key| catalogue.exists(key, stream));
-            tally.stored_bytes = existing.map(|key| catalogue.size(key, stream).as_u64()).sum();
+            tally.stored_bytes = existing
+                .map(|key| catalogue.size(key, stream).as_u64())
+                .sum();
         }
     }
 }

@@ -29,7 +29,8 @@ pub(crate) struct WriteLog {
     pub(crate) purges: Vec<CommittedWrite>,
 }
 
-/// An event that a logged write causes while reads are simulated: a write-through, a purge, or an observation.
+/// An event that a logged write causes while reads are simulated: a write-through, a purge, or an
+/// observation.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ScheduledEvent {
     pub(crate) namespace: NamespaceIx,

@@ -1,4 +1,5 @@
-//! Compares independent measurements of the same quantity: sampled thresholds, propagation of writes, and probes.
+//! Compares independent measurements of the same quantity: sampled thresholds, propagation of
+//! writes, and probes.
 
 use crate::lab::{Finding, RESOLUTION, run, standard_error};
 use crate::scenario_text::scenario;
@@ -14,14 +15,16 @@ fn store(replication: &str) -> Finding {
         .network(&format!("legs = {{ {legs} }}"))
         .namespace("kv")
         .replicas("a b c", replication)
-        .visibility("delays = ['0s', '10ms', '30ms', '80ms', '200ms'], from = ['near', 'a'], writes = 1")
+        .visibility(
+            "delays = ['0s', '10ms', '30ms', '80ms', '200ms'], from = ['near', 'a'], writes = 1",
+        )
         .readers("near far", "1/s")
         .writers("writer", "1/s");
     run(&text.text())
 }
 
-/// A random read is fresh from its threshold on. The share of fresh probes at each delay must therefore equal the
-/// share of thresholds below it, for every way of asking replicas.
+/// A random read is fresh from its threshold on. The share of fresh probes at each delay must
+/// therefore equal the share of thresholds below it, for every way of asking replicas.
 #[test]
 fn thresholds_agree_with_probes() {
     for replication in [
@@ -38,8 +41,10 @@ fn thresholds_agree_with_probes() {
     ] {
         let found = store(replication);
         for seconds in [0.0, 0.01, 0.03, 0.08, 0.2] {
-            let (drawn, probed) =
-                (found.fresh_at("threshold", "*", seconds), found.fresh_at("probe", "elsewhere", seconds));
+            let (drawn, probed) = (
+                found.fresh_at("threshold", "*", seconds),
+                found.fresh_at("probe", "elsewhere", seconds),
+            );
             let error = standard_error(&drawn).hypot(standard_error(&probed));
             let apart = (drawn.value - probed.value).abs();
             assert!(
@@ -52,7 +57,8 @@ fn thresholds_agree_with_probes() {
     }
 }
 
-/// One edge and one replica, which stores a write at its commit. Returns the results of propagation and of probes.
+/// One edge and one replica, which stores a write at its commit. Returns the results of propagation
+/// and of probes.
 fn edge(rules: &str) -> Finding {
     let text = scenario()
         .seed(32)
@@ -75,15 +81,21 @@ fn spread_by(found: &Finding, seconds: f64) -> edgelag_core::stats::Estimate {
     })
 }
 
-/// With coalesced fetches, a location that serves a write continues to serve it. The share of locations that a write
-/// has reached must therefore equal the share of fresh probes.
+/// With coalesced fetches, a location that serves a write continues to serve it. The share of
+/// locations that a write has reached must therefore equal the share of fresh probes.
 #[test]
 fn the_spread_of_writes_agrees_with_probes() {
-    for rules in ["coalesce = true", "refresh_ahead = \"500ms\"", "stale_while_revalidate = \"1s\""] {
+    for rules in [
+        "coalesce = true",
+        "refresh_ahead = \"500ms\"",
+        "stale_while_revalidate = \"1s\"",
+    ] {
         let found = edge(rules);
         for seconds in [0.5, 1.0, 1.5, 2.0, 3.0, 4.0] {
-            let (spread, probed) =
-                (spread_by(&found, seconds), found.fresh_at("probe", "elsewhere", seconds));
+            let (spread, probed) = (
+                spread_by(&found, seconds),
+                found.fresh_at("probe", "elsewhere", seconds),
+            );
             let error = standard_error(&spread).hypot(standard_error(&probed));
             let apart = (spread.value - probed.value).abs();
             assert!(
@@ -96,13 +108,16 @@ fn the_spread_of_writes_agrees_with_probes() {
     }
 }
 
-/// Without coalescing, a slow fetch can restore an old value. A location then serves a write permanently no earlier
-/// than a probe sees it.
+/// Without coalescing, a slow fetch can restore an old value. A location then serves a write
+/// permanently no earlier than a probe sees it.
 #[test]
 fn without_coalescing_propagation_is_no_faster_than_probes() {
     let found = edge("coalesce = false");
     for seconds in [0.5, 1.0, 1.5, 2.0, 3.0, 4.0] {
-        let (spread, probed) = (spread_by(&found, seconds), found.fresh_at("probe", "elsewhere", seconds));
+        let (spread, probed) = (
+            spread_by(&found, seconds),
+            found.fresh_at("probe", "elsewhere", seconds),
+        );
         let error = standard_error(&spread).hypot(standard_error(&probed));
         assert!(
             spread.value <= probed.value + 4.0 * error + RESOLUTION,

@@ -1,5 +1,5 @@
-//! Arrival times of operations, compared with closed forms and invariants. Uses the streams of arrivals alone if
-//! possible.
+//! Arrival times of operations, compared with closed forms and invariants. Uses the streams of
+//! arrivals alone if possible.
 
 use edgelag_core::base::{LocationIx, RngStream, Span, Time};
 use edgelag_core::case::Case;
@@ -49,21 +49,33 @@ fn instants(process: &ArrivalProcess, rng_stream: RngStream, horizon: Time) -> V
 }
 
 fn stream_at<'c>(case: &'c Case, name: &str) -> &'c edgelag_core::case::Stream {
-    let at = case.locations.iter().position(|place| place.name == name).expect("it is there");
+    let at = case
+        .locations
+        .iter()
+        .position(|place| place.name == name)
+        .expect("it is there");
     let mut streams = case.populations[0].streams.iter();
-    streams.find(|stream| stream.location == LocationIx(at as u16)).expect("clients are there")
+    streams
+        .find(|stream| stream.location == LocationIx(at as u16))
+        .expect("clients are there")
 }
 
-/// The mean rate of each hour of local solar time is the mean of the sine over the hour. By hand: with a night level
-/// of a fifth a = 2/3, and ∫ cos over an hour from h on is 12/π · (sin(π(h+1−20)/12) − sin(π(h−20)/12)).
+/// The mean rate of each hour of local solar time is the mean of the sine over the hour. By hand:
+/// with a night level of a fifth a = 2/3, and ∫ cos over an hour from h on is 12/π ·
+/// (sin(π(h+1−20)/12) − sin(π(h−20)/12)).
 #[test]
 fn daily_traffic_follows_local_solar_time() {
-    let scenario = load(&three("arrivals.poisson = \"3/s\"\nday.sine = { peak = \"20h\", night = 0.2 }"));
+    let scenario = load(&three(
+        "arrivals.poisson = \"3/s\"\nday.sine = { peak = \"20h\", night = 0.2 }",
+    ));
     // Longitudes from the built-in table; 15 degrees correspond to an hour.
     for (name, longitude) in [("FRA", 8.5431), ("SIN", 103.994), ("SJC", -121.9286)] {
         let case = &scenario.cases[0];
         let process = &stream_at(case, name).process;
-        assert!((process.per_second(case.horizon) - 3.0).abs() < 1e-9, "two whole days have the mean rate");
+        assert!(
+            (process.per_second(case.horizon) - 3.0).abs() < 1e-9,
+            "two whole days have the mean rate"
+        );
         let mut hours = [0.0f64; 24];
         for at in instants(process, RngStream::of_trial(7, 0).named(name), case.horizon) {
             let hour = at.as_nanos() as f64 / 3.6e12 + longitude / 15.0;
@@ -72,7 +84,8 @@ fn daily_traffic_follows_local_solar_time() {
         for (hour, count) in hours.into_iter().enumerate() {
             let sine = |h: f64| (std::f64::consts::PI * (h - 20.0) / 12.0).sin();
             let hour = hour as f64;
-            let mean = 1.0 + 2.0 / 3.0 * 12.0 / std::f64::consts::PI * (sine(hour + 1.0) - sine(hour));
+            let mean =
+                1.0 + 2.0 / 3.0 * 12.0 / std::f64::consts::PI * (sine(hour + 1.0) - sine(hour));
             let expected = 3.0 * 3_600.0 * 2.0 * mean;
             assert!(
                 (count - expected).abs() < 5.0 * expected.sqrt(),
@@ -82,13 +95,15 @@ fn daily_traffic_follows_local_solar_time() {
     }
 }
 
-/// Hourly weights: all arrivals lie between 9:00 and 11:00, three quarters of them in the first hour.
+/// Hourly weights: all arrivals lie between 9:00 and 11:00, three quarters of them in the first
+/// hour.
 #[test]
 fn arrivals_follow_hourly_weights() {
     let mut weights = [0; 24];
     (weights[9], weights[10]) = (3, 1);
-    let clients =
-        format!("arrivals.poisson = \"1/s\"\nday.hourly = {{ weights = {weights:?}, starts = \"6h\" }}");
+    let clients = format!(
+        "arrivals.poisson = \"1/s\"\nday.hourly = {{ weights = {weights:?}, starts = \"6h\" }}"
+    );
     let scenario = load(&three(&clients));
     let case = &scenario.cases[0];
     let process = &stream_at(case, "FRA").process;
@@ -97,22 +112,36 @@ fn arrivals_follow_hourly_weights() {
     assert!(all.iter().all(|at| (9.0..11.0).contains(&hour(at))));
     let first = all.iter().filter(|at| hour(at) < 10.0).count() as f64;
     let expected = 0.75 * 2.0 * 86_400.0;
-    assert!((first - expected).abs() < FAR * expected.sqrt(), "{first} of {expected}");
-    // The first arrivals come two and a half hours after the start at 6:34, so a horizon of one hour has none.
+    assert!(
+        (first - expected).abs() < FAR * expected.sqrt(),
+        "{first} of {expected}"
+    );
+    // The first arrivals come two and a half hours after the start at 6:34, so a horizon of one
+    // hour has none.
     assert_eq!(process.per_second(seconds(3_600)), 0.0);
 }
 
 fn reads(scenario: &Scenario) -> Vec<(String, u32, f64)> {
     let case = &scenario.cases[0];
     let (_, history) = record_trial(case, 0).unwrap();
-    let reads = history.records.iter().filter(|record| record.kind == OpKind::Read);
+    let reads = history
+        .records
+        .iter()
+        .filter(|record| record.kind == OpKind::Read);
     reads
-        .map(|r| (case.locations[r.location.index()].name.clone(), r.key.0, r.begun.as_nanos() as f64 / 1e9))
+        .map(|r| {
+            (
+                case.locations[r.location.index()].name.clone(),
+                r.key.0,
+                r.begun.as_nanos() as f64 / 1e9,
+            )
+        })
         .collect()
 }
 
-/// At its height, a flash crowd with factor 21 makes 20 of 21 reads, all of its own key. During ramp-up and ramp-down
-/// it makes half as many in the same time. There are no such reads at other times.
+/// At its height, a flash crowd with factor 21 makes 20 of 21 reads, all of its own key. During
+/// ramp-up and ramp-down it makes half as many in the same time. There are no such reads at other
+/// times.
 #[test]
 fn a_flash_crowd_reads_only_its_key_during_its_time() {
     let clients = "arrivals.poisson = \"2/s\"\n\
@@ -120,8 +149,9 @@ fn a_flash_crowd_reads_only_its_key_during_its_time() {
     let text = three(clients).replace("48h", "600s");
     let all = reads(&load(&text));
     let count = |name: &str, from: f64, to: f64| {
-        let here =
-            all.iter().filter(|(at, key, begun)| at == name && *key == 49 && (from..to).contains(begun));
+        let here = all
+            .iter()
+            .filter(|(at, key, begun)| at == name && *key == 49 && (from..to).contains(begun));
         here.count() as f64
     };
     for name in ["FRA", "SIN"] {
@@ -131,25 +161,34 @@ fn a_flash_crowd_reads_only_its_key_during_its_time() {
             (400.0, 500.0, 2_000.0),
             (100.0, 150.0, 500.0),
         ] {
-            // The last of fifty keys receives half a percent of the other reads, by hand 50^-0.9 / Σ i^-0.9.
+            // The last of fifty keys receives half a percent of the other reads, by hand 50^-0.9 /
+            // Σ i^-0.9.
             let found = count(name, from, to) - 0.0055 * 2.0 * (to - from);
-            assert!((found - expected).abs() < FAR * expected.sqrt(), "{name} {from}: {found} of {expected}");
+            assert!(
+                (found - expected).abs() < FAR * expected.sqrt(),
+                "{name} {from}: {found} of {expected}"
+            );
         }
         assert!(count(name, 0.0, 100.0) + count(name, 500.0, 600.0) < 20.0);
     }
     assert!(count("SJC", 0.0, 600.0) < 40.0);
 }
 
-/// Settings without effect on the rate do not change any byte of the results: a flash crowd with factor 1, a day
-/// without a night, and equal weights with twice the rate for two locations.
+/// Settings without effect on the rate do not change any byte of the results: a flash crowd with
+/// factor 1, a day without a night, and equal weights with twice the rate for two locations.
 #[test]
 fn settings_without_effect_on_rates_do_not_change_results() {
     let files = |clients: &str| {
-        let text = three(&format!("{clients}\nmix = {{ read = 0.9, write = 0.1 }}")).replace("48h", "1000s");
+        let text = three(&format!("{clients}\nmix = {{ read = 0.9, write = 0.1 }}"))
+            .replace("48h", "1000s");
         let text = text.replace("[\"FRA\", \"SIN\", \"SJC\"]", "[\"FRA\", \"SIN\"]");
         let folder = Folder::empty().file("case.toml", text);
-        folder.edgelag("run case.toml --quiet --out out").run().exits(0);
-        ["summary.csv", "timeline.csv", "latency_cdf.csv"].map(|name| folder.bytes(&format!("out/{name}")))
+        folder
+            .edgelag("run case.toml --quiet --out out")
+            .run()
+            .exits(0);
+        ["summary.csv", "timeline.csv", "latency_cdf.csv"]
+            .map(|name| folder.bytes(&format!("out/{name}")))
     };
     let plain = files("arrivals.poisson = \"3/s\"");
     for same in [
@@ -161,18 +200,21 @@ fn settings_without_effect_on_rates_do_not_change_results() {
         assert!(files(same) == plain, "{same}");
     }
     assert!(
-        files("arrivals.poisson = \"3/s\"\nflash.some = { key = 1, at = \"5s\", for = \"90s\", factor = 2 }")
-            != plain
+        files(
+            "arrivals.poisson = \"3/s\"\nflash.some = { key = 1, at = \"5s\", for = \"90s\", factor = 2 }"
+        ) != plain
     );
 }
 
 /// Reads outside a flash crowd keep their keys and times.
 #[test]
 fn a_flash_crowd_does_not_change_other_reads() {
-    let text = |more: &str| three(&format!("arrivals.poisson = \"2/s\"\n{more}")).replace("48h", "300s");
+    let text =
+        |more: &str| three(&format!("arrivals.poisson = \"2/s\"\n{more}")).replace("48h", "300s");
     let plain = reads(&load(&text("")));
-    let crowded =
-        reads(&load(&text("flash.x = { key = 3, at = \"100s\", for = \"50s\", extra = \"20/s\" }")));
+    let crowded = reads(&load(&text(
+        "flash.x = { key = 3, at = \"100s\", for = \"50s\", extra = \"20/s\" }",
+    )));
     assert!(crowded.len() > plain.len() + 2_000);
     assert!(plain.iter().all(|read| crowded.contains(read)));
 }
@@ -180,7 +222,10 @@ fn a_flash_crowd_does_not_change_other_reads() {
 /// Weights divide the rate: 3 to 1 to 0 of eight reads per second, inline or from a file.
 #[test]
 fn weights_divide_the_rate() {
-    for weights in ["weights.each = { FRA = 3, SIN = 1, SJC = 0 }", "weights.csv = \"weights.csv\""] {
+    for weights in [
+        "weights.each = { FRA = 3, SIN = 1, SJC = 0 }",
+        "weights.csv = \"weights.csv\"",
+    ] {
         let scenario =
             load(&three(&format!("arrivals.poisson = \"8/s\"\n{weights}")).replace("48h", "2000s"));
         let case = &scenario.cases[0];
@@ -196,23 +241,30 @@ fn weights_divide_the_rate() {
 /// Two bursts of ten seconds in each 100 s contain all operations, at the configured rate.
 #[test]
 fn operations_lie_within_bursts() {
-    let clients =
-        "arrivals.bursts = { at = [\"5s\", \"40s\"], for = \"10s\", rate = \"30/s\", every = \"100s\" }";
+    let clients = "arrivals.bursts = { at = [\"5s\", \"40s\"], for = \"10s\", rate = \"30/s\", every = \"100s\" }";
     let scenario = load(&three(clients).replace("48h", "945s"));
     let case = &scenario.cases[0];
-    // By hand: nine full rounds of twenty seconds, ten seconds of the first burst of the tenth round, and five of its
-    // second.
+    // By hand: nine full rounds of twenty seconds, ten seconds of the first burst of the tenth
+    // round, and five of its second.
     let expected = 30.0 * (9.0 * 20.0 + 10.0 + 5.0);
     assert!((stream_at(case, "FRA").per_second * 945.0 - expected).abs() < 1e-6);
-    let all: Vec<f64> =
-        reads(&scenario).into_iter().filter(|(at, ..)| at == "FRA").map(|(.., begun)| begun).collect();
-    let within = |at: &f64| (5.0..15.0).contains(&(at % 100.0)) || (40.0..50.0).contains(&(at % 100.0));
+    let all: Vec<f64> = reads(&scenario)
+        .into_iter()
+        .filter(|(at, ..)| at == "FRA")
+        .map(|(.., begun)| begun)
+        .collect();
+    let within =
+        |at: &f64| (5.0..15.0).contains(&(at % 100.0)) || (40.0..50.0).contains(&(at % 100.0));
     assert!(all.iter().all(within));
-    assert!((all.len() as f64 - expected).abs() < FAR * expected.sqrt(), "{} of {expected}", all.len());
+    assert!(
+        (all.len() as f64 - expected).abs() < FAR * expected.sqrt(),
+        "{} of {expected}",
+        all.len()
+    );
 }
 
-/// The operation mixes of YCSB's core workloads (Cooper et al., SoCC 2010, table 2). Its updates do not read first,
-/// so they are writes.
+/// The operation mixes of YCSB's core workloads (Cooper et al., SoCC 2010, table 2). Its updates do
+/// not read first, so they are writes.
 #[test]
 fn ycsb_mixes_have_the_published_shares() {
     let kinds = [OpKind::Read, OpKind::Write, OpKind::Update, OpKind::Delete];
@@ -223,9 +275,15 @@ fn ycsb_mixes_have_the_published_shares() {
         ("D", [0.95, 0.05, 0.0, 0.0]),
         ("F", [0.5, 0.0, 0.5, 0.0]),
     ] {
-        let text = three(&format!("arrivals.poisson = \"1/s\"\nmix.ycsb = \"{letter}\""));
+        let text = three(&format!(
+            "arrivals.poisson = \"1/s\"\nmix.ycsb = \"{letter}\""
+        ));
         let latest = "popularity.latest = { zipf = 0.99, every = \"10s\" }";
-        let text = if letter == "D" { text.replace("popularity.zipf = 0.9", latest) } else { text };
+        let text = if letter == "D" {
+            text.replace("popularity.zipf = 0.9", latest)
+        } else {
+            text
+        };
         let scenario = load(&text);
         let found = kinds.map(|kind| scenario.cases[0].populations[0].mix.share(kind));
         found
@@ -239,7 +297,9 @@ fn ycsb_mixes_have_the_published_shares() {
 fn refused(clients: &str, why: &str) {
     let text = three(clients);
     let files = |_: &str| Err("there is no such file".to_owned());
-    let failure = scenario::load("case", text.as_bytes(), &[], &files).expect_err("it is wrong").to_string();
+    let failure = scenario::load("case", text.as_bytes(), &[], &files)
+        .expect_err("it is wrong")
+        .to_string();
     assert!(failure.contains(why), "{failure}");
 }
 
@@ -247,29 +307,59 @@ fn refused(clients: &str, why: &str) {
 #[test]
 fn invalid_arrivals_are_reported() {
     let poisson = "arrivals.poisson = \"1/s\"\n";
-    refused(&format!("{poisson}mix.ycsb = \"E\""), "scans up to a hundred keys");
-    refused(&format!("{poisson}mix.ycsb = \"D\""), "keys.popularity.latest");
-    refused(&format!("{poisson}mix = {{ ycsb = \"A\", read = 1 }}"), "`ycsb` already defines all weights");
+    refused(
+        &format!("{poisson}mix.ycsb = \"E\""),
+        "scans up to a hundred keys",
+    );
+    refused(
+        &format!("{poisson}mix.ycsb = \"D\""),
+        "keys.popularity.latest",
+    );
+    refused(
+        &format!("{poisson}mix = {{ ycsb = \"A\", read = 1 }}"),
+        "`ycsb` already defines all weights",
+    );
     refused(
         "arrivals.every = \"1s\"\nday.sine = { peak = \"20h\", night = 0 }",
         "these arrivals have no rate",
     );
-    refused(&format!("{poisson}day.sine = {{ peak = \"24h\", night = 0 }}"), "less than 24h");
-    refused(&format!("{poisson}day.hourly.weights = [1, 2]"), "one for each hour");
-    refused(&format!("{poisson}weights.each = {{ FRA = 1, SIN = 1 }}"), "`SJC` has no weight");
-    refused(&format!("{poisson}weights.each = {{ FRA = 1, SIN = 1, SJX = 1 }}"), "did you mean `SJC`?");
+    refused(
+        &format!("{poisson}day.sine = {{ peak = \"24h\", night = 0 }}"),
+        "less than 24h",
+    );
+    refused(
+        &format!("{poisson}day.hourly.weights = [1, 2]"),
+        "one for each hour",
+    );
+    refused(
+        &format!("{poisson}weights.each = {{ FRA = 1, SIN = 1 }}"),
+        "`SJC` has no weight",
+    );
+    refused(
+        &format!("{poisson}weights.each = {{ FRA = 1, SIN = 1, SJX = 1 }}"),
+        "did you mean `SJC`?",
+    );
     refused(
         &format!("{poisson}weights.each = {{ FRA = 1, SIN = -1, SJC = 1 }}"),
         "it must be from 0 to 1e12",
     );
-    refused(&format!("{poisson}weights.csv = \"no.csv\""), "cannot read `no.csv`");
+    refused(
+        &format!("{poisson}weights.csv = \"no.csv\""),
+        "cannot read `no.csv`",
+    );
     refused(
         "arrivals.every = \"1s\"\nweights.each = { FRA = 1, SIN = 1, SJC = 1 }",
         "these arrivals have no rate",
     );
     let flash = |more: &str| format!("{poisson}flash.x = {{ at = \"1s\", for = \"9s\", {more} }}");
-    refused(&flash("key = 50, factor = 2"), "the namespace has only 50 keys");
-    refused(&flash("key = 1, factor = 2, extra = \"5/s\""), "either `factor` or `extra`");
+    refused(
+        &flash("key = 50, factor = 2"),
+        "the namespace has only 50 keys",
+    );
+    refused(
+        &flash("key = 1, factor = 2, extra = \"5/s\""),
+        "either `factor` or `extra`",
+    );
     refused(&flash("key = 1, factor = 0.5"), "it must be from 1 to 1e9");
     refused(
         &flash("key = 1, factor = 2").replace("1s", "48h"),
@@ -279,8 +369,14 @@ fn invalid_arrivals_are_reported() {
         "arrivals.bursts = { at = [\"50h\", \"60h\"], for = \"10s\", rate = \"30/s\" }",
         "the burst at 2days 2h starts after the horizon",
     );
-    refused(&flash("key = 1, factor = 5, ramp = \"5s\""), "at most half of `for`");
-    refused(&flash("key = 1, factor = 5, from = [\"IAD\"]"), "not in their `at`");
+    refused(
+        &flash("key = 1, factor = 5, ramp = \"5s\""),
+        "at most half of `for`",
+    );
+    refused(
+        &flash("key = 1, factor = 5, from = [\"IAD\"]"),
+        "not in their `at`",
+    );
     refused(
         &format!("{}\nmix = {{ write = 1 }}", flash("key = 1, factor = 5")),
         "these clients have no reads in their mix",
@@ -290,11 +386,16 @@ fn invalid_arrivals_are_reported() {
         "the burst at 9s overlaps the one at 5s",
     );
     let own = "[locations.own.moon]\n";
-    let text = three(&format!("{poisson}day.sine = {{ peak = \"20h\", night = 0 }}"))
-        .replace("at = \"edges\"", "at = \"moon\"")
-        .replace("[namespace.kv]", &format!("{own}[namespace.kv]"));
+    let text = three(&format!(
+        "{poisson}day.sine = {{ peak = \"20h\", night = 0 }}"
+    ))
+    .replace("at = \"edges\"", "at = \"moon\"")
+    .replace("[namespace.kv]", &format!("{own}[namespace.kv]"));
     let failure = try_load(&text, "").expect_err("the longitude is unknown");
-    assert!(failure.contains("`day` needs the longitude of `moon`"), "{failure}");
+    assert!(
+        failure.contains("`day` needs the longitude of `moon`"),
+        "{failure}"
+    );
 }
 
 /// The expected number of operations follows the mean rate over the horizon.
@@ -308,12 +409,19 @@ fn expected_operations_follow_the_mean_rate() {
         "arrivals.bursts = { at = [\"0s\"], for = \"1h\", every = \"2h\", rate = \"22.4/s\" }",
     ];
     for clients in same {
-        assert!((operations(clients) / plain - 1.0).abs() < 1e-9, "{clients}");
+        assert!(
+            (operations(clients) / plain - 1.0).abs() < 1e-9,
+            "{clients}"
+        );
     }
-    let weighted = operations("arrivals.poisson = \"33.6/s\"\nweights.each = { FRA = 2, SIN = 1, SJC = 7 }");
+    let weighted =
+        operations("arrivals.poisson = \"33.6/s\"\nweights.each = { FRA = 2, SIN = 1, SJC = 7 }");
     let own = "arrivals.poisson = \"6.72/s\"\n\
                [client.b]\nat = \"SIN\"\nnamespace = \"kv\"\narrivals.poisson = \"3.36/s\"\n\
                [client.c]\nat = \"SJC\"\nnamespace = \"kv\"\narrivals.poisson = \"23.52/s\"";
     let own = expected(&three(own).replace("at = \"edges\"", "at = \"FRA\""));
-    assert!((weighted / own - 1.0).abs() < 1e-9, "{weighted} with weights, {own} with a rate each");
+    assert!(
+        (weighted / own - 1.0).abs() < 1e-9,
+        "{weighted} with weights, {own} with a rate each"
+    );
 }

@@ -13,19 +13,29 @@ use crate::edgelag::Folder;
 const HUMPS: [(f64, f64, f64); 2] = [(0.8, 10.0, 0.25), (0.18, 90.0, 0.12)];
 const TAIL: (f64, f64, f64) = (0.02, 140.0, 2.5);
 
-/// The quantile of the law in ms: where its distribution function, from the textbook formulas of its parts, has this value.
+/// The quantile of the law in ms: where its distribution function, from the textbook formulas of
+/// its parts, has this value.
 fn law_quantile(share: f64) -> f64 {
     let below = |x: f64| {
         let humps = HUMPS.iter().map(|(weight, median, sigma)| {
             weight * math::erfc(-math::ln(x / median) / sigma / std::f64::consts::SQRT_2) / 2.0
         });
         let (weight, min, shape) = TAIL;
-        humps.sum::<f64>() + if x > min { weight * (1.0 - math::pow(min / x, shape)) } else { 0.0 }
+        humps.sum::<f64>()
+            + if x > min {
+                weight * (1.0 - math::pow(min / x, shape))
+            } else {
+                0.0
+            }
     };
     let (mut low, mut high) = (0.0, 1e6);
     for _ in 0..100 {
         let middle = (low + high) / 2.0;
-        *(if below(middle) < share { &mut low } else { &mut high }) = middle;
+        *(if below(middle) < share {
+            &mut low
+        } else {
+            &mut high
+        }) = middle;
     }
     low
 }
@@ -33,20 +43,43 @@ fn law_quantile(share: f64) -> f64 {
 /// Samples of the law in nanoseconds.
 fn samples(count: usize) -> Vec<u64> {
     let millis = Span::from_millis_f64;
-    let part = |weight, of| WeightedSpec { weight, of: Dist::new(of).unwrap() };
-    let humps = HUMPS
-        .map(|(weight, median, sigma)| part(weight, DistSpec::Lognormal { median: millis(median), sigma }));
-    let tail = part(TAIL.0, DistSpec::Pareto { min: millis(TAIL.1), shape: TAIL.2 });
+    let part = |weight, of| WeightedSpec {
+        weight,
+        of: Dist::new(of).unwrap(),
+    };
+    let humps = HUMPS.map(|(weight, median, sigma)| {
+        part(
+            weight,
+            DistSpec::Lognormal {
+                median: millis(median),
+                sigma,
+            },
+        )
+    });
+    let tail = part(
+        TAIL.0,
+        DistSpec::Pareto {
+            min: millis(TAIL.1),
+            shape: TAIL.2,
+        },
+    );
     let law = Dist::new(DistSpec::Mixture(humps.into_iter().chain([tail]).collect())).unwrap();
     let mut rng = RngStream::of_trial(5, 0).rng();
-    (0..count).map(|_| law.sample(&mut rng).as_nanos()).collect()
+    (0..count)
+        .map(|_| law.sample(&mut rng).as_nanos())
+        .collect()
 }
 
 /// A log of pgbench with one transaction each 10 ms.
 fn log(samples: &[u64]) -> String {
     let rows = samples.iter().enumerate().map(|(at, nanos)| {
         let time = at * 10_000;
-        format!("0 {at} {} 0 {} {}\n", nanos / 1000, 1_800_000_000 + time / 1_000_000, time % 1_000_000)
+        format!(
+            "0 {at} {} 0 {} {}\n",
+            nanos / 1000,
+            1_800_000_000 + time / 1_000_000,
+            time % 1_000_000
+        )
     });
     rows.collect()
 }
@@ -69,42 +102,63 @@ mix = { read = 1 }
 weights = "off"
 "#;
 
-/// Calibrates with a file and runs a scenario that extends the result. Returns percentiles of its reads in ms.
+/// Calibrates with a file and runs a scenario that extends the result. Returns percentiles of its
+/// reads in ms.
 fn simulated(file: &str, text: &str, scenario: &str) -> impl Fn(&str) -> f64 + use<> {
     let folder = Folder::empty().file(file, text).file("s.toml", scenario);
-    let written = folder.edgelag(&format!("calibrate {file} -o measured.toml")).run().exits(0);
+    let written = folder
+        .edgelag(&format!("calibrate {file} -o measured.toml"))
+        .run()
+        .exits(0);
     written.says("extends = \"measured.toml\"");
     folder.edgelag("run s.toml -o out -q").run().exits(0);
     let summary = folder.text("out/summary.csv");
     move |stat| {
         let start = format!("s,,store,*,read,latency,{stat},");
-        let line = summary.lines().find_map(|line| line.strip_prefix(&start)).expect("reads have a latency");
+        let line = summary
+            .lines()
+            .find_map(|line| line.strip_prefix(&start))
+            .expect("reads have a latency");
         line.split(',').next().unwrap().parse::<f64>().unwrap() * 1e3
     }
 }
 
-/// A million simulated reads have the quantiles of the law up to p99, whether the store or the network needs the time. Beyond,
-/// 100,000 samples differ from the law by chance, so p99.9 is that of the samples.
+/// A million simulated reads have the quantiles of the law up to p99, whether the store or the
+/// network needs the time. Beyond, 100,000 samples differ from the law by chance, so p99.9 is that
+/// of the samples.
 #[test]
 fn a_law_with_two_humps_survives_calibration_and_simulation() {
     let mut samples = samples(100_000);
-    let millis = samples.iter().map(|&nanos| format!(" {:.3}", nanos as f64 / 1e6));
+    let millis = samples
+        .iter()
+        .map(|&nanos| format!(" {:.3}", nanos as f64 / 1e6));
     let round_trips = format!("fra.example :{}\n", millis.collect::<String>());
-    let far = STORE.replace("at = \"FRA\"", "at = \"SIN\"").replace("network.rtt.constant = \"0s\"", "");
+    let far = STORE
+        .replace("at = \"FRA\"", "at = \"SIN\"")
+        .replace("network.rtt.constant = \"0s\"", "");
     let by_store = simulated("pgbench.log", &log(&samples), STORE);
     let by_network = simulated("fping-sin.txt", &round_trips, &far);
     samples.sort_unstable();
     let own = samples[99_900] as f64 / 1e6;
     let [p50, p90, p95, p99] = [0.5, 0.9, 0.95, 0.99].map(law_quantile);
-    for (stat, expected) in [("p50", p50), ("p90", p90), ("p95", p95), ("p99", p99), ("p99.9", own)] {
+    for (stat, expected) in [
+        ("p50", p50),
+        ("p90", p90),
+        ("p95", p95),
+        ("p99", p99),
+        ("p99.9", own),
+    ] {
         for simulated in [by_store(stat), by_network(stat)] {
-            assert!((simulated / expected - 1.0).abs() < 0.05, "{stat}: {simulated} ms for {expected} ms");
+            assert!(
+                (simulated / expected - 1.0).abs() < 0.05,
+                "{stat}: {simulated} ms for {expected} ms"
+            );
         }
     }
 }
 
-/// Near the limit of a store, waits depend on the whole distribution. Expected are those of a queue in which each request takes the
-/// server that is free first and needs the time of any sample.
+/// Near the limit of a store, waits depend on the whole distribution. Expected are those of a queue
+/// in which each request takes the server that is free first and needs the time of any sample.
 #[test]
 fn waits_near_the_limit_of_a_store_follow_from_the_samples() {
     let samples = samples(100_000);
@@ -113,44 +167,66 @@ fn waits_near_the_limit_of_a_store_follow_from_the_samples() {
     let latency = |_| {
         now -= math::ln(1.0 - rng.random::<f64>()) / 58.0;
         let server = usize::from(free[1] < free[0]);
-        free[server] = free[server].max(now) + samples[rng.random_range(0..samples.len())] as f64 / 1e9;
+        free[server] =
+            free[server].max(now) + samples[rng.random_range(0..samples.len())] as f64 / 1e9;
         free[server] - now
     };
     let mut latencies: Vec<f64> = (0..1_000_000).map(latency).collect();
     latencies.sort_unstable_by(f64::total_cmp);
-    let busy =
-        STORE.replace("250/s", "58/s").replace("trials = 4", "trials = 10") + "[site.store]\nservers = 2\n";
+    let busy = STORE
+        .replace("250/s", "58/s")
+        .replace("trials = 4", "trials = 10")
+        + "[site.store]\nservers = 2\n";
     let simulated = simulated("pgbench.log", &log(&samples), &busy);
     // Between runs of this length, p50 varies by 1 %, and p99 by 10 %.
     for (stat, at, tolerance) in [("p50", 500_000, 0.05), ("p99", 990_000, 0.2)] {
         let (simulated, expected) = (simulated(stat), latencies[at] * 1e3);
-        assert!((simulated / expected - 1.0).abs() < tolerance, "{stat}: {simulated} ms for {expected} ms");
+        assert!(
+            (simulated / expected - 1.0).abs() < tolerance,
+            "{stat}: {simulated} ms for {expected} ms"
+        );
     }
 }
 
-/// Waits for a server depend on the first two moments of its service time (Pollaczek and Khinchine). A straight line from the
-/// last quantile to the maximum would double the second one. Between quantiles a and b, the mean of the squares is
-/// (a² + ab + b²) / 3.
+/// Waits for a server depend on the first two moments of its service time (Pollaczek and
+/// Khinchine). A straight line from the last quantile to the maximum would double the second one.
+/// Between quantiles a and b, the mean of the squares is (a² + ab + b²) / 3.
 #[test]
 fn no_tail_is_invented() {
     for count in [300, 3_000, 100_000] {
         let samples = samples(count);
         let text = calibrated("pgbench.log", &log(&samples));
-        let fields = text.split("at = ").skip(1).filter_map(|rest| rest.split_once(", value = \""));
+        let fields = text
+            .split("at = ")
+            .skip(1)
+            .filter_map(|rest| rest.split_once(", value = \""));
         let quantiles = fields.filter_map(|(at, value)| {
             let value = humantime(value.split('"').next()?);
             Some((at.parse::<f64>().ok()?, value))
         });
         let quantiles: Vec<(f64, f64)> = quantiles.collect();
-        let moments = quantiles.windows(2).fold((0.0, 0.0), |(mean, squares), ends| {
-            let ((from, a), (to, b)) = (ends[0], ends[1]);
-            (mean + (to - from) * (a + b) / 2.0, squares + (to - from) * (a * a + a * b + b * b) / 3.0)
-        });
+        let moments = quantiles
+            .windows(2)
+            .fold((0.0, 0.0), |(mean, squares), ends| {
+                let ((from, a), (to, b)) = (ends[0], ends[1]);
+                (
+                    mean + (to - from) * (a + b) / 2.0,
+                    squares + (to - from) * (a * a + a * b + b * b) / 3.0,
+                )
+            });
         let own = samples.iter().map(|&nanos| nanos as f64 / 1e6);
         let mean = own.clone().sum::<f64>() / count as f64;
         let squares = own.map(|millis| millis * millis).sum::<f64>() / count as f64;
-        assert!((moments.0 / mean - 1.0).abs() < 0.02, "{count}: mean {} for {mean}", moments.0);
-        assert!((moments.1 / squares - 1.0).abs() < 0.1, "{count}: squares {} for {squares}", moments.1);
+        assert!(
+            (moments.0 / mean - 1.0).abs() < 0.02,
+            "{count}: mean {} for {mean}",
+            moments.0
+        );
+        assert!(
+            (moments.1 / squares - 1.0).abs() < 0.1,
+            "{count}: squares {} for {squares}",
+            moments.1
+        );
     }
 }
 
@@ -170,11 +246,18 @@ fn humantime(text: &str) -> f64 {
 #[track_caller]
 fn calibrated(name: &str, text: &str) -> String {
     let text = match edgelag_measurements::read(text.as_bytes(), name) {
-        Ok(measured) => edgelag_measurements::fragment(&[(name.to_owned(), measured)], &Default::default()),
+        Ok(measured) => {
+            edgelag_measurements::fragment(&[(name.to_owned(), measured)], &Default::default())
+        }
         Err(error) => panic!("{name}: {error}"),
     };
-    let sites = text.lines().filter_map(|line| line.strip_prefix("[site.")?.strip_suffix(']'));
-    let mut replicas: Vec<&str> = sites.filter(|site| *site != "store").chain(["FRA"]).collect();
+    let sites = text
+        .lines()
+        .filter_map(|line| line.strip_prefix("[site.")?.strip_suffix(']'));
+    let mut replicas: Vec<&str> = sites
+        .filter(|site| *site != "store")
+        .chain(["FRA"])
+        .collect();
     replicas.sort_unstable();
     replicas.dedup();
     let scenario = format!(
@@ -182,7 +265,9 @@ fn calibrated(name: &str, text: &str) -> String {
          [namespace.store]\nkeys.count = 10\nreplicas = {replicas:?}\nreplication.quorum = {{ r = 1, w = 1 }}\n\
          [client.more]\nat = 'FRA'\nnamespace = 'store'\narrivals.poisson = '1/s'\n"
     );
-    let folder = Folder::empty().file("measured.toml", &text).file("s.toml", scenario);
+    let folder = Folder::empty()
+        .file("measured.toml", &text)
+        .file("s.toml", scenario);
     folder.edgelag("check s.toml").run().exits(0);
     text
 }

@@ -6,7 +6,8 @@ use edgelag_world::{Outcome, record_trial};
 use crate::lab::{load, load_with_file};
 use crate::scenario_text::scenario;
 
-/// A write at `a` at 10 s, and a read at `b` at 20 s. A fault separates the two stores from 5 s to 15 s.
+/// A write at `a` at 10 s, and a read at `b` at 20 s. A fault separates the two stores from 5 s to
+/// 15 s.
 const TEXT: &str = r#"
     trials = 1
     horizon = "30s"
@@ -26,39 +27,60 @@ const TEXT: &str = r#"
     for = "10s"
 "#;
 const TRACE: &str = "time,key,op,location\n10,x,set,a\n20,x,get,b\n";
-const FAULTS: [&str; 3] = ["{ site-down.at = 'b' }", "{ cut-off.at = 'b' }", "{ link-down = { to = 'b' } }"];
+const FAULTS: [&str; 3] = [
+    "{ site-down.at = 'b' }",
+    "{ cut-off.at = 'b' }",
+    "{ link-down = { to = 'b' } }",
+];
 
 fn loaded(fault: &str, option: &str) -> Scenario {
-    load_with_file(&TEXT.replace("FAULT", fault).replace("OPTION", option), TRACE)
+    load_with_file(
+        &TEXT.replace("FAULT", fault).replace("OPTION", option),
+        TRACE,
+    )
 }
 
 /// The number of versions that the read misses.
 fn behind(scenario: &Scenario) -> u32 {
     let (_, history) = record_trial(&scenario.cases[0], 0).expect("it runs");
-    let read = history.records.iter().find_map(|record| match record.outcome {
-        Outcome::Read { behind, .. } => Some(behind),
-        _ => None,
-    });
+    let read = history
+        .records
+        .iter()
+        .find_map(|record| match record.outcome {
+            Outcome::Read { behind, .. } => Some(behind),
+            _ => None,
+        });
     read.expect("there is a read")
 }
 
-/// By hand: the store requests what it missed at 15 s, and has it at most 50 ms later. Without catch-up it still has the old
-/// value at 20 s, and the scenario is warned of.
+/// By hand: the store requests what it missed at 15 s, and has it at most 50 ms later. Without
+/// catch-up it still has the old value at 20 s, and the scenario is warned of.
 #[test]
 fn a_store_that_returns_catches_up() {
     for fault in FAULTS {
         let healing = loaded(fault, "");
         assert_eq!(behind(&healing), 0, "{fault}");
-        assert!(!healing.warnings().iter().any(|warning| warning.contains("stale after it")), "{fault}");
+        assert!(
+            !healing
+                .warnings()
+                .iter()
+                .any(|warning| warning.contains("stale after it")),
+            "{fault}"
+        );
         let keeping = loaded(fault, ", catch_up = false");
         assert_eq!(behind(&keeping), 1, "{fault}");
         let warnings = keeping.warnings();
-        assert!(warnings.iter().any(|warning| warning.contains("remove `catch_up = false`")), "{warnings:?}");
+        assert!(
+            warnings
+                .iter()
+                .any(|warning| warning.contains("remove `catch_up = false`")),
+            "{warnings:?}"
+        );
     }
 }
 
-/// Quorums without any repair have the same gap, unless each read asks a replica that has the write. Faults of caches
-/// and clocks make no replica miss a write.
+/// Quorums without any repair have the same gap, unless each read asks a replica that has the
+/// write. Faults of caches and clocks make no replica miss a write.
 #[test]
 fn quorums_without_repair_are_warned_of() {
     let warns = |quorum: &str, fault: &str| {
@@ -67,7 +89,10 @@ fn quorums_without_repair_are_warned_of() {
              replication.quorum = {{ {quorum} }}\ncache.edge.ttl = '1s'\n[client.c]\nat = 'FRA'\nnamespace = 'kv'\n\
              arrivals.poisson = '9/s'\n[fault.f]\nat = '1s'\nfor = '1s'\nwhat.site-down = {{ {fault} }}\n"
         );
-        load(&text).warnings().iter().any(|warning| warning.contains("reads stay stale after it"))
+        load(&text)
+            .warnings()
+            .iter()
+            .any(|warning| warning.contains("reads stay stale after it"))
     };
     assert!(warns("r = 1, w = 2", "at = 'FRA'"));
     assert!(!warns("r = 2, w = 2", "at = 'FRA'"));
@@ -75,15 +100,19 @@ fn quorums_without_repair_are_warned_of() {
     assert!(!warns("r = 1, w = 2", "at = 'FRA', caches_only = true"));
 }
 
-/// A follower 100 ms away is down from 10 s to 20 s, while the leader commits 100 writes per second of one key. By hand:
-/// at 20.1 s the leader learns that it misses 10.2 s of writes, so 1,020. At 1,000 per second, the last arrives 1.12 s
-/// later. Until then the follower answers from what it had at 10 s, as Redis replicas, hot standbys of PostgreSQL and
-/// members of etcd do; with `serves = false`, others answer. Afterwards it lags by 100 ms, 10 writes, as before. A backup
+/// A follower 100 ms away is down from 10 s to 20 s, while the leader commits 100 writes per second
+/// of one key. By hand: at 20.1 s the leader learns that it misses 10.2 s of writes, so 1,020. At
+/// 1,000 per second, the last arrives 1.12 s later. Until then the follower answers from what it
+/// had at 10 s, as Redis replicas, hot standbys of PostgreSQL and members of etcd do; with
+/// `serves = false`, others answer. Afterwards it lags by 100 ms, 10 writes, as before. A backup
 /// needs 0.8 s more to open its connection, and then 80 ms more for the writes of that time.
 #[test]
 fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
     for (policy, caught_up) in [
-        ("consensus = { leader = 'a', reads = 'local' }", 21_200..21_230),
+        (
+            "consensus = { leader = 'a', reads = 'local' }",
+            21_200..21_230,
+        ),
         ("primary-backup = { primary = 'a' }", 22_080..22_110),
     ] {
         for serves in [true, false] {
@@ -100,7 +129,11 @@ fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
             let mut old = Vec::new();
             for record in history.records {
                 if let Outcome::Read { behind, .. } = record.outcome {
-                    assert!(behind <= 21 || behind >= 1_000, "{policy}: {behind} at {:?}", record.begun);
+                    assert!(
+                        behind <= 21 || behind >= 1_000,
+                        "{policy}: {behind} at {:?}",
+                        record.begun
+                    );
                     old.extend((behind >= 1_000).then_some(record.begun.as_nanos() / 1_000_000));
                 }
             }
@@ -121,8 +154,9 @@ fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
 #[test]
 fn every_preset_heals() {
     for preset in scenarios::presets() {
-        let loaded =
-            scenarios::load(preset.name, preset.text.as_bytes(), &[], &|_| Err("no files".to_owned()));
+        let loaded = scenarios::load(preset.name, preset.text.as_bytes(), &[], &|_| {
+            Err("no files".to_owned())
+        });
         let policy = &loaded.expect("presets are valid").cases[0].namespaces[0].policy;
         assert!(!policy.keeps_gaps(), "{}", preset.name);
     }

@@ -1,21 +1,32 @@
-//! Cities: their names in scenarios, their populations as weights, and the list of built-in locations.
+//! Cities: their names in scenarios, their populations as weights, and the list of built-in
+//! locations.
 
 use crate::edgelag::{Folder, SMALL};
 use crate::lab::load;
 
-/// The locations of the first clients of the small scenario and their rates, after text replacements.
+/// The locations of the first clients of the small scenario and their rates, after text
+/// replacements.
 fn rates(replacements: &[(&str, &str)]) -> Vec<(String, f64)> {
-    let text = replacements.iter().fold(SMALL.to_owned(), |text, (from, to)| {
-        assert!(text.contains(from), "{from} is not in the small scenario");
-        text.replace(from, to)
-    });
+    let text = replacements
+        .iter()
+        .fold(SMALL.to_owned(), |text, (from, to)| {
+            assert!(text.contains(from), "{from} is not in the small scenario");
+            text.replace(from, to)
+        });
     let case = load(&text).cases.remove(0);
     let streams = case.populations[0].streams.iter();
-    streams.map(|stream| (case.locations[stream.location.index()].name.clone(), stream.per_second)).collect()
+    streams
+        .map(|stream| {
+            (
+                case.locations[stream.location.index()].name.clone(),
+                stream.per_second,
+            )
+        })
+        .collect()
 }
 
-/// A city, the code of a metropolitan area and another airport stand for their locations, wherever a scenario names
-/// one.
+/// A city, the code of a metropolitan area and another airport stand for their locations, wherever
+/// a scenario names one.
 #[test]
 fn cities_name_locations() {
     let edges = "edges = [\"FRA\", \"SIN\"]";
@@ -25,27 +36,57 @@ fn cities_name_locations() {
             "replicas = [\"FRA\", \"IAD\", \"SIN\"]",
             "replicas = [\"Frankfurt\", \"Washington\", \"Singapore\"]",
         ),
-        ("quorum = { r = 1, w = 2 }", "primary-backup = { primary = \"Frankfurt\" }"),
-        ("arrivals.poisson", "weights.each = { LON = 1, \"New York\" = 2, NRT = 1 }\narrivals.poisson"),
-        ("seed = 7", "seed = 7\ngates = ['stale_rate{location=\"Tokyo\"} < 10%']"),
+        (
+            "quorum = { r = 1, w = 2 }",
+            "primary-backup = { primary = \"Frankfurt\" }",
+        ),
+        (
+            "arrivals.poisson",
+            "weights.each = { LON = 1, \"New York\" = 2, NRT = 1 }\narrivals.poisson",
+        ),
+        (
+            "seed = 7",
+            "seed = 7\ngates = ['stale_rate{location=\"Tokyo\"} < 10%']",
+        ),
     ]);
-    assert_eq!(found, [("LHR".to_owned(), 5.0), ("JFK".to_owned(), 10.0), ("NRT".to_owned(), 5.0)]);
+    assert_eq!(
+        found,
+        [
+            ("LHR".to_owned(), 5.0),
+            ("JFK".to_owned(), 10.0),
+            ("NRT".to_owned(), 5.0)
+        ]
+    );
 }
 
-/// 20 operations per second, split by hand in proportion to the 18,804, 9,304 and 37,393 thousand people that the UN
-/// gives for 2020. JFK and EWR share the population of New York.
+/// 20 operations per second, split by hand in proportion to the 18,804, 9,304 and 37,393 thousand
+/// people that the UN gives for 2020. JFK and EWR share the population of New York.
 #[test]
 fn weights_follow_the_population() {
     let edges = "edges = [\"FRA\", \"SIN\"]";
-    let weights = ("arrivals.poisson", "weights = \"population\"\narrivals.poisson");
-    let found = rates(&[(edges, "edges = [\"JFK\", \"LHR\", \"NRT\", \"EWR\"]"), weights]);
+    let weights = (
+        "arrivals.poisson",
+        "weights = \"population\"\narrivals.poisson",
+    );
+    let found = rates(&[
+        (edges, "edges = [\"JFK\", \"LHR\", \"NRT\", \"EWR\"]"),
+        weights,
+    ]);
     let total = 18_804.0 + 9_304.0 + 37_393.0;
-    for ((name, rate), thousands) in found.iter().zip([18_804.0 / 2.0, 9_304.0, 37_393.0, 18_804.0 / 2.0]) {
-        assert!((rate - 20.0 * thousands / total).abs() < 1e-9, "{name}: {rate}");
+    for ((name, rate), thousands) in
+        found
+            .iter()
+            .zip([18_804.0 / 2.0, 9_304.0, 37_393.0, 18_804.0 / 2.0])
+    {
+        assert!(
+            (rate - 20.0 * thousands / total).abs() < 1e-9,
+            "{name}: {rate}"
+        );
     }
 }
 
-/// The five largest agglomerations of the world according to the UN: Tokyo, Delhi, Shanghai, São Paulo, Mexico City.
+/// The five largest agglomerations of the world according to the UN: Tokyo, Delhi, Shanghai, São
+/// Paulo, Mexico City.
 #[test]
 fn edges_can_be_the_largest_cities() {
     let found = rates(&[("edges = [\"FRA\", \"SIN\"]", "edges = { top = 5 }")]);
@@ -60,12 +101,20 @@ fn invalid_cities_are_reported() {
         folder.edgelag("check s.toml").run().exits(2).says(words);
     };
     let edges = "edges = [\"FRA\", \"SIN\"]";
-    says(edges, "edges = { top = 0 }", "`top` is 0; it must be from 1 to 340");
+    says(
+        edges,
+        "edges = { top = 0 }",
+        "`top` is 0; it must be from 1 to 340",
+    );
     says(edges, "edges = { tops = 4 }", "unknown key `tops`");
     let cloud = "edges = [\"FRA\", \"aws:eu-central-1\"]";
     let weights = "[client.users]\nweights = \"population\"";
-    let folder =
-        Folder::empty().file("s.toml", SMALL.replace(edges, cloud).replace("[client.users]", weights));
+    let folder = Folder::empty().file(
+        "s.toml",
+        SMALL
+            .replace(edges, cloud)
+            .replace("[client.users]", weights),
+    );
     let refused = folder.edgelag("check s.toml").run().exits(2);
     refused.says("the population of `aws:eu-central-1` is unknown: it is no built-in edge city");
 }
@@ -75,20 +124,43 @@ fn invalid_cities_are_reported() {
 fn places_are_listed() {
     let folder = Folder::empty();
     let codes = |filter: &str| -> Vec<String> {
-        let listed = folder.edgelag(&format!("places {filter}")).run().exits(0).stdout();
+        let listed = folder
+            .edgelag(&format!("places {filter}"))
+            .run()
+            .exits(0)
+            .stdout();
         let rows = listed.lines().skip(1).take_while(|line| !line.is_empty());
-        rows.map(|line| line.split_whitespace().next().unwrap_or_default().to_owned()).collect()
+        rows.map(|line| {
+            line.split_whitespace()
+                .next()
+                .unwrap_or_default()
+                .to_owned()
+        })
+        .collect()
     };
     assert_eq!(codes("").len(), 344 + 108);
     assert_eq!(codes("nyc"), ["JFK"]);
-    let people = |filter: &str| folder.edgelag(&format!("places {filter}")).run().exits(0).stdout();
+    let people = |filter: &str| {
+        folder
+            .edgelag(&format!("places {filter}"))
+            .run()
+            .exits(0)
+            .stdout()
+    };
     assert!(
         people("FRA").contains(" ~1.9 M  Frankfurt am Main, Frankfurt\n")
             && people("GND").contains(" ~4 k  ")
     );
     assert!(codes("london").contains(&"LHR".to_owned()));
-    assert!(codes("DE").iter().all(|code| code != "ADL"), "Adelaide is not in Germany");
-    folder.edgelag("places atlantis").run().exits(2).says("no built-in location matches `atlantis`");
+    assert!(
+        codes("DE").iter().all(|code| code != "ADL"),
+        "Adelaide is not in Germany"
+    );
+    folder
+        .edgelag("places atlantis")
+        .run()
+        .exits(2)
+        .says("no built-in location matches `atlantis`");
 }
 
 /// `--location` and the rows of a trace accept the same names as a scenario.
@@ -96,16 +168,34 @@ fn places_are_listed() {
 fn explanations_and_traces_accept_cities() {
     let folder = Folder::with_small();
     let explained = |location: &str| {
-        folder.edgelag("why small.toml --format json --location").arg(location).run().exits(0).stdout()
+        folder
+            .edgelag("why small.toml --format json --location")
+            .arg(location)
+            .run()
+            .exits(0)
+            .stdout()
     };
     assert_eq!(explained("frankfurt"), explained("FRA"));
-    folder.edgelag("why small.toml --location London").run().exits(2).says("unknown location `London`");
+    folder
+        .edgelag("why small.toml --location London")
+        .run()
+        .exits(2)
+        .says("unknown location `London`");
 
     let traffic = |rows: &str| {
         let poisson = "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }";
         let text = SMALL.replace(poisson, "trace.file = \"t.csv\"");
-        let folder = Folder::empty().file("s.toml", text).file("t.csv", format!("time,location,key\n{rows}"));
-        folder.edgelag("export history s.toml").run().exits(0).stdout()
+        let folder = Folder::empty()
+            .file("s.toml", text)
+            .file("t.csv", format!("time,location,key\n{rows}"));
+        folder
+            .edgelag("export history s.toml")
+            .run()
+            .exits(0)
+            .stdout()
     };
-    assert_eq!(traffic("6,Frankfurt,a\n7,singapore,b\n8,fra,a\n"), traffic("6,FRA,a\n7,SIN,b\n8,FRA,a\n"));
+    assert_eq!(
+        traffic("6,Frankfurt,a\n7,singapore,b\n8,fra,a\n"),
+        traffic("6,FRA,a\n7,SIN,b\n8,FRA,a\n")
+    );
 }

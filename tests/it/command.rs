@@ -43,7 +43,12 @@ fn successful_commands_print_results_only() {
 #[test]
 fn no_arguments_give_the_usage() {
     let folder = Folder::empty();
-    folder.edgelag("").run().exits(2).prints_nothing().says("Usage: edgelag");
+    folder
+        .edgelag("")
+        .run()
+        .exits(2)
+        .prints_nothing()
+        .says("Usage: edgelag");
 }
 
 /// BI125 and other invalid arguments.
@@ -51,14 +56,26 @@ fn no_arguments_give_the_usage() {
 fn invalid_arguments_have_exit_code_2() {
     let folder = Folder::with_small();
     for (args, words) in [
-        ("run small.toml --seed 1 --seed 2", "cannot be used multiple times"),
+        (
+            "run small.toml --seed 1 --seed 2",
+            "cannot be used multiple times",
+        ),
         ("run", "required arguments"),
         ("run small.toml --threads 0", "0 is not in 1..=1024"),
-        ("run small.toml --frmat json", "a similar argument exists: '--format'"),
+        (
+            "run small.toml --frmat json",
+            "a similar argument exists: '--format'",
+        ),
         ("run small.toml -q -v", "cannot be used with"),
-        ("chek small.toml", "some similar subcommands exist: 'schema', 'check'"),
+        (
+            "chek small.toml",
+            "some similar subcommands exist: 'schema', 'check'",
+        ),
         ("run small.toml --seed -1", "unexpected argument '-1'"),
-        ("run small.toml --seed 9223372036854775808", "is not in 0..=9223372036854775807"),
+        (
+            "run small.toml --seed 9223372036854775808",
+            "is not in 0..=9223372036854775807",
+        ),
         ("run small.toml --trials 1.5", "invalid digit"),
         ("completions tcl", "invalid value 'tcl'"),
         ("presets show worker-kv", "did you mean `workers-kv`?"),
@@ -66,12 +83,22 @@ fn invalid_arguments_have_exit_code_2() {
         ("check nope.toml", "cannot read the scenario nope.toml"),
         ("check .", "it is a directory"),
     ] {
-        folder.edgelag(args).run().exits(2).prints_nothing().says(words);
+        folder
+            .edgelag(args)
+            .run()
+            .exits(2)
+            .prints_nothing()
+            .says(words);
     }
-    assert_eq!(folder.names("."), ["small.toml"], "mistakes leave nothing behind");
+    assert_eq!(
+        folder.names("."),
+        ["small.toml"],
+        "mistakes leave nothing behind"
+    );
 }
 
-/// BI127: a path may contain bytes that are not UTF-8. Elsewhere such bytes are an error, not a panic.
+/// BI127: a path may contain bytes that are not UTF-8. Elsewhere such bytes are an error, not a
+/// panic.
 #[cfg(target_os = "linux")]
 #[test]
 fn arguments_that_are_not_utf8_cause_no_panic() {
@@ -79,11 +106,24 @@ fn arguments_that_are_not_utf8_cause_no_panic() {
     use std::os::unix::ffi::OsStrExt;
     let odd = OsStr::from_bytes(b"\xff.toml");
     let folder = Folder::with_small();
-    folder.edgelag("check").arg(odd).run().exits(2).says("cannot read the scenario");
+    folder
+        .edgelag("check")
+        .arg(odd)
+        .run()
+        .exits(2)
+        .says("cannot read the scenario");
     fs::write(folder.at(".").join(odd), SMALL).unwrap();
     folder.edgelag("run").arg(odd).run().exits(0);
-    folder.edgelag("run small.toml --set").arg(odd).run().exits(2);
-    folder.edgelag("run small.toml --seed").arg(odd).run().exits(2);
+    folder
+        .edgelag("run small.toml --set")
+        .arg(odd)
+        .run()
+        .exits(2);
+    folder
+        .edgelag("run small.toml --seed")
+        .arg(odd)
+        .run()
+        .exits(2);
     folder.edgelag("").arg(odd).run().exits(2);
 }
 
@@ -91,9 +131,21 @@ fn arguments_that_are_not_utf8_cause_no_panic() {
 #[test]
 fn control_characters_in_arguments_are_escaped() {
     let folder = Folder::with_small();
-    for args in ["check", "presets show", "run small.toml --set", "run small.toml -o"] {
-        let ran = folder.edgelag(args).arg("\u{1b}]0;pwn\u{7}/x").arg("--color=always").run();
-        assert!(!ran.stderr().contains('\u{7}') && !ran.stdout().contains('\u{7}'), "{args}: {ran:?}");
+    for args in [
+        "check",
+        "presets show",
+        "run small.toml --set",
+        "run small.toml -o",
+    ] {
+        let ran = folder
+            .edgelag(args)
+            .arg("\u{1b}]0;pwn\u{7}/x")
+            .arg("--color=always")
+            .run();
+        assert!(
+            !ran.stderr().contains('\u{7}') && !ran.stdout().contains('\u{7}'),
+            "{args}: {ran:?}"
+        );
     }
 }
 
@@ -102,18 +154,41 @@ fn control_characters_in_arguments_are_escaped() {
 #[test]
 fn a_full_standard_output_is_a_failure() {
     let folder = Folder::with_small();
-    for args in ["run small.toml", "check small.toml", "schema", "man", "--help", "completions bash", "new"] {
-        let full = fs::OpenOptions::new().write(true).open("/dev/full").unwrap();
+    for args in [
+        "run small.toml",
+        "check small.toml",
+        "schema",
+        "man",
+        "--help",
+        "completions bash",
+        "new",
+    ] {
+        let full = fs::OpenOptions::new()
+            .write(true)
+            .open("/dev/full")
+            .unwrap();
         folder.edgelag(args).stdout_to(full).run().exits(4);
     }
-    assert!(folder.names("results/small").contains(&"run.json".to_owned()), "the folder is complete");
+    assert!(
+        folder
+            .names("results/small")
+            .contains(&"run.json".to_owned()),
+        "the folder is complete"
+    );
 }
 
 /// A reader that closes the pipe early, such as `head`, is not an error.
 #[test]
 fn a_broken_pipe_is_no_failure() {
     let folder = Folder::with_small();
-    for args in ["schema", "man", "--help", "run small.toml", "presets", "completions zsh"] {
+    for args in [
+        "schema",
+        "man",
+        "--help",
+        "run small.toml",
+        "presets",
+        "completions zsh",
+    ] {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
         folder.edgelag(args).stdout_to(writer).run().exits(0);
@@ -124,8 +199,16 @@ fn a_broken_pipe_is_no_failure() {
 #[test]
 fn closed_streams_do_not_affect_files() {
     let folder = Folder::with_small();
-    let script = format!("exec {} run small.toml <&- >&- 2>&-", env!("CARGO_BIN_EXE_edgelag"));
-    let status = Command::new("sh").arg("-c").arg(script).current_dir(folder.at(".")).status().unwrap();
+    let script = format!(
+        "exec {} run small.toml <&- >&- 2>&-",
+        env!("CARGO_BIN_EXE_edgelag")
+    );
+    let status = Command::new("sh")
+        .arg("-c")
+        .arg(script)
+        .current_dir(folder.at("."))
+        .status()
+        .unwrap();
     assert_eq!(status.code(), Some(0));
     assert_complete(&folder, "results/small");
 }
@@ -133,9 +216,12 @@ fn closed_streams_do_not_affect_files() {
 /// A complete results folder: exactly the files that its manifest lists.
 #[track_caller]
 fn assert_complete(folder: &Folder, out: &str) -> Value {
-    let manifest: Value = serde_json::from_slice(&folder.bytes(&format!("{out}/run.json"))).unwrap();
+    let manifest: Value =
+        serde_json::from_slice(&folder.bytes(&format!("{out}/run.json"))).unwrap();
     let files = manifest["files"].as_array().unwrap().iter();
-    let mut files: Vec<String> = files.map(|name| name.as_str().unwrap().to_owned()).collect();
+    let mut files: Vec<String> = files
+        .map(|name| name.as_str().unwrap().to_owned())
+        .collect();
     files.push("run.json".to_owned());
     files.sort();
     assert_eq!(folder.names(out), files);
@@ -173,21 +259,40 @@ mix = { read = 0.8, write = 0.2 }
 "namespace.kv.cache.edge.ttl" = ["1s", "3s"]
 "#;
 
-/// Results do not depend on the machine (design, section 3): not on threads, and (BI098) not on the language, time
-/// zone or other environment variables.
+/// Results do not depend on the machine (design, section 3): not on threads, and (BI098) not on the
+/// language, time zone or other environment variables.
 #[test]
 fn results_do_not_depend_on_threads_or_environment() {
     let folder = Folder::empty().file("busy.toml", BUSY);
-    let run = if cfg!(feature = "png") { "run busy.toml --png" } else { "run busy.toml" };
-    folder.edgelag(&format!("{run} --threads 1 -o one")).run().exits(0);
+    let run = if cfg!(feature = "png") {
+        "run busy.toml --png"
+    } else {
+        "run busy.toml"
+    };
+    folder
+        .edgelag(&format!("{run} --threads 1 -o one"))
+        .run()
+        .exits(0);
     let one = folder.results("one");
     for threads in [2, 8] {
-        folder.edgelag(&format!("{run} --threads {threads} -o many")).run().exits(0);
+        folder
+            .edgelag(&format!("{run} --threads {threads} -o many"))
+            .run()
+            .exits(0);
         assert_same(&folder.results("many"), &one);
     }
-    let elsewhere = folder.edgelag(&format!("{run} -o many -q")).env("LANG", "de_DE.UTF-8");
-    let elsewhere = elsewhere.env("LC_ALL", "de_DE.UTF-8").env("TZ", "Asia/Kathmandu").env("CI", "1");
-    elsewhere.env("SOURCE_DATE_EPOCH", "0").env("HOME", "/").run().exits(0);
+    let elsewhere = folder
+        .edgelag(&format!("{run} -o many -q"))
+        .env("LANG", "de_DE.UTF-8");
+    let elsewhere = elsewhere
+        .env("LC_ALL", "de_DE.UTF-8")
+        .env("TZ", "Asia/Kathmandu")
+        .env("CI", "1");
+    elsewhere
+        .env("SOURCE_DATE_EPOCH", "0")
+        .env("HOME", "/")
+        .run()
+        .exits(0);
     assert_same(&folder.results("many"), &one);
 }
 
@@ -198,7 +303,11 @@ fn png_charts_are_drawn_or_refused() {
     let ran = folder.edgelag("run small.toml --png -o out").run();
     if cfg!(feature = "png") {
         ran.exits(0);
-        assert!(folder.names("out").contains(&"latency.png".to_owned()), "{:?}", folder.names("out"));
+        assert!(
+            folder.names("out").contains(&"latency.png".to_owned()),
+            "{:?}",
+            folder.names("out")
+        );
     } else {
         ran.exits(2).says("--features png");
     }
@@ -217,7 +326,11 @@ fn assert_same(a: &[(String, Vec<u8>)], b: &[(String, Vec<u8>)]) {
 fn results_depend_on_the_seed() {
     let folder = Folder::with_small();
     let summary = |seed: &str| {
-        folder.edgelag(&format!("run small.toml -q -o out {seed}")).run().exits(0).prints_nothing();
+        folder
+            .edgelag(&format!("run small.toml -q -o out {seed}"))
+            .run()
+            .exits(0)
+            .prints_nothing();
         folder.text("out/summary.csv")
     };
     let seventh = summary("--seed 7");
@@ -236,7 +349,14 @@ fn run_and_check_print_the_seed() {
         let printed = folder.edgelag(args).run().exits(0).stdout();
         assert!(printed.contains("seed 4711 · "), "{printed}");
     }
-    assert_eq!(folder.edgelag("run small.toml --seed 4711 -q").run().exits(0).stdout(), "");
+    assert_eq!(
+        folder
+            .edgelag("run small.toml --seed 4711 -q")
+            .run()
+            .exits(0)
+            .stdout(),
+        ""
+    );
 }
 
 /// If the stream is a pipe, messages have colour only on request.
@@ -244,7 +364,9 @@ fn run_and_check_print_the_seed() {
 fn colour_follows_the_options() {
     let folder = Folder::with_small();
     let coloured = |args: &str, name: &str, value: &str| {
-        let run = folder.edgelag(&format!("check small.toml --set x=1 {args}")).env(name, value);
+        let run = folder
+            .edgelag(&format!("check small.toml --set x=1 {args}"))
+            .env(name, value);
         run.run().exits(2).stderr().contains('\u{1b}')
     };
     assert!(!coloured("", "TERM", "xterm"));
@@ -257,12 +379,22 @@ fn colour_follows_the_options() {
 #[test]
 fn json_is_json_and_only_that() {
     let folder = Folder::with_small();
-    let ran = folder.edgelag("run small.toml --format json").run().exits(0).says_nothing();
+    let ran = folder
+        .edgelag("run small.toml --format json")
+        .run()
+        .exits(0)
+        .says_nothing();
     let all: Value = serde_json::from_str(&ran.stdout()).expect("it is JSON");
     let estimates = all["estimates"].as_array().unwrap();
     let rows = folder.text("results/small/summary.csv").lines().count() - 1;
-    assert_eq!(estimates.len(), rows, "the same estimates as in summary.csv");
-    let stale = estimates.iter().find(|row| row["metric"] == "stale_rate" && row["location"] == "*");
+    assert_eq!(
+        estimates.len(),
+        rows,
+        "the same estimates as in summary.csv"
+    );
+    let stale = estimates
+        .iter()
+        .find(|row| row["metric"] == "stale_rate" && row["location"] == "*");
     assert!((0.0..=1.0).contains(&stale.unwrap()["value"].as_f64().unwrap()));
     let schema = folder.edgelag("schema").run().exits(0).stdout();
     let schema: Value = serde_json::from_str(&schema).expect("it is JSON");
@@ -273,25 +405,55 @@ fn json_is_json_and_only_that() {
 #[test]
 fn a_new_scenario_can_be_checked_and_run() {
     let folder = Folder::empty();
-    folder.edgelag("new my.toml").run().exits(0).prints_nothing().says("edgelag run my.toml");
+    folder
+        .edgelag("new my.toml")
+        .run()
+        .exits(0)
+        .prints_nothing()
+        .says("edgelag run my.toml");
     let text = folder.text("my.toml");
     assert_eq!(folder.edgelag("new").run().exits(0).stdout(), text);
-    folder.edgelag("check my.toml").run().exits(0).says_nothing();
+    folder
+        .edgelag("check my.toml")
+        .run()
+        .exits(0)
+        .says_nothing();
     folder.edgelag("run my.toml").run().exits(0).says_nothing();
     assert_complete(&folder, "results/my");
-    folder.edgelag("new my.toml --preset dynamo-quorum").run().exits(2).says("my.toml already exists");
+    folder
+        .edgelag("new my.toml --preset dynamo-quorum")
+        .run()
+        .exits(2)
+        .says("my.toml already exists");
     assert_eq!(folder.text("my.toml"), text, "nothing is overwritten");
-    folder.edgelag("new missing/my.toml").run().exits(4).says("missing/my.toml");
-    folder.edgelag("new other.toml --preset dynamo-quorum").run().exits(0);
+    folder
+        .edgelag("new missing/my.toml")
+        .run()
+        .exits(4)
+        .says("missing/my.toml");
+    folder
+        .edgelag("new other.toml --preset dynamo-quorum")
+        .run()
+        .exits(0);
     folder.edgelag("check other.toml").run().exits(0);
 }
 
 #[test]
 fn a_scenario_can_come_by_standard_input() {
     let folder = Folder::empty();
-    folder.edgelag("run -").stdin(SMALL.as_bytes()).run().exits(0).says_nothing();
+    folder
+        .edgelag("run -")
+        .stdin(SMALL.as_bytes())
+        .run()
+        .exits(0)
+        .says_nothing();
     assert_complete(&folder, "results/stdin");
-    folder.edgelag("check -").stdin(b"").run().exits(2).says("the scenario is empty");
+    folder
+        .edgelag("check -")
+        .stdin(b"")
+        .run()
+        .exits(2)
+        .says("the scenario is empty");
 }
 
 #[test]
@@ -303,24 +465,49 @@ fn all_included_scenarios_pass_check() {
     assert!(presets.len() >= 3);
     for line in presets {
         let name = line.split_whitespace().next().unwrap();
-        folder.edgelag(&format!("check preset:{name}")).run().exits(0).says_nothing();
-        let text = folder.edgelag(&format!("presets show {name}")).run().exits(0).stdout();
-        folder.edgelag("check -").stdin(text.as_bytes()).run().exits(0).says_nothing();
+        folder
+            .edgelag(&format!("check preset:{name}"))
+            .run()
+            .exits(0)
+            .says_nothing();
+        let text = folder
+            .edgelag(&format!("presets show {name}"))
+            .run()
+            .exits(0)
+            .stdout();
+        folder
+            .edgelag("check -")
+            .stdin(text.as_bytes())
+            .run()
+            .exits(0)
+            .says_nothing();
     }
     let mut files = 0;
     let folders = [scenarios(), scenarios().join("bench")];
-    for entry in folders.iter().flat_map(|folder| fs::read_dir(folder).unwrap()) {
+    for entry in folders
+        .iter()
+        .flat_map(|folder| fs::read_dir(folder).unwrap())
+    {
         let path = entry.unwrap().path();
-        if path.extension().is_some_and(|extension| extension == "toml") {
+        if path
+            .extension()
+            .is_some_and(|extension| extension == "toml")
+        {
             let ran = folder.edgelag("check").arg(&path).run().exits(0);
             // Benchmarks need a single trial. The warning about missing intervals is expected.
             let expected = match ran.stdout().contains(" 1 trial ") {
-                true => "warning: one trial gives no confidence intervals; set `trials` to 2 or more\n",
+                true => {
+                    "warning: one trial gives no confidence intervals; set `trials` to 2 or more\n"
+                }
                 false => "",
             };
             if path.ends_with("retry-storm.toml") {
                 // Its overload is the point.
-                assert!(ran.stderr().starts_with("warning: offered load exceeds capacity"), "{path:?}");
+                assert!(
+                    ran.stderr()
+                        .starts_with("warning: offered load exceeds capacity"),
+                    "{path:?}"
+                );
             } else {
                 assert_eq!(ran.stderr(), expected, "{path:?}");
             }
@@ -338,5 +525,10 @@ fn scenarios() -> std::path::PathBuf {
 #[test]
 fn the_quickstart_is_quick() {
     let folder = Folder::empty();
-    folder.edgelag("run -o out").arg(scenarios().join("quickstart.toml")).cpu_limit(15).run().exits(0);
+    folder
+        .edgelag("run -o out")
+        .arg(scenarios().join("quickstart.toml"))
+        .cpu_limit(15)
+        .run()
+        .exits(0);
 }

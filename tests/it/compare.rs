@@ -1,4 +1,5 @@
-//! Comparisons of scenarios and variants: common random numbers, reported differences, and invalid comparisons.
+//! Comparisons of scenarios and variants: common random numbers, reported differences, and invalid
+//! comparisons.
 
 mod equal_workloads;
 mod failures;
@@ -39,7 +40,9 @@ const QUORUMS: &str = r#"
 fn cells(text: &str, header: &str) -> Vec<Vec<String>> {
     let (first, rows) = text.split_once('\n').expect("it has a header");
     assert_eq!(first.trim_end(), header);
-    rows.lines().map(|row| row.split(',').map(str::to_owned).collect()).collect()
+    rows.lines()
+        .map(|row| row.split(',').map(str::to_owned).collect())
+        .collect()
 }
 
 /// Issue 4, point 8: identical variants have a difference of exactly 0.
@@ -47,24 +50,46 @@ fn cells(text: &str, header: &str) -> Vec<Vec<String>> {
 fn identical_variants_have_no_difference() {
     let twins = with("[variant.a]\n[variant.b]\n");
     let folder = Folder::with_small().file("twins.toml", twins);
-    for (args, out) in [("small.toml small.toml", "small-vs-small-2"), ("twins.toml", "twins")] {
+    for (args, out) in [
+        ("small.toml small.toml", "small-vs-small-2"),
+        ("twins.toml", "twins"),
+    ] {
         let ran = folder.edgelag(&format!("compare {args} -v")).run().exits(0);
-        let warning = if out == "twins" { "warning: the variants `a` and `b` are equal\n" } else { "" };
+        let warning = if out == "twins" {
+            "warning: the variants `a` and `b` are equal\n"
+        } else {
+            ""
+        };
         assert_eq!(ran.stderr(), warning);
-        let rows = cells(&folder.text(&format!("results/{out}/comparison.csv")), HEADER);
+        let rows = cells(
+            &folder.text(&format!("results/{out}/comparison.csv")),
+            HEADER,
+        );
         assert!(rows.len() > 50, "{}", rows.len());
         for row in rows {
             assert_eq!(row[8], row[9], "{row:?}");
             assert_eq!(row[10], "0", "{row:?}");
-            assert!(["0", ""].contains(&row[11].as_str()) && row[11] == row[12], "{row:?}");
-            assert_eq!((row[13].as_str(), row[14].as_str()), ("identical", ""), "{row:?}");
+            assert!(
+                ["0", ""].contains(&row[11].as_str()) && row[11] == row[12],
+                "{row:?}"
+            );
+            assert_eq!(
+                (row[13].as_str(), row[14].as_str()),
+                ("identical", ""),
+                "{row:?}"
+            );
         }
         assert!(
-            ran.stdout().contains("  useful operations, stale reads, versions behind, read p50, read p99,"),
+            ran.stdout()
+                .contains("  useful operations, stale reads, versions behind, read p50, read p99,"),
             "{}",
             ran.stdout()
         );
-        assert!(!folder.names(&format!("results/{out}")).contains(&"comparison.svg".to_owned()));
+        assert!(
+            !folder
+                .names(&format!("results/{out}"))
+                .contains(&"comparison.svg".to_owned())
+        );
     }
 }
 
@@ -81,8 +106,8 @@ fn arrivals(tally: &NamespaceTally) -> (Vec<Vec<u64>>, Vec<(u64, u64)>) {
     (at_places.collect(), slices.collect())
 }
 
-/// Common random numbers: variants differ only in how they handle the same operations over the same links. Here the
-/// variants share only two locations.
+/// Common random numbers: variants differ only in how they handle the same operations over the same
+/// links. Here the variants share only two locations.
 #[test]
 fn variants_have_the_same_arrivals_and_links() {
     let text = with(
@@ -122,15 +147,25 @@ fn variants_have_the_same_arrivals_and_links() {
     let outcomes = run(&scenario);
     let writes = |outcome: &CaseTrials| -> Vec<u128> {
         let trials = outcome.trials.iter();
-        trials.map(|trial| trial.namespaces[0].all.op(OpKind::Write).latency.sum()).collect()
+        trials
+            .map(|trial| trial.namespaces[0].all.op(OpKind::Write).latency.sum())
+            .collect()
     };
-    assert_eq!(writes(&outcomes[0]), writes(&outcomes[1]), "writes do not pass caches");
+    assert_eq!(
+        writes(&outcomes[0]),
+        writes(&outcomes[1]),
+        "writes do not pass caches"
+    );
 }
 
 #[test]
 fn verdicts_appear_in_text_tables_and_json() {
     let folder = Folder::empty().file("q.toml", with(QUORUMS));
-    let ran = folder.edgelag("compare q.toml -v").run().exits(0).says_nothing();
+    let ran = folder
+        .edgelag("compare q.toml -v")
+        .run()
+        .exits(0)
+        .says_nothing();
     let output = ran.stdout();
     assert!(
         output.contains("\nseed 7 · 2 variants × 4 trials of 22 s")
@@ -146,7 +181,12 @@ fn verdicts_appear_in_text_tables_and_json() {
     ] {
         assert!(output.contains(line), "`{line}` is not in:\n{output}");
     }
-    let json = folder.edgelag("compare q.toml --format json").run().exits(0).says_nothing().stdout();
+    let json = folder
+        .edgelag("compare q.toml --format json")
+        .run()
+        .exits(0)
+        .says_nothing()
+        .stdout();
     let all: Value = serde_json::from_str(&json).expect("it is JSON");
     assert_eq!((&all["seed"], &all["trials"]), (&7.into(), &4.into()));
     assert_eq!(all["variants"], serde_json::json!(["weak", "strict"]));
@@ -163,23 +203,43 @@ fn verdicts_appear_in_text_tables_and_json() {
     let number = |row: &Value, key: &str| row[key].as_f64().unwrap();
     let stale = of("stale_rate", "rate");
     assert_eq!(stale["verdict"], "b better");
-    assert_eq!(number(stale, "difference"), number(stale, "value_b") - number(stale, "value_a"));
+    assert_eq!(
+        number(stale, "difference"),
+        number(stale, "value_b") - number(stale, "value_a")
+    );
     assert!(number(stale, "ci_lo") < number(stale, "difference") && number(stale, "ci_hi") < 0.0);
-    assert_eq!(of("latency", "p50")["verdict"], "a better", "less is better");
-    assert_eq!(of("fresh_at_commit", "rate")["verdict"], "b better", "more is better");
-    assert_eq!(of("operations", "rate")["verdict"], "identical", "they are the same operations");
+    assert_eq!(
+        of("latency", "p50")["verdict"],
+        "a better",
+        "less is better"
+    );
+    assert_eq!(
+        of("fresh_at_commit", "rate")["verdict"],
+        "b better",
+        "more is better"
+    );
+    assert_eq!(
+        of("operations", "rate")["verdict"],
+        "identical",
+        "they are the same operations"
+    );
     // The values match the summary.
     let summary = folder.text("results/q/summary.csv");
     let value = |case: &str| {
-        let row = summary.lines().find(|row| row.starts_with(&format!("q,{case},kv,*,read,stale_rate,")));
+        let row = summary
+            .lines()
+            .find(|row| row.starts_with(&format!("q,{case},kv,*,read,stale_rate,")));
         row.unwrap().split(',').nth(7).unwrap().to_owned()
     };
-    let row = table.iter().find(|row| row[3] == "stale_rate" && row[1] == "*" && row[2] == "read").unwrap();
+    let row = table
+        .iter()
+        .find(|row| row[3] == "stale_rate" && row[1] == "*" && row[2] == "read")
+        .unwrap();
     assert_eq!(row[8..10], [value("weak"), value("strict")]);
 }
 
-/// Quantities without a better direction have no verdict. Differences that are not significant show the number of
-/// additional trials needed.
+/// Quantities without a better direction have no verdict. Differences that are not significant show
+/// the number of additional trials needed.
 #[test]
 fn some_metrics_have_no_better_direction() {
     let text = with(
@@ -187,11 +247,16 @@ fn some_metrics_have_no_better_direction() {
          [variant.alike]\nnamespace.kv.cache.edge.ttl = \"2001ms\"\n",
     );
     let folder = Folder::empty().file("s.toml", text);
-    let ran = folder.edgelag("compare s.toml -v").run().exits(0).says_nothing();
+    let ran = folder
+        .edgelag("compare s.toml -v")
+        .run()
+        .exits(0)
+        .says_nothing();
     let rows = cells(&folder.text("results/s/comparison.csv"), HEADER);
     let of = |b: &str, metric: &str| {
-        let found =
-            rows.iter().find(|row| row[7] == b && row[1] == "*" && row[2] == "read" && row[3] == metric);
+        let found = rows
+            .iter()
+            .find(|row| row[7] == b && row[1] == "*" && row[2] == "read" && row[3] == metric);
         found.unwrap_or_else(|| panic!("no {metric} of {b}"))
     };
     assert_eq!(of("busy", "operations")[13], "differ");
@@ -200,17 +265,33 @@ fn some_metrics_have_no_better_direction() {
     let alike = of("alike", "stale_rate");
     assert_eq!(alike[13], "no significant difference");
     assert!(alike[14].parse::<u64>().unwrap() >= 1);
-    assert!(ran.stdout().contains("  stale reads: inconclusive; about "), "{}", ran.stdout());
+    assert!(
+        ran.stdout().contains("  stale reads: inconclusive; about "),
+        "{}",
+        ran.stdout()
+    );
     let few = "write p99, visible everywhere p99: inconclusive; too few values above this percentile in each trial\n";
-    assert!(ran.stdout().replace("\n    ", " ").contains(few), "{}", ran.stdout());
+    assert!(
+        ran.stdout().replace("\n    ", " ").contains(few),
+        "{}",
+        ran.stdout()
+    );
 }
 
 /// Results do not depend on threads (design, section 3).
 #[test]
 fn comparisons_do_not_depend_on_threads() {
     let folder = Folder::empty().file("q.toml", with(QUORUMS));
-    folder.edgelag("compare q.toml --threads 1 -o one -q").run().exits(0).prints_nothing();
-    folder.edgelag("compare q.toml --threads 2 -o two -q").run().exits(0).prints_nothing();
+    folder
+        .edgelag("compare q.toml --threads 1 -o one -q")
+        .run()
+        .exits(0)
+        .prints_nothing();
+    folder
+        .edgelag("compare q.toml --threads 2 -o two -q")
+        .run()
+        .exits(0)
+        .prints_nothing();
     let (one, two) = (folder.results("one"), folder.results("two"));
     assert!(one.iter().any(|(name, _)| name == "comparison.svg"));
     for ((name, a), (other, b)) in one.iter().zip(&two) {
@@ -228,13 +309,16 @@ fn the_manifest_lists_each_variant() {
     );
     let folder = Folder::empty().file("s.toml", text);
     folder
-        .edgelag("compare s.toml --trials 3 --set horizon=12s --set network.rtt.geo.profile=backbone")
+        .edgelag(
+            "compare s.toml --trials 3 --set horizon=12s --set network.rtt.geo.profile=backbone",
+        )
         .run()
         .exits(0);
     let manifest: Value = serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
     let names = |of: &str, key: &str| -> Vec<String> {
         let all = manifest[of].as_array().unwrap().iter();
-        all.map(|arm| arm[key].as_str().unwrap().to_owned()).collect()
+        all.map(|arm| arm[key].as_str().unwrap().to_owned())
+            .collect()
     };
     assert_eq!(
         (names("cases", "case"), names("variants", "name")),
@@ -242,17 +326,28 @@ fn the_manifest_lists_each_variant() {
     );
     let resolved = manifest["variants"][1]["resolved"].as_str().unwrap();
     // The weights of the scenario replace those of the preset completely.
-    assert!(resolved.contains("read = 0.9\nwrite = 0.1\n") && !resolved.contains("delete"), "{resolved}");
-    assert!(resolved.contains("[namespace.kv.cache.upper]"), "{resolved}");
+    assert!(
+        resolved.contains("read = 0.9\nwrite = 0.1\n") && !resolved.contains("delete"),
+        "{resolved}"
+    );
+    assert!(
+        resolved.contains("[namespace.kv.cache.upper]"),
+        "{resolved}"
+    );
     let again = Folder::empty().file("preset.toml", resolved);
     again.edgelag("run preset.toml").run().exits(0);
     let rows = |text: String, begin: &str| -> Vec<String> {
-        let rows = text.lines().filter_map(|row| row.strip_prefix(begin).map(str::to_owned));
+        let rows = text
+            .lines()
+            .filter_map(|row| row.strip_prefix(begin).map(str::to_owned));
         rows.collect()
     };
     let alone = rows(again.text("results/preset/summary.csv"), "preset,,");
     assert!(!alone.is_empty());
-    assert_eq!(rows(folder.text("results/s/summary.csv"), "s,preset,"), alone);
+    assert_eq!(
+        rows(folder.text("results/s/summary.csv"), "s,preset,"),
+        alone
+    );
 }
 
 /// Files and presets with common settings, and with the seed and trials of the first.
@@ -264,18 +359,40 @@ fn several_files_are_run_with_one_seed() {
     let folder = Folder::with_small().file("other.toml", other);
     let notes = "note: all variants run with `seed` = 7, the value of `small`; `other` has 8\n\
                  note: all variants run with `trials` = 4, the value of `small`; `other` has 9\n";
-    let ran = folder.edgelag("compare small.toml other.toml").run().exits(0);
+    let ran = folder
+        .edgelag("compare small.toml other.toml")
+        .run()
+        .exits(0);
     assert_eq!(ran.stderr(), notes);
-    let manifest: Value = serde_json::from_str(&folder.text("results/small-vs-other/run.json")).unwrap();
+    let manifest: Value =
+        serde_json::from_str(&folder.text("results/small-vs-other/run.json")).unwrap();
     assert_eq!(manifest["cases"][1]["trials"], 4);
-    assert!(manifest["variants"][1]["resolved"].as_str().unwrap().starts_with("seed = 7\ntrials = 4\n"));
-    assert!(manifest.get("resolved").is_none(), "there is no one scenario");
+    assert!(
+        manifest["variants"][1]["resolved"]
+            .as_str()
+            .unwrap()
+            .starts_with("seed = 7\ntrials = 4\n")
+    );
+    assert!(
+        manifest.get("resolved").is_none(),
+        "there is no one scenario"
+    );
     let settings = "--seed 3 --trials 2 --set namespace.kv.cache.edge.ttl=4s -o out";
-    let ran = folder.edgelag(&format!("compare small.toml other.toml {settings}")).run().exits(0);
+    let ran = folder
+        .edgelag(&format!("compare small.toml other.toml {settings}"))
+        .run()
+        .exits(0);
     assert_eq!(ran.stderr(), "");
-    assert!(ran.stdout().contains("seed 3 · 2 variants × 2 trials"), "{}", ran.stdout());
+    assert!(
+        ran.stdout().contains("seed 3 · 2 variants × 2 trials"),
+        "{}",
+        ran.stdout()
+    );
     let rows = cells(&folder.text("out/comparison.csv"), HEADER);
-    assert!(rows.iter().all(|row| row[13] == "identical"), "the setting makes them the same");
+    assert!(
+        rows.iter().all(|row| row[13] == "identical"),
+        "the setting makes them the same"
+    );
     let ran = folder
         .edgelag("compare preset:dynamo-quorum small.toml --trials 2 --allow-different-workloads")
         .run()
@@ -286,15 +403,18 @@ fn several_files_are_run_with_one_seed() {
          note: the variants are measured over different times: `dynamo-quorum` from 10 s to 130 s, `small` from 2 s to 22 s\n"
     );
     // Compares only common locations: FRA and SIN.
-    let rows = cells(&folder.text("results/dynamo-quorum-vs-small/comparison.csv"), HEADER);
+    let rows = cells(
+        &folder.text("results/dynamo-quorum-vs-small/comparison.csv"),
+        HEADER,
+    );
     let mut places: Vec<&str> = rows.iter().map(|row| row[1].as_str()).collect();
     places.sort_unstable();
     places.dedup();
     assert_eq!(places, ["*", "FRA", "SIN"]);
 }
 
-/// Every read takes one round trip. 100 and 100.04 ms differ significantly, but look equal with three digits. 100.7 ms
-/// is within 1 % of 100 ms, and 101.2 ms is not.
+/// Every read takes one round trip. 100 and 100.04 ms differ significantly, but look equal with
+/// three digits. 100.7 ms is within 1 % of 100 ms, and 101.2 ms is not.
 #[test]
 fn differences_too_small_to_show_are_not_relevant() {
     let text = "trials = 2\nhorizon = \"20s\"\n[namespace.kv]\nkeys.count = 5\nreplicas = [\"IAD\"]\n\
@@ -302,9 +422,18 @@ fn differences_too_small_to_show_are_not_relevant() {
                 arrivals.poisson = \"50/s\"\n[variant.near]\n\"network.rtt\" = { constant = \"100ms\" }\n\
                 [variant.far]\n\"network.rtt\" = { constant = \"FAR\" }\n";
     for (far, answer) in [
-        ("100.04ms", "Fastest by median: no relevant difference (near: read p50 100 ms)"),
-        ("100.7ms", "Fastest by median: no relevant difference (near: read p50 100 ms)"),
-        ("101.2ms", "Fastest by median: near, read p50 100 ms; significantly better than far"),
+        (
+            "100.04ms",
+            "Fastest by median: no relevant difference (near: read p50 100 ms)",
+        ),
+        (
+            "100.7ms",
+            "Fastest by median: no relevant difference (near: read p50 100 ms)",
+        ),
+        (
+            "101.2ms",
+            "Fastest by median: near, read p50 100 ms; significantly better than far",
+        ),
     ] {
         let folder = Folder::empty().file("case.toml", text.replace("FAR", far));
         let ran = folder.edgelag("compare case.toml").run().exits(0);
@@ -312,31 +441,51 @@ fn differences_too_small_to_show_are_not_relevant() {
     }
 }
 
-/// A sweep replaces a setting of the command line at each of its points. Without the sweep, the setting applies, also in
-/// comparisons.
+/// A sweep replaces a setting of the command line at each of its points. Without the sweep, the
+/// setting applies, also in comparisons.
 #[test]
 fn a_setting_of_a_swept_key_has_no_effect() {
     let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
     let folder = Folder::with_small().file("swept.toml", with(sweep));
     let set = "--set namespace.kv.cache.edge.ttl=3s";
-    let warning = "the value of `namespace.kv.cache.edge.ttl` has no effect, because the scenario sweeps it";
-    folder.edgelag(&format!("check swept.toml {set}")).run().exits(0).says(warning);
+    let warning =
+        "the value of `namespace.kv.cache.edge.ttl` has no effect, because the scenario sweeps it";
+    folder
+        .edgelag(&format!("check swept.toml {set}"))
+        .run()
+        .exits(0)
+        .says(warning);
     let replaced = "check swept.toml --set sweep={seed=[3,4]} --seed 5";
-    folder.edgelag(replaced).run().exits(0).says("the value of `seed` has no effect");
-    folder.edgelag(&format!("check swept.toml {set} --set sweep={{}}")).run().exits(0).says_nothing();
-    folder.edgelag("compare small.toml swept.toml").run().exits(2).says("remove the sweep: --set sweep={}");
-    folder.edgelag(&format!("compare small.toml swept.toml --set sweep={{}} {set}")).run().exits(0);
+    folder
+        .edgelag(replaced)
+        .run()
+        .exits(0)
+        .says("the value of `seed` has no effect");
+    folder
+        .edgelag(&format!("check swept.toml {set} --set sweep={{}}"))
+        .run()
+        .exits(0)
+        .says_nothing();
+    folder
+        .edgelag("compare small.toml swept.toml")
+        .run()
+        .exits(2)
+        .says("remove the sweep: --set sweep={}");
+    folder
+        .edgelag(&format!(
+            "compare small.toml swept.toml --set sweep={{}} {set}"
+        ))
+        .run()
+        .exits(0);
 }
 
 /// Compares namespaces of the same name and lists the others as not compared.
 #[test]
 fn namespaces_of_a_single_variant_are_listed() {
-    let second =
-        "[namespace.log]\nkeys.count = 5\nreplicas = [\"IAD\"]\nreplication.quorum = { r = 1, w = 1 }\n";
+    let second = "[namespace.log]\nkeys.count = 5\nreplicas = [\"IAD\"]\nreplication.quorum = { r = 1, w = 1 }\n";
     let folder = Folder::with_small().file("two.toml", with(second));
     let ran = folder.edgelag("compare small.toml two.toml").run().exits(0);
-    let note =
-        "note: not compared, because the other variant has no namespace of that name: `log` of `two`\n";
+    let note = "note: not compared, because the other variant has no namespace of that name: `log` of `two`\n";
     assert_eq!(ran.stderr(), note);
     let rows = cells(&folder.text("results/small-vs-two/comparison.csv"), HEADER);
     assert!(rows.iter().all(|row| row[0] == "kv"));
@@ -347,14 +496,27 @@ fn namespaces_of_a_single_variant_are_listed() {
 fn variants_are_cases_of_a_run() {
     let folder = Folder::empty().file("q.toml", with(QUORUMS));
     let ran: Ran = folder.edgelag("run q.toml").run().exits(0);
-    let note = "note: `run` does not compare the variants; to compare them: edgelag compare q.toml\n";
+    let note =
+        "note: `run` does not compare the variants; to compare them: edgelag compare q.toml\n";
     assert_eq!(ran.stderr(), note);
-    assert!(!folder.names("results/q").contains(&"comparison.csv".to_owned()));
+    assert!(
+        !folder
+            .names("results/q")
+            .contains(&"comparison.csv".to_owned())
+    );
     let of_run = folder.text("results/q/summary.csv");
     folder.edgelag("compare q.toml").run().exits(0);
     assert_eq!(folder.text("results/q/summary.csv"), of_run);
-    let checked = folder.edgelag("check q.toml").run().exits(0).says_nothing().stdout();
-    assert!(checked.contains("2 cases · 8 trials") && checked.ends_with("  weak\n  strict\n"), "{checked}");
+    let checked = folder
+        .edgelag("check q.toml")
+        .run()
+        .exits(0)
+        .says_nothing()
+        .stdout();
+    assert!(
+        checked.contains("2 cases · 8 trials") && checked.ends_with("  weak\n  strict\n"),
+        "{checked}"
+    );
     // A setting may apply to a single variant.
     folder
         .edgelag("compare q.toml -o out --set variant.weak.\"namespace.kv.replication\"={quorum={r=2,w=2}}")
@@ -368,11 +530,22 @@ fn variants_are_cases_of_a_run() {
 #[test]
 fn the_library_compares_scenarios_without_files() {
     let no_files = |_: &str| Err("there are no files here".to_owned());
-    let text = |name| scenario::SourceText { name, path: name, bytes: SMALL.as_bytes(), files: &no_files };
-    let scenario = scenario::side_by_side(&[text("a"), text("b"), text("c")], &[], Workloads::Any).unwrap();
+    let text = |name| scenario::SourceText {
+        name,
+        path: name,
+        bytes: SMALL.as_bytes(),
+        files: &no_files,
+    };
+    let scenario =
+        scenario::side_by_side(&[text("a"), text("b"), text("c")], &[], Workloads::Any).unwrap();
     let outcomes = run(&scenario);
     let comparison = experiment::compare(&outcomes, &experiment::summarise(&outcomes));
-    assert!(comparison.rows.iter().all(|row| row.difference.value == 0.0));
+    assert!(
+        comparison
+            .rows
+            .iter()
+            .all(|row| row.difference.value == 0.0)
+    );
     assert_eq!(comparison.rows.last().unwrap().b.case, "c");
 }
 
@@ -380,8 +553,18 @@ fn the_library_compares_scenarios_without_files() {
 #[test]
 fn settings_override_variants() {
     let ttl = "namespace.kv.cache.edge.ttl";
-    let text = with(&format!("[variant.a]\n{ttl} = '1s'\n[variant.b]\n{ttl} = '5s'\n"));
+    let text = with(&format!(
+        "[variant.a]\n{ttl} = '1s'\n[variant.b]\n{ttl} = '5s'\n"
+    ));
     let scenario = lab::load_with(&text, &[format!("{ttl}=30s")]);
-    let ttl_of = |case: &Case| case.namespaces[0].edge.as_ref().map(|edge| edge.ttl.mean.as_secs_f64());
-    assert_eq!(scenario.cases.iter().map(ttl_of).collect::<Vec<_>>(), [Some(30.0); 2]);
+    let ttl_of = |case: &Case| {
+        case.namespaces[0]
+            .edge
+            .as_ref()
+            .map(|edge| edge.ttl.mean.as_secs_f64())
+    };
+    assert_eq!(
+        scenario.cases.iter().map(ttl_of).collect::<Vec<_>>(),
+        [Some(30.0); 2]
+    );
 }

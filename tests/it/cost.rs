@@ -21,11 +21,13 @@ fn run(scenario: &Scenario, execution: Execution) -> Vec<CaseTrials<'_>> {
 
 fn cost(summary: &Summary, namespace: &str, part: &str) -> f64 {
     let found = summary.find("", namespace, part, "cost", "per_month");
-    found.unwrap_or_else(|| panic!("{namespace} has no {part}")).value
+    found
+        .unwrap_or_else(|| panic!("{namespace} has no {part}"))
+        .value
 }
 
-/// Operations at regular intervals: ten reads and one write per second, and a deletion every ten seconds, measured
-/// for 1,000 s.
+/// Operations at regular intervals: ten reads and one write per second, and a deletion every ten
+/// seconds, measured for 1,000 s.
 fn in_step(namespaces: &str) -> String {
     let clients = |name: &str, namespace: &str, every: &str, op: &str| {
         format!(
@@ -61,12 +63,12 @@ const OWN: &str = "[namespace.own]\nkeys = { count = 3_000, size.constant = '1MB
                    egress = { each_gb = 0.09, included = '920GB' }\n\
                    storage = { each_gb = 0.02, each_replica = true }\n";
 
-/// By hand: a month is 2,592 times 1,000 s, so it has 25.92 million reads, 2.592 million writes and 259,200
-/// deletions. The price list includes 10 million reads, then 0.50 per million; 1 million writes, then 5.00; 1 million
-/// deletions; and 1 of 3 GB, then 0.50. The other list charges 0.40 per million for 15 million reads and 0.10 for the
-/// remaining 5.92 million. Without a cache all reads go to the replicas, and each transfers 1 MB twice: 25,920 GB. Its
-/// requests have units of 300 kB, so each read is four.
-/// Three replicas store 9 GB and are billed for 7.776 million writes.
+/// By hand: a month is 2,592 times 1,000 s, so it has 25.92 million reads, 2.592 million writes and
+/// 259,200 deletions. The price list includes 10 million reads, then 0.50 per million; 1 million
+/// writes, then 5.00; 1 million deletions; and 1 of 3 GB, then 0.50. The other list charges 0.40
+/// per million for 15 million reads and 0.10 for the remaining 5.92 million. Without a cache all
+/// reads go to the replicas, and each transfers 1 MB twice: 25,920 GB. Its requests have units of
+/// 300 kB, so each read is four. Three replicas store 9 GB and are billed for 7.776 million writes.
 #[test]
 fn costs_match_a_calculation_by_hand() {
     let scenario = load(&in_step(&format!("{LISTED}{OWN}")));
@@ -91,41 +93,65 @@ fn costs_match_a_calculation_by_hand() {
             ("*", "*", 2_645.46),
         ] {
             let found = cost(&summary, namespace, part);
-            assert!((found - expected).abs() < 1e-9 * expected.max(1.0), "{namespace} {part}: {found}");
+            assert!(
+                (found - expected).abs() < 1e-9 * expected.max(1.0),
+                "{namespace} {part}: {found}"
+            );
         }
-        let whole = summary.find("", "*", "*", "cost", "per_month").expect("it is there");
-        assert_eq!((whole.interval, whole.trials), (Some((whole.value, whole.value)), 3));
+        let whole = summary
+            .find("", "*", "*", "cost", "per_month")
+            .expect("it is there");
+        assert_eq!(
+            (whole.interval, whole.trials),
+            (Some((whole.value, whole.value)), 3)
+        );
     }
 }
 
-/// Hits count as egress too: eleven reads of 1 MB per second are 11 GB in 1,000 s, and 2,592 times as much in a
-/// month.
+/// Hits count as egress too: eleven reads of 1 MB per second are 11 GB in 1,000 s, and 2,592 times
+/// as much in a month.
 #[test]
 fn hits_count_as_egress_once() {
-    let cached = LISTED
-        .replace("count = 3_000", "count = 1")
-        .replace("price.list = 'workers-kv-paid'", "cache.edge.ttl = '10h'\nprice.egress = { each_gb = 1 }");
+    let cached = LISTED.replace("count = 3_000", "count = 1").replace(
+        "price.list = 'workers-kv-paid'",
+        "cache.edge.ttl = '10h'\nprice.egress = { each_gb = 1 }",
+    );
     let scenario = load_with(
         &in_step(&cached.replace("listed", "own")),
         &["client.own-writers.mix={ read = 1 }".to_owned()],
     );
     for execution in [Execution::General, Execution::Direct] {
-        let found = cost(&experiment::summarise(&run(&scenario, execution)), "own", "egress");
+        let found = cost(
+            &experiment::summarise(&run(&scenario, execution)),
+            "own",
+            "egress",
+        );
         assert!((found - 11.0 * 2_592.0).abs() < 1e-6, "{found}");
     }
 }
 
-/// The quota accepts one write per second. With a write every 400 ms that is one in three: 1,000 in 1,200 s, and
-/// 2,160 times as many in a month.
+/// The quota accepts one write per second. With a write every 400 ms that is one in three: 1,000 in
+/// 1,200 s, and 2,160 times as many in a month.
 #[test]
 fn rejected_writes_cost_nothing() {
     let refused = LISTED
-        .replace("price.list = 'workers-kv-paid'", "price.writes = { each_million = 1_000_000 }")
+        .replace(
+            "price.list = 'workers-kv-paid'",
+            "price.writes = { each_million = 1_000_000 }",
+        )
         .replace("count = 3_000", "count = 1")
         + "quota.writes_per_key = '1/s'\n";
-    let settings = ["horizon='1210s'", "client.own-writers.arrivals.every='400ms'"].map(str::to_owned);
+    let settings = [
+        "horizon='1210s'",
+        "client.own-writers.arrivals.every='400ms'",
+    ]
+    .map(str::to_owned);
     let scenario = load_with(&in_step(&refused.replace("listed", "own")), &settings);
-    let found = cost(&experiment::summarise(&run(&scenario, Execution::General)), "own", "writes");
+    let found = cost(
+        &experiment::summarise(&run(&scenario, Execution::General)),
+        "own",
+        "writes",
+    );
     assert!((found - 1_000.0 * 2_160.0).abs() < 1e-6, "{found}");
 }
 
@@ -135,29 +161,51 @@ fn monthly_cost_does_not_depend_on_the_horizon() {
     let text = in_step(LISTED);
     let costs = ["510s", "1010s", "2010s"].map(|horizon| {
         let scenario = load_with(&text, &[format!("horizon='{horizon}'")]);
-        cost(&experiment::summarise(&run(&scenario, Execution::Direct)), "listed", "*")
+        cost(
+            &experiment::summarise(&run(&scenario, Execution::Direct)),
+            "listed",
+            "*",
+        )
     });
-    assert!(costs.iter().all(|cost| (cost - 16.92).abs() < 1e-9), "{costs:?}");
+    assert!(
+        costs.iter().all(|cost| (cost - 16.92).abs() < 1e-9),
+        "{costs:?}"
+    );
 }
 
-/// Student's interval of five costs, each calculated by hand from the reads of a trial; t(4, 0.975) = 2.776445 (any
-/// table).
+/// Student's interval of five costs, each calculated by hand from the reads of a trial; t(4, 0.975)
+/// = 2.776445 (any table).
 #[test]
 fn the_interval_follows_from_the_costs_of_trials() {
     let text = in_step(LISTED);
-    let settings = ["trials=5", "client.listed-readers.arrivals={ poisson = '40/s' }"].map(str::to_owned);
+    let settings = [
+        "trials=5",
+        "client.listed-readers.arrivals={ poisson = '40/s' }",
+    ]
+    .map(str::to_owned);
     let scenario = load_with(&text, &settings);
     let outcomes = run(&scenario, Execution::Direct);
     let read = edgelag_core::model::workload::OpKind::Read;
-    let reads = outcomes[0].trials.iter().map(|trial| trial.namespaces[0].all.op(read).judged.reads);
-    let costs: Vec<f64> = reads.map(|reads| (reads as f64 * 2_592.0 - 10e6) * 0.5e-6).collect();
+    let reads = outcomes[0]
+        .trials
+        .iter()
+        .map(|trial| trial.namespaces[0].all.op(read).judged.reads);
+    let costs: Vec<f64> = reads
+        .map(|reads| (reads as f64 * 2_592.0 - 10e6) * 0.5e-6)
+        .collect();
     let mean = costs.iter().sum::<f64>() / 5.0;
     let deviation = (costs.iter().map(|cost| (cost - mean).powi(2)).sum::<f64>() / 4.0).sqrt();
     let half = 2.776_445 * deviation / 5f64.sqrt();
     let summary = experiment::summarise(&outcomes);
-    let found = summary.find("", "listed", "reads", "cost", "per_month").expect("it is there");
+    let found = summary
+        .find("", "listed", "reads", "cost", "per_month")
+        .expect("it is there");
     let (lo, hi) = found.interval.expect("five trials have one");
-    assert!((found.value - mean).abs() < 1e-9, "{} for {mean}", found.value);
+    assert!(
+        (found.value - mean).abs() < 1e-9,
+        "{} for {mean}",
+        found.value
+    );
     assert!(
         (lo - (mean - half)).abs() < 1e-5 && (hi - (mean + half)).abs() < 1e-5,
         "{lo} to {hi} for ± {half}"
@@ -174,7 +222,10 @@ fn cost_increases_with_usage() {
         let beyond: Vec<String> = (0..rng.random_range(0..4))
             .map(|_| {
                 from += rng.random_range(1..9_000_000);
-                format!("{{ from = {from}, each_million = {} }}", rng.random_range(0.0..9.0))
+                format!(
+                    "{{ from = {from}, each_million = {} }}",
+                    rng.random_range(0.0..9.0)
+                )
             })
             .collect();
         let first: f64 = rng.random_range(0.0..9.0);
@@ -182,8 +233,9 @@ fn cost_increases_with_usage() {
             "reads = {{ each_million = {first}, included = {included}, beyond = [{}] }}",
             beyond.join(", ")
         );
-        let price =
-            toml::from_str::<PriceSpec>(&text).unwrap_or_else(|error| panic!("{text}: {error}")).over(None);
+        let price = toml::from_str::<PriceSpec>(&text)
+            .unwrap_or_else(|error| panic!("{text}: {error}"))
+            .over(None);
         let (item, Part { tariff, .. }) = &price.parts[0];
         assert_eq!(*item, CostItem::Reads);
         assert_eq!(tariff.cost(included as f64), 0.0, "{index}: {text}");
@@ -192,14 +244,17 @@ fn cost_increases_with_usage() {
             let used = before.0 + rng.random_range(0.0..1_000_000.0);
             let cost = tariff.cost(used);
             let most = (used - before.0) / 1e6 * 9.0;
-            assert!((0.0..=most + 1e-9).contains(&(cost - before.1)), "{index}: {text}: {cost} at {used}");
+            assert!(
+                (0.0..=most + 1e-9).contains(&(cost - before.1)),
+                "{index}: {text}: {cost} at {used}"
+            );
             before = (used, cost);
         }
     }
 }
 
-/// All executions give the same cost, also for answers of varying size. Without a cache, and with a value for every
-/// key, answered bytes equal the bytes from the origin.
+/// All executions give the same cost, also for answers of varying size. Without a cache, and with a
+/// value for every key, answered bytes equal the bytes from the origin.
 #[test]
 #[ignore = "slow: 6 s"]
 fn executions_give_the_same_cost() {
@@ -209,14 +264,22 @@ fn executions_give_the_same_cost() {
     let (mut weighed, mut alike) = (0, 0);
     for index in 0..240 {
         let text = draw::scenario(index);
-        let text =
-            text.replace("keys = { count", "keys = { size.uniform = { min = '10B', max = '9kB' }, count");
+        let text = text.replace(
+            "keys = { count",
+            "keys = { size.uniform = { min = '10B', max = '9kB' }, count",
+        );
         let text = text.replace("\nreplicas = [", &format!("\n{price}replicas = ["));
         let scenario = load(&text);
         let bills = [Execution::General, Execution::Direct].map(|execution| {
             let outcomes = run(&scenario, execution);
-            let rows = experiment::summarise(&outcomes).rows.into_iter().filter(|row| row.metric == "cost");
-            let namespaces = scenario.cases[0].namespaces.iter().zip(&outcomes[0].trials[0].namespaces);
+            let rows = experiment::summarise(&outcomes)
+                .rows
+                .into_iter()
+                .filter(|row| row.metric == "cost");
+            let namespaces = scenario.cases[0]
+                .namespaces
+                .iter()
+                .zip(&outcomes[0].trials[0].namespaces);
             for (namespace, tally) in namespaces {
                 weighed += u32::from(tally.answered_bytes > 0);
                 let keeps = text.contains("existing = 1")
@@ -224,14 +287,20 @@ fn executions_give_the_same_cost() {
                     && !text.contains("delete = 0");
                 if namespace.edge.is_none() && keeps {
                     alike += u32::from(tally.answered_bytes > 0);
-                    assert_eq!(tally.answered_bytes, tally.all.origin_bytes, "scenario {index}:\n{text}");
+                    assert_eq!(
+                        tally.answered_bytes, tally.all.origin_bytes,
+                        "scenario {index}:\n{text}"
+                    );
                 }
             }
             rows.collect::<Vec<_>>()
         });
         assert!(bills[0] == bills[1], "scenario {index}:\n{text}");
     }
-    assert!(weighed > 100 && alike > 5, "{weighed} and {alike} have something to weigh");
+    assert!(
+        weighed > 100 && alike > 5,
+        "{weighed} and {alike} have something to weigh"
+    );
 }
 
 /// Comparisons include costs, the terminal shows the breakdown, and names are escaped.
@@ -242,19 +311,35 @@ fn costs_are_reported_and_compared() {
         "cache.edge.ttl = '10s'\nprice.origin_requests.each_million = 1_000\nprice.base_per_month = 1",
     );
     let text = in_step(&priced).replace("'listed'", "'<script>alert(1)</script>'");
-    let text = text.replace("[namespace.listed]", "[namespace.'<script>alert(1)</script>']");
+    let text = text.replace(
+        "[namespace.listed]",
+        "[namespace.'<script>alert(1)</script>']",
+    );
     let text = format!(
         "{text}[variant.'=as it is']\n[variant.longer.namespace.'<script>alert(1)</script>'.cache.edge]\nttl = '5min'\n"
     );
     let folder = Folder::empty().file("s.toml", text);
-    let told = folder.edgelag("compare s.toml -o out -v").run().exits(0).sentences();
+    let told = folder
+        .edgelag("compare s.toml -o out -v")
+        .run()
+        .exits(0)
+        .sentences();
     assert!(told.contains("monthly cost: longer better by "), "{told}");
-    assert!(told.contains("monthly cost of =as it is · <script>alert(1)</script>: "), "{told}");
-    assert!(told.contains("; origin requests ") && told.contains(", base "), "{told}");
+    assert!(
+        told.contains("monthly cost of =as it is · <script>alert(1)</script>: "),
+        "{told}"
+    );
+    assert!(
+        told.contains("; origin requests ") && told.contains(", base "),
+        "{told}"
+    );
     let names = folder.names("out");
     assert!(names.contains(&"cost.svg".to_owned()), "{names:?}");
     let rows = folder.text("out/comparison.csv");
-    let row = rows.lines().find(|row| row.contains(",*,*,cost,per_month,USD,")).expect("it is compared");
+    let row = rows
+        .lines()
+        .find(|row| row.contains(",*,*,cost,per_month,USD,"))
+        .expect("it is compared");
     assert!(row.contains(",b better,"), "{row}");
     assert!(!folder.text("out/cost.svg").contains("<script"));
     assert!(!folder.text("out/report.html").contains("<script>alert"));

@@ -1,4 +1,5 @@
-//! Exact error messages for invalid scenarios. Numbers such as BI049 refer to `reference/bad_inputs.csv`.
+//! Exact error messages for invalid scenarios. Numbers such as BI049 refer to
+//! `reference/bad_inputs.csv`.
 
 mod capacity;
 mod faults;
@@ -15,7 +16,11 @@ use crate::edgelag::{Folder, Ran, SMALL};
 #[track_caller]
 fn refused(text: impl AsRef<[u8]>) -> Ran {
     let folder = Folder::empty().file("s.toml", text);
-    folder.edgelag("check s.toml").run().exits(2).prints_nothing()
+    folder
+        .edgelag("check s.toml")
+        .run()
+        .exits(2)
+        .prints_nothing()
 }
 
 #[track_caller]
@@ -26,10 +31,12 @@ fn says(text: &str, expected: &str) {
 /// The small scenario with text replacements.
 #[track_caller]
 fn small(replacements: &[(&str, &str)]) -> String {
-    replacements.iter().fold(SMALL.to_owned(), |text, (from, to)| {
-        assert!(text.contains(from), "{from} is not in the small scenario");
-        text.replace(from, to)
-    })
+    replacements
+        .iter()
+        .fold(SMALL.to_owned(), |text, (from, to)| {
+            assert!(text.contains(from), "{from} is not in the small scenario");
+            text.replace(from, to)
+        })
 }
 
 #[test]
@@ -139,7 +146,10 @@ fn invalid_isolated_writes() {
     let count = "visibility.isolated_writes = 10_000_000_001";
     says(
         &small(&[
-            ("w = 2 }", &format!("w = 2, writes_to = \"random\" }}\n{count}")),
+            (
+                "w = 2 }",
+                &format!("w = 2, writes_to = \"random\" }}\n{count}"),
+            ),
             ("mix = { read = 0.9, write = 0.1 }", ""),
         ]),
         r#"
@@ -178,7 +188,12 @@ error: isolated writes need clients that write, but no client writes to this nam
     );
     // Zero isolated writes are always valid.
     let none = small(&[("w = 2 }", "w = 2 }\nvisibility.isolated_writes = 0")]);
-    Folder::empty().file("s.toml", none).edgelag("check s.toml").run().exits(0).says_nothing();
+    Folder::empty()
+        .file("s.toml", none)
+        .edgelag("check s.toml")
+        .run()
+        .exits(0)
+        .says_nothing();
 }
 
 #[test]
@@ -282,9 +297,14 @@ error: unknown namespace `kw`
 #[test]
 fn errors_in_an_extended_file_show_that_file() {
     let base = small(&[("ttl = \"2s\"", "ttl = 2")]);
-    let folder =
-        Folder::empty().file("base.toml", base).file("s.toml", "extends = \"base.toml\"\nseed = 1\n");
-    let ran = folder.edgelag("check s.toml").run().exits(2).prints_nothing();
+    let folder = Folder::empty()
+        .file("base.toml", base)
+        .file("s.toml", "extends = \"base.toml\"\nseed = 1\n");
+    let ran = folder
+        .edgelag("check s.toml")
+        .run()
+        .exits(2)
+        .prints_nothing();
     let expected = r#"error: `2` has no unit
   --> base.toml:13:22
    |
@@ -315,7 +335,11 @@ error: unknown key `tll`
 #[test]
 fn errors_in_a_setting_show_the_setting() {
     let folder = Folder::with_small();
-    let ran = folder.edgelag("check small.toml").set("namespace.kv.cache.egde.ttl=5s").run().exits(2);
+    let ran = folder
+        .edgelag("check small.toml")
+        .set("namespace.kv.cache.egde.ttl=5s")
+        .run()
+        .exits(2);
     let expected = r#"error: unknown key `egde`
  --> --set:1:20
   |
@@ -363,16 +387,32 @@ fn malformed_settings() {
         ("sweep={seed=[1,2,1]}", "`seed` has the value 1 twice"),
         ("sweep={\"nothing.here\"=[1,2]}", "unknown key `nothing`"),
     ] {
-        folder.edgelag("check small.toml").set(assignment).run().exits(2).prints_nothing().says(words);
+        folder
+            .edgelag("check small.toml")
+            .set(assignment)
+            .run()
+            .exits(2)
+            .prints_nothing()
+            .says(words);
     }
     // Valid paths are much shorter.
     let deep = format!("{}b=1", "a.".repeat(10_000));
-    folder.edgelag("check small.toml").set(&deep).run().exits(2).says("at most 40 keys");
+    folder
+        .edgelag("check small.toml")
+        .set(&deep)
+        .run()
+        .exits(2)
+        .says("at most 40 keys");
 }
 
 #[test]
 fn more_memory_than_is_allowed() {
     let folder = Folder::with_small();
-    let run = folder.edgelag("run small.toml -o out").set("limits.memory=1MiB").run().exits(2);
-    run.says("error: the run needs more memory than its limit of 1 MiB").says("[limits] memory");
+    let run = folder
+        .edgelag("run small.toml -o out")
+        .set("limits.memory=1MiB")
+        .run()
+        .exits(2);
+    run.says("error: the run needs more memory than its limit of 1 MiB")
+        .says("[limits] memory");
 }

@@ -1,4 +1,5 @@
-//! The README, the guide and ARCHITECTURE.md: every link leads somewhere, and the guide lists every page.
+//! The README, the guide and ARCHITECTURE.md: every link leads somewhere, and the guide lists every
+//! page.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -17,7 +18,9 @@ fn pages() -> Vec<PathBuf> {
             let path = entry.unwrap().path();
             match path.is_dir() {
                 true => folders.push(path),
-                false if path.extension().is_some_and(|extension| extension == "md") => pages.push(path),
+                false if path.extension().is_some_and(|extension| extension == "md") => {
+                    pages.push(path)
+                }
                 false => {}
             }
         }
@@ -38,14 +41,27 @@ fn prose(text: &str) -> String {
 
 /// The targets of `[text](target)` and `![text](target)`.
 fn links(text: &str) -> Vec<String> {
-    let targets = text.split("](").skip(1).filter_map(|rest| rest.split_once(')'));
-    targets.map(|(target, _)| target.split_whitespace().next().unwrap_or_default().to_owned()).collect()
+    let targets = text
+        .split("](")
+        .skip(1)
+        .filter_map(|rest| rest.split_once(')'));
+    targets
+        .map(|(target, _)| {
+            target
+                .split_whitespace()
+                .next()
+                .unwrap_or_default()
+                .to_owned()
+        })
+        .collect()
 }
 
 /// The anchors of a page's headings, as GitHub and mdBook make them.
 fn anchors(text: &str) -> BTreeSet<String> {
-    let headings =
-        text.lines().filter(|line| line.starts_with('#')).map(|line| line.trim_start_matches('#').trim());
+    let headings = text
+        .lines()
+        .filter(|line| line.starts_with('#'))
+        .map(|line| line.trim_start_matches('#').trim());
     let anchor = |heading: &str| {
         let kept = heading
             .to_lowercase()
@@ -62,13 +78,24 @@ fn every_link_leads_somewhere() {
     let (mut broken, mut count) = (Vec::new(), 0);
     for page in pages() {
         let text = fs::read_to_string(&page).unwrap();
-        for link in links(&prose(&text)).iter().filter(|link| !link.contains("://")) {
+        for link in links(&prose(&text))
+            .iter()
+            .filter(|link| !link.contains("://"))
+        {
             count += 1;
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
-            let target = if file.is_empty() { page.clone() } else { page.parent().unwrap().join(file) };
-            let has_anchor = || anchors(&prose(&fs::read_to_string(&target).unwrap())).contains(anchor);
+            let target = if file.is_empty() {
+                page.clone()
+            } else {
+                page.parent().unwrap().join(file)
+            };
+            let has_anchor =
+                || anchors(&prose(&fs::read_to_string(&target).unwrap())).contains(anchor);
             if !target.exists() || !anchor.is_empty() && !has_anchor() {
-                broken.push(format!("{}: {link}", page.strip_prefix(root()).unwrap().display()));
+                broken.push(format!(
+                    "{}: {link}",
+                    page.strip_prefix(root()).unwrap().display()
+                ));
             }
         }
     }
@@ -80,8 +107,13 @@ fn every_link_leads_somewhere() {
 fn the_guide_lists_every_page() {
     let folder = root().join("docs/src");
     let summary = fs::read_to_string(folder.join("SUMMARY.md")).unwrap();
-    let listed: BTreeSet<PathBuf> = links(&summary).iter().map(|link| folder.join(link)).collect();
-    let pages = pages().into_iter().filter(|page| page.starts_with(&folder) && !page.ends_with("SUMMARY.md"));
+    let listed: BTreeSet<PathBuf> = links(&summary)
+        .iter()
+        .map(|link| folder.join(link))
+        .collect();
+    let pages = pages()
+        .into_iter()
+        .filter(|page| page.starts_with(&folder) && !page.ends_with("SUMMARY.md"));
     let unlisted: Vec<PathBuf> = pages.filter(|page| !listed.contains(page)).collect();
     assert!(unlisted.is_empty(), "{unlisted:?}");
 }
@@ -90,7 +122,10 @@ fn the_guide_lists_every_page() {
 #[test]
 fn front_pages_are_short() {
     for (name, most) in [("README.md", 150), ("ARCHITECTURE.md", 250)] {
-        let lines = fs::read_to_string(root().join(name)).unwrap().lines().count();
+        let lines = fs::read_to_string(root().join(name))
+            .unwrap()
+            .lines()
+            .count();
         assert!(lines <= most, "{name} has {lines} lines, more than {most}");
     }
 }
@@ -101,7 +136,9 @@ fn architecture_names_existing_files() {
     let text = fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
     let prose = prose(&text);
     let named = prose.split('`').skip(1).step_by(2).filter(|name| {
-        let is_plain = name.chars().all(|c| c.is_ascii_lowercase() || "._/-".contains(c));
+        let is_plain = name
+            .chars()
+            .all(|c| c.is_ascii_lowercase() || "._/-".contains(c));
         is_plain && name.contains('/') && !name.contains("//")
     });
     let bases = ["", "src", "src/world", "tests/it"].map(|base| root().join(base));

@@ -83,8 +83,9 @@ impl Folder {
     #[track_caller]
     pub(crate) fn names(&self, name: &str) -> Vec<String> {
         let entries = fs::read_dir(self.at(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
-        let mut names: Vec<String> =
-            entries.map(|entry| entry.unwrap().file_name().to_string_lossy().into_owned()).collect();
+        let mut names: Vec<String> = entries
+            .map(|entry| entry.unwrap().file_name().to_string_lossy().into_owned())
+            .collect();
         names.sort();
         names
     }
@@ -93,20 +94,31 @@ impl Folder {
     #[track_caller]
     pub(crate) fn results(&self, name: &str) -> Vec<(String, Vec<u8>)> {
         let names = self.names(name).into_iter();
-        names.map(|file| (file.clone(), self.bytes(&format!("{name}/{file}")))).collect()
+        names
+            .map(|file| (file.clone(), self.bytes(&format!("{name}/{file}"))))
+            .collect()
     }
 
     /// The command in this folder with arguments separated by blanks.
     pub(crate) fn edgelag(&self, args: &str) -> Edgelag {
         let mut command = Command::new("sh");
         let limited = r#"ulimit -t "$CPU_SECONDS"; exec "$0" "$@""#;
-        command.args(["-c", limited, env!("CARGO_BIN_EXE_edgelag")]).args(args.split_whitespace());
+        command
+            .args(["-c", limited, env!("CARGO_BIN_EXE_edgelag")])
+            .args(args.split_whitespace());
         command.current_dir(&self.path);
         for name in ["CI", "NO_COLOR", "CLICOLOR", "CLICOLOR_FORCE", "COLUMNS"] {
             command.env_remove(name);
         }
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        Edgelag { command, stdin: Vec::new() }.cpu_limit(CPU_SECONDS)
+        command
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
+        Edgelag {
+            command,
+            stdin: Vec::new(),
+        }
+        .cpu_limit(CPU_SECONDS)
     }
 }
 
@@ -150,8 +162,8 @@ impl Edgelag {
         self
     }
 
-    /// Kills the command after this CPU time. Unlike time on a clock, it hardly depends on other programs. Tests allow
-    /// at least twenty times what the command needs.
+    /// Kills the command after this CPU time. Unlike time on a clock, it hardly depends on other
+    /// programs. Tests allow at least twenty times what the command needs.
     pub(crate) fn cpu_limit(self, seconds: u32) -> Edgelag {
         self.env("CPU_SECONDS", &seconds.to_string())
     }
@@ -224,20 +236,32 @@ impl Ran {
     pub(crate) fn code(&self) -> i32 {
         use std::os::unix::process::ExitStatusExt;
         let status = self.output.status;
-        status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or(0))
+        status
+            .code()
+            .unwrap_or_else(|| 128 + status.signal().unwrap_or(0))
     }
 
     /// Asserts the exit code and prints all output if it differs.
     #[track_caller]
     pub(crate) fn exits(self, code: i32) -> Ran {
-        assert_eq!(self.code(), code, "\nstdout: {}\nstderr: {}", self.stdout(), self.stderr());
+        assert_eq!(
+            self.code(),
+            code,
+            "\nstdout: {}\nstderr: {}",
+            self.stdout(),
+            self.stderr()
+        );
         self
     }
 
     /// Asserts that standard error contains these texts.
     #[track_caller]
     pub(crate) fn says(self, words: &str) -> Ran {
-        assert!(self.stderr().contains(words), "`{words}` is not in: {}", self.stderr());
+        assert!(
+            self.stderr().contains(words),
+            "`{words}` is not in: {}",
+            self.stderr()
+        );
         self
     }
 
@@ -257,11 +281,19 @@ impl Ran {
 }
 
 fn signal(process: u32, signal: &str) {
-    let status = Command::new("kill").arg(signal).arg(process.to_string()).status();
-    assert!(status.expect("there is a command to send signals").success());
+    let status = Command::new("kill")
+        .arg(signal)
+        .arg(process.to_string())
+        .status();
+    assert!(
+        status
+            .expect("there is a command to send signals")
+            .success()
+    );
 }
 
-/// Interrupts a command by a signal. If it was too early for this message, tries again and waits twice as long.
+/// Interrupts a command by a signal. If it was too early for this message, tries again and waits
+/// twice as long.
 #[track_caller]
 pub(crate) fn interrupted(command: impl Fn() -> Edgelag, by: &str, message: &str) -> Ran {
     let mut wait = Duration::from_millis(200);

@@ -27,8 +27,8 @@ struct Left {
 }
 
 fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
-    let outcomes =
-        experiment::run(&scenario.cases, threads, execution, &|_| true).unwrap_or_else(|why| panic!("{why}"));
+    let outcomes = experiment::run(&scenario.cases, threads, execution, &|_| true)
+        .unwrap_or_else(|why| panic!("{why}"));
     let results = experiment::Results::of(&outcomes);
     let bundle = Bundle::new(scenario, &results);
     let manifest = bundle.manifest(&scenario.cases, &[], &[], &[]);
@@ -40,7 +40,11 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
             .retain(|name, _| !["execution", "message_by_message"].contains(&name.as_str()));
     }
     let events = outcomes[0].trials.iter().map(|trial| trial.events).sum();
-    Left { files: bundle.report().files(false).0, manifest, events }
+    Left {
+        files: bundle.report().files(false).0,
+        manifest,
+        events,
+    }
 }
 
 #[track_caller]
@@ -51,8 +55,9 @@ fn assert_same(a: &Left, b: &Left, index: u64, text: &str) {
     }
 }
 
-/// A flash crowd needs about 18 servers for two seconds, and hardly ever 50. With fewer and fewer servers, more and more
-/// trials are repeated by the general execution: all in which a request waited, and a few others, as the rule is coarse.
+/// A flash crowd needs about 18 servers for two seconds, and hardly ever 50. With fewer and fewer
+/// servers, more and more trials are repeated by the general execution: all in which a request
+/// waited, and a few others, as the rule is coarse.
 #[test]
 fn trials_with_waiting_requests_are_repeated() {
     let without_events = |of: Observations| format!("{:?}", Observations { events: 0, ..of });
@@ -80,11 +85,14 @@ fn trials_with_waiting_requests_are_repeated() {
         };
         (0..8).filter(is_repeated).count()
     });
-    assert!(repeated.is_sorted() && repeated[0] == 0 && repeated[4] == 8, "{repeated:?}");
+    assert!(
+        repeated.is_sorted() && repeated[0] == 0 && repeated[4] == 8,
+        "{repeated:?}"
+    );
 }
 
-/// Each of two crowds needs about 24 of the 44 servers. Only together they make requests wait, which neither of the threads
-/// that simulate their keys can see.
+/// Each of two crowds needs about 24 of the 44 servers. Only together they make requests wait,
+/// which neither of the threads that simulate their keys can see.
 #[test]
 fn groups_of_keys_share_the_servers() {
     let text = "trials = 1\nhorizon = \"100s\"\n\
@@ -95,11 +103,16 @@ fn groups_of_keys_share_the_servers() {
                 flash.two = { key = 1, at = \"10s\", for = \"500ms\", ramp = \"0s\", extra = \"600/s\" }\n";
     let scenario = load(text);
     assert_eq!(scenario.cases[0].key_groups(2), 2);
-    assert_same(&run(&scenario, Execution::General, 1), &run(&scenario, Execution::Direct, 2), 0, text);
+    assert_same(
+        &run(&scenario, Execution::General, 1),
+        &run(&scenario, Execution::Direct, 2),
+        0,
+        text,
+    );
 }
 
-/// About ten reads of a location are in progress when it goes down. All fail at once, and the budget allows ten retries, so
-/// their order decides which reads are retried.
+/// About ten reads of a location are in progress when it goes down. All fail at once, and the
+/// budget allows ten retries, so their order decides which reads are retried.
 #[test]
 fn executions_agree_on_who_may_retry() {
     let text = "trials = 10\nseed = 1\nhorizon = \"20s\"\n[namespace.kv]\nkeys.count = 15\nreplicas = [\"FRA\"]\n\
@@ -112,7 +125,8 @@ fn executions_agree_on_who_may_retry() {
     assert_same(&general, &run(&scenario, Execution::Direct, 1), 0, text);
 }
 
-/// So many operations that some of the same clients begin in the same nanosecond: writes before reads.
+/// So many operations that some of the same clients begin in the same nanosecond: writes before
+/// reads.
 #[test]
 fn executions_agree_on_operations_of_one_instant() {
     for seed in 1..=8 {
@@ -137,7 +151,12 @@ fn both_executions_give_the_same_bytes() {
         let text = draw::scenario(index);
         let scenario = load(&text);
         let general = run(&scenario, Execution::General, 1);
-        assert_same(&general, &run(&scenario, Execution::Direct, 1), index, &text);
+        assert_same(
+            &general,
+            &run(&scenario, Execution::Direct, 1),
+            index,
+            &text,
+        );
         events += general.events;
     }
     assert!(events > 1_000_000, "{events} events are too few");
@@ -160,19 +179,29 @@ fn the_manifest_names_the_execution() {
     let case = |more: &[&str]| -> Value {
         let folder = Folder::with_small();
         let command = folder.edgelag("run small.toml --quiet --out out");
-        more.iter().fold(command, |command, arg| command.arg(arg)).run().exits(0);
-        let manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).expect("it is JSON");
+        more.iter()
+            .fold(command, |command, arg| command.arg(arg))
+            .run()
+            .exits(0);
+        let manifest: Value =
+            serde_json::from_slice(&folder.bytes("out/run.json")).expect("it is JSON");
         manifest["cases"][0].clone()
     };
-    assert_eq!((&case(&[])["execution"], &case(&[])["message_by_message"]), (&"direct".into(), &Value::Null));
+    assert_eq!(
+        (&case(&[])["execution"], &case(&[])["message_by_message"]),
+        (&"direct".into(), &Value::Null)
+    );
     assert_eq!(case(&["--execution", "general"])["execution"], "general");
     let quota = case(&["--set", "namespace.kv.quota.requests=1000/s"]);
-    assert_eq!(quota["message_by_message"][0], "namespace `kv` has a quota for reads");
+    assert_eq!(
+        quota["message_by_message"][0],
+        "namespace `kv` has a quota for reads"
+    );
 }
 
-/// Eight cities. The most popular key is written about 200 times a second, and every write is sampled for the ten
-/// seconds in which caches serve older versions. This takes a second or two; checking all of these writes at every
-/// fill and replica would take minutes.
+/// Eight cities. The most popular key is written about 200 times a second, and every write is
+/// sampled for the ten seconds in which caches serve older versions. This takes a second or two;
+/// checking all of these writes at every fill and replica would take minutes.
 #[test]
 #[ignore = "slow: 5 s"]
 fn sampling_all_writes_takes_seconds() {
@@ -186,7 +215,9 @@ fn sampling_all_writes_takes_seconds() {
         .replace("read = 0.9, write = 0.1", "read = 0.5, write = 0.5");
     let folder = Folder::empty().file("s.toml", text);
     for execution in ["general", "direct"] {
-        let run = folder.edgelag(&format!("run s.toml -o {execution} --execution {execution}"));
+        let run = folder.edgelag(&format!(
+            "run s.toml -o {execution} --execution {execution}"
+        ));
         run.cpu_limit(60).run().exits(0);
     }
     for (name, bytes) in folder.results("general") {
@@ -209,9 +240,21 @@ fn groups_have_the_same_results_by_key_and_in_order_of_time() {
         compared += 1;
         let observed = |by_key| {
             let observations = run_by_location(&load(&text).cases[0], 0, by_key);
-            format!("{:?}", Observations { events: 0, ..observations.expect("it exceeds no limit") })
+            format!(
+                "{:?}",
+                Observations {
+                    events: 0,
+                    ..observations.expect("it exceeds no limit")
+                }
+            )
         };
-        assert!(observed(false) == observed(true), "scenario {index}:\n{text}");
+        assert!(
+            observed(false) == observed(true),
+            "scenario {index}:\n{text}"
+        );
     }
-    assert!(compared > 150, "only {compared} scenarios have no such order");
+    assert!(
+        compared > 150,
+        "only {compared} scenarios have no such order"
+    );
 }

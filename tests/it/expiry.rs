@@ -18,14 +18,15 @@ namespace.kv = { keys.count = 1, replicas = ["IAD"], replication.quorum = { r = 
 client.users = { at = ["FRA", "SIN", "GRU"], namespace = "kv", expires = "30s", trace = { file = "t.csv", start = "0" } }
 "#;
 
-/// By hand: the replica accepts the write of 20 s at 20.05 s, so its value expires at 25.05 s. A miss takes 100 ms and
-/// reads the replica after 50 ms; a hit takes no time.
+/// By hand: the replica accepts the write of 20 s at 20.05 s, so its value expires at 25.05 s. A
+/// miss takes 100 ms and reads the replica after 50 ms; a hit takes no time.
 const ROWS: [(&str, &str, &str, &str); 12] = [
     ("20,SIN,set", "5", "", ""),
     // Stored at 24.95 s, until 34.95 s.
     ("24.85,FRA,get", "", "value", "value"),
     ("25.04,FRA,get", "", "value", "value"),
-    // The replica is read at 25.049 s, but the answer arrives after the expiry. Stored until 35.099 s.
+    // The replica is read at 25.049 s, but the answer arrives after the expiry. Stored until
+    // 35.099 s.
     ("24.999,SIN,get", "", "not found", "value"),
     ("25.05,FRA,get", "", "not found", "stale value"),
     // The replica is read just when the value expires.
@@ -43,14 +44,24 @@ const ROWS: [(&str, &str, &str, &str); 12] = [
 #[test]
 fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
     let mut rows = ROWS;
-    let time = |row: &str| row.split(',').next().expect("a time").parse::<f64>().expect("a number");
+    let time = |row: &str| {
+        row.split(',')
+            .next()
+            .expect("a time")
+            .parse::<f64>()
+            .expect("a number")
+    };
     rows.sort_by(|a, b| time(a.0).total_cmp(&time(b.0)));
     let mut trace = "time,location,operation,key,expires\n".to_owned();
-    rows.iter().for_each(|(row, expires, ..)| writeln!(trace, "{row},a,{expires}").expect("a text"));
+    rows.iter()
+        .for_each(|(row, expires, ..)| writeln!(trace, "{row},a,{expires}").expect("a text"));
     for serves_expired in [false, true] {
-        let text =
-            WORLD.replace("cache.edge", &format!("cache.serves_expired = {serves_expired}, cache.edge"));
-        let (_, history) = record_trial(&load_with_file(&text, &trace).cases[0], 0).expect("nothing waits");
+        let text = WORLD.replace(
+            "cache.edge",
+            &format!("cache.serves_expired = {serves_expired}, cache.edge"),
+        );
+        let (_, history) =
+            record_trial(&load_with_file(&text, &trace).cases[0], 0).expect("nothing waits");
         assert_eq!(history.records.len(), rows.len());
         for (record, (row, _, known, unknown)) in history.records.iter().zip(&rows) {
             let found = match (record.outcome, record.version.is_absent()) {
@@ -60,20 +71,29 @@ fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
                 (Outcome::Read { .. }, true) => "stale not found",
                 (Outcome::Read { .. }, false) => "stale value",
             };
-            assert_eq!(found, *if serves_expired { unknown } else { known }, "{row} {serves_expired}");
+            assert_eq!(
+                found,
+                *if serves_expired { unknown } else { known },
+                "{row} {serves_expired}"
+            );
         }
     }
 }
 
-/// Under every policy, with outages: a value is found at most for its time to live after the answer to its write, and at
-/// least for this time after the start of the write. Answers reach their clients some milliseconds later.
+/// Under every policy, with outages: a value is found at most for its time to live after the answer
+/// to its write, and at least for this time after the start of the write. Answers reach their
+/// clients some milliseconds later.
 #[test]
 fn no_policy_returns_an_expired_value() {
     let (mut found, mut expired) = (0, 0);
     for index in 0..150 {
         let mut draw = Draw::new("expiry", index, 2, 5);
         let policy = draw.any_policy();
-        let more = if draw.coin() { draw.outages() } else { String::new() };
+        let more = if draw.coin() {
+            draw.outages()
+        } else {
+            String::new()
+        };
         let cache = draw.one_of(&[
             "",
             "cache.edge.ttl = \"1s\"\n",
@@ -81,29 +101,48 @@ fn no_policy_returns_an_expired_value() {
         ]);
         let text = draw.scenario(&policy, &(more + cache))
             + &draw.clients(
-                &["{ read = 0.7, write = 0.3 }", "{ read = 0.6, update = 0.3, delete = 0.1 }"],
+                &[
+                    "{ read = 0.7, write = 0.3 }",
+                    "{ read = 0.6, update = 0.3, delete = 0.1 }",
+                ],
                 "expires = \"700ms\"\n",
             );
         let (_, history) = record_trial(&load(&text).cases[0], 0).expect("nothing waits");
         let is_answered = |record: &&Record| record.failure.is_none();
-        let (writes, reads): (Vec<&Record>, Vec<&Record>) =
-            history.records.iter().filter(is_answered).partition(|record| record.writes());
+        let (writes, reads): (Vec<&Record>, Vec<&Record>) = history
+            .records
+            .iter()
+            .filter(is_answered)
+            .partition(|record| record.writes());
         for read in reads.iter().filter(|read| read.version.number() > 0) {
             let is_returned = |write: &&&Record| {
                 (write.key, write.version.number()) == (read.key, read.version.number())
                     && !write.version.is_absent()
             };
-            let Some(write) = writes.iter().find(is_returned) else { continue };
+            let Some(write) = writes.iter().find(is_returned) else {
+                continue;
+            };
             let since = |at| read.ended.since(at).as_nanos();
             match read.version.is_absent() {
-                true => assert!(since(write.begun) >= 700_000_000, "scenario {index}: too early\n{text}"),
-                false => assert!(since(write.ended) < 900_000_000, "scenario {index}: too late\n{text}"),
+                true => assert!(
+                    since(write.begun) >= 700_000_000,
+                    "scenario {index}: too early\n{text}"
+                ),
+                false => assert!(
+                    since(write.ended) < 900_000_000,
+                    "scenario {index}: too late\n{text}"
+                ),
             }
-            (found, expired) =
-                (found + u32::from(!read.version.is_absent()), expired + u32::from(read.version.is_absent()));
+            (found, expired) = (
+                found + u32::from(!read.version.is_absent()),
+                expired + u32::from(read.version.is_absent()),
+            );
         }
     }
-    assert!(found > 500 && expired > 500, "{found} were found, {expired} had expired");
+    assert!(
+        found > 500 && expired > 500,
+        "{found} were found, {expired} had expired"
+    );
 }
 
 #[test]
@@ -116,22 +155,32 @@ fn times_to_live_without_effect_are_refused() {
         try_load(&text, "").expect_err("it is invalid")
     };
     let no_writes = failed("mix = { read = 0.9, delete = 0.1 }, expires = '60s'", "");
-    assert!(no_writes.contains("`expires` has no effect: these clients write no values"), "{no_writes}");
+    assert!(
+        no_writes.contains("`expires` has no effect: these clients write no values"),
+        "{no_writes}"
+    );
     let zero = failed("mix.write = 1, expires = '0s'", "");
     assert!(zero.contains("`expires` must be longer than 0s"), "{zero}");
     let merged = failed("mix.write = 1, expires = '60s'", ", conflicts = 'siblings'");
-    assert!(merged.contains("values cannot expire where replicas merge them"), "{merged}");
+    assert!(
+        merged.contains("values cannot expire where replicas merge them"),
+        "{merged}"
+    );
 }
 
-/// By hand: the replica accepts the write at 1.05 s, so the value expires at 6.05 s. The cache had stored it at 2.1 s.
+/// By hand: the replica accepts the write at 1.05 s, so the value expires at 6.05 s. The cache had
+/// stored it at 2.1 s.
 #[test]
 fn why_explains_a_value_that_was_served_after_its_expiry() {
-    let trace =
-        "time,location,operation,key,expires\n1,SIN,set,a,5\n2,FRA,get,a,\n8,FRA,get,a,\n13,FRA,get,a,\n";
+    let trace = "time,location,operation,key,expires\n1,SIN,set,a,5\n2,FRA,get,a,\n8,FRA,get,a,\n13,FRA,get,a,\n";
     let text = WORLD.replace("cache.edge", "cache.serves_expired = true, cache.edge");
     let folder = Folder::empty().file("case.toml", text).file("t.csv", trace);
     let explained = folder.edgelag("why case.toml").run().exits(0);
-    let stdout = explained.stdout().split_whitespace().collect::<Vec<_>>().join(" ");
+    let stdout = explained
+        .stdout()
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ");
     for sentence in [
         "version 1 instead of \"not found\", 1 version behind, overdue by 1.95 s",
         "Its value expired at 6.050 s.",

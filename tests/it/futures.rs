@@ -12,40 +12,69 @@ fn with_writes(rate: &str) -> ScenarioText {
         .seed(4)
         .trials(100)
         .times("0s", "1000s")
-        .replicas("origin", "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }")
+        .replicas(
+            "origin",
+            "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }",
+        )
         .with("cache.edge.ttl = '1s'")
         .clients("readers", "edge", "arrivals.poisson = '20/s'")
-        .clients("writers", "origin", &format!("arrivals.poisson = {rate}, mix.write = 1"))
+        .clients(
+            "writers",
+            "origin",
+            &format!("arrivals.poisson = {rate}, mix.write = 1"),
+        )
 }
 
 const RATE: &str = "{ low = '0.5/s', mid = '60/min', high = '4/s' }";
 
-/// With writes at rate μ, a share of 20(1 − (1 − exp(−μ))/μ)/21 of the reads is stale (closed form B1). Its mean and
-/// standard deviation, integrated numerically over the law of μ, are 0.4366 and 0.1910; at the middle it is 0.350.
+/// With writes at rate μ, a share of 20(1 − (1 − exp(−μ))/μ)/21 of the reads is stale (closed form
+/// B1). Its mean and standard deviation, integrated numerically over the law of μ, are 0.4366 and
+/// 0.1910; at the middle it is 0.350.
 #[test]
 fn stale_reads_vary_as_the_write_rate_implies() {
     let found = run(&with_writes(RATE).text());
-    let shares: Vec<f64> =
-        found.each(count_stale).map(|(reads, stale)| stale as f64 / reads as f64).collect();
+    let shares: Vec<f64> = found
+        .each(count_stale)
+        .map(|(reads, stale)| stale as f64 / reads as f64)
+        .collect();
     let mean = shares.iter().sum::<f64>() / 100.0;
-    let variance = shares.iter().map(|share| (share - mean).powi(2)).sum::<f64>() / 99.0;
+    let variance = shares
+        .iter()
+        .map(|share| (share - mean).powi(2))
+        .sum::<f64>()
+        / 99.0;
     assert!((mean / 0.436_634 - 1.0).abs() < 0.01, "{mean}");
-    assert!((variance.sqrt() / 0.190_969 - 1.0).abs() < 0.02, "{}", variance.sqrt());
+    assert!(
+        (variance.sqrt() / 0.190_969 - 1.0).abs() < 0.02,
+        "{}",
+        variance.sqrt()
+    );
 }
 
-/// With reads at rate λ, a share of λ exp(−1)/(1 + λ) is stale (closed form B1 with a TTL of 1 s and one write per second).
-/// In the middles of 20 equal parts of the law of λ, this is 0.2449 on average, and from 0.0876 to 0.3494 without the two
-/// lowest and highest. Over all reads it is 0.332, because most of them are in futures with much traffic.
+/// With reads at rate λ, a share of λ exp(−1)/(1 + λ) is stale (closed form B1 with a TTL of 1 s
+/// and one write per second). In the middles of 20 equal parts of the law of λ, this is 0.2449 on
+/// average, and from 0.0876 to 0.3494 without the two lowest and highest. Over all reads it is
+/// 0.332, because most of them are in futures with much traffic.
 #[test]
 fn futures_count_equally_whatever_their_traffic() {
-    let text = with_writes("'1/s'").trials(20).text().replace("1000s", "5000s");
+    let text = with_writes("'1/s'")
+        .trials(20)
+        .text()
+        .replace("1000s", "5000s");
     let scenario = load(&text.replace("'20/s'", "{ low = '0.2/s', mid = '2/s', high = '20/s' }"));
     let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
     let summary = experiment::summarise(&outcomes);
-    let stale = summary.futures.iter().find(|it| it.row.metric == "stale_rate").unwrap();
+    let stale = summary
+        .futures
+        .iter()
+        .find(|it| it.row.metric == "stale_rate")
+        .unwrap();
     let found = [stale.row.estimate.value, stale.range.0, stale.range.1];
     let is_close = |(found, expected): (&f64, f64)| (found - expected).abs() < 0.015;
-    assert!(found.iter().zip([0.2449, 0.0876, 0.3494]).all(is_close), "{found:?}");
+    assert!(
+        found.iter().zip([0.2449, 0.0876, 0.3494]).all(is_close),
+        "{found:?}"
+    );
 }
 
 /// The start of a fault in ten futures: twice `low`, twice `high`, and six values in between.
@@ -53,7 +82,10 @@ fn futures_count_equally_whatever_their_traffic() {
 fn a_fault_with_an_uncertain_start_differs_between_trials() {
     let start = "{ low = '30s', mid = '1m30s', high = '3min' }";
     let fault = format!("what.site-down.at = 'origin', for = '5s', at = {start}");
-    let text = with_writes("'1/s'").trials(10).table("fault.down", &fault).text();
+    let text = with_writes("'1/s'")
+        .trials(10)
+        .table("fault.down", &fault)
+        .text();
     let scenario = load(&text.replace("1000s", "200s"));
     let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
     let maps = experiment::maps(&outcomes[0]);
@@ -61,55 +93,94 @@ fn a_fault_with_an_uncertain_start_differs_between_trials() {
     assert_eq!(found, scenario.cases[0].futures.inputs[0].numbers);
 }
 
-/// The sum of two rates, of which one varies twice as much as the other: 4/5 and 1/5 of the variance. A third input has
-/// no influence.
+/// The sum of two rates, of which one varies twice as much as the other: 4/5 and 1/5 of the
+/// variance. A third input has no influence.
 #[test]
 fn the_variance_is_attributed_to_the_inputs() {
     let text = with_writes("{ low = '1/s', mid = '2/s', high = '3/s' }")
-        .clients("most", "edge", "arrivals.poisson = { low = '100/s', mid = '200/s', high = '300/s' }")
-        .clients("some", "edge", "arrivals.poisson = { low = '50/s', mid = '100/s', high = '150/s' }");
+        .clients(
+            "most",
+            "edge",
+            "arrivals.poisson = { low = '100/s', mid = '200/s', high = '300/s' }",
+        )
+        .clients(
+            "some",
+            "edge",
+            "arrivals.poisson = { low = '50/s', mid = '100/s', high = '150/s' }",
+        );
     let scenario = load(&text.text().replace("1000s", "20s"));
     let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
     let summary = experiment::summarise(&outcomes);
-    let reads = summary.futures.iter().find(|it| (it.row.op, it.row.metric) == ("read", "operations"));
-    let [(most, large), (some, small)] = &reads.unwrap().inputs[..] else { panic!("{reads:?}") };
-    assert_eq!([&**most, &**some], ["client.most.arrivals.poisson", "client.some.arrivals.poisson"]);
-    assert!((large - 0.8).abs() < 0.05 && (small - 0.2).abs() < 0.05, "{large} {small}");
+    let reads = summary
+        .futures
+        .iter()
+        .find(|it| (it.row.op, it.row.metric) == ("read", "operations"));
+    let [(most, large), (some, small)] = &reads.unwrap().inputs[..] else {
+        panic!("{reads:?}")
+    };
+    assert_eq!(
+        [&**most, &**some],
+        [
+            "client.most.arrivals.poisson",
+            "client.some.arrivals.poisson"
+        ]
+    );
+    assert!(
+        (large - 0.8).abs() < 0.05 && (small - 0.2).abs() < 0.05,
+        "{large} {small}"
+    );
 }
 
-/// A constant delay varies between `low` and `high`, and three trials have one value from each third of its law. By hand, the
-/// middles of the thirds are at 1/6, 1/2 and 5/6: 10 + 10 · (1/6 − 0.1)/0.4 = 11.667 ms, 20 ms, and 28.333 ms.
+/// A constant delay varies between `low` and `high`, and three trials have one value from each
+/// third of its law. By hand, the middles of the thirds are at 1/6, 1/2 and 5/6: 10 + 10 · (1/6 −
+/// 0.1)/0.4 = 11.667 ms, 20 ms, and 28.333 ms.
 #[test]
 fn values_come_from_equal_parts_of_the_law() {
-    let text = with_writes("'1/s'").trials(3).text().replace("rtt.constant = '0s'", "rtt.constant = RTT");
+    let text = with_writes("'1/s'")
+        .trials(3)
+        .text()
+        .replace("rtt.constant = '0s'", "rtt.constant = RTT");
     let scenario = load(&text.replace("RTT", "{ low = '10ms', mid = '0.02s', high = '30ms' }"));
     let mut drawn = scenario.cases[0].futures.inputs[0].numbers.clone();
     drawn.sort_by(f64::total_cmp);
     let is_close = |(found, millis): (&f64, f64)| (found * 1e3 - millis).abs() < 0.001;
-    assert!(drawn.iter().zip([11.667, 20.0, 28.333]).all(is_close), "{drawn:?}");
+    assert!(
+        drawn.iter().zip([11.667, 20.0, 28.333]).all(is_close),
+        "{drawn:?}"
+    );
 }
 
-/// Each trial is that of a scenario in which its values are certain, in both executions and for any number of threads.
+/// Each trial is that of a scenario in which its values are certain, in both executions and for any
+/// number of threads.
 #[test]
 fn a_future_is_a_scenario_with_certain_numbers() {
     let scenario = load(&with_writes(RATE).trials(3).text());
-    let [case] = &scenario.cases[..] else { panic!("one case") };
+    let [case] = &scenario.cases[..] else {
+        panic!("one case")
+    };
     let fingerprints = |execution, threads| -> Vec<u64> {
         let outcomes = experiment::run(&scenario.cases, threads, execution, &|_| true).unwrap();
-        outcomes[0].trials.iter().map(|trial| trial.fingerprint).collect()
+        outcomes[0]
+            .trials
+            .iter()
+            .map(|trial| trial.fingerprint)
+            .collect()
     };
     let uncertain = fingerprints(Execution::Direct, 2);
     assert_eq!(uncertain, fingerprints(Execution::General, 1));
     for (trial, fingerprint) in (0..case.trials).zip(uncertain) {
-        let certain = scenario.single_case(0, trial).with(&[], &|_| Err(String::new())).unwrap();
+        let certain = scenario
+            .single_case(0, trial)
+            .with(&[], &|_| Err(String::new()))
+            .unwrap();
         assert!(certain.futures.inputs.is_empty());
         let observed = edgelag_world::run_trial(&certain, trial, Execution::Direct, 1, &|_| true);
         assert_eq!(observed.unwrap().fingerprint, fingerprint);
     }
 }
 
-/// All cases have the same futures, and another uncertain number does not change them. Ten trials have one value from
-/// each tenth of the law: the lowest and the highest are `low` and `high`.
+/// All cases have the same futures, and another uncertain number does not change them. Ten trials
+/// have one value from each tenth of the law: the lowest and the highest are `low` and `high`.
 #[test]
 fn cases_share_their_futures() {
     let text = with_writes(RATE).trials(10).text();
@@ -118,7 +189,14 @@ fn cases_share_their_futures() {
         let scenario = load_with(&text, &settings);
         let inputs = scenario.cases.iter().map(|case| &case.futures.inputs);
         inputs
-            .map(|inputs| inputs.iter().find(|it| it.path.contains("writers")).unwrap().numbers.clone())
+            .map(|inputs| {
+                inputs
+                    .iter()
+                    .find(|it| it.path.contains("writers"))
+                    .unwrap()
+                    .numbers
+                    .clone()
+            })
             .collect()
     };
     let alone = drawn(&[]).remove(0);
@@ -127,10 +205,16 @@ fn cases_share_their_futures() {
         [alone.clone(), alone.clone()]
     );
     assert_eq!(
-        drawn(&["variant.a={}", "variant.b.\"namespace.store.cache.edge.ttl\"='9s'"]),
+        drawn(&[
+            "variant.a={}",
+            "variant.b.\"namespace.store.cache.edge.ttl\"='9s'"
+        ]),
         [alone.clone(), alone.clone()]
     );
-    assert_eq!(drawn(&["client.readers.arrivals.poisson={low='1/s',mid='2/s',high='3/s'}"])[0], alone);
+    assert_eq!(
+        drawn(&["client.readers.arrivals.poisson={low='1/s',mid='2/s',high='3/s'}"])[0],
+        alone
+    );
     let mut sorted = alone;
     sorted.sort_by(f64::total_cmp);
     assert_eq!([sorted[0], sorted[9]], [0.5, 4.0]);
@@ -144,28 +228,49 @@ fn setting_one_percentile_keeps_the_others() {
     let access = "access={p50='2ms', p90={low='5ms', mid='6ms', high='8ms'}, p99='20ms'}";
     let settings = [access, "access.p50='3ms'"].map(|setting| format!("client.readers.{setting}"));
     let scenario = load_with(&text, &settings);
-    assert_eq!(scenario.cases[0].futures.inputs[0].path, "client.readers.access.p90");
+    assert_eq!(
+        scenario.cases[0].futures.inputs[0].path,
+        "client.readers.access.p90"
+    );
 }
 
 #[test]
 fn invalid_uncertain_numbers_are_errors() {
     let text = with_writes("'RATE'").text();
     for (value, problem) in [
-        ("{ low = '1/s', mid = '2/s' }", "`client.writers.arrivals.poisson` has no `high`"),
-        ("{ low = '3/s', mid = '2/s', high = '4/s' }", "must be in ascending order"),
-        ("{ low = '1/s', mid = '5/s', high = '4/s' }", "must be in ascending order"),
-        ("{ low = '1/s', mid = '2s', high = '4/s' }", "units of different quantities"),
+        (
+            "{ low = '1/s', mid = '2/s' }",
+            "`client.writers.arrivals.poisson` has no `high`",
+        ),
+        (
+            "{ low = '3/s', mid = '2/s', high = '4/s' }",
+            "must be in ascending order",
+        ),
+        (
+            "{ low = '1/s', mid = '5/s', high = '4/s' }",
+            "must be in ascending order",
+        ),
+        (
+            "{ low = '1/s', mid = '2s', high = '4/s' }",
+            "units of different quantities",
+        ),
         (
             "{ low = '1/s', mid = 'much', high = '4/s' }",
             "`mid` must be a number, or a quoted number with a unit",
         ),
-        ("{ low = '-1/s', mid = '1/s', high = '4/s' }", "this error is in a future with client.writers"),
+        (
+            "{ low = '-1/s', mid = '1/s', high = '4/s' }",
+            "this error is in a future with client.writers",
+        ),
     ] {
         let error = try_load(&text.replace("'RATE'", value), "").unwrap_err();
         assert!(error.contains(problem), "{error}");
     }
-    let error =
-        try_load(&text.replace("trials = 100", "trials = { low = 1, mid = 2, high = 3 }"), "").unwrap_err();
+    let error = try_load(
+        &text.replace("trials = 100", "trials = { low = 1, mid = 2, high = 3 }"),
+        "",
+    )
+    .unwrap_err();
     assert!(error.contains("`trials` cannot be uncertain"), "{error}");
 }
 
@@ -173,10 +278,21 @@ fn invalid_uncertain_numbers_are_errors() {
 #[test]
 fn the_answer_names_the_uncertain_input() {
     let text = SMALL
-        .replace("\"20/s\"", "{ low = \"10/s\", mid = \"20/s\", high = \"60/s\" }")
+        .replace(
+            "\"20/s\"",
+            "{ low = \"10/s\", mid = \"20/s\", high = \"60/s\" }",
+        )
         .replace("trials = 4", "trials = 20");
     let folder = Folder::empty().file("s.toml", text);
     let ran = folder.edgelag("run s.toml").run();
-    assert!(ran.stdout().contains("client.users.arrivals.poisson"), "{}", ran.stdout());
-    folder.edgelag("run s.toml --until 2%").run().exits(2).says("uncertain numbers");
+    assert!(
+        ran.stdout().contains("client.users.arrivals.poisson"),
+        "{}",
+        ran.stdout()
+    );
+    folder
+        .edgelag("run s.toml --until 2%")
+        .run()
+        .exits(2)
+        .says("uncertain numbers");
 }

@@ -12,9 +12,17 @@ use crate::edgelag::{Folder, SMALL};
 #[track_caller]
 fn refused(gate: &str) -> String {
     let folder = Folder::empty().file("s.toml", format!("gates = ['{gate}']\n{SMALL}"));
-    let said = folder.edgelag("check s.toml").run().exits(2).prints_nothing().stderr();
+    let said = folder
+        .edgelag("check s.toml")
+        .run()
+        .exits(2)
+        .prints_nothing()
+        .stderr();
     let is_common = |line: &&str| *line == "  |" || line.is_empty();
-    said.lines().filter(|line| !is_common(line)).collect::<Vec<_>>().join("\n")
+    said.lines()
+        .filter(|line| !is_common(line))
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 #[track_caller]
@@ -50,9 +58,18 @@ fn names_from_tables_are_translated() {
         ("read stale_rate", "stale_rate{op=read}"),
     ] {
         let said = refused(&format!("{name} < 5"));
-        assert!(said.starts_with(&format!("error: unknown metric `{name}`")), "{said}");
-        assert!(said.ends_with(&format!("  = help: write it as `{metric}`")), "{name}: {said}");
-        assert!(!refused(&format!("{metric} < x")).contains("write it as"), "{metric}");
+        assert!(
+            said.starts_with(&format!("error: unknown metric `{name}`")),
+            "{said}"
+        );
+        assert!(
+            said.ends_with(&format!("  = help: write it as `{metric}`")),
+            "{name}: {said}"
+        );
+        assert!(
+            !refused(&format!("{metric} < x")).contains("write it as"),
+            "{metric}"
+        );
     }
 }
 
@@ -69,7 +86,12 @@ error: the scenario has no location `SNI`
   = help: did you mean `SIN`?"#,
     );
     let escaped = format!("gates = [\"stale_rate{{location=\\\"XXX\\\"}} < 0.1%\"]\n{SMALL}");
-    let said = Folder::empty().file("s.toml", escaped).edgelag("check s.toml").run().exits(2).stderr();
+    let said = Folder::empty()
+        .file("s.toml", escaped)
+        .edgelag("check s.toml")
+        .run()
+        .exits(2)
+        .stderr();
     let expected = r#"
 error: the scenario has no location `XXX`
  --> s.toml:1:10
@@ -174,12 +196,14 @@ error: `stale_rate` is never below this value, so the gate always passes
 /// A time or a share below 0 is impossible, so these gates fail whatever happens.
 #[test]
 fn impossible_gates_are_refused() {
-    for (gate, help) in
-        [("stale_rate < 0%", "use `== 0` to require"), ("latency{op=read}.p99 < 0ms", "use a value above 0")]
-    {
+    for (gate, help) in [
+        ("stale_rate < 0%", "use `== 0` to require"),
+        ("latency{op=read}.p99 < 0ms", "use a value above 0"),
+    ] {
         let said = refused(gate);
         assert!(
-            said.contains("is never below this value, so the gate always fails") && said.contains(help),
+            said.contains("is never below this value, so the gate always fails")
+                && said.contains(help),
             "{said}"
         );
     }
@@ -188,9 +212,15 @@ fn impossible_gates_are_refused() {
 /// All errors at once, including a duplicate gate.
 #[test]
 fn errors_of_all_gates_are_reported() {
-    let text =
-        format!("gates = ['behind < 1', 'behind<', '', 'behind < 1', 'latency{{op=\"read}} < 1s']\n{SMALL}");
-    let said = Folder::empty().file("s.toml", text).edgelag("check s.toml").run().exits(2).stderr();
+    let text = format!(
+        "gates = ['behind < 1', 'behind<', '', 'behind < 1', 'latency{{op=\"read}} < 1s']\n{SMALL}"
+    );
+    let said = Folder::empty()
+        .file("s.toml", text)
+        .edgelag("check s.toml")
+        .run()
+        .exits(2)
+        .stderr();
     for message in [
         "error: expected a value after the comparison",
         "error: expected a metric",
@@ -201,22 +231,37 @@ fn errors_of_all_gates_are_reported() {
     }
 }
 
-/// Gates on quantities that the scenario does not have are reported before the run, with the reason.
+/// Gates on quantities that the scenario does not have are reported before the run, with the
+/// reason.
 #[test]
 fn gates_on_quantities_without_results() {
     for (gate, reason) in [
-        (r#"stale_rate{location="IAD"} < 1%"#, "`kv` has no clients at IAD"),
+        (
+            r#"stale_rate{location="IAD"} < 1%"#,
+            "`kv` has no clients at IAD",
+        ),
         ("ryw_violations == 0", "`kv` has no clients with sessions"),
-        (r#"latency{op="delete"}.p99 < 1s"#, "no client of `kv` performs the operation delete"),
+        (
+            r#"latency{op="delete"}.p99 < 1s"#,
+            "no client of `kv` performs the operation delete",
+        ),
         ("cost < 5 USD", "`kv` has no price"),
-        (r#"utilisation{location="IAD"} < 50%"#, "no [site] at IAD has servers"),
+        (
+            r#"utilisation{location="IAD"} < 50%"#,
+            "no [site] at IAD has servers",
+        ),
         ("recovery < 5s", "`kv` has no faults or outages"),
         ("upper_hit_ratio > 50%", "`kv` has no upper tier of caches"),
     ] {
-        let folder =
-            Folder::empty().file("s.toml", format!("gates = ['{gate}', 'stale_rate < 90%']\n{SMALL}"));
+        let folder = Folder::empty().file(
+            "s.toml",
+            format!("gates = ['{gate}', 'stale_rate < 90%']\n{SMALL}"),
+        );
         let said = folder.edgelag("check s.toml").run().exits(0).stderr();
-        assert_eq!(said, format!("warning: the gate `{gate}` has no result: {reason}\n"));
+        assert_eq!(
+            said,
+            format!("warning: the gate `{gate}` has no result: {reason}\n")
+        );
     }
 }
 
@@ -230,14 +275,19 @@ fn gates_can_name_every_row_of_a_summary() {
             continue;
         }
         let mut table = csv::Reader::from_path(summary).unwrap();
-        let column = |header: &csv::StringRecord, name| header.iter().position(|cell| cell == name).unwrap();
+        let column =
+            |header: &csv::StringRecord, name| header.iter().position(|cell| cell == name).unwrap();
         let header = table.headers().unwrap().clone();
         for row in table.records() {
             let row = row.unwrap();
             let cell = |name| &row[column(&header, name)];
             let known = METRICS.iter().find(|metric| metric.name == cell("metric"));
             let is_told = known.is_some_and(|metric| {
-                let stats = if cell("location") == "*" { metric.stats } else { metric.at_locations };
+                let stats = if cell("location") == "*" {
+                    metric.stats
+                } else {
+                    metric.at_locations
+                };
                 metric.unit == cell("unit")
                     && stats.contains(&cell("stat"))
                     && metric.ops.contains(&cell("op"))
@@ -247,5 +297,9 @@ fn gates_can_name_every_row_of_a_summary() {
             }
         }
     }
-    assert_eq!(wrong, BTreeSet::new(), "scenario/case/metrics/table.rs does not list these");
+    assert_eq!(
+        wrong,
+        BTreeSet::new(),
+        "scenario/case/metrics/table.rs does not list these"
+    );
 }

@@ -24,8 +24,11 @@ const MIXES: [&str; 4] = [
     "{ read = 0.8, update = 0.2 }",
     "{ update = 1 }",
 ];
-const NO_DELETES: [&str; 3] =
-    ["{ read = 0.7, write = 0.3 }", "{ read = 0.6, write = 0.2, update = 0.2 }", "{ update = 1 }"];
+const NO_DELETES: [&str; 3] = [
+    "{ read = 0.7, write = 0.3 }",
+    "{ read = 0.6, write = 0.2, update = 0.2 }",
+    "{ update = 1 }",
+];
 
 #[track_caller]
 fn case(text: &str) -> Case {
@@ -53,9 +56,16 @@ fn clients(draw: &mut Draw, mixes: &[&str]) -> String {
         );
         text += draw.one_of(&["", "access.exponential.mean = \"10ms\"\n"]);
         if name == "users" || draw.from(0, 2) == 0 {
-            let (users, change) = (draw.one_of(&[1, 2, 5, 20]), draw.one_of(&["0", "0.01", "0.3", "1"]));
-            let (sticky, back) = (draw.one_of(&["true", "false"]), draw.one_of(&["GRU", "SIN"]));
-            let read_back = draw.one_of(&["", "constant = \"700ms\"", "exponential.mean = \"300ms\""]);
+            let (users, change) = (
+                draw.one_of(&[1, 2, 5, 20]),
+                draw.one_of(&["0", "0.01", "0.3", "1"]),
+            );
+            let (sticky, back) = (
+                draw.one_of(&["true", "false"]),
+                draw.one_of(&["GRU", "SIN"]),
+            );
+            let read_back =
+                draw.one_of(&["", "constant = \"700ms\"", "exponential.mean = \"300ms\""]);
             let read_back = match read_back {
                 "" => String::new(),
                 after => format!(", read_back = {{ at = \"{back}\", after.{after} }}"),
@@ -80,15 +90,22 @@ fn any_scenario(index: u64) -> String {
     format!("{head}{namespace}{faults}{}", clients(&mut draw, &MIXES))
 }
 
-/// Requests that time out, so that the result of some writes is unknown, and a replica that is down for a while.
+/// Requests that time out, so that the result of some writes is unknown, and a replica that is down
+/// for a while.
 fn faults(draw: &mut Draw, namespace: &str) -> String {
-    let (_, replicas) = namespace.split_once("replicas = [\"").expect("there are replicas");
-    let down = format!("outages = [{{ replicas = [\"{}\"], at = \"4s\", for = \"3s\" }}]\n", &replicas[..3]);
-    draw.one_of(&["", "timeout = \"200ms\"\n", &down]).to_owned()
+    let (_, replicas) = namespace
+        .split_once("replicas = [\"")
+        .expect("there are replicas");
+    let down = format!(
+        "outages = [{{ replicas = [\"{}\"], at = \"4s\", for = \"3s\" }}]\n",
+        &replicas[..3]
+    );
+    draw.one_of(&["", "timeout = \"200ms\"\n", &down])
+        .to_owned()
 }
 
-/// Session guarantees depend on the completion of operations, staleness on commits. The program's verdict on each
-/// operation matches the definitions exactly.
+/// Session guarantees depend on the completion of operations, staleness on commits. The program's
+/// verdict on each operation matches the definitions exactly.
 #[test]
 #[ignore = "release: 15 s"]
 fn the_program_agrees_with_a_naive_checker_on_every_operation() {
@@ -99,7 +116,12 @@ fn the_program_agrees_with_a_naive_checker_on_every_operation() {
         unknown += returns.iter().filter(|op| op.end == u64::MAX).count();
         for (op, broken) in returns.iter().zip(broken(&returns)) {
             assert_eq!(op.reported.2, broken, "scenario {index}: {op:?}\n{text}");
-            let names = ["read_your_writes", "monotonic_reads", "monotonic_writes", "writes_follow_reads"];
+            let names = [
+                "read_your_writes",
+                "monotonic_reads",
+                "monotonic_writes",
+                "writes_follow_reads",
+            ];
             of_each
                 .iter_mut()
                 .zip(names)
@@ -116,7 +138,9 @@ fn the_program_agrees_with_a_naive_checker_on_every_operation() {
             stale += usize::from(behind > 0);
         }
     }
-    println!("{stale} stale reads; broken guarantees {of_each:?}; {unknown} writes with an unknown result");
+    println!(
+        "{stale} stale reads; broken guarantees {of_each:?}; {unknown} writes with an unknown result"
+    );
     assert!(
         stale > 5_000 && unknown > 100 && of_each.iter().all(|&count| count > 100),
         "{stale} {of_each:?} are too few"
@@ -132,7 +156,10 @@ fn histories_are_sorted() {
             assert!(ops.is_sorted_by_key(|op| op.start));
             assert!(ops.iter().all(|op| op.start <= op.end));
         }
-        let ends = returns.iter().zip(&commits).all(|(r, c)| r.end >= c.end && (r.writes || r.end == c.end));
+        let ends = returns
+            .iter()
+            .zip(&commits)
+            .all(|(r, c)| r.end >= c.end && (r.writes || r.end == c.end));
         assert!(ends, "a client knows of its write after the commit");
     }
 }
@@ -144,13 +171,20 @@ fn recording_does_not_change_a_trial() {
     let measurements = |observations: &Observations| format!("{observations:?}");
     for index in 0..100 {
         let text = any_scenario(index);
-        let without =
-            text.lines().filter(|line| !line.starts_with("sessions")).collect::<Vec<_>>().join("\n");
+        let without = text
+            .lines()
+            .filter(|line| !line.starts_with("sessions"))
+            .collect::<Vec<_>>()
+            .join("\n");
         for text in [text, without] {
             let case = case(&text);
-            let run = run_trial(&case, 0, Execution::General, 1, &|_| true).expect("nothing is interrupted");
+            let run = run_trial(&case, 0, Execution::General, 1, &|_| true)
+                .expect("nothing is interrupted");
             let (recorded, _) = record_trial(&case, 0).expect("nothing waits");
-            assert!(measurements(&run) == measurements(&recorded), "scenario {index}:\n{text}");
+            assert!(
+                measurements(&run) == measurements(&recorded),
+                "scenario {index}:\n{text}"
+            );
         }
     }
 }
@@ -162,17 +196,24 @@ fn a_single_replica_is_linearizable() {
     for index in 0..100 {
         let mut draw = Draw::new("single replica", index);
         let (head, quorum) = (draw.head(), draw.quorum(1, 1));
-        let text = format!("{head}{}{}", draw.namespace(1, &quorum), clients(&mut draw, &NO_DELETES));
+        let text = format!(
+            "{head}{}{}",
+            draw.namespace(1, &quorum),
+            clients(&mut draw, &NO_DELETES)
+        );
         let [returns, _] = histories(&text);
         assert!(is_linearizable(&returns), "scenario {index}:\n{text}");
-        assert!(returns.iter().all(|op| op.reported.2.is_empty()), "scenario {index}:\n{text}");
+        assert!(
+            returns.iter().all(|op| op.reported.2.is_empty()),
+            "scenario {index}:\n{text}"
+        );
         operations += returns.len();
     }
     assert!(operations > 10_000, "{operations}");
 }
 
-/// R + W > N: a read sees all committed writes, so no read is stale and session guarantees hold. Without read repair,
-/// one read may see a write in progress and the next one may not.
+/// R + W > N: a read sees all committed writes, so no read is stale and session guarantees hold.
+/// Without read repair, one read may see a write in progress and the next one may not.
 #[test]
 #[ignore = "slow: 3 s"]
 fn a_strict_quorum_is_never_stale_and_not_linearizable() {
@@ -183,12 +224,21 @@ fn a_strict_quorum_is_never_stale_and_not_linearizable() {
         let w = draw.from(1, n);
         let r = n - w + 1;
         let (head, quorum) = (draw.head(), draw.quorum(r, w));
-        let text = format!("{head}{}{}", draw.namespace(n, &quorum), clients(&mut draw, &NO_DELETES));
+        let text = format!(
+            "{head}{}{}",
+            draw.namespace(n, &quorum),
+            clients(&mut draw, &NO_DELETES)
+        );
         let [returns, commits] = histories(&text);
         let reads = (0..commits.len()).filter(|&at| !commits[at].writes);
         let stale = { reads }.any(|at| missed(&commits, at).0 > 0);
         assert!(!stale, "scenario {index}:\n{text}");
-        let broken = |name: &str| returns.iter().filter(|op| op.reported.2.contains(name)).count();
+        let broken = |name: &str| {
+            returns
+                .iter()
+                .filter(|op| op.reported.2.contains(name))
+                .count()
+        };
         assert_eq!(broken("read_your_writes"), 0, "scenario {index}:\n{text}");
         went_back += broken("monotonic_reads");
         not_linearizable += usize::from(!is_linearizable(&returns));
@@ -197,9 +247,9 @@ fn a_strict_quorum_is_never_stale_and_not_linearizable() {
     assert!(not_linearizable > 0 && went_back > 0);
 }
 
-/// With three locations, one in five operations of a user goes to one of the two others. Users who return are found
-/// at each other location in one of ten operations. Users who stay there are equally likely at all locations. Each
-/// user has the same share of operations.
+/// With three locations, one in five operations of a user goes to one of the two others. Users who
+/// return are found at each other location in one of ten operations. Users who stay there are
+/// equally likely at all locations. Each user has the same share of operations.
 #[test]
 fn users_move_with_the_configured_probability() {
     for sticky in [true, false] {
@@ -213,7 +263,9 @@ fn users_move_with_the_configured_probability() {
         let (mut at, mut of_user, mut moves) = (BTreeMap::new(), BTreeMap::new(), [0u32; 3]);
         for record in &history.records {
             let was = match sticky {
-                true => at.insert(record.client, record.location).unwrap_or(record.client.home),
+                true => at
+                    .insert(record.client, record.location)
+                    .unwrap_or(record.client.home),
                 false => record.client.home,
             };
             moves[(record.location.index() + 3 - was.index()) % 3] += 1;
@@ -222,10 +274,19 @@ fn users_move_with_the_configured_probability() {
         let all = f64::from(moves.iter().sum::<u32>());
         let near = |count: u32, share: f64| {
             let sigma = (all * share * (1.0 - share)).sqrt();
-            assert!((f64::from(count) - all * share).abs() < 5.0 * sigma, "{count} for {}", all * share);
+            assert!(
+                (f64::from(count) - all * share).abs() < 5.0 * sigma,
+                "{count} for {}",
+                all * share
+            );
         };
-        moves.into_iter().zip([0.8, 0.1, 0.1]).for_each(|(count, share)| near(count, share));
+        moves
+            .into_iter()
+            .zip([0.8, 0.1, 0.1])
+            .for_each(|(count, share)| near(count, share));
         assert_eq!(of_user.len(), 12);
-        of_user.into_values().for_each(|count| near(count, 1.0 / 12.0));
+        of_user
+            .into_values()
+            .for_each(|count| near(count, 1.0 / 12.0));
     }
 }

@@ -1,4 +1,5 @@
-//! Untrusted results and shares: commands neither read nor write outside the folder, and never hang.
+//! Untrusted results and shares: commands neither read nor write outside the folder, and never
+//! hang.
 
 mod forged;
 mod named;
@@ -40,16 +41,28 @@ fn no_command_writes_through_a_link() {
             let _ = fs::remove_file(&place);
             symlink("../mine.txt", &place).unwrap();
             let ran = folder.edgelag(command).run();
-            assert_eq!(folder.text("mine.txt"), MINE, "{command} wrote through {name}");
+            assert_eq!(
+                folder.text("mine.txt"),
+                MINE,
+                "{command} wrote through {name}"
+            );
             if name == ".edgelag.lock" {
-                ran.exits(4).says(".edgelag.lock: it is a symbolic link; links are not followed");
+                ran.exits(4)
+                    .says(".edgelag.lock: it is a symbolic link; links are not followed");
                 fs::remove_file(&place).unwrap();
             } else {
                 ran.exits(0);
             }
         }
     }
-    assert!(folder.names("out").iter().all(|name| !name.starts_with('.')), "{:?}", folder.names("out"));
+    assert!(
+        folder
+            .names("out")
+            .iter()
+            .all(|name| !name.starts_with('.')),
+        "{:?}",
+        folder.names("out")
+    );
 }
 
 /// A hard link to a file outside is equivalent to a symbolic link.
@@ -57,27 +70,46 @@ fn no_command_writes_through_a_link() {
 fn a_lock_with_a_second_name_is_refused() {
     let folder = results();
     fs::hard_link(folder.at("mine.txt"), folder.at("out/.edgelag.lock")).unwrap();
-    folder.edgelag("report out").run().exits(4).says("it has another hard link");
+    folder
+        .edgelag("report out")
+        .run()
+        .exits(4)
+        .says("it has another hard link");
     assert_eq!(folder.text("mine.txt"), MINE);
 }
 
 #[test]
 fn a_sweep_writes_through_no_link() {
-    let folder = Folder::empty().file("s.toml", crate::sweep::FOUR).file("mine.txt", MINE);
+    let folder = Folder::empty()
+        .file("s.toml", crate::sweep::FOUR)
+        .file("mine.txt", MINE);
     fs::create_dir(folder.at("out")).unwrap();
     symlink("../mine.txt", folder.at("out/.trials.edgelag.tmp")).unwrap();
     folder.edgelag("sweep s.toml -q -o out").run().exits(0);
     symlink("../mine.txt", folder.at("out/trials.edgelag")).unwrap();
-    folder.edgelag("sweep s.toml -q -o out").run().exits(4).says("trials.edgelag: it is a symbolic link");
-    folder.edgelag("merge out -q -o merged").run().exits(4).says("it is a symbolic link");
+    folder
+        .edgelag("sweep s.toml -q -o out")
+        .run()
+        .exits(4)
+        .says("trials.edgelag: it is a symbolic link");
+    folder
+        .edgelag("merge out -q -o merged")
+        .run()
+        .exits(4)
+        .says("it is a symbolic link");
     assert_eq!(folder.text("mine.txt"), MINE);
 }
 
 /// Runs `report` with a manifest whose page shows these pictures in addition to the real ones.
 fn report_showing(folder: &Folder, pictures: &[&str]) -> Ran {
-    let mut manifest: serde_json::Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let mut manifest: serde_json::Value =
+        serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
     let parts = manifest["parts"].as_array_mut().unwrap();
-    parts.extend(pictures.iter().map(|&name| serde_json::json!({ "title": "x", "picture": name })));
+    parts.extend(
+        pictures
+            .iter()
+            .map(|&name| serde_json::json!({ "title": "x", "picture": name })),
+    );
     fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
     folder.edgelag("report out").run()
 }
@@ -86,11 +118,22 @@ fn report_showing(folder: &Folder, pictures: &[&str]) -> Ran {
 #[test]
 fn the_page_embeds_no_other_file() {
     let folder = results().file("cost.svg", "secret");
-    let shown = || fs::read_to_string(folder.at("out/report.html")).unwrap().matches("<svg ").count();
+    let shown = || {
+        fs::read_to_string(folder.at("out/report.html"))
+            .unwrap()
+            .matches("<svg ")
+            .count()
+    };
     let before = shown();
     fs::write(folder.at("out/notes.svg"), "secret").unwrap();
     let absolute = folder.at("cost.svg");
-    let pictures = ["../cost.svg", absolute.to_str().unwrap(), "notes.svg", "/dev/zero", "../out/notes.svg"];
+    let pictures = [
+        "../cost.svg",
+        absolute.to_str().unwrap(),
+        "notes.svg",
+        "/dev/zero",
+        "../out/notes.svg",
+    ];
     report_showing(&folder, &pictures).exits(0);
     assert_eq!(shown(), before);
 }
@@ -99,7 +142,8 @@ fn the_page_embeds_no_other_file() {
 #[test]
 fn forged_pictures_are_left_out() {
     let folder = results();
-    let mut manifest: serde_json::Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    let mut manifest: serde_json::Value =
+        serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
     for forged in [
         r#"<svg id="forged" onload="x()"></svg>"#,
         r#"<svg id="forged"><rect x="0"STYLE="fill:url(//a.example)"/></svg>"#,
@@ -126,10 +170,18 @@ fn a_manifest_that_is_a_link_or_too_large_is_refused() {
     let place = folder.at("out/run.json");
     let refused = |problem: &str| {
         for command in ["report out", "why out -q"] {
-            folder.edgelag(command).run().exits(4).prints_nothing().says(&format!("out/run.json: {problem}"));
+            folder
+                .edgelag(command)
+                .run()
+                .exits(4)
+                .prints_nothing()
+                .says(&format!("out/run.json: {problem}"));
         }
     };
-    fs::File::create(&place).unwrap().set_len((256 << 20) + 1).unwrap();
+    fs::File::create(&place)
+        .unwrap()
+        .set_len((256 << 20) + 1)
+        .unwrap();
     refused("it is larger than the limit of 256 MiB");
     fs::remove_file(&place).unwrap();
     symlink("/dev/zero", &place).unwrap();
@@ -149,8 +201,18 @@ fn pipes_in_the_place_of_files_are_refused() {
     ] {
         let folder = results();
         let _ = fs::remove_file(folder.at("out").join(name));
-        assert!(Command::new("mkfifo").arg(folder.at("out").join(name)).status().unwrap().success());
-        folder.edgelag(command).run().exits(4).says("it is not a regular file");
+        assert!(
+            Command::new("mkfifo")
+                .arg(folder.at("out").join(name))
+                .status()
+                .unwrap()
+                .success()
+        );
+        folder
+            .edgelag(command)
+            .run()
+            .exits(4)
+            .says("it is not a regular file");
     }
 }
 
@@ -159,32 +221,55 @@ fn pipes_in_the_place_of_files_are_refused() {
 fn a_forged_manifest_removes_no_other_files() {
     let folder = results();
     fs::write(folder.at("out/thesis.tex"), MINE).unwrap();
-    let mut manifest: serde_json::Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
-    manifest["files"].as_array_mut().unwrap().push("thesis.tex".into());
+    let mut manifest: serde_json::Value =
+        serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    manifest["files"]
+        .as_array_mut()
+        .unwrap()
+        .push("thesis.tex".into());
     fs::write(folder.at("out/run.json"), manifest.to_string()).unwrap();
     folder.edgelag("run small.toml -q -o out").run().exits(0);
     assert_eq!(folder.text("out/thesis.tex"), MINE);
 }
 
-/// An untrusted scenario may extend any file of the user. Its content must not appear in the output.
+/// An untrusted scenario may extend any file of the user. Its content must not appear in the
+/// output.
 #[test]
 fn error_messages_do_not_quote_other_files() {
     let folder = Folder::empty()
         .file("secret", "token = \"mine, and secret\"\n")
         .file("theirs.toml", "extends = \"secret\"\nhorizon = \"1s\"\n");
-    let ran = folder.edgelag("check theirs.toml").run().exits(2).says("`secret` is not a scenario file");
+    let ran = folder
+        .edgelag("check theirs.toml")
+        .run()
+        .exits(2)
+        .says("`secret` is not a scenario file");
     assert!(!ran.stderr().contains("token"), "{}", ran.stderr());
     let replays = "horizon = \"1s\"\nlocations.edges = [\"FRA\"]\n[namespace.kv]\nkeys.count = 1\nreplicas = [\"FRA\"]\n\
                    replication.single = {}\n[client.users]\nat = \"FRA\"\nnamespace = \"kv\"\ntrace.file = \"secret.csv\"\n";
-    let folder =
-        folder.file("secret.csv", "token,secret\nmine,hidden\n2,hidden\n").file("replays.toml", replays);
-    for columns in ["", "trace.header=false", "trace.columns.time=1", "trace.columns.time=2"] {
+    let folder = folder
+        .file("secret.csv", "token,secret\nmine,hidden\n2,hidden\n")
+        .file("replays.toml", replays);
+    for columns in [
+        "",
+        "trace.header=false",
+        "trace.columns.time=1",
+        "trace.columns.time=2",
+    ] {
         let mut check = folder.edgelag("check replays.toml --skip-bad-rows");
-        for setting in [columns, "trace.columns.key=2"].into_iter().filter(|setting| !setting.is_empty()) {
+        for setting in [columns, "trace.columns.key=2"]
+            .into_iter()
+            .filter(|setting| !setting.is_empty())
+        {
             check = check.set(&format!("client.users.{setting}"));
         }
         let said = check.run().says("secret.csv").stderr();
-        assert!(["token", "mine", "hidden"].iter().all(|word| !said.contains(word)), "{said}");
+        assert!(
+            ["token", "mine", "hidden"]
+                .iter()
+                .all(|word| !said.contains(word)),
+            "{said}"
+        );
     }
 }
 
@@ -192,8 +277,17 @@ fn error_messages_do_not_quote_other_files() {
 #[test]
 fn text_from_a_manifest_is_escaped() {
     let folder = results();
-    let raw = folder.text("out/run.json").replace("\"edgelag\": \"", "\"edgelag\": \"\\u001b[31m\\u009b31m");
+    let raw = folder
+        .text("out/run.json")
+        .replace("\"edgelag\": \"", "\"edgelag\": \"\\u001b[31m\\u009b31m");
     fs::write(folder.at("out/run.json"), raw).unwrap();
-    let said = folder.edgelag("why out -q").run().says("were written by edgelag").stderr();
-    assert!(said.chars().all(|c| c == '\n' || !c.is_control()), "{said:?}");
+    let said = folder
+        .edgelag("why out -q")
+        .run()
+        .says("were written by edgelag")
+        .stderr();
+    assert!(
+        said.chars().all(|c| c == '\n' || !c.is_control()),
+        "{said:?}"
+    );
 }

@@ -1,5 +1,5 @@
-//! Isolated writes, sampled directly from delays and policy. They must give the same results as widely spaced writes
-//! of the traffic, for every policy.
+//! Isolated writes, sampled directly from delays and policy. They must give the same results as
+//! widely spaced writes of the traffic, for every policy.
 
 use std::sync::Mutex;
 
@@ -7,8 +7,8 @@ use edgelag_world::{Execution, run_trial};
 
 use crate::lab::{Finding, TRIALS, load, run, standard_error};
 
-/// Writers at three locations, two of them with replicas. All messages arrive long before the next write. The network
-/// has no detours, which both methods would share.
+/// Writers at three locations, two of them with replicas. All messages arrive long before the next
+/// write. The network has no detours, which both methods would share.
 fn store(replication: &str, isolated_writes: u64) -> String {
     format!(
         r#"
@@ -65,7 +65,9 @@ const POLICIES: [&str; 13] = [
 
 /// The number of sampled reads.
 fn drawn(found: &Finding) -> u64 {
-    found.each(|tally| tally.thresholds.at_once + tally.thresholds.later.count()).sum()
+    found
+        .each(|tally| tally.thresholds.at_once + tally.thresholds.later.count())
+        .sum()
 }
 
 /// The simulated traffic provides the expected values.
@@ -78,10 +80,24 @@ fn isolated_writes_show_what_writes_of_the_traffic_show() {
         assert!(drawn(&followed) > 100_000);
         assert_eq!(drawn(&isolated), 25_000 * u64::from(TRIALS));
         for seconds in [0.0, 0.01, 0.03, 0.08, 0.2] {
-            let [a, b] = [&followed, &isolated].map(|found| found.fresh_at("threshold", "*", seconds));
-            let (apart, error) = ((a.value - b.value).abs(), standard_error(&a).hypot(standard_error(&b)));
-            println!("{replication} at {seconds} s: {} and {}, z = {:.2}", a.value, b.value, apart / error);
-            assert!(apart <= 4.0 * error, "{replication} at {seconds} s: {} and {}", a.value, b.value);
+            let [a, b] =
+                [&followed, &isolated].map(|found| found.fresh_at("threshold", "*", seconds));
+            let (apart, error) = (
+                (a.value - b.value).abs(),
+                standard_error(&a).hypot(standard_error(&b)),
+            );
+            println!(
+                "{replication} at {seconds} s: {} and {}, z = {:.2}",
+                a.value,
+                b.value,
+                apart / error
+            );
+            assert!(
+                apart <= 4.0 * error,
+                "{replication} at {seconds} s: {} and {}",
+                a.value,
+                b.value
+            );
         }
     }
 }
@@ -97,7 +113,10 @@ fn sampling_reports_progress_and_can_be_interrupted() {
     };
     assert!(run_trial(&of(1_000_000), 0, Execution::General, 1, &on_progress).is_ok());
     let parts = parts.into_inner().expect("nobody panics");
-    assert!(parts.len() > 50 && parts.iter().all(|&part| part >= 0.0), "{parts:?}");
+    assert!(
+        parts.len() > 50 && parts.iter().all(|&part| part >= 0.0),
+        "{parts:?}"
+    );
     assert!((parts.iter().sum::<f64>() - 1.0).abs() < 0.02, "{parts:?}");
     let most = Mutex::new(0.001);
     let stop = |part| {
@@ -108,9 +127,9 @@ fn sampling_reports_progress_and_can_be_interrupted() {
     assert!(run_trial(&of(900_000_000), 0, Execution::General, 1, &stop).is_err());
 }
 
-/// Each write commits immediately at a replica whose answers to reads take one second. The other replica receives it
-/// 70.03 ms later and answers immediately. Reads are fresh from exactly then on, although buckets of a histogram are
-/// up to 0.1 % wide.
+/// Each write commits immediately at a replica whose answers to reads take one second. The other
+/// replica receives it 70.03 ms later and answers immediately. Reads are fresh from exactly then
+/// on, although buckets of a histogram are up to 0.1 % wide.
 #[test]
 fn counts_are_exact_at_the_configured_delays() {
     let found = run(r#"
@@ -138,20 +157,32 @@ fn counts_are_exact_at_the_configured_delays() {
         arrivals.poisson = "1/s"
         mix = { read = 1, write = 1 }
         "#);
-    let fresh = [0.069, 0.07, 0.070_02, 0.070_03, 0.071].map(|at| found.fresh_at("threshold", "*", at).value);
+    let fresh = [0.069, 0.07, 0.070_02, 0.070_03, 0.071]
+        .map(|at| found.fresh_at("threshold", "*", at).value);
     assert_eq!(fresh, [0.0, 0.0, 0.0, 1.0, 1.0]);
     // No event in 2,000 independent pairs: 1 − 0.05^(1/2000).
-    let (low, high) = found.fresh_at("threshold", "*", 0.07).interval.expect("there are two trials");
-    assert!(low == 0.0 && (high / 0.001_496_7 - 1.0).abs() < 0.01, "{high}");
-    let curve = found.curves.visibility.iter().filter(|point| point.source == "threshold");
+    let (low, high) = found
+        .fresh_at("threshold", "*", 0.07)
+        .interval
+        .expect("there are two trials");
+    assert!(
+        low == 0.0 && (high / 0.001_496_7 - 1.0).abs() < 0.01,
+        "{high}"
+    );
+    let curve = found
+        .curves
+        .visibility
+        .iter()
+        .filter(|point| point.source == "threshold");
     assert!(curve.clone().count() > 5);
     curve.for_each(|point| assert_eq!(point.fresh.value == 1.0, point.at >= 0.070_03, "{point:?}"));
 }
 
-/// Request and answer take half of one measured round trip each. With exponential halves of mean 1, a write to two
-/// replicas commits at twice the shorter half X, and reaches the other replica an exponential time E after X. A read has
-/// its first answer from that replica with probability 1/2, and reaches it after the shorter half Y. It is stale if
-/// E > X + Y, where X and Y have mean 1/2: 1/2 · (2/3)² = 2/9.
+/// Request and answer take half of one measured round trip each. With exponential halves of mean 1,
+/// a write to two replicas commits at twice the shorter half X, and reaches the other replica an
+/// exponential time E after X. A read has its first answer from that replica with probability 1/2,
+/// and reaches it after the shorter half Y. It is stale if E > X + Y, where X and Y have mean 1/2:
+/// 1/2 · (2/3)² = 2/9.
 #[test]
 fn isolated_writes_take_measured_round_trips() {
     let round_trip = "{ exponential.mean = '80ms' }";
@@ -162,5 +193,9 @@ fn isolated_writes_take_measured_round_trips() {
          visibility = {{ delays = ['0s'], writes = 0, isolated_writes = 5_000 }}\n[client.users]\nat = 'hub'\n\
          namespace = 'kv'\narrivals.every = '1s'\nmix = {{ read = 1, write = 1 }}\n"
     ));
-    crate::lab::agrees("fresh at the commit", found.fresh_at("threshold", "*", 0.0), 7.0 / 9.0);
+    crate::lab::agrees(
+        "fresh at the commit",
+        found.fresh_at("threshold", "*", 0.0),
+        7.0 / 9.0,
+    );
 }

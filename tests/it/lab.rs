@@ -43,8 +43,13 @@ pub(crate) fn load_with_file(text: &str, file: &str) -> Scenario {
 /// As [`load`], with settings such as `trials=5`.
 #[track_caller]
 pub(crate) fn load_with(text: &str, settings: &[String]) -> Scenario {
-    let settings: Vec<(String, String)> = settings.iter().map(|s| ("--set".to_owned(), s.clone())).collect();
-    match scenario::load("case.toml", text.as_bytes(), &settings, &|_| Ok(RTT_CSV.into())) {
+    let settings: Vec<(String, String)> = settings
+        .iter()
+        .map(|s| ("--set".to_owned(), s.clone()))
+        .collect();
+    match scenario::load("case.toml", text.as_bytes(), &settings, &|_| {
+        Ok(RTT_CSV.into())
+    }) {
         Ok(scenario) => scenario,
         Err(error) => panic!("{error}\n{text}"),
     }
@@ -99,8 +104,8 @@ pub(crate) fn run_by(execution: Execution, text: &str) -> Finding {
 
 /// Runs all cases of a scenario.
 pub(crate) fn run_all(scenario: &Scenario) -> Vec<Finding> {
-    let outcomes =
-        experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("two threads start");
+    let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
+        .expect("two threads start");
     outcomes.into_iter().map(Finding::of).collect()
 }
 
@@ -110,9 +115,22 @@ impl Finding {
             label: outcome.case.label.clone(),
             curves: experiment::curves(&outcome).remove(0),
             summary: experiment::summarise(std::slice::from_ref(&outcome)),
-            locations: outcome.case.locations.iter().map(|place| place.name.clone()).collect(),
-            sites: outcome.trials.iter().map(|trial| trial.sites.clone()).collect(),
-            tallies: outcome.trials.into_iter().map(|mut trial| trial.namespaces.remove(0)).collect(),
+            locations: outcome
+                .case
+                .locations
+                .iter()
+                .map(|place| place.name.clone())
+                .collect(),
+            sites: outcome
+                .trials
+                .iter()
+                .map(|trial| trial.sites.clone())
+                .collect(),
+            tallies: outcome
+                .trials
+                .into_iter()
+                .map(|mut trial| trial.namespaces.remove(0))
+                .collect(),
         }
     }
 
@@ -134,13 +152,21 @@ impl Finding {
     pub(crate) fn site(&self, location: &str, metric: &str, stat: &str) -> Estimate {
         let key = ("*", location, metric, stat);
         let rows = &self.summary.rows;
-        let found = rows.iter().find(|row| (&*row.namespace, &*row.location, row.metric, row.stat) == key);
-        found.unwrap_or_else(|| panic!("no row {location} {metric} {stat}")).estimate
+        let found = rows
+            .iter()
+            .find(|row| (&*row.namespace, &*row.location, row.metric, row.stat) == key);
+        found
+            .unwrap_or_else(|| panic!("no row {location} {metric} {stat}"))
+            .estimate
     }
 
     /// The share of the requests to a location's servers that had to wait.
     pub(crate) fn waits(&self, location: &str) -> Estimate {
-        let at = self.locations.iter().position(|name| name == location).expect("it is there");
+        let at = self
+            .locations
+            .iter()
+            .position(|name| name == location)
+            .expect("it is there");
         let tallies = self.sites.iter().filter_map(|trial| trial[at].as_deref());
         let waited = tallies.map(|tally| {
             let all = tally.waits.count();
@@ -182,7 +208,12 @@ impl Finding {
     /// The share of reads that are overdue by more than `seconds`.
     pub(crate) fn overdue_by(&self, seconds: f64) -> Estimate {
         let nanos = (seconds * 1e9) as u64;
-        self.share(|tally| (tally.overdue.count() - tally.overdue.count_up_to(nanos), reads(tally)))
+        self.share(|tally| {
+            (
+                tally.overdue.count() - tally.overdue.count_up_to(nanos),
+                reads(tally),
+            )
+        })
     }
 
     /// The share of random reads that are stale `millis` after a commit.
@@ -190,19 +221,33 @@ impl Finding {
         let nanos = (millis * 1e6) as u64;
         self.share(|tally| {
             let later = &tally.thresholds.later;
-            let fresh_by_then = if nanos == 0 { 0 } else { later.count_up_to(nanos) };
-            (later.count() - fresh_by_then, later.count() + tally.thresholds.at_once)
+            let fresh_by_then = if nanos == 0 {
+                0
+            } else {
+                later.count_up_to(nanos)
+            };
+            (
+                later.count() - fresh_by_then,
+                later.count() + tally.thresholds.at_once,
+            )
         })
     }
 
-    /// The share of fresh reads at one point of the visibility curve of a source. Takes the nearest point within 0.1
-    /// %, because points between configured delays are moved to where counts are exact.
+    /// The share of fresh reads at one point of the visibility curve of a source. Takes the nearest
+    /// point within 0.1 %, because points between configured delays are moved to where counts are
+    /// exact.
     pub(crate) fn fresh_at(&self, source: &str, from: &str, seconds: f64) -> Estimate {
         let off = |at: f64| (at - seconds).abs();
-        let points = self.curves.visibility.iter().filter(|p| (p.source, p.from) == (source, from));
+        let points = self
+            .curves
+            .visibility
+            .iter()
+            .filter(|p| (p.source, p.from) == (source, from));
         let found = points.filter(|p| off(p.at) <= 1e-9 + 1.1e-3 * seconds);
         let found = found.min_by(|a, b| off(a.at).total_cmp(&off(b.at)));
-        found.unwrap_or_else(|| panic!("no {source} at {seconds} s")).fresh
+        found
+            .unwrap_or_else(|| panic!("no {source} at {seconds} s"))
+            .fresh
     }
 }
 
@@ -241,7 +286,8 @@ pub(crate) fn millis(seconds: Estimate) -> Estimate {
     }
 }
 
-/// The standard error over trials. Uses the longer side of the interval, because it may be cut at 0 or 1.
+/// The standard error over trials. Uses the longer side of the interval, because it may be cut at 0
+/// or 1.
 pub(crate) fn standard_error(estimate: &Estimate) -> f64 {
     assert_eq!(estimate.trials, TRIALS);
     let (lo, hi) = estimate.interval.expect("many trials have an interval");
@@ -279,5 +325,8 @@ pub(crate) fn agrees_within(share: f64, what: &str, estimate: Estimate, expected
     );
     println!("{comparison}");
     assert!(off <= 4.0 * error + slack, "{comparison}");
-    assert!(expected < 0.01 || off <= share * expected + slack, "{comparison}");
+    assert!(
+        expected < 0.01 || off <= share * expected + slack,
+        "{comparison}"
+    );
 }

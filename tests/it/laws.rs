@@ -1,4 +1,5 @@
-//! Invariants of every scenario, verified on many random ones. Each test explains why its invariant holds.
+//! Invariants of every scenario, verified on many random ones. Each test explains why its invariant
+//! holds.
 
 pub(crate) mod draw;
 mod lists;
@@ -21,7 +22,10 @@ fn files(text: &str, threads: usize) -> Vec<(String, Vec<u8>)> {
     let scenario = load(text);
     let outcomes = experiment::run(&scenario.cases, threads, Execution::Direct, &|_| true)
         .expect("threads can be started");
-    Bundle::new(&scenario, &experiment::Results::of(&outcomes)).report().files(false).0
+    Bundle::new(&scenario, &experiment::Results::of(&outcomes))
+        .report()
+        .files(false)
+        .0
 }
 
 #[track_caller]
@@ -51,12 +55,16 @@ fn a_strict_quorum_is_never_stale() {
         let w = draw.from(1, n);
         let r = draw.from(n - w + 1, n);
         let (head, quorum, mix) = (draw.head(), draw.quorum(r, w), draw.one_of(&MIXES));
-        assert_never_stale(&format!("{head}{}{}", draw.namespace(n, &quorum), draw.clients(mix)));
+        assert_never_stale(&format!(
+            "{head}{}{}",
+            draw.namespace(n, &quorum),
+            draw.clients(mix)
+        ));
     }
 }
 
-/// A write commits when all replicas have it, so no replica can return an older version. The same holds for stores
-/// that must all acknowledge.
+/// A write commits when all replicas have it, so no replica can return an older version. The same
+/// holds for stores that must all acknowledge.
 #[test]
 fn a_synchronous_policy_is_never_stale() {
     for index in 0..100 {
@@ -70,9 +78,15 @@ fn a_synchronous_policy_is_never_stale() {
              {{ primary = \"FRA\", mode = {mode}, read_from = \"{read_from}\" }}"
         );
         let stores = "replicas = [\"FRA\", \"SIN\"]\nreplication.stores = { ack = \"all\" }";
-        let policy = if draw.from(0, 3) == 0 { stores } else { &primary };
+        let policy = if draw.from(0, 3) == 0 {
+            stores
+        } else {
+            &primary
+        };
         let clients = draw.clients(mix);
-        assert_never_stale(&format!("{head}[namespace.kv]\nkeys.count = 3\n{policy}\n{clients}"));
+        assert_never_stale(&format!(
+            "{head}[namespace.kv]\nkeys.count = 3\n{policy}\n{clients}"
+        ));
     }
 }
 
@@ -84,12 +98,15 @@ fn without_writes_nothing_is_stale() {
         let (head, n) = (draw.head(), draw.from(1, 5));
         let more = format!("{}\n{}", draw.any_policy(n), draw.any_cache());
         let namespace = draw.namespace(n, &more);
-        assert_never_stale(&format!("{head}{namespace}{}", draw.clients("{ read = 1 }")));
+        assert_never_stale(&format!(
+            "{head}{namespace}{}",
+            draw.clients("{ read = 1 }")
+        ));
     }
 }
 
-/// Arrivals every 100 ms with a random phase: exactly 100 in 10 s at each location, and each operation completes
-/// once. Poisson arrivals: within 5 sigma of their mean.
+/// Arrivals every 100 ms with a random phase: exactly 100 in 10 s at each location, and each
+/// operation completes once. Poisson arrivals: within 5 sigma of their mean.
 #[test]
 #[ignore = "slow: 3 s"]
 fn each_operation_ends_exactly_once() {
@@ -108,13 +125,21 @@ fn each_operation_ends_exactly_once() {
         let text = format!("{head}{namespace}{clock}");
         let ended = |tally: &NamespaceTally, at: Option<usize>| -> u64 {
             let place = at.map_or(Some(&tally.all), |at| tally.locations[at].as_deref());
-            place.map_or(0, |place| OpKind::ALL.iter().map(|&kind| place.op(kind).latency.count()).sum())
+            place.map_or(0, |place| {
+                OpKind::ALL
+                    .iter()
+                    .map(|&kind| place.op(kind).latency.count())
+                    .sum()
+            })
         };
         for trial in trials(&text) {
             let tally = &trial.namespaces[0];
             assert_eq!(ended(tally, None), 200, "{text}");
             let by_place = (0..tally.locations.len()).map(|at| ended(tally, Some(at)));
-            assert!(by_place.clone().all(|count| count == 0 || count == 100), "{text}");
+            assert!(
+                by_place.clone().all(|count| count == 0 || count == 100),
+                "{text}"
+            );
             assert_eq!(by_place.sum::<u64>(), 200, "{text}");
         }
         let text = format!(
@@ -123,21 +148,28 @@ fn each_operation_ends_exactly_once() {
         );
         for trial in trials(&text) {
             let count = ended(&trial.namespaces[0], None) as f64;
-            assert!((count - 800.0).abs() < 5.0 * 800f64.sqrt(), "{count} of 800 in\n{text}");
+            assert!(
+                (count - 800.0).abs() < 5.0 * 800f64.sqrt(),
+                "{count} of 800 in\n{text}"
+            );
         }
     }
 }
 
-/// A cached value was current when the replica was read. It takes at most one way back (half the round trip and two
-/// jitters: within the origin, and to the edge) until it is stored, and one TTL until it is last used. The commit
-/// that a read misses came after the replica was read.
+/// A cached value was current when the replica was read. It takes at most one way back (half the
+/// round trip and two jitters: within the origin, and to the edge) until it is stored, and one TTL
+/// until it is last used. The commit that a read misses came after the replica was read.
 #[test]
 fn reads_behind_a_ttl_are_overdue_by_at_most_ttl_and_fetch() {
     let mut stale_reads = 0;
     for index in 0..100 {
         let mut draw = Draw::new("ttl", index);
-        let (edges, ttl, rtt, jitter) =
-            (draw.from(1, 4), draw.from(0, 3_000), draw.from(0, 400), draw.from(0, 300));
+        let (edges, ttl, rtt, jitter) = (
+            draw.from(1, 4),
+            draw.from(0, 3_000),
+            draw.from(0, 400),
+            draw.from(0, 300),
+        );
         let (edges, coalesce) = (draw.cities(edges), draw.one_of(&["true", "false"]));
         let namespace = draw.namespace(
             1,
@@ -157,16 +189,22 @@ fn reads_behind_a_ttl_are_overdue_by_at_most_ttl_and_fetch() {
             let overdue = &trial.namespaces[0].overdue;
             stale_reads += overdue.count();
             let longest = overdue.max().unwrap_or(0);
-            assert!(longest <= most, "{longest} ns are more than {most} ns in\n{text}");
+            assert!(
+                longest <= most,
+                "{longest} ns are more than {most} ns in\n{text}"
+            );
         }
     }
-    assert!(stale_reads > 1_000, "the bound was not tried: {stale_reads} stale reads");
+    assert!(
+        stale_reads > 1_000,
+        "the bound was not tried: {stale_reads} stale reads"
+    );
 }
 
-/// With the same seed, a read asks the same replicas and receives their answers at the same times for any R, and
-/// writes do not depend on reads. R + 1 answers therefore include the R answers, and no single read becomes more
-/// stale. (This does not hold for R random replicas, whose sets are not nested, or for updates, whose writes wait for
-/// their reads.)
+/// With the same seed, a read asks the same replicas and receives their answers at the same times
+/// for any R, and writes do not depend on reads. R + 1 answers therefore include the R answers, and
+/// no single read becomes more stale. (This does not hold for R random replicas, whose sets are not
+/// nested, or for updates, whose writes wait for their reads.)
 #[test]
 #[ignore = "slow: 8 s"]
 fn a_larger_r_never_makes_reads_staler() {
@@ -178,7 +216,8 @@ fn a_larger_r_never_makes_reads_staler() {
         let namespace = draw.namespace(n, "");
         let clients = draw.clients("{ read = 0.7, write = 0.3 }");
         let with = |r: u16| {
-            let quorum = format!("replication.quorum = {{ r = {r}, w = {w}, reads_to = \"{reads_to}\" }}");
+            let quorum =
+                format!("replication.quorum = {{ r = {r}, w = {w}, reads_to = \"{reads_to}\" }}");
             format!("{head}{namespace}{quorum}\n{clients}")
         };
         let mut before: Option<Vec<Observations>> = None;
@@ -189,18 +228,27 @@ fn a_larger_r_never_makes_reads_staler() {
                 let (less, more) = (of(less), of(more));
                 stale_reads += less.stale;
                 assert_eq!(less.reads, more.reads, "{}", with(r));
-                assert!(more.stale <= less.stale, "{} > {} in\n{}", more.stale, less.stale, with(r));
+                assert!(
+                    more.stale <= less.stale,
+                    "{} > {} in\n{}",
+                    more.stale,
+                    less.stale,
+                    with(r)
+                );
                 assert!(more.behind <= less.behind, "{}", with(r));
                 assert!(more.overdue <= less.overdue, "{}", with(r));
             }
             before = Some(now);
         }
     }
-    assert!(stale_reads > 1_000, "the law was not tried: {stale_reads} stale reads");
+    assert!(
+        stale_reads > 1_000,
+        "the law was not tried: {stale_reads} stale reads"
+    );
 }
 
-/// Each read has one verdict, each stale read one cause, and each request to a tier one result. The counts of
-/// locations add up to the total.
+/// Each read has one verdict, each stale read one cause, and each request to a tier one result. The
+/// counts of locations add up to the total.
 #[test]
 #[ignore = "slow: 3 s"]
 fn counts_add_up() {
@@ -215,24 +263,49 @@ fn counts_add_up() {
             let tally = &trial.namespaces[0];
             let read = tally.all.op(OpKind::Read);
             assert_eq!(read.judged.reads, read.latency.count(), "{text}");
-            assert_eq!(tally.all.causes.iter().sum::<u64>(), read.judged.stale, "causes in\n{text}");
-            assert_eq!(tally.all.behind_up_to(100), read.judged.reads, "behind in\n{text}");
-            assert_eq!(tally.all.behind_by(0), read.judged.reads - read.judged.stale, "behind 0 in\n{text}");
+            assert_eq!(
+                tally.all.causes.iter().sum::<u64>(),
+                read.judged.stale,
+                "causes in\n{text}"
+            );
+            assert_eq!(
+                tally.all.behind_up_to(100),
+                read.judged.reads,
+                "behind in\n{text}"
+            );
+            assert_eq!(
+                tally.all.behind_by(0),
+                read.judged.reads - read.judged.stale,
+                "behind 0 in\n{text}"
+            );
             assert_eq!(tally.overdue.count(), read.judged.stale, "{text}");
             assert_eq!(tally.overdue.sum(), read.judged.overdue, "{text}");
             let places = || tally.locations.iter().flatten();
             for kind in OpKind::ALL {
                 let whole = tally.all.op(kind);
-                assert_eq!(places().map(|p| p.op(kind).latency.count()).sum::<u64>(), whole.latency.count());
-                assert_eq!(places().map(|p| p.op(kind).judged.stale).sum::<u64>(), whole.judged.stale);
+                assert_eq!(
+                    places().map(|p| p.op(kind).latency.count()).sum::<u64>(),
+                    whole.latency.count()
+                );
+                assert_eq!(
+                    places().map(|p| p.op(kind).judged.stale).sum::<u64>(),
+                    whole.judged.stale
+                );
             }
             let (edge, upper) = (tally.all.edge, tally.all.upper);
             assert!(edge.hits + edge.coalesced <= edge.requests, "{text}");
             assert!(upper.hits + upper.coalesced <= upper.requests, "{text}");
             let updates = tally.all.op(OpKind::Update).judged.reads;
-            assert_eq!(edge.requests, read.judged.reads + updates, "each read meets the edge in\n{text}");
+            assert_eq!(
+                edge.requests,
+                read.judged.reads + updates,
+                "each read meets the edge in\n{text}"
+            );
             // Without background refreshes, exactly the misses are forwarded.
-            let refreshes = ["stale_while_revalidate = \"500ms\"", "refresh_ahead = \"300ms\""];
+            let refreshes = [
+                "stale_while_revalidate = \"500ms\"",
+                "refresh_ahead = \"300ms\"",
+            ];
             if !refreshes.iter().any(|refresh| cache.contains(refresh)) {
                 let missed = edge.requests - edge.hits - edge.coalesced;
                 if cache.contains("cache.upper") {
@@ -247,7 +320,10 @@ fn counts_add_up() {
             joined += edge.coalesced;
         }
     }
-    assert!(stale_reads > 1_000 && joined > 100, "tried on {stale_reads} stale reads, {joined} joined");
+    assert!(
+        stale_reads > 1_000 && joined > 100,
+        "tried on {stale_reads} stale reads, {joined} joined"
+    );
 }
 
 /// The stale rate equals 1 − the share of reads that are 0 versions behind.
@@ -265,10 +341,19 @@ fn the_curve_of_missed_versions_starts_at_the_fresh_reads() {
         let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true)
             .expect("a thread can be started");
         let summary = experiment::summarise(&outcomes);
-        let stale = summary.find("", "kv", "read", "stale_rate", "rate").expect("there are reads").value;
+        let stale = summary
+            .find("", "kv", "read", "stale_rate", "rate")
+            .expect("there are reads")
+            .value;
         let curves = experiment::curves(&outcomes[0]);
-        let fresh = curves[0].behind.first().map_or(1.0, |point| point.estimate.value);
-        assert!((1.0 - fresh - stale).abs() < 1e-12, "{fresh} and {stale} in\n{text}");
+        let fresh = curves[0]
+            .behind
+            .first()
+            .map_or(1.0, |point| point.estimate.value);
+        assert!(
+            (1.0 - fresh - stale).abs() < 1e-12,
+            "{fresh} and {stale} in\n{text}"
+        );
     }
 }
 
@@ -283,8 +368,8 @@ fn assert_same(mut a: Vec<Row>, mut b: Vec<Row>, text: &str) {
     assert_eq!(a.len(), b.len(), "{text}");
 }
 
-/// Namespaces share nothing if capacity and servers are unbounded. Every estimate of the first is identical with and
-/// without a second one.
+/// Namespaces share nothing if capacity and servers are unbounded. Every estimate of the first is
+/// identical with and without a second one.
 #[test]
 #[ignore = "slow: 3 s"]
 fn a_second_namespace_does_not_affect_the_first() {
@@ -300,14 +385,19 @@ fn a_second_namespace_does_not_affect_the_first() {
         // Placed before the first namespace, so that indices change too.
         let at = alone.find("[namespace.kv]").expect("it was put there");
         let beside = format!("{}{other}{}", &alone[..at], &alone[at..]);
-        let of_first =
-            |text: &str| -> Vec<Row> { rows(text).into_iter().filter(|row| row.namespace == "kv").collect() };
+        let of_first = |text: &str| -> Vec<Row> {
+            rows(text)
+                .into_iter()
+                .filter(|row| row.namespace == "kv")
+                .collect()
+        };
         assert_same(of_first(&alone), of_first(&beside), &beside);
     }
 }
 
-/// Readers at an additional location do not affect others: random draws belong to operations, and edge caches to
-/// locations. (An upper tier would be shared, and writes would be visible to all; this scenario has neither.)
+/// Readers at an additional location do not affect others: random draws belong to operations, and
+/// edge caches to locations. (An upper tier would be shared, and writes would be visible to all;
+/// this scenario has neither.)
 #[test]
 fn an_additional_location_does_not_affect_others() {
     for index in 0..40 {
@@ -325,13 +415,17 @@ fn an_additional_location_does_not_affect_others() {
         // Placed before all others, so that indices change too.
         let after = before.replace("edges = [", "edges = [\"BOM\", ");
         let of_others = |text: &str| -> Vec<Row> {
-            rows(text).into_iter().filter(|row| row.location != "*" && row.location != "BOM").collect()
+            rows(text)
+                .into_iter()
+                .filter(|row| row.location != "*" && row.location != "BOM")
+                .collect()
         };
         assert_same(of_others(&before), of_others(&after), &after);
     }
 }
 
-/// The text of the scenario and the seed determine every byte of the results, independent of threads.
+/// The text of the scenario and the seed determine every byte of the results, independent of
+/// threads.
 #[test]
 fn equal_seeds_give_equal_bytes() {
     for index in 0..12 {

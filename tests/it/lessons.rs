@@ -15,11 +15,20 @@ struct Lab {
 }
 
 fn run(lesson: &Lesson, settings: &[String]) -> Lab {
-    let settings: Vec<(String, String)> = settings.iter().map(|s| ("--set".to_owned(), s.clone())).collect();
-    let loaded = load(lesson.name, lesson.scenario.as_bytes(), &settings, &|_| Err("no files".to_owned()));
-    let scenario = loaded.unwrap_or_else(|error| panic!("{}: {}", lesson.name, error.render(false)));
-    let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it runs");
-    Lab { results: experiment::Results::of(&outcomes) }
+    let settings: Vec<(String, String)> = settings
+        .iter()
+        .map(|s| ("--set".to_owned(), s.clone()))
+        .collect();
+    let loaded = load(lesson.name, lesson.scenario.as_bytes(), &settings, &|_| {
+        Err("no files".to_owned())
+    });
+    let scenario =
+        loaded.unwrap_or_else(|error| panic!("{}: {}", lesson.name, error.render(false)));
+    let outcomes =
+        experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it runs");
+    Lab {
+        results: experiment::Results::of(&outcomes),
+    }
 }
 
 impl Lab {
@@ -31,9 +40,14 @@ impl Lab {
         let row = rows.find(|row| {
             [row.op, row.metric, row.stat] == [&figure.op, &figure.metric, &figure.stat]
                 && row.location == figure.location
-                && figure.namespace.as_ref().is_none_or(|namespace| *namespace == row.namespace)
+                && figure
+                    .namespace
+                    .as_ref()
+                    .is_none_or(|namespace| *namespace == row.namespace)
         });
-        row.unwrap_or_else(|| panic!("{}: no {}", lesson.name, figure.metric)).estimate.value
+        row.unwrap_or_else(|| panic!("{}: no {}", lesson.name, figure.metric))
+            .estimate
+            .value
     }
 
     fn verdict(&self) -> Option<GateVerdict> {
@@ -46,48 +60,105 @@ impl Lab {
 #[ignore = "slow: 5 s"]
 fn every_task_has_a_solution() {
     for lesson in lessons() {
-        assert_ne!(run(lesson, &[]).verdict(), Some(GateVerdict::Pass), "{}", lesson.name);
+        assert_ne!(
+            run(lesson, &[]).verdict(),
+            Some(GateVerdict::Pass),
+            "{}",
+            lesson.name
+        );
         let solved = run(lesson, &lesson.solution);
-        assert_eq!(solved.verdict(), Some(GateVerdict::Pass), "{}: {:?}", lesson.name, solved.results.gates);
+        assert_eq!(
+            solved.verdict(),
+            Some(GateVerdict::Pass),
+            "{}: {:?}",
+            lesson.name,
+            solved.results.gates
+        );
     }
 }
 
-/// The predictions that count as right include what the scenario measures. Lesson 6 asks for a setting instead.
+/// The predictions that count as right include what the scenario measures. Lesson 6 asks for a
+/// setting instead.
 #[test]
 fn right_answers_are_what_the_simulation_finds() {
-    for lesson in lessons().iter().filter(|lesson| lesson.name != "06-which-ttl") {
-        let Prediction::Number { unit, right, accept } = &lesson.prediction else { continue };
+    for lesson in lessons()
+        .iter()
+        .filter(|lesson| lesson.name != "06-which-ttl")
+    {
+        let Prediction::Number {
+            unit,
+            right,
+            accept,
+        } = &lesson.prediction
+        else {
+            continue;
+        };
         let factor = match unit.as_str() {
             "%" => 100.0,
             "ms" => 1_000.0,
             _ => 1.0,
         };
         let found = run(lesson, &[]).figure(lesson, 0) * factor;
-        assert!((found / right - 1.0).abs() < 0.06, "{}: {found} for {right}", lesson.name);
+        assert!(
+            (found / right - 1.0).abs() < 0.06,
+            "{}: {found} for {right}",
+            lesson.name
+        );
         assert!((accept[0]..=accept[1]).contains(right), "{}", lesson.name);
     }
 }
 
-/// Numbers in the texts that are no predictions: lesson, settings, figure, value, relative tolerance.
+/// Numbers in the texts that are no predictions: lesson, settings, figure, value, relative
+/// tolerance.
 #[test]
 #[ignore = "slow: 4 s"]
 fn numbers_in_the_texts_are_true() {
     let claims: [(usize, &[&str], usize, f64, f64); 17] = [
         (1, &[], 1, 0.42, 0.02),
         (2, &[], 1, 0.0017, 0.03),
-        (2, &["namespace.profiles.replication.quorum.r=1"], 0, 0.42, 0.02),
-        (2, &["namespace.profiles.replication.quorum.r=1"], 1, 0.0008, 0.06),
+        (
+            2,
+            &["namespace.profiles.replication.quorum.r=1"],
+            0,
+            0.42,
+            0.02,
+        ),
+        (
+            2,
+            &["namespace.profiles.replication.quorum.r=1"],
+            1,
+            0.0008,
+            0.06,
+        ),
         (3, &[], 1, 0.008, 0.5),
         (4, &[], 0, 1.0 / 670.0, 0.02),
         (4, &[], 1, 0.0, 0.0),
         (5, &[], 1, 0.97, 0.01),
         (5, &["namespace.ratings.cache.edge.ttl=5s"], 1, 0.71, 0.02),
-        (5, &["namespace.ratings.cache.edge.ttl=5s"], 0, 0.66 / 8.0, 0.06),
+        (
+            5,
+            &["namespace.ratings.cache.edge.ttl=5s"],
+            0,
+            0.66 / 8.0,
+            0.06,
+        ),
         (6, &[], 0, 0.009, 0.05),
         (6, &["namespace.prices.cache.edge.ttl=8s"], 0, 0.001, 0.25),
         (8, &["namespace.notes.cache.edge.ttl=9s"], 0, 0.0, 0.0),
-        (10, &["namespace.warnings.cache.edge.ttl=60s"], 0, 0.001, 0.5),
-        (10, &["namespace.warnings.cache.edge={ ttl = '60s' }"], 0, 0.04, 0.1),
+        (
+            10,
+            &["namespace.warnings.cache.edge.ttl=60s"],
+            0,
+            0.001,
+            0.5,
+        ),
+        (
+            10,
+            &["namespace.warnings.cache.edge={ ttl = '60s' }"],
+            0,
+            0.04,
+            0.1,
+        ),
         (11, &[], 2, 0.0, 0.0),
         (12, &[], 0, 0.0, 0.0),
     ];
@@ -95,57 +166,92 @@ fn numbers_in_the_texts_are_true() {
         let lesson = &lessons()[number - 1];
         let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
         let found = run(lesson, &settings).figure(lesson, figure);
-        assert!((found - expected).abs() <= expected * tolerance, "{}: {found} for {expected}", lesson.name);
+        assert!(
+            (found - expected).abs() <= expected * tolerance,
+            "{}: {found} for {expected}",
+            lesson.name
+        );
     }
 }
 
-/// The operations on a key that begin at the given milliseconds of a lesson's first trial: client, end in ms, version.
+/// The operations on a key that begin at the given milliseconds of a lesson's first trial: client,
+/// end in ms, version.
 fn operations<const N: usize>(
     lesson: &Lesson,
     key: &str,
     wanted: [(&str, f64); N],
 ) -> [(String, f64, u32); N] {
     let folder = Folder::empty().file("lesson.toml", lesson.scenario);
-    let history = folder.edgelag("export history lesson.toml").run().exits(0).stdout();
+    let history = folder
+        .edgelag("export history lesson.toml")
+        .run()
+        .exits(0)
+        .stdout();
     // Columns: client, operation, key, value, start and end in nanoseconds, ok, version.
-    let rows: Vec<Vec<&str>> = history.lines().skip(1).map(|line| line.split(',').collect()).collect();
+    let rows: Vec<Vec<&str>> = history
+        .lines()
+        .skip(1)
+        .map(|line| line.split(',').collect())
+        .collect();
     let ms = |time: &str| (time.parse::<f64>().expect("a time") / 1e6).round();
     wanted.map(|(op, start)| {
         let is_it = |row: &&Vec<&str>| row[1] == op && row[2] == key && ms(row[4]) == start;
-        let row = rows.iter().find(is_it).unwrap_or_else(|| panic!("no {op} at {start} ms"));
-        (row[0].to_owned(), ms(row[5]), row[7].parse().expect("a version"))
+        let row = rows
+            .iter()
+            .find(is_it)
+            .unwrap_or_else(|| panic!("no {op} at {start} ms"));
+        (
+            row[0].to_owned(),
+            ms(row[5]),
+            row[7].parse().expect("a version"),
+        )
     })
 }
 
-/// The example in lesson 4: a fan sees a seat as sold and then as free, before the sale is confirmed.
+/// The example in lesson 4: a fan sees a seat as sold and then as free, before the sale is
+/// confirmed.
 #[test]
 fn the_first_trial_has_the_reload_of_the_text() {
     let lesson = &lessons()[3];
     assert!(moments(lesson).eq(["8.619 s", "8.636 s", "8.646 s"]));
-    let [sale, first, second] =
-        operations(lesson, "seats/1", [("write", 8_589.0), ("read", 8_619.0), ("read", 8_636.0)]);
+    let [sale, first, second] = operations(
+        lesson,
+        "seats/1",
+        [("write", 8_589.0), ("read", 8_619.0), ("read", 8_636.0)],
+    );
     assert_eq!(sale.1, 8_646.0, "the confirmation");
     assert_eq!(first.0, second.0, "the same fan");
     assert_eq!([first.2, second.2], [sale.2, sale.2 - 1]);
 }
 
-/// The example in lesson 9: two fans read the same version, and the write of the second is not the next one.
+/// The example in lesson 9: two fans read the same version, and the write of the second is not the
+/// next one.
 #[test]
 fn the_first_trial_has_the_lost_like_of_the_text() {
     let lesson = &lessons()[8];
     assert!(moments(lesson).eq(["1.652 s", "1.795 s", "2.095 s"]));
-    let [first, second, like] =
-        operations(lesson, "likes/0", [("read", 1_652.0), ("read", 1_795.0), ("write", 2_095.0)]);
-    assert_eq!((first.2, like.0, like.2), (second.2, second.0, second.2 + 2));
+    let [first, second, like] = operations(
+        lesson,
+        "likes/0",
+        [("read", 1_652.0), ("read", 1_795.0), ("write", 2_095.0)],
+    );
+    assert_eq!(
+        (first.2, like.0, like.2),
+        (second.2, second.0, second.2 + 2)
+    );
 }
 
-/// Lesson 1 says that W = N lets reads go back in time, and lesson 9 that 45 % of the updates count as lost.
+/// Lesson 1 says that W = N lets reads go back in time, and lesson 9 that 45 % of the updates count
+/// as lost.
 #[test]
 fn side_remarks_are_true() {
     let rate = |number: usize, settings: &[String], metric: &str| {
         let lab = run(&lessons()[number - 1], settings);
         let mut rows = lab.results.summary.rows.iter();
-        rows.find(|row| (row.metric, row.stat) == (metric, "rate")).expect("it is measured").estimate.value
+        rows.find(|row| (row.metric, row.stat) == (metric, "rate"))
+            .expect("it is measured")
+            .estimate
+            .value
     };
     let all_copies = ["r=1", "w=3"].map(|it| format!("namespace.seats.replication.quorum.{it}"));
     assert_eq!(rate(4, &all_copies, "stale_rate"), 0.0);
@@ -153,7 +259,8 @@ fn side_remarks_are_true() {
     assert_eq!((rate(9, &[], "lost_updates") * 100.0).round(), 45.0);
 }
 
-/// Where a formula is known, the first figure agrees with it. A deviation beyond four standard errors is no chance.
+/// Where a formula is known, the first figure agrees with it. A deviation beyond four standard
+/// errors is no chance.
 #[test]
 fn lessons_agree_with_theory() {
     let with_theory = [1, 2, 3, 5, 6, 8, 9, 10];
@@ -161,14 +268,23 @@ fn lessons_agree_with_theory() {
         let lab = run(lesson, &[]);
         let figures = lesson_figures(lesson, &lab.results.summary, &lab.results.theory);
         assert_eq!(figures.len(), lesson.figures.len(), "{}", lesson.name);
-        assert_eq!(figures[0].theory.is_some(), with_theory.contains(&(at + 1)), "{}", lesson.name);
+        assert_eq!(
+            figures[0].theory.is_some(),
+            with_theory.contains(&(at + 1)),
+            "{}",
+            lesson.name
+        );
         let deviations = lab
             .results
             .theory
             .iter()
             .filter_map(|row| Some((row.simulated.metric, row.simulated.stat, row.deviation?)));
         for (metric, stat, deviation) in deviations {
-            assert!(deviation.abs() < 4.0, "{}: {metric} {stat}: {deviation}", lesson.name);
+            assert!(
+                deviation.abs() < 4.0,
+                "{}: {metric} {stat}: {deviation}",
+                lesson.name
+            );
         }
     }
 }
@@ -176,9 +292,13 @@ fn lessons_agree_with_theory() {
 #[test]
 fn answers_are_read_with_their_units() {
     let [milliseconds, percent] = [0, 4].map(|at| &lessons()[at].prediction);
-    for (text, value) in
-        [("64", 64.0), ("64ms", 64.0), ("0.064 s", 64.0), ("1,000 ms", 1_000.0), ("0,5 s", 500.0)]
-    {
+    for (text, value) in [
+        ("64", 64.0),
+        ("64ms", 64.0),
+        ("0.064 s", 64.0),
+        ("1,000 ms", 1_000.0),
+        ("0,5 s", 500.0),
+    ] {
         let read = milliseconds.read(text).unwrap();
         assert!((read - value).abs() < 1e-9, "{text}: {read}");
     }
@@ -194,8 +314,10 @@ fn answers_are_read_with_their_units() {
 #[test]
 fn labels_are_short() {
     let figures = lessons().iter().flat_map(|lesson| &lesson.figures);
-    let long: Vec<&str> =
-        figures.map(|figure| figure.label.as_str()).filter(|label| label.len() > 38).collect();
+    let long: Vec<&str> = figures
+        .map(|figure| figure.label.as_str())
+        .filter(|label| label.len() > 38)
+        .collect();
     assert!(long.is_empty(), "{long:?}");
 }
 
@@ -204,8 +326,10 @@ fn labels_are_short() {
 fn wrong_answers_are_wrong() {
     for lesson in lessons() {
         for wrong in &lesson.wrong_answers {
-            let is_right =
-                lesson.prediction.read(&wrong.answer).is_ok_and(|answer| lesson.prediction.is_right(answer));
+            let is_right = lesson
+                .prediction
+                .read(&wrong.answer)
+                .is_ok_and(|answer| lesson.prediction.is_right(answer));
             assert!(!is_right, "{}: {}", lesson.name, wrong.answer);
         }
     }
@@ -222,7 +346,11 @@ fn tasks_name_the_settings_that_solve_them() {
     for lesson in lessons() {
         for setting in &lesson.solution {
             let key = setting.split('=').next().unwrap_or_default();
-            assert!(lesson.change.contains(&format!("`{key}")), "{}: {key}", lesson.name);
+            assert!(
+                lesson.change.contains(&format!("`{key}")),
+                "{}: {key}",
+                lesson.name
+            );
         }
     }
 }
@@ -233,55 +361,105 @@ fn tasks_cannot_be_evaded() {
     let ways = [
         (7, "namespace.articles.cache.edge.ttl=5s"),
         (7, "namespace.articles.cache.upper.ttl=5s"),
-        (9, "namespace.likes.updates={ compare-and-set = { retries = 0 } }"),
-        (9, "namespace.likes.updates={ compare-and-set = { retries = 20 } }"),
+        (
+            9,
+            "namespace.likes.updates={ compare-and-set = { retries = 0 } }",
+        ),
+        (
+            9,
+            "namespace.likes.updates={ compare-and-set = { retries = 20 } }",
+        ),
         (11, "namespace.stock.replication.quorum.r=2"),
         (11, "namespace.stock.replication.quorum.w=3"),
     ];
     for (number, setting) in ways {
         let tried = run(&lessons()[number - 1], &[setting.to_owned()]);
-        assert_eq!(tried.verdict(), Some(GateVerdict::Fail), "lesson {number}: {setting}");
+        assert_eq!(
+            tried.verdict(),
+            Some(GateVerdict::Fail),
+            "lesson {number}: {setting}"
+        );
     }
 }
 
-/// The moments of a lesson are those of `edgelag why`. Lessons 4 and 9 follow fresh reads, and have their own tests.
+/// The moments of a lesson are those of `edgelag why`. Lessons 4 and 9 follow fresh reads, and have
+/// their own tests.
 #[test]
 fn explained_reads_are_as_described() {
     // Each `@` stands for the time of the lesson's next moment.
     let described = [
-        (1, "committed at @|acknowledgement from copy-1|from the replica in copy-2 at @|and copy-2 at @"),
-        (2, "committed at @|from copy-2|version 7 at @, after the answers from copy-3|copy-3 at @"),
-        (3, "returned version 97 at @|wrote version 98|committed at @|began at @|28 versions behind|by 60 s"),
-        (5, "KIX returned version 46 at @|committed at @|OSL began at @|5 versions behind"),
-        (6, "MAA stored version 0 at @|committed at @|MAA began at @|overdue by 59.3 s"),
+        (
+            1,
+            "committed at @|acknowledgement from copy-1|from the replica in copy-2 at @|and copy-2 at @",
+        ),
+        (
+            2,
+            "committed at @|from copy-2|version 7 at @, after the answers from copy-3|copy-3 at @",
+        ),
+        (
+            3,
+            "returned version 97 at @|wrote version 98|committed at @|began at @|28 versions behind|by 60 s",
+        ),
+        (
+            5,
+            "KIX returned version 46 at @|committed at @|OSL began at @|5 versions behind",
+        ),
+        (
+            6,
+            "MAA stored version 0 at @|committed at @|MAA began at @|overdue by 59.3 s",
+        ),
         (
             7,
             "committed at @|2.15 s before the write|in MAD stored|MRS stored version 7 at @|MRS began at @|by 114 s",
         ),
-        (8, "SIN stored version 2 at @|User 4 of TXL wrote|committed at @|SIN began at @|overdue by 10 s"),
-        (10, "YYC stored version 4 at @|committed at @|purge to YYC was dropped|YYC began at @|by 15.2 min"),
-        (11, "committed at @|dropped messages of the write from FRA to SIN|SIN began at @"),
+        (
+            8,
+            "SIN stored version 2 at @|User 4 of TXL wrote|committed at @|SIN began at @|overdue by 10 s",
+        ),
+        (
+            10,
+            "YYC stored version 4 at @|committed at @|purge to YYC was dropped|YYC began at @|by 15.2 min",
+        ),
+        (
+            11,
+            "committed at @|dropped messages of the write from FRA to SIN|SIN began at @",
+        ),
     ];
     for (number, facts) in described {
         let lesson = &lessons()[number - 1];
         let folder = Folder::empty().file("lesson.toml", lesson.scenario);
-        let at = lesson.explained_ns.map_or_else(String::new, |at| format!(" --at {at}ns"));
-        let text = words(&folder.edgelag(&format!("why lesson.toml{at}")).run().exits(0).stdout());
+        let at = lesson
+            .explained_ns
+            .map_or_else(String::new, |at| format!(" --at {at}ns"));
+        let text = words(
+            &folder
+                .edgelag(&format!("why lesson.toml{at}"))
+                .run()
+                .exits(0)
+                .stdout(),
+        );
         // The end of the partition in lesson 11 is a setting.
         let times = moments(lesson).filter(|time| *time != "150 s");
         let facts = times.fold(facts.to_owned(), |facts, time| facts.replacen('@', time, 1));
         for fact in facts.split('|') {
-            assert!(text.contains(fact), "lesson {number}: `{fact}` is not in: {text}");
+            assert!(
+                text.contains(fact),
+                "lesson {number}: `{fact}` is not in: {text}"
+            );
         }
     }
 }
 
 /// The times with which the moments of a lesson begin.
 fn moments(lesson: &Lesson) -> impl Iterator<Item = &str> {
-    lesson.why.split("\n\n").filter_map(|moment| Some(moment.split_once(": ")?.0))
+    lesson
+        .why
+        .split("\n\n")
+        .filter_map(|moment| Some(moment.split_once(": ")?.0))
 }
 
-/// Lesson 7 names the longest delay, and lesson 11 the time from the repair of the cable to the end.
+/// Lesson 7 names the longest delay, and lesson 11 the time from the repair of the cable to the
+/// end.
 #[test]
 fn durations_in_the_texts_are_true() {
     let tiers = &lessons()[6];

@@ -36,22 +36,41 @@ fn same_as_command(command: &str, text: &str) {
         "{command} small.toml --seed 3 --set namespace.settings.cache.edge.ttl=2s --format json --out out"
     );
     let printed = folder.edgelag(&args).run().exits(0).stdout();
-    let options = Options::new().name("small").seed(3).set("namespace.settings.cache.edge.ttl=2s");
+    let options = Options::new()
+        .name("small")
+        .seed(3)
+        .set("namespace.settings.cache.edge.ttl=2s");
     let results = run(text, &options).unwrap_or_else(|error| panic!("{error}"));
-    assert_eq!(serde_json::to_string_pretty(&results).unwrap() + "\n", printed);
+    assert_eq!(
+        serde_json::to_string_pretty(&results).unwrap() + "\n",
+        printed
+    );
     let mut names: Vec<&str> = results.files().map(|(name, _)| name).collect();
     names.sort_unstable();
     let kept = |name: &String| !name.starts_with('.') && !name.ends_with(".trials");
-    assert_eq!(names, folder.names("out").into_iter().filter(kept).collect::<Vec<_>>());
+    assert_eq!(
+        names,
+        folder
+            .names("out")
+            .into_iter()
+            .filter(kept)
+            .collect::<Vec<_>>()
+    );
     for (name, content) in results.files() {
-        assert!(content == folder.bytes(&format!("out/{name}")), "{command}: {name} differs");
+        assert!(
+            content == folder.bytes(&format!("out/{name}")),
+            "{command}: {name} differs"
+        );
     }
 }
 
 #[test]
 fn files_are_those_of_the_command() {
     same_as_command("run", SCENARIO);
-    same_as_command("sweep", &format!("{SCENARIO}\n[sweep]\n\"namespace.settings.keys.count\" = [1, 10]\n"));
+    same_as_command(
+        "sweep",
+        &format!("{SCENARIO}\n[sweep]\n\"namespace.settings.keys.count\" = [1, 10]\n"),
+    );
     let variants = "[variant.one]\n\"namespace.settings.keys.count\" = 1\n[variant.ten]\n";
     same_as_command("compare", &format!("{SCENARIO}\n{variants}"));
 }
@@ -61,35 +80,66 @@ fn a_query_selects_one_estimate_or_says_why_not() {
     let results = results(&Options::new().threads(1));
     let stale = results.metric(Metric::StaleRate);
     let everywhere = stale.clone().op(Op::Read).estimate().unwrap();
-    let in_singapore =
-        stale.clone().op(Op::Read).at("SIN").in_namespace("settings").in_case("").estimate().unwrap();
-    assert_eq!((everywhere.location.as_str(), in_singapore.location.as_str()), ("*", "SIN"));
+    let in_singapore = stale
+        .clone()
+        .op(Op::Read)
+        .at("SIN")
+        .in_namespace("settings")
+        .in_case("")
+        .estimate()
+        .unwrap();
+    assert_eq!(
+        (everywhere.location.as_str(), in_singapore.location.as_str()),
+        ("*", "SIN")
+    );
     assert!(
-        in_singapore.interval().is_some_and(|(lo, hi)| lo < in_singapore.value && in_singapore.value < hi)
+        in_singapore
+            .interval()
+            .is_some_and(|(lo, hi)| lo < in_singapore.value && in_singapore.value < hi)
     );
     assert!(in_singapore.to_string().contains(" ± "), "{in_singapore}");
-    let why = |error: Result<_, Error>| error.map(|_: edgelag::Estimate| ()).unwrap_err().to_string();
+    let why = |error: Result<_, Error>| {
+        error
+            .map(|_: edgelag::Estimate| ())
+            .unwrap_err()
+            .to_string()
+    };
     let none = "the results have no estimate of `stale_rate` for the location `FRB`";
     assert_eq!(why(stale.at("FRB").estimate()), none);
     let latency = results.metric(Metric::Latency).stat(Stat::P99);
     assert_eq!(latency.estimates().len(), 2);
-    assert_eq!(why(latency.estimate()), "2 estimates of `latency` match; select one with `op`");
-    assert_eq!(why(results.metric(Metric::Cost).estimate()), "the results have no estimate of `cost`");
+    assert_eq!(
+        why(latency.estimate()),
+        "2 estimates of `latency` match; select one with `op`"
+    );
+    assert_eq!(
+        why(results.metric(Metric::Cost).estimate()),
+        "the results have no estimate of `cost`"
+    );
 }
 
 #[test]
 fn gates_have_verdicts() {
     let results = results(&Options::new());
     assert_eq!(results.verdict(), Some(Verdict::Pass));
-    assert_eq!(results.gates().map(|gate| gate.gate).collect::<Vec<_>>(), ["stale_rate{op=\"read\"} < 90%"]);
+    assert_eq!(
+        results.gates().map(|gate| gate.gate).collect::<Vec<_>>(),
+        ["stale_rate{op=\"read\"} < 90%"]
+    );
 }
 
 #[test]
 fn errors_quote_the_scenario() {
     let error = run("horizon = 5", &Options::new().name("mine")).unwrap_err();
-    assert!(matches!(&error, Error::Scenario(text) if text.contains("mine.toml:1:11")), "{error}");
+    assert!(
+        matches!(&error, Error::Scenario(text) if text.contains("mine.toml:1:11")),
+        "{error}"
+    );
     let error = run(SCENARIO, &Options::new().set("horizn=\"1s\"")).unwrap_err();
-    assert!(error.to_string().contains("did you mean `horizon`?"), "{error}");
+    assert!(
+        error.to_string().contains("did you mean `horizon`?"),
+        "{error}"
+    );
 }
 
 #[test]
@@ -99,7 +149,10 @@ fn a_run_can_be_stopped() {
         calls.fetch_add(1, Ordering::Relaxed);
         false
     };
-    assert_eq!(run(SCENARIO, &Options::new().on_progress(stop)).unwrap_err(), Error::Stopped);
+    assert_eq!(
+        run(SCENARIO, &Options::new().on_progress(stop)).unwrap_err(),
+        Error::Stopped
+    );
     assert_eq!(calls.into_inner(), 1);
     let results = results(&Options::new().threads(1).on_progress(|share| share < 0.5));
     assert!(results.is_partial());
@@ -107,9 +160,15 @@ fn a_run_can_be_stopped() {
 
 #[test]
 fn files_come_from_the_caller() {
-    let text = SCENARIO.replace("[namespace", "[network]\nrtt.matrix = \"rtt.csv\"\n[namespace");
+    let text = SCENARIO.replace(
+        "[namespace",
+        "[network]\nrtt.matrix = \"rtt.csv\"\n[namespace",
+    );
     let error = run(&text, &Options::new()).unwrap_err();
-    assert!(error.to_string().contains("no such file is provided"), "{error}");
+    assert!(
+        error.to_string().contains("no such file is provided"),
+        "{error}"
+    );
     let matrix = "from,to,rtt_ms\nFRA,SIN,160\n";
     run(&text, &Options::new().file("rtt.csv", matrix)).unwrap();
     run(&text, &Options::new().read_files(|_| Ok(matrix.into()))).unwrap();

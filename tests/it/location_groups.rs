@@ -16,7 +16,10 @@ const TEXT: &str = "trials = 2\nhorizon = '9s'\nlocations.edges = ['FRA', 'SIN',
                     client.c = { at = 'edges', namespace = 'kv', arrivals.poisson = '9/s' }\n";
 
 fn names(case: &Case, locations: &[LocationIx]) -> Vec<String> {
-    locations.iter().map(|at| case.locations[at.index()].name.clone()).collect()
+    locations
+        .iter()
+        .map(|at| case.locations[at.index()].name.clone())
+        .collect()
 }
 
 fn replicas(text: &str) -> Vec<String> {
@@ -29,16 +32,23 @@ fn replicas(text: &str) -> Vec<String> {
 fn lists_can_contain_groups() {
     let with = |list: &str| replicas(&TEXT.replace("['FRA', 'JFK', 'aws:eu-north-1']", list));
     assert_eq!(with("['edges']"), ["FRA", "SIN", "LHR", "JFK"]);
-    assert_eq!(with("['IAD', 'edges']"), ["IAD", "FRA", "SIN", "LHR", "JFK"]);
+    assert_eq!(
+        with("['IAD', 'edges']"),
+        ["IAD", "FRA", "SIN", "LHR", "JFK"]
+    );
     assert_eq!(with("['JFK', 'edges']"), ["JFK", "FRA", "SIN", "LHR"]);
     assert_eq!(with("['SIN', 'europe']"), ["SIN", "FRA", "LHR"]);
     let error = try_load(&TEXT.replace("'JFK', 'aws", "'FRA', 'aws"), "").unwrap_err();
     assert!(error.contains("`FRA` is listed twice"), "{error}");
     let error = try_load(&TEXT.replace("'LHR', 'JFK'", "'edges'"), "").unwrap_err();
-    assert!(error.contains("the group `edges` cannot contain itself"), "{error}");
+    assert!(
+        error.contains("the group `edges` cannot contain itself"),
+        "{error}"
+    );
 }
 
-/// Clients are at the edges of a region. A fault there hits every location that the scenario uses, also replicas.
+/// Clients are at the edges of a region. A fault there hits every location that the scenario uses,
+/// also replicas.
 #[test]
 fn regions_name_the_locations_of_the_scenario_in_them() {
     let text = TEXT.replace("at = 'edges'", "at = 'europe'");
@@ -46,21 +56,31 @@ fn regions_name_the_locations_of_the_scenario_in_them() {
     assert_eq!(names(case, &case.populations[0].at), ["FRA", "LHR"]);
     assert_eq!(case.locations.len(), 4, "SIN is not used");
     for region in ["europe", "Europe"] {
-        let text = format!("{TEXT}fault.f = {{ what.site-down.at = '{region}', at = '1s', for = '1s' }}\n");
+        let text = format!(
+            "{TEXT}fault.f = {{ what.site-down.at = '{region}', at = '1s', for = '1s' }}\n"
+        );
         let case = &load(&text).cases[0];
-        let FaultEffect::Site { at, .. } = &case.faults[0].effect else { panic!("a site is down") };
+        let FaultEffect::Site { at, .. } = &case.faults[0].effect else {
+            panic!("a site is down")
+        };
         let mut at = names(case, at);
         at.sort_unstable();
         assert_eq!(at, ["FRA", "LHR", "aws:eu-north-1"]);
     }
     let outage = "replicas = ['europe'], at = '1s', for = '1s'";
-    let text = TEXT.replace("keys.count = 1", &format!("keys.count = 1, outages = [{{ {outage} }}]"));
+    let text = TEXT.replace(
+        "keys.count = 1",
+        &format!("keys.count = 1, outages = [{{ {outage} }}]"),
+    );
     let FaultEffect::Replicas(_, down, ..) = &load(&text).cases[0].faults[0].effect else {
         panic!("replicas are down")
     };
     assert_eq!(down[..], [0, 2]);
     let error = try_load(&TEXT.replace("at = 'edges'", "at = 'south-america'"), "").unwrap_err();
-    assert!(error.contains("the scenario has no location in South America"), "{error}");
+    assert!(
+        error.contains("the scenario has no location in South America"),
+        "{error}"
+    );
 }
 
 /// `edges` itself can be a region: all built-in edge cities there.
@@ -74,7 +94,8 @@ fn edges_can_be_a_region() {
     assert_eq!(names(case, &case.populations[0].at), cities);
 }
 
-/// Systems with a full copy at each edge follow the edges of the workload, also if only its clients name them.
+/// Systems with a full copy at each edge follow the edges of the workload, also if only its clients
+/// name them.
 #[test]
 fn copies_at_each_edge_follow_the_workload() {
     for system in [
@@ -86,7 +107,10 @@ fn copies_at_each_edge_follow_the_workload() {
         "turso-embedded",
         "corrosion",
     ] {
-        for (edges, at) in [("locations.edges = { top = 40 }", "'edges'"), ("", "['FRA', 'CPT']")] {
+        for (edges, at) in [
+            ("locations.edges = { top = 40 }", "'edges'"),
+            ("", "['FRA', 'CPT']"),
+        ] {
             let text = format!(
                 "trials = 2\nhorizon = '9s'\n{edges}\nnamespace.kv = {{ keys.count = 1 }}\n\
                  client.c = {{ at = {at}, namespace = 'kv', arrivals.poisson = '9/s' }}\n\
@@ -104,7 +128,20 @@ fn copies_at_each_edge_follow_the_workload() {
 /// The default locations of the presets are those of their published results.
 #[test]
 fn presets_keep_their_own_edges() {
-    let preset = scenario::presets().iter().find(|preset| preset.name == "cloudfront-kvs").unwrap();
-    let expected = ["aws:us-east-1", "SJC", "IAD", "LHR", "FRA", "SIN", "NRT", "GRU", "SYD"];
+    let preset = scenario::presets()
+        .iter()
+        .find(|preset| preset.name == "cloudfront-kvs")
+        .unwrap();
+    let expected = [
+        "aws:us-east-1",
+        "SJC",
+        "IAD",
+        "LHR",
+        "FRA",
+        "SIN",
+        "NRT",
+        "GRU",
+        "SYD",
+    ];
     assert_eq!(replicas(preset.text), expected);
 }

@@ -7,9 +7,9 @@ use edgelag_core::dist::{
 };
 use edgelag_core::model::workload::PopularitySpec;
 
-/// For each function, the 40 points with the largest errors among 200,000 to 300,000 over its whole range, and 40
-/// others. Computed with mpmath 1.3 and 40 digits: x, the nearest number to the result, and the rest in units in the last
-/// place (for the cosine, in units of 2⁻⁵³).
+/// For each function, the 40 points with the largest errors among 200,000 to 300,000 over its whole
+/// range, and 40 others. Computed with mpmath 1.3 and 40 digits: x, the nearest number to the
+/// result, and the rest in units in the last place (for the cosine, in units of 2⁻⁵³).
 const VALUES: &str = include_str!("mathematics/values.csv");
 
 #[test]
@@ -35,16 +35,30 @@ fn functions_have_the_stated_errors() {
 /// Limits of the definitions.
 #[test]
 fn functions_are_exact_where_they_must_be() {
-    assert_eq!([exp(0.0), exp(f64::NEG_INFINITY), exp(f64::INFINITY)], [1.0, 0.0, f64::INFINITY]);
-    assert_eq!([ln(1.0), ln(0.0), ln(f64::INFINITY)], [0.0, f64::NEG_INFINITY, f64::INFINITY]);
+    assert_eq!(
+        [exp(0.0), exp(f64::NEG_INFINITY), exp(f64::INFINITY)],
+        [1.0, 0.0, f64::INFINITY]
+    );
+    assert_eq!(
+        [ln(1.0), ln(0.0), ln(f64::INFINITY)],
+        [0.0, f64::NEG_INFINITY, f64::INFINITY]
+    );
     assert!(ln(-1.0).is_nan() && ln(f64::NAN).is_nan() && exp(f64::NAN).is_nan());
-    assert_eq!([cos_of_turns(0.25), cos_of_turns(-7.75), cos_of_turns(1e9 + 0.75)], [0.0; 3]);
+    assert_eq!(
+        [
+            cos_of_turns(0.25),
+            cos_of_turns(-7.75),
+            cos_of_turns(1e9 + 0.75)
+        ],
+        [0.0; 3]
+    );
     for k in -22..=22 {
         assert_eq!(power_of_ten(k), format!("1e{k}").parse::<f64>().unwrap());
     }
 }
 
-/// The compiler evaluates constants with its own implementation of IEEE 754, in software. Its bits are the same.
+/// The compiler evaluates constants with its own implementation of IEEE 754, in software. Its bits
+/// are the same.
 #[test]
 fn results_follow_the_standard_for_floating_point_numbers() {
     const fn checksum(from: f64) -> u64 {
@@ -62,17 +76,22 @@ fn results_follow_the_standard_for_floating_point_numbers() {
     assert_eq!(checksum(std::hint::black_box(FROM)), AT_COMPILE_TIME);
 }
 
-/// FNV-1a over the bits of 100,000 results of each function, and of as many random numbers. Fixed on 2026-12-20. These
-/// bits are the same on every platform, with and without optimisation, and in loops that use vector instructions.
+/// FNV-1a over the bits of 100,000 results of each function, and of as many random numbers. Fixed
+/// on 2026-12-20. These bits are the same on every platform, with and without optimisation, and in
+/// loops that use vector instructions.
 #[test]
 fn results_have_the_same_bits_everywhere() {
     let hash = |values: &[f64]| {
-        let bytes = values.iter().flat_map(|value| value.to_bits().to_le_bytes());
+        let bytes = values
+            .iter()
+            .flat_map(|value| value.to_bits().to_le_bytes());
         bytes.fold(0xCBF2_9CE4_8422_2325, |hash: u64, byte| {
             (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01B3)
         })
     };
-    let points: Vec<f64> = (0..100_000).map(|step| f64::from(step) * 0.013 - 650.0).collect();
+    let points: Vec<f64> = (0..100_000)
+        .map(|step| f64::from(step) * 0.013 - 650.0)
+        .collect();
     let all = |function: fn(f64) -> f64| points.iter().map(|x| function(*x)).collect::<Vec<f64>>();
     let mut block = points.clone();
     block.iter_mut().for_each(|x| *x = exp(*x));
@@ -91,21 +110,32 @@ fn results_have_the_same_bits_everywhere() {
     assert_eq!(hashes, HASHES, "{hashes:#X?}");
 }
 
-const HASHES: [u64; 5] =
-    [0x94E9A013DA293EBF, 0x40F19F0346563D9D, 0x8FD7FC1FD814BDB6, 0xD326643ED753F092, 0x1E90213BAEDD2725];
+const HASHES: [u64; 5] = [
+    0x94E9A013DA293EBF,
+    0x40F19F0346563D9D,
+    0x8FD7FC1FD814BDB6,
+    0xD326643ED753F092,
+    0x1E90213BAEDD2725,
+];
 
-/// χ² over the values of `share`, the distribution function, in 1,000 equal parts. Its mean is 999 and its standard
-/// deviation 44.7; five of them are allowed. Then the test of Kolmogorov and Smirnov at the ends of the parts: the
-/// largest difference times the root of the number of draws exceeds 2.2 with a probability of 2 exp(−2 · 2.2²), 1 in
-/// 8,000.
+/// χ² over the values of `share`, the distribution function, in 1,000 equal parts. Its mean is 999
+/// and its standard deviation 44.7; five of them are allowed. Then the test of Kolmogorov and
+/// Smirnov at the ends of the parts: the largest difference times the root of the number of draws
+/// exceeds 2.2 with a probability of 2 exp(−2 · 2.2²), 1 in 8,000.
 fn follows(name: &str, share: impl Fn(f64) -> f64, mut draw: impl FnMut() -> f64) {
     const PARTS: usize = 1_000;
     const DRAWS: u32 = 10_000_000;
     let mut counts = vec![0u32; PARTS];
     (0..DRAWS).for_each(|_| counts[((share(draw()) * PARTS as f64) as usize).min(PARTS - 1)] += 1);
     let expected = f64::from(DRAWS) / PARTS as f64;
-    let chi_square: f64 = counts.iter().map(|count| (f64::from(*count) - expected).powi(2) / expected).sum();
-    assert!((chi_square - 999.0).abs() < 5.0 * 44.7, "{name}: {chi_square}");
+    let chi_square: f64 = counts
+        .iter()
+        .map(|count| (f64::from(*count) - expected).powi(2) / expected)
+        .sum();
+    assert!(
+        (chi_square - 999.0).abs() < 5.0 * 44.7,
+        "{name}: {chi_square}"
+    );
     let mut sum = 0.0;
     let differences = (1..).zip(&counts).map(|(part, count)| {
         sum += f64::from(*count);
@@ -125,7 +155,9 @@ fn times_follow(spec: DistSpec<Span>, share: impl Fn(f64) -> f64) {
     let (name, dist) = (format!("{spec:?}"), Dist::new(spec).unwrap());
     let mut rng = RngStream::of_trial(2, 0).named(&name).rng();
     let unit = units(1.0).as_nanos() as f64;
-    follows(&name, share, || dist.sample(&mut rng).as_nanos() as f64 / unit);
+    follows(&name, share, || {
+        dist.sample(&mut rng).as_nanos() as f64 / unit
+    });
 }
 
 /// Long times, so that rounding to whole nanoseconds does not matter.
@@ -138,17 +170,51 @@ fn units(count: f64) -> Span {
 #[ignore = "slow: 8 s"]
 fn draws_follow_their_distribution() {
     let mut rng = RngStream::of_trial(2, 0).rng();
-    follows("exponential", |x| -(-x).exp_m1(), || standard_exponential(&mut rng));
+    follows(
+        "exponential",
+        |x| -(-x).exp_m1(),
+        || standard_exponential(&mut rng),
+    );
     follows("normal", normal, || standard_normal(&mut rng));
     let unit = units(1.0);
-    times_follow(DistSpec::Lognormal { median: unit, sigma: 0.7 }, |x| normal(x.ln() / 0.7));
-    times_follow(DistSpec::Weibull { scale: unit, shape: 1.7 }, |x| -(-x.powf(1.7)).exp_m1());
-    times_follow(DistSpec::Pareto { min: unit, shape: 2.5 }, |x| 1.0 - x.powf(-2.5));
-    // With shape 3 and mean 1, 3 x is the sum of three exponential values; with shape 1/2, x is the square of a normal
-    // value.
+    times_follow(
+        DistSpec::Lognormal {
+            median: unit,
+            sigma: 0.7,
+        },
+        |x| normal(x.ln() / 0.7),
+    );
+    times_follow(
+        DistSpec::Weibull {
+            scale: unit,
+            shape: 1.7,
+        },
+        |x| -(-x.powf(1.7)).exp_m1(),
+    );
+    times_follow(
+        DistSpec::Pareto {
+            min: unit,
+            shape: 2.5,
+        },
+        |x| 1.0 - x.powf(-2.5),
+    );
+    // With shape 3 and mean 1, 3 x is the sum of three exponential values; with shape 1/2, x is the
+    // square of a normal value.
     let three = |x: f64| 1.0 - (-3.0 * x).exp() * (1.0 + 3.0 * x + 4.5 * x * x);
-    times_follow(DistSpec::Gamma { shape: 3.0, mean: unit }, three);
-    times_follow(DistSpec::Gamma { shape: 0.5, mean: unit }, |x| 2.0 * normal(x.sqrt()) - 1.0);
+    times_follow(
+        DistSpec::Gamma {
+            shape: 3.0,
+            mean: unit,
+        },
+        three,
+    );
+    times_follow(
+        DistSpec::Gamma {
+            shape: 0.5,
+            mean: unit,
+        },
+        |x| 2.0 * normal(x.sqrt()) - 1.0,
+    );
 }
 
 /// The same for distributions with limits or with several parts.
@@ -156,23 +222,50 @@ fn draws_follow_their_distribution() {
 #[ignore = "slow: 4 s"]
 fn draws_of_combined_distributions_follow_them() {
     let [one, two, three] = [1.0, 2.0, 3.0].map(units);
-    times_follow(DistSpec::Uniform { min: one, max: three }, |x| (x - 1.0) / 2.0);
+    times_follow(
+        DistSpec::Uniform {
+            min: one,
+            max: three,
+        },
+        |x| (x - 1.0) / 2.0,
+    );
     // Without the values below 0.
     let positive = |x: f64| (normal(x - 1.0) - normal(-1.0)) / (1.0 - normal(-1.0));
     times_follow(DistSpec::Normal { mean: one, sd: one }, positive);
     let exponential = |mean| Dist::new(DistSpec::Exponential { mean }).unwrap();
-    let shifted = DistSpec::Shifted { by: one, rest: Box::new(exponential(one)) };
+    let shifted = DistSpec::Shifted {
+        by: one,
+        rest: Box::new(exponential(one)),
+    };
     times_follow(shifted, |x| -(1.0 - x).exp_m1());
-    let part = |weight, mean| WeightedSpec { weight, of: exponential(mean) };
+    let part = |weight, mean| WeightedSpec {
+        weight,
+        of: exponential(mean),
+    };
     let mixture = DistSpec::Mixture(vec![part(1.0, one), part(3.0, two)]);
-    times_follow(mixture, |x| 1.0 - (-x).exp() / 4.0 - (-x / 2.0).exp() * 0.75);
-    let point = |at, value| QuantileSpec { at: Probability::new(at).unwrap(), value };
-    let quantiles = DistSpec::Quantiles(vec![point(0.0, Span::ZERO), point(0.8, one), point(1.0, three)]);
-    times_follow(quantiles, |x| if x < 1.0 { 0.8 * x } else { 0.8 + (x - 1.0) / 10.0 });
+    times_follow(mixture, |x| {
+        1.0 - (-x).exp() / 4.0 - (-x / 2.0).exp() * 0.75
+    });
+    let point = |at, value| QuantileSpec {
+        at: Probability::new(at).unwrap(),
+        value,
+    };
+    let quantiles = DistSpec::Quantiles(vec![
+        point(0.0, Span::ZERO),
+        point(0.8, one),
+        point(1.0, three),
+    ]);
+    times_follow(quantiles, |x| {
+        if x < 1.0 {
+            0.8 * x
+        } else {
+            0.8 + (x - 1.0) / 10.0
+        }
+    });
 }
 
-/// χ² of ten million keys. The i-th of n keys has the probability i^-s / (1 + 2^-s + … + n^-s). Neighbours are pooled
-/// until at least 1,000 are expected.
+/// χ² of ten million keys. The i-th of n keys has the probability i^-s / (1 + 2^-s + … + n^-s).
+/// Neighbours are pooled until at least 1,000 are expected.
 #[test]
 fn keys_follow_the_law_of_zipf() {
     const DRAWS: u32 = 10_000_000;
@@ -185,7 +278,10 @@ fn keys_follow_the_law_of_zipf() {
         let total: f64 = (1..=count).map(weight).sum();
         let (mut chi_square, mut parts, mut pool) = (0.0, 0.0, (0.0, 0.0));
         for (rank, drawn) in (1..).zip(counts) {
-            pool = (pool.0 + f64::from(drawn), pool.1 + f64::from(DRAWS) * weight(rank) / total);
+            pool = (
+                pool.0 + f64::from(drawn),
+                pool.1 + f64::from(DRAWS) * weight(rank) / total,
+            );
             if pool.1 >= 1_000.0 {
                 chi_square += (pool.0 - pool.1).powi(2) / pool.1;
                 (parts, pool) = (parts + 1.0, (0.0, 0.0));
@@ -193,13 +289,21 @@ fn keys_follow_the_law_of_zipf() {
         }
         let freedom: f64 = parts - 1.0;
         let off = (chi_square - freedom) / (2.0 * freedom).sqrt();
-        assert!(off.abs() < 5.0, "{count} keys, s = {exponent}: {chi_square} for {freedom}");
+        assert!(
+            off.abs() < 5.0,
+            "{count} keys, s = {exponent}: {chi_square} for {freedom}"
+        );
     }
 }
 
-/// χ² of a million counts, with probabilities from the recurrence `next(k)` = P(k + 1) / P(k). Counts with an expected
-/// number below ten are pooled.
-fn counts_follow(name: &str, at_zero: f64, next: impl Fn(f64) -> f64, mut draw: impl FnMut() -> u64) {
+/// χ² of a million counts, with probabilities from the recurrence `next(k)` = P(k + 1) / P(k).
+/// Counts with an expected number below ten are pooled.
+fn counts_follow(
+    name: &str,
+    at_zero: f64,
+    next: impl Fn(f64) -> f64,
+    mut draw: impl FnMut() -> u64,
+) {
     const DRAWS: u32 = 1_000_000;
     let mut counts = vec![0u32; 1_000];
     (0..DRAWS).for_each(|_| counts[draw() as usize] += 1);
@@ -232,7 +336,12 @@ fn counts_follow_their_distribution() {
     let mut rng = RngStream::of_trial(3, 0).rng();
     for mean in [0.3f64, 1.0, 5.0, 40.0] {
         let name = format!("Poisson {mean}");
-        counts_follow(&name, (-mean).exp(), |k| mean / (k + 1.0), || poisson(mean, &mut rng));
+        counts_follow(
+            &name,
+            (-mean).exp(),
+            |k| mean / (k + 1.0),
+            || poisson(mean, &mut rng),
+        );
     }
     assert_eq!(poisson(0.0, &mut rng), 0);
 }

@@ -42,7 +42,10 @@ mix = { read = 0.9, write = 0.1 }
 /// The memory with which a text begins, such as `40 MiB`.
 fn bytes(text: &str) -> f64 {
     let mut words = text.split_whitespace();
-    let number: f64 = words.next().and_then(|word| word.parse().ok()).expect("a number");
+    let number: f64 = words
+        .next()
+        .and_then(|word| word.parse().ok())
+        .expect("a number");
     let unit = if words.next() == Some("MiB") { 20 } else { 30 };
     number * f64::from(1 << unit)
 }
@@ -57,38 +60,64 @@ struct Run<'a> {
 
 impl Run<'_> {
     fn edgelag(&self, command: &str) -> Edgelag {
-        let Run { folder, settings, execution, threads } = self;
+        let Run {
+            folder,
+            settings,
+            execution,
+            threads,
+        } = self;
         let args = format!("{command} --threads {threads} --execution {execution}");
-        settings.iter().fold(folder.edgelag(&args), |command, setting| command.set(setting))
+        settings
+            .iter()
+            .fold(folder.edgelag(&args), |command, setting| {
+                command.set(setting)
+            })
     }
 
     /// The estimate of `check` in bytes.
     fn estimated(&self) -> f64 {
         let output = self.edgelag("check scenario.toml").run().exits(0).stdout();
-        let (_, line) = output.split_once("to run it: about ").expect("there is an estimate");
-        let (_, line) = line.split_once(" and ").expect("the memory follows the time");
+        let (_, line) = output
+            .split_once("to run it: about ")
+            .expect("there is an estimate");
+        let (_, line) = line
+            .split_once(" and ")
+            .expect("the memory follows the time");
         bytes(line)
     }
 
-    /// The peak memory of a run in bytes. Linux reports it only while the process exists. To keep the process alive
-    /// after the run, its standard output is a full pipe.
-    #[allow(clippy::zombie_processes, reason = "it is waited for until it has ended")]
+    /// The peak memory of a run in bytes. Linux reports it only while the process exists. To keep
+    /// the process alive after the run, its standard output is a full pipe.
+    #[allow(
+        clippy::zombie_processes,
+        reason = "it is waited for until it has ended"
+    )]
     fn peak(&self) -> f64 {
         let (reader, writer) = std::io::pipe().expect("there are pipes");
         let mut filler = writer.try_clone().expect("a pipe can be shared");
         let filling = std::thread::spawn(move || while filler.write_all(&[0; 4096]).is_ok() {});
-        let run = format!("run scenario.toml --force --out out-{}-{}", self.execution, self.threads);
-        let done = self.folder.at(&format!("out-{}-{}/run.json", self.execution, self.threads));
+        let run = format!(
+            "run scenario.toml --force --out out-{}-{}",
+            self.execution, self.threads
+        );
+        let done = self
+            .folder
+            .at(&format!("out-{}-{}/run.json", self.execution, self.threads));
         let mut child = self.edgelag(&run).stdout_to(writer).start();
         let mut peak = 0.0f64;
         let mut is_done = false;
         while child.try_wait().expect("it was started").is_none() && !is_done {
             is_done = done.exists();
-            let status = fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();
+            let status =
+                fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();
             // At first, the process is the shell that starts the program.
-            let own_status = status.starts_with("Name:\tedgelag\n").then_some(status.as_str());
+            let own_status = status
+                .starts_with("Name:\tedgelag\n")
+                .then_some(status.as_str());
             let bytes = |name: &str| {
-                let line = own_status?.lines().find_map(|line| line.strip_prefix(name))?;
+                let line = own_status?
+                    .lines()
+                    .find_map(|line| line.strip_prefix(name))?;
                 Some(1024.0 * line.split_whitespace().next()?.parse::<f64>().ok()?)
             };
             if let (Some(all), Some(files)) = (bytes("VmHWM:"), bytes("RssFile:")) {
@@ -105,10 +134,18 @@ impl Run<'_> {
     /// The ratio of estimated to used memory, and a line with both.
     fn compare(&self) -> (f64, String) {
         let (estimated, peak) = (self.estimated() / 1048576.0, self.peak() / 1048576.0);
-        let Run { settings, execution, threads, .. } = self;
+        let Run {
+            settings,
+            execution,
+            threads,
+            ..
+        } = self;
         let ratio = estimated / peak;
         let figures = format!("{estimated:.0} MiB estimated, {peak:.0} MiB taken, {ratio:.2}");
-        (ratio, format!("{execution} on {threads} threads, {settings:?}: {figures}"))
+        (
+            ratio,
+            format!("{execution} on {threads} threads, {settings:?}: {figures}"),
+        )
     }
 }
 
@@ -120,7 +157,13 @@ fn assert_known(scenario: &str, settings: &[&str], executions: &[(&str, usize)])
     let folder = &Folder::empty().file("scenario.toml", scenario);
     let mut wrong = Vec::new();
     for &(execution, threads) in executions {
-        let (ratio, line) = Run { folder, settings, execution, threads }.compare();
+        let (ratio, line) = Run {
+            folder,
+            settings,
+            execution,
+            threads,
+        }
+        .compare();
         println!("{line}");
         if !(LEAST..=MOST).contains(&ratio) {
             wrong.push(line);
@@ -129,37 +172,69 @@ fn assert_known(scenario: &str, settings: &[&str], executions: &[(&str, usize)])
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
 }
 
-/// Large caches, some trials at once, slow answers, sessions, merging replicas, observers, limited caches and long queues.
+/// Large caches, some trials at once, slow answers, sessions, merging replicas, observers, limited
+/// caches and long queues.
 #[test]
 #[ignore = "slow: 30 s"]
 #[cfg_attr(not(target_os = "linux"), ignore = "only Linux reports the peak")]
 fn the_estimated_memory_is_within_a_factor_of_two() {
     let general: &[_] = &[("general", 1)];
     assert_known(BENCH, LARGE_CACHES, general);
-    assert_known(BENCH, &["locations.edges=[\"FRA\", \"SIN\"]", "horizon=5s", "trials=8"], &[("direct", 4)]);
+    assert_known(
+        BENCH,
+        &[
+            "locations.edges=[\"FRA\", \"SIN\"]",
+            "horizon=5s",
+            "trials=8",
+        ],
+        &[("direct", 4)],
+    );
     assert_known(ONE_READER, &["client.users.access.constant=1s"], general);
-    assert_known(ONE_READER, &["client.users.sessions={ users = 100000 }"], general);
+    assert_known(
+        ONE_READER,
+        &["client.users.sessions={ users = 100000 }"],
+        general,
+    );
     let merging = [
         "namespace.kv.replication={ multi-primary = {} }",
         "namespace.kv.conflicts=siblings",
         "client.users.mix={ read = 0.5, update = 0.5 }",
     ];
     assert_known(ONE_READER, &merging, general);
-    let watched = ["namespace.kv.visibility.writes=1", "client.users.mix={ read = 0.5, write = 0.5 }"];
+    let watched = [
+        "namespace.kv.visibility.writes=1",
+        "client.users.mix={ read = 0.5, write = 0.5 }",
+    ];
     assert_known(ONE_READER, &watched, &[("direct", 1)]);
     let limited = ["site.edge={ at=\"edges\", cache={ entries=50000, eviction=\"lfu\" } }"];
     assert_known(ONE_READER, &limited, general);
-    assert_known(ONE_READER, &["site.busy={ at=\"FRA\", servers=1, service.hit=\"1ms\" }"], general);
+    assert_known(
+        ONE_READER,
+        &["site.busy={ at=\"FRA\", servers=1, service.hit=\"1ms\" }"],
+        general,
+    );
 }
 
-/// 100 cases of 20 trials: `run` keeps 2,000 trials, and `sweep` those of one case and the results of all.
+/// 100 cases of 20 trials: `run` keeps 2,000 trials, and `sweep` those of one case and the results
+/// of all.
 #[test]
 fn a_sweep_has_an_estimate_of_its_own() {
-    let sweep =
-        "\n[sweep]\n\"client.users.arrivals.poisson\" = { from = \"1/s\", to = \"2/s\", steps = 100 }\n";
-    let folder = Folder::with_small().file("sweep.toml", format!("{}{sweep}", crate::edgelag::SMALL));
-    assert!(!folder.edgelag("check small.toml").run().exits(0).stdout().contains("`sweep`"));
-    let text = folder.edgelag("check sweep.toml --trials 20 --threads 1").run().exits(0).stdout();
+    let sweep = "\n[sweep]\n\"client.users.arrivals.poisson\" = { from = \"1/s\", to = \"2/s\", steps = 100 }\n";
+    let folder =
+        Folder::with_small().file("sweep.toml", format!("{}{sweep}", crate::edgelag::SMALL));
+    assert!(
+        !folder
+            .edgelag("check small.toml")
+            .run()
+            .exits(0)
+            .stdout()
+            .contains("`sweep`")
+    );
+    let text = folder
+        .edgelag("check sweep.toml --trials 20 --threads 1")
+        .run()
+        .exits(0)
+        .stdout();
     let [run, sweep] = [" and ", "instead of `run`: about "].map(|before| {
         let (_, estimates) = text.split_once("to run it").expect("there is an estimate");
         bytes(estimates.split_once(before).expect("there are two").1)

@@ -1,5 +1,5 @@
-//! Replicas that merge writes: invariants over random scenarios, and exact error messages for unsupported
-//! combinations.
+//! Replicas that merge writes: invariants over random scenarios, and exact error messages for
+//! unsupported combinations.
 
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment as experiment;
@@ -10,9 +10,15 @@ use crate::lab::{load, trials};
 use crate::laws::draw::Draw;
 
 const RULES: [(&str, &str); 3] = [
-    ("siblings", "{ read = 0.6, write = 0.1, update = 0.2, delete = 0.1 }"),
+    (
+        "siblings",
+        "{ read = 0.6, write = 0.1, update = 0.2, delete = 0.1 }",
+    ),
     ("counter", "{ read = 0.6, write = 0.2, update = 0.2 }"),
-    ("set", "{ read = 0.6, write = 0.2, update = 0.1, delete = 0.1 }"),
+    (
+        "set",
+        "{ read = 0.6, write = 0.2, update = 0.1, delete = 0.1 }",
+    ),
 ];
 
 /// A random scenario with `n` replicas, a merge rule and a policy.
@@ -24,8 +30,8 @@ fn scenario(draw: &mut Draw, n: u16, policy: &str) -> String {
     format!("{head}{namespace}{}{sessions}", draw.clients(mix))
 }
 
-/// R + W > N: one of the R answers includes each committed write, and answers are merged. No read misses a committed
-/// write or anything that its user has seen.
+/// R + W > N: one of the R answers includes each committed write, and answers are merged. No read
+/// misses a committed write or anything that its user has seen.
 #[test]
 #[ignore = "slow: 3 s"]
 fn a_strict_quorum_that_merges_is_never_stale() {
@@ -36,7 +42,11 @@ fn a_strict_quorum_that_merges_is_never_stale() {
         let w = draw.from(1, n);
         let r = draw.from(n - w + 1, n);
         let reads_to = draw.one_of(&["all", "nearest", "random"]);
-        let repair = if r > 1 { draw.one_of(&["none", "asynchronous", "blocking"]) } else { "none" };
+        let repair = if r > 1 {
+            draw.one_of(&["none", "asynchronous", "blocking"])
+        } else {
+            "none"
+        };
         let policy = format!(
             "replication.quorum = {{ r = {r}, w = {w}, reads_to = \"{reads_to}\", read_repair = \"{repair}\" }}"
         );
@@ -57,7 +67,8 @@ fn a_strict_quorum_that_merges_is_never_stale() {
     assert!(judged > 1_000, "{judged}");
 }
 
-/// Trials are independent and have their own random streams, so results do not depend on the number of threads.
+/// Trials are independent and have their own random streams, so results do not depend on the number
+/// of threads.
 #[test]
 fn results_do_not_depend_on_threads() {
     for index in 0..30 {
@@ -93,7 +104,9 @@ fn outages_lose_no_update() {
             "[client.users]",
             "outages = [{ replicas = [\"FRA\"], at = \"3s\", for = \"4s\" }]\n[client.users]",
         );
-        let with_it = text.lines().any(|line| line.starts_with("replicas") && line.contains("FRA"));
+        let with_it = text
+            .lines()
+            .any(|line| line.starts_with("replicas") && line.contains("FRA"));
         if !with_it {
             continue;
         }
@@ -107,14 +120,21 @@ fn outages_lose_no_update() {
 /// The small scenario with replicas that all accept and merge writes.
 fn small(rule: &str, replication: &str, more: &str, mix: &str) -> String {
     let text = SMALL.replace("replication.quorum = { r = 1, w = 2 }", replication);
-    let text = text.replace("cache.edge = { ttl = \"2s\" }", &format!("conflicts = \"{rule}\"\n{more}"));
+    let text = text.replace(
+        "cache.edge = { ttl = \"2s\" }",
+        &format!("conflicts = \"{rule}\"\n{more}"),
+    );
     text.replace("mix = { read = 0.9, write = 0.1 }", mix)
 }
 
 #[track_caller]
 fn says(text: &str, expected: &str) {
     let folder = Folder::empty().file("s.toml", text);
-    let ran = folder.edgelag("check s.toml").run().exits(2).prints_nothing();
+    let ran = folder
+        .edgelag("check s.toml")
+        .run()
+        .exits(2)
+        .prints_nothing();
     assert_eq!(ran.stderr(), expected.trim_start_matches('\n'));
 }
 
@@ -140,7 +160,12 @@ error: `conflicts = "counter"` needs a replica that coordinates each write, merg
     let random = r#"writes_to = "random""#;
     for quorum in [elsewhere, random] {
         says(
-            &small("siblings", &format!("replication.quorum = {{ r = 1, w = 2, {quorum} }}"), "", MIX),
+            &small(
+                "siblings",
+                &format!("replication.quorum = {{ r = 1, w = 2, {quorum} }}"),
+                "",
+                MIX,
+            ),
             r#"
 error: `conflicts = "siblings"` needs a replica that coordinates each write, merges it and forwards the merged value; this replication policy has none
   --> s.toml:13:13
@@ -185,7 +210,12 @@ error: `at-owner` needs a single order of all writes, but with `conflicts = "cou
 #[test]
 fn isolated_writes_of_replicas_that_merge() {
     says(
-        &small("siblings", "replication.quorum = { r = 1, w = 2 }", "visibility.isolated_writes = 10", MIX),
+        &small(
+            "siblings",
+            "replication.quorum = { r = 1, w = 2 }",
+            "visibility.isolated_writes = 10",
+            MIX,
+        ),
         r#"
 error: isolated writes are stored unchanged, but with `conflicts = "siblings"` replicas merge them first
   --> s.toml:14:30
@@ -223,7 +253,12 @@ error: with `conflicts = "set"`, deletes are part of the merged value and cannot
 #[test]
 fn a_counter_that_is_deleted() {
     says(
-        &small("counter", MULTI_PRIMARY, "", "mix = { read = 0.9, delete = 0.1 }"),
+        &small(
+            "counter",
+            MULTI_PRIMARY,
+            "",
+            "mix = { read = 0.9, delete = 0.1 }",
+        ),
         r#"
 error: counters cannot be deleted, but clients of this namespace have `delete` in their mix
   --> s.toml:13:13

@@ -16,7 +16,11 @@ fn the_command_lists_them() {
     let listed = Folder::empty().edgelag("metrics").run().exits(0).stdout();
     for metric in METRICS {
         let has_it = |line: &str| line.starts_with(metric.name) && line.contains(metric.meaning);
-        assert!(listed.lines().any(has_it), "{} is not in {listed}", metric.name);
+        assert!(
+            listed.lines().any(has_it),
+            "{} is not in {listed}",
+            metric.name
+        );
     }
 }
 
@@ -25,13 +29,22 @@ fn the_command_lists_them() {
 fn every_metric_says_what_it_is() {
     for (at, metric) in METRICS.iter().enumerate() {
         let Metric { name, meaning, .. } = metric;
-        assert!(meaning.starts_with(char::is_uppercase) && !meaning.ends_with('.'), "{name}: {meaning}");
-        assert!(METRICS[..at].iter().all(|other| other.name != *name && other.meaning != *meaning), "{name}");
+        assert!(
+            meaning.starts_with(char::is_uppercase) && !meaning.ends_with('.'),
+            "{name}: {meaning}"
+        );
+        assert!(
+            METRICS[..at]
+                .iter()
+                .all(|other| other.name != *name && other.meaning != *meaning),
+            "{name}"
+        );
     }
 }
 
-/// All shares must take their number of independent chances from `experiment/effective_sample.rs`. Otherwise one event that
-/// affects many operations could count as many independent ones, and bounds would be too narrow.
+/// All shares must take their number of independent chances from `experiment/effective_sample.rs`.
+/// Otherwise one event that affects many operations could count as many independent ones, and
+/// bounds would be too narrow.
 #[test]
 fn independent_chances_are_counted_in_one_module() {
     let mut folders = vec![root().join("src")];
@@ -48,10 +61,19 @@ fn independent_chances_are_counted_in_one_module() {
                 continue;
             }
             let text = fs::read_to_string(&path).unwrap_or_default();
-            let uses = text.split("use crate::stats::").skip(1).filter_map(|rest| rest.split(';').next());
-            let names = uses.flat_map(|list| list.split(|c: char| !c.is_alphanumeric() && c != '_'));
+            let uses = text
+                .split("use crate::stats::")
+                .skip(1)
+                .filter_map(|rest| rest.split(';').next());
+            let names =
+                uses.flat_map(|list| list.split(|c: char| !c.is_alphanumeric() && c != '_'));
             let takes = |name: &&str| ["share", "sampled_share"].contains(name);
-            assert_eq!(names.filter(takes).count(), 0, "{} makes shares of its own", path.display());
+            assert_eq!(
+                names.filter(takes).count(),
+                0,
+                "{} makes shares of its own",
+                path.display()
+            );
         }
     }
 }

@@ -10,8 +10,8 @@ use crate::lab::{agrees, agrees_within, load, load_with_file, millis, run, run_a
 use crate::policies::draw::{Draw, EDGES};
 use crate::scenario_text::scenario;
 
-/// Writes to two keys while `n3` is down from 5 s to 45 s, noticed by others from 6 s on, and reads of both keys
-/// there at 60 s.
+/// Writes to two keys while `n3` is down from 5 s to 45 s, noticed by others from 6 s on, and reads
+/// of both keys there at 60 s.
 const HINTS: &str = r#"
     trials = 1
     horizon = "70s"
@@ -30,19 +30,23 @@ const HINTS: &str = r#"
 
 /// The number of versions that the reads at `n3` miss.
 fn behind(limit: &str) -> Vec<u32> {
-    let trace = "time,key,op,location\n10,early,set,n1\n35,late,set,n1\n60,early,get,n3\n60,late,get,n3\n";
+    let trace =
+        "time,key,op,location\n10,early,set,n1\n35,late,set,n1\n60,early,get,n3\n60,late,get,n3\n";
     let text = HINTS.replace("LIMIT", limit);
     let (_, history) = record_trial(&load_with_file(&text, trace).cases[0], 0).expect("it runs");
-    let reads = history.records.iter().filter_map(|record| match record.outcome {
-        Outcome::Read { behind, .. } => Some(behind),
-        _ => None,
-    });
+    let reads = history
+        .records
+        .iter()
+        .filter_map(|record| match record.outcome {
+            Outcome::Read { behind, .. } => Some(behind),
+            _ => None,
+        });
     reads.collect()
 }
 
-/// Cassandra stores no hint for a node that has been known to be down for longer than `max_hint_window`
-/// (`StorageProxy.shouldHint`): 4 s at the first write, 29 s at the second. Stored hints are delivered whatever their
-/// age.
+/// Cassandra stores no hint for a node that has been known to be down for longer than
+/// `max_hint_window` (`StorageProxy.shouldHint`): 4 s at the first write, 29 s at the second.
+/// Stored hints are delivered whatever their age.
 #[test]
 fn no_hints_are_stored_beyond_the_hint_window() {
     assert_eq!(behind("window = \"20s\""), [0, 1]);
@@ -57,13 +61,17 @@ fn hints_expire() {
     assert_eq!(behind(""), [0, 0]);
 }
 
-/// By hand. The reader's replica is down from 1 s to 6 s, which it notices at 1.5 s; then it reads from the primary. Back up,
-/// the replica has caught up after five round trips of 40 ms. If it serves until then, the reader loses the write again.
+/// By hand. The reader's replica is down from 1 s to 6 s, which it notices at 1.5 s; then it reads
+/// from the primary. Back up, the replica has caught up after five round trips of 40 ms. If it
+/// serves until then, the reader loses the write again.
 #[test]
 fn propagation_follows_the_replica_that_a_location_reads() {
-    for (written, serves, seconds) in
-        [(1.2, false, 0.3), (2.0, false, 0.0), (1.2, true, 5.0), (2.0, true, 4.2)]
-    {
+    for (written, serves, seconds) in [
+        (1.2, false, 0.3),
+        (2.0, false, 0.0),
+        (1.2, true, 5.0),
+        (2.0, true, 4.2),
+    ] {
         let text = format!(
             "trials = 1\nhorizon = \"9s\"\nnetwork.rtt.constant = \"40ms\"\n\
              client.w = {{ at = \"FRA\", namespace = \"kv\", trace = {{ file = \"t.csv\", start = \"0\" }} }}\n\
@@ -72,14 +80,21 @@ fn propagation_follows_the_replica_that_a_location_reads() {
              keys.count = 1\nvisibility.writes = 1\ncatch_up.serves = {serves}\n\
              outages = [{{ replicas = [\"IAD\"], at = \"1s\", for = \"5s\", noticed_after = \"500ms\" }}]\n"
         );
-        let found = run_all(&load_with_file(&text, &format!("time,key,op\n{written},k,set\n"))).remove(0);
+        let found = run_all(&load_with_file(
+            &text,
+            &format!("time,key,op\n{written},k,set\n"),
+        ))
+        .remove(0);
         let measured = found.write("propagation_100", "mean").value;
-        assert!((measured - seconds).abs() < 1e-4, "{measured} s instead of {seconds} s:\n{text}");
+        assert!(
+            (measured - seconds).abs() < 1e-4,
+            "{measured} s instead of {seconds} s:\n{text}"
+        );
     }
 }
 
-/// By hand. The write at 2 s still spreads to Tokyo when the reader's replica loses it with its disk at 5 s. That replica
-/// returns at 6 s and has copied it one round trip later.
+/// By hand. The write at 2 s still spreads to Tokyo when the reader's replica loses it with its
+/// disk at 5 s. That replica returns at 6 s and has copied it one round trip later.
 #[test]
 fn propagation_notices_a_lost_disk() {
     let text = "trials = 1\nhorizon = \"12s\"\nnetwork.rtt.constant = \"40ms\"\n\
@@ -92,8 +107,9 @@ fn propagation_notices_a_lost_disk() {
     assert!((found.write("propagation_100", "mean").value - 4.04).abs() < 1e-4);
 }
 
-/// One of three replicas is down for 100 of 150 s. Coordinators notice it after 20 s. Until then, a third of the
-/// reads fail, because each read asks one random replica. Afterwards no read asks the failed one.
+/// One of three replicas is down for 100 of 150 s. Coordinators notice it after 20 s. Until then, a
+/// third of the reads fail, because each read asks one random replica. Afterwards no read asks the
+/// failed one.
 #[test]
 fn random_reads_avoid_replicas_that_are_known_to_be_down() {
     let text = scenario()
@@ -102,22 +118,31 @@ fn random_reads_avoid_replicas_that_are_known_to_be_down() {
         .network("rtt.constant = '0.5ms'")
         .namespace("kv")
         .keys("count = 10")
-        .replicas("n1 n2 n3", "quorum = { r = 1, w = 1, coordinator = 'local', reads_to = 'random' }")
+        .replicas(
+            "n1 n2 n3",
+            "quorum = { r = 1, w = 1, coordinator = 'local', reads_to = 'random' }",
+        )
         .visibility("")
         .clients("c", "dc", "arrivals.poisson = '50/s'");
     let when = "at = '30s', for = '100s', noticed_after = '20s'";
     for text in [
-        text.clone().with(&format!("outages = [{{ replicas = ['n3'], {when} }}]")),
+        text.clone()
+            .with(&format!("outages = [{{ replicas = ['n3'], {when} }}]")),
         text.table("fault.dead", &format!("what.site-down.at = 'n3', {when}")),
     ] {
         let found = run(&text.text());
-        agrees("answered", found.read("availability", "rate"), 1.0 - 20.0 / 3.0 / 150.0);
+        agrees(
+            "answered",
+            found.read("availability", "rate"),
+            1.0 - 20.0 / 3.0 / 150.0,
+        );
     }
 }
 
-/// Each key has three copies, and an operation needs two. Two nodes are down, and keys fail that both of them store. On a
-/// ring of four nodes, two of the four sets of three successive nodes contain a given pair. On a ring of five nodes, two of
-/// five sets contain adjacent nodes, and one contains two others.
+/// Each key has three copies, and an operation needs two. Two nodes are down, and keys fail that
+/// both of them store. On a ring of four nodes, two of the four sets of three successive nodes
+/// contain a given pair. On a ring of five nodes, two of five sets contain adjacent nodes, and one
+/// contains two others.
 #[test]
 fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
     for (nodes, failed, share) in [
@@ -126,7 +151,8 @@ fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
         ("n1 n2 n3 n4 n5", "'n3', 'n4'", 0.4),
         ("n1 n2 n3 n4 n5", "'n2', 'n4'", 0.2),
     ] {
-        let down = format!("[{{ replicas = [{failed}], at = '0s', for = '100s', noticed_after = '0s' }}]");
+        let down =
+            format!("[{{ replicas = [{failed}], at = '0s', for = '100s', noticed_after = '0s' }}]");
         let text = scenario()
             .seed(4)
             .times("0s", "100s")
@@ -134,23 +160,48 @@ fn a_part_of_the_keys_fails_if_there_are_more_nodes_than_copies() {
             .keys("count = 100")
             .replicas(nodes, "quorum = { n = 3, r = 2, w = 2 }")
             .with(&format!("timeout = '2s', outages = {down}"))
-            .clients("app", "n1", "arrivals.poisson = '50/s', mix = { read = 1, write = 1 }");
+            .clients(
+                "app",
+                "n1",
+                "arrivals.poisson = '50/s', mix = { read = 1, write = 1 }",
+            );
         let found = run(&text.text());
-        agrees_within(0.02, failed, found.write("availability", "rate"), 1.0 - share, 0.0);
-        agrees_within(0.02, failed, found.read("availability", "rate"), 1.0 - share, 0.0);
+        agrees_within(
+            0.02,
+            failed,
+            found.write("availability", "rate"),
+            1.0 - share,
+            0.0,
+        );
+        agrees_within(
+            0.02,
+            failed,
+            found.read("availability", "rate"),
+            1.0 - share,
+            0.0,
+        );
         assert_eq!(found.read("stale_rate", "rate").value, 0.0);
     }
 }
 
-/// `n1` is down, and no coordinator notices it. Reads that ask it have no answer after 50 ms and ask another replica, as
-/// with `speculative_retry` in Cassandra. A third of the reads at one random replica take 60 ms instead of 10 ms. All
-/// reads with LOCAL_QUORUM at `n2` ask `n1`, too, and then `n3`: 10 ms from the client, 50 ms, and 10 ms between nodes.
+/// `n1` is down, and no coordinator notices it. Reads that ask it have no answer after 50 ms and
+/// ask another replica, as with `speculative_retry` in Cassandra. A third of the reads at one
+/// random replica take 60 ms instead of 10 ms. All reads with LOCAL_QUORUM at `n2` ask `n1`, too,
+/// and then `n3`: 10 ms from the client, 50 ms, and 10 ms between nodes.
 #[test]
 fn hedged_reads_of_a_quorum_avoid_a_failed_replica() {
     let regions = "scope = 'local', regions = [['n1', 'n2', 'n3'], ['m1', 'm2', 'm3']]";
     for (replicas, settings, expected) in [
-        ("n1 n2 n3", "r = 1, w = 1, coordinator = 'local', reads_to = 'random'", 10.0 + 50.0 / 3.0),
-        ("n2 n1 n3 m1 m2 m3", &format!("r = 2, w = 2, reads_to = 'nearest', {regions}"), 70.0),
+        (
+            "n1 n2 n3",
+            "r = 1, w = 1, coordinator = 'local', reads_to = 'random'",
+            10.0 + 50.0 / 3.0,
+        ),
+        (
+            "n2 n1 n3 m1 m2 m3",
+            &format!("r = 2, w = 2, reads_to = 'nearest', {regions}"),
+            70.0,
+        ),
     ] {
         let text = scenario()
             .seed(3)
@@ -166,9 +217,10 @@ fn hedged_reads_of_a_quorum_avoid_a_failed_replica() {
     }
 }
 
-/// One of three nodes of a remote region is down for 100 of 150 s, which the others notice after 20 s. Cassandra sends
-/// each write to one random node there, which forwards it (`StorageProxy.pickReplica`). So a third of the writes reach no
-/// quorum in that region for 20 s, although two of its nodes are up.
+/// One of three nodes of a remote region is down for 100 of 150 s, which the others notice after
+/// 20 s. Cassandra sends each write to one random node there, which forwards it
+/// (`StorageProxy.pickReplica`). So a third of the writes reach no quorum in that region for 20 s,
+/// although two of its nodes are up.
 #[test]
 fn writes_through_a_failed_node_are_lost_until_others_notice_it() {
     let text = scenario()
@@ -182,11 +234,15 @@ fn writes_through_a_failed_node_are_lost_until_others_notice_it() {
         )
         .with("outages = [{ replicas = ['b1'], at = '30s', for = '100s', noticed_after = '20s' }]")
         .writers("a1", "50/s");
-    agrees("answered", run(&text.text()).write("availability", "rate"), 1.0 - 20.0 / 3.0 / 150.0);
+    agrees(
+        "answered",
+        run(&text.text()).write("availability", "rate"),
+        1.0 - 20.0 / 3.0 / 150.0,
+    );
 }
 
-/// `max-age=0, stale-if-error=60` (RFC 5861): each read asks the store, and gets the last value while the store is
-/// down.
+/// `max-age=0, stale-if-error=60` (RFC 5861): each read asks the store, and gets the last value
+/// while the store is down.
 #[test]
 fn entries_with_a_zero_ttl_are_served_while_the_store_is_down() {
     let text = scenario()
@@ -203,8 +259,9 @@ fn entries_with_a_zero_ttl_are_served_while_the_store_is_down() {
     assert_eq!(found.read("availability", "rate").value, 1.0);
 }
 
-/// Two of three voters are down from 10 s to 30 s. The leader answers until its lease of 1 s expires, and again after
-/// the outage. Requests that begin less than the timeout of 500 ms before that also get an answer.
+/// Two of three voters are down from 10 s to 30 s. The leader answers until its lease of 1 s
+/// expires, and again after the outage. Requests that begin less than the timeout of 500 ms before
+/// that also get an answer.
 #[test]
 fn a_leader_without_a_majority_answers_until_its_lease_ends() {
     let text = scenario()
@@ -212,27 +269,38 @@ fn a_leader_without_a_majority_answers_until_its_lease_ends() {
         .times("0s", "40s")
         .network("rtt.constant = '10ms'")
         .namespace("kv")
-        .replicas("a b c", "consensus = { leader = 'a', reads = 'lease', election_timeout = '1s' }")
+        .replicas(
+            "a b c",
+            "consensus = { leader = 'a', reads = 'lease', election_timeout = '1s' }",
+        )
         .with("timeout = '500ms', outages = [{ replicas = ['b', 'c'], at = '10s', for = '20s' }]")
         .visibility("")
         .clients("c", "a", "arrivals.every = '100ms'");
     let (_, history) = record_trial(&load(&text.text()).cases[0], 0).expect("it runs");
     for record in history.records {
         let begun = record.begun.as_nanos() as f64 / 1e9;
-        assert_eq!(record.failure.is_some(), (11.0..=29.5).contains(&begun), "{begun} s");
+        assert_eq!(
+            record.failure.is_some(),
+            (11.0..=29.5).contains(&begun),
+            "{begun} s"
+        );
     }
 }
 
-/// One of three replicas is down from 10 s to 30 s, and others notice it after 2 s. Until then, writes that need all
-/// replicas are stored by two of them and time out. Afterwards Cassandra (`UnavailableException`) and Kafka
-/// (`NotEnoughReplicasException`) reject them at once and store nothing, so reads return the same version until 30 s.
-/// Reads that need all replicas are rejected, too.
+/// One of three replicas is down from 10 s to 30 s, and others notice it after 2 s. Until then,
+/// writes that need all replicas are stored by two of them and time out. Afterwards Cassandra
+/// (`UnavailableException`) and Kafka (`NotEnoughReplicasException`) reject them at once and store
+/// nothing, so reads return the same version until 30 s. Reads that need all replicas are rejected,
+/// too.
 #[test]
 fn operations_without_enough_known_replicas_are_rejected_at_once() {
     let policies = [
         ("quorum = { r = 1, w = 3 }", OpKind::Write),
         ("quorum = { r = 1, w = 1, scope = 'each' }", OpKind::Write),
-        ("primary-backup = { primary = 'a', mode.dynamic = 2 }", OpKind::Write),
+        (
+            "primary-backup = { primary = 'a', mode.dynamic = 2 }",
+            OpKind::Write,
+        ),
         ("quorum = { r = 3, w = 1 }", OpKind::Read),
     ];
     for (policy, rejected) in policies {
@@ -246,14 +314,21 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
         let (_, history) = record_trial(&load(&text.text()).cases[0], 0).expect("it runs");
         let mut seen = Vec::new();
         for record in history.records {
-            let (begun, waited) = (record.begun.as_nanos() as f64 / 1e9, record.ended.since(record.begun));
+            let (begun, waited) = (
+                record.begun.as_nanos() as f64 / 1e9,
+                record.ended.since(record.begun),
+            );
             let expected = match begun {
                 _ if record.kind != rejected => None,
                 10.0..12.0 => Some((Failure::TimedOut, Span::from_nanos(500_000_000))),
                 12.0..30.0 => Some((Failure::Unavailable, Span::ZERO)),
                 _ => None,
             };
-            assert_eq!(record.failure.map(|failure| (failure, waited)), expected, "{policy}, {begun} s");
+            assert_eq!(
+                record.failure.map(|failure| (failure, waited)),
+                expected,
+                "{policy}, {begun} s"
+            );
             if record.kind == OpKind::Read && (12.0..30.0).contains(&begun) {
                 seen.push(record.version);
             }
@@ -271,12 +346,14 @@ fn tables(text: &str) -> Vec<(String, Vec<u8>)> {
     let results = Results::of(&outcomes);
     let report = Bundle::new(&scenario, &results).report();
     let (mut files, _) = report.files(false);
-    files.retain(|(name, _)| name.ends_with(".csv") && name != "faults.csv" && name != "recovery.csv");
+    files.retain(|(name, _)| {
+        name.ends_with(".csv") && name != "faults.csv" && name != "recovery.csv"
+    });
     files
 }
 
-/// An outage of all replicas equals a `store-down` fault. An outage of a replica at a location without anything else
-/// equals a `site-down` fault.
+/// An outage of all replicas equals a `store-down` fault. An outage of a replica at a location
+/// without anything else equals a `site-down` fault.
 #[test]
 #[ignore = "slow: 6 s"]
 fn an_outage_equals_the_corresponding_fault() {
@@ -294,15 +371,27 @@ fn an_outage_equals_the_corresponding_fault() {
         let when = format!("at = \"{at}ms\"\nfor = \"{lasting}\"\nnoticed_after = \"{noticed}\"\n");
         let world = draw.scenario(&policy, "timeout = \"700ms\"\nOUTAGES");
         let world = world + &draw.clients(&["{ read = 0.7, write = 0.3 }"], "");
-        let replicas = if is_store { draw.replicas() } else { vec![place] };
-        let outage =
-            format!("outages = [{{ replicas = {replicas:?}, {} }}]", when.trim().replace('\n', ", "));
-        let what =
-            if is_store { "store-down.namespaces = [\"kv\"]" } else { &format!("site-down.at = {place:?}") };
+        let replicas = if is_store {
+            draw.replicas()
+        } else {
+            vec![place]
+        };
+        let outage = format!(
+            "outages = [{{ replicas = {replicas:?}, {} }}]",
+            when.trim().replace('\n', ", ")
+        );
+        let what = if is_store {
+            "store-down.namespaces = [\"kv\"]"
+        } else {
+            &format!("site-down.at = {place:?}")
+        };
         let fault = world.replace("OUTAGES", "") + &format!("[fault.same]\nwhat.{what}\n{when}");
         let outage = world.replace("OUTAGES", &outage);
         for ((name, a), (_, b)) in tables(&outage).iter().zip(&tables(&fault)) {
-            assert!(a == b, "{name} differs in scenario {index}:\n{outage}\n{fault}");
+            assert!(
+                a == b,
+                "{name} differs in scenario {index}:\n{outage}\n{fault}"
+            );
         }
         compared[usize::from(is_store)] += 1;
     }

@@ -1,6 +1,10 @@
 //! Replication policies that a program defines with the library.
 
-#[allow(dead_code, unreachable_pub, reason = "the tests use only the policy of the example")]
+#[allow(
+    dead_code,
+    unreachable_pub,
+    reason = "the tests use only the policy of the example"
+)]
 #[path = "../../examples/own_policy.rs"]
 mod example;
 
@@ -41,9 +45,21 @@ struct AnyLiving;
 
 impl ReplicationPolicy for AnyLiving {
     fn read(&self, read: &Operation) -> (Vec<u16>, u16) {
-        let living: Vec<u16> =
-            read.nearest.iter().copied().filter(|&replica| !read.is_down(replica)).collect();
-        (vec![living.get(read.random as usize % living.len().max(1)).copied().unwrap_or(0)], 1)
+        let living: Vec<u16> = read
+            .nearest
+            .iter()
+            .copied()
+            .filter(|&replica| !read.is_down(replica))
+            .collect();
+        (
+            vec![
+                living
+                    .get(read.random as usize % living.len().max(1))
+                    .copied()
+                    .unwrap_or(0),
+            ],
+            1,
+        )
     }
 
     fn commits(&self, _: &Operation, _: &[u16]) -> bool {
@@ -61,17 +77,37 @@ fn scenario(network: &str, namespace: &str) -> String {
 
 const OWN: &str = "replication.custom = \"own\"";
 
-/// The mean latencies of reads and writes in milliseconds, and the share of stale reads, if each message takes 10 ms.
+/// The mean latencies of reads and writes in milliseconds, and the share of stale reads, if each
+/// message takes 10 ms.
 fn with_constant_delays(policy: impl ReplicationPolicy + 'static) -> [f64; 3] {
     let text = scenario("network.rtt.constant = \"20ms\"", OWN);
-    let results = run(&text, &Options::new().policy("own", policy)).unwrap_or_else(|error| panic!("{error}"));
+    let results =
+        run(&text, &Options::new().policy("own", policy)).unwrap_or_else(|error| panic!("{error}"));
     assert!(results.file("report.html").is_some());
-    let mean = |op| results.metric(Metric::Latency).op(op).stat(Stat::Mean).estimate().unwrap().value;
-    let stale = results.metric(Metric::StaleRate).op(Op::Read).estimate().unwrap().value;
-    [(mean(Op::Read) * 1e3).round(), (mean(Op::Write) * 1e3).round(), stale]
+    let mean = |op| {
+        results
+            .metric(Metric::Latency)
+            .op(op)
+            .stat(Stat::Mean)
+            .estimate()
+            .unwrap()
+            .value
+    };
+    let stale = results
+        .metric(Metric::StaleRate)
+        .op(Op::Read)
+        .estimate()
+        .unwrap()
+        .value;
+    [
+        (mean(Op::Read) * 1e3).round(),
+        (mean(Op::Write) * 1e3).round(),
+        stale,
+    ]
 }
 
-/// By hand: a write goes to the head, over two links to the tail, and back: four messages. The tail has all committed writes.
+/// By hand: a write goes to the head, over two links to the tail, and back: four messages. The tail
+/// has all committed writes.
 #[test]
 fn the_chain_of_the_example_is_never_stale() {
     assert_eq!(with_constant_delays(example::Chain), [20.0, 40.0, 0.0]);
@@ -80,7 +116,11 @@ fn the_chain_of_the_example_is_never_stale() {
 /// By hand: the last replica gets a write 2 × 100 ms late.
 #[test]
 fn writes_wait_for_their_lag() {
-    let policy = Quorum { r: 1, w: 3, lag: Duration::from_millis(100) };
+    let policy = Quorum {
+        r: 1,
+        w: 3,
+        lag: Duration::from_millis(100),
+    };
     assert_eq!(with_constant_delays(policy), [20.0, 220.0, 0.0]);
 }
 
@@ -88,18 +128,32 @@ fn writes_wait_for_their_lag() {
 fn fingerprint(text: &str, policy: &Arc<dyn ReplicationPolicy>, execution: Execution) -> u64 {
     let policies = CustomPolicies::from([("own".to_owned(), Arc::clone(policy))]);
     let no_files = |_: &str| Err(String::new());
-    let loaded = edgelag_scenario::load_with_policies("own.toml", text.as_bytes(), &[], &no_files, &policies);
+    let loaded = edgelag_scenario::load_with_policies(
+        "own.toml",
+        text.as_bytes(),
+        &[],
+        &no_files,
+        &policies,
+    );
     let scenario = loaded.unwrap_or_else(|error| panic!("{error}"));
-    run_trial(&scenario.cases[0], 0, execution, 1, &|_| true).expect("nothing waits").fingerprint
+    run_trial(&scenario.cases[0], 0, execution, 1, &|_| true)
+        .expect("nothing waits")
+        .fingerprint
 }
 
 #[test]
 fn a_quorum_of_ones_own_gives_the_answers_of_the_built_in_one() {
     for (r, w) in [(1, 1), (2, 1), (2, 2), (1, 3)] {
-        let own: Arc<dyn ReplicationPolicy> = Arc::new(Quorum { r, w, lag: Duration::ZERO });
-        let [own, built_in] =
-            [OWN, &format!("replication.quorum = {{ r = {r}, w = {w}, coordinator = \"local\" }}")]
-                .map(|policy| fingerprint(&scenario("", policy), &own, Execution::General));
+        let own: Arc<dyn ReplicationPolicy> = Arc::new(Quorum {
+            r,
+            w,
+            lag: Duration::ZERO,
+        });
+        let [own, built_in] = [
+            OWN,
+            &format!("replication.quorum = {{ r = {r}, w = {w}, coordinator = \"local\" }}"),
+        ]
+        .map(|policy| fingerprint(&scenario("", policy), &own, Execution::General));
         assert_eq!(own, built_in, "r = {r}, w = {w}");
     }
 }
@@ -110,7 +164,11 @@ fn both_executions_agree_also_with_caches_and_faults() {
     let policies: [Arc<dyn ReplicationPolicy>; 3] = [
         Arc::new(example::Chain),
         Arc::new(AnyLiving),
-        Arc::new(Quorum { r: 2, w: 1, lag: Duration::from_millis(30) }),
+        Arc::new(Quorum {
+            r: 2,
+            w: 1,
+            lag: Duration::from_millis(30),
+        }),
     ];
     for policy in &policies {
         for more in ["", "cache.edge.ttl = \"1s\"", outage] {
@@ -125,5 +183,9 @@ fn both_executions_agree_also_with_caches_and_faults() {
 #[test]
 fn the_command_knows_no_custom_policy() {
     let folder = Folder::empty().file("own.toml", scenario("", OWN));
-    folder.edgelag("run own.toml").run().exits(2).says("there is no policy \"own\"");
+    folder
+        .edgelag("run own.toml")
+        .run()
+        .exits(2)
+        .says("there is no policy \"own\"");
 }

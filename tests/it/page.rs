@@ -1,5 +1,5 @@
-//! The report page: generated from `run.json` and the charts, with the answer of the terminal, and without external
-//! resources.
+//! The report page: generated from `run.json` and the charts, with the answer of the terminal, and
+//! without external resources.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use sha2::{Digest, Sha256};
@@ -8,19 +8,33 @@ use super::edgelag::{Folder, SMALL};
 
 fn small() -> Folder {
     let folder = Folder::with_small();
-    folder.edgelag("run --quiet --out out small.toml").run().exits(0);
+    folder
+        .edgelag("run --quiet --out out small.toml")
+        .run()
+        .exits(0);
     folder
 }
 
 /// All texts between `open` and `close`.
 fn between<'t>(text: &'t str, open: &str, close: &str) -> Vec<&'t str> {
     let parts = text.split(open).skip(1);
-    parts.map(|part| part.split(close).next().expect("split gives at least one part")).collect()
+    parts
+        .map(|part| {
+            part.split(close)
+                .next()
+                .expect("split gives at least one part")
+        })
+        .collect()
 }
 
 fn cells(csv: &[u8]) -> Vec<csv::StringRecord> {
-    let mut reader = csv::ReaderBuilder::new().has_headers(false).from_reader(csv);
-    reader.records().map(|row| row.expect("it is a table")).collect()
+    let mut reader = csv::ReaderBuilder::new()
+        .has_headers(false)
+        .from_reader(csv);
+    reader
+        .records()
+        .map(|row| row.expect("it is a table"))
+        .collect()
 }
 
 #[test]
@@ -29,9 +43,15 @@ fn the_page_is_a_function_of_the_other_files() {
     let written = folder.results("out");
     std::fs::remove_file(folder.at("out/report.html")).unwrap();
     folder.edgelag("report out").run().exits(0).says_nothing();
-    assert!(folder.results("out") == written, "made again, it has other bytes");
+    assert!(
+        folder.results("out") == written,
+        "made again, it has other bytes"
+    );
     folder.edgelag("report out").run().exits(0);
-    assert!(folder.results("out") == written, "made over itself, it has other bytes");
+    assert!(
+        folder.results("out") == written,
+        "made over itself, it has other bytes"
+    );
 }
 
 #[test]
@@ -45,7 +65,10 @@ fn the_page_needs_only_the_manifest() {
 #[test]
 fn a_comparison_has_a_page() {
     let folder = small().file("other.toml", SMALL.replace("r = 1", "r = 2"));
-    folder.edgelag("compare --quiet --out both small.toml other.toml").run().exits(0);
+    folder
+        .edgelag("compare --quiet --out both small.toml other.toml")
+        .run()
+        .exits(0);
     let written = folder.bytes("both/report.html");
     folder.edgelag("report both").run().exits(0);
     assert!(folder.bytes("both/report.html") == written);
@@ -58,13 +81,20 @@ fn a_comparison_has_a_page() {
 #[test]
 fn titles_of_charts_are_sentences_of_the_answer() {
     let folder = Folder::with_small();
-    let json = folder.edgelag("run small.toml --format json --out out").run().exits(0).stdout();
+    let json = folder
+        .edgelag("run small.toml --format json --out out")
+        .run()
+        .exits(0)
+        .stdout();
     let json: serde_json::Value = serde_json::from_str(&json).unwrap();
     let answer = json["answer"].to_string();
     for chart in ["latency_cdf", "causes"] {
         let svg = folder.text(&format!("out/{chart}.svg"));
         let title = between(&svg, "aria-label=\"", "\"")[0];
-        assert!(answer.contains(&format!("{title}.")), "{chart}: {title}\n{answer}");
+        assert!(
+            answer.contains(&format!("{title}.")),
+            "{chart}: {title}\n{answer}"
+        );
     }
 }
 
@@ -78,58 +108,91 @@ fn title_of(folder: &Folder, chart: &str) -> String {
 fn titles_name_no_system_without_a_significant_difference() {
     let variants = "[variant.a]\n[variant.b]\n\"client.users.arrivals.poisson\" = \"20.01/s\"\n";
     let folder = Folder::empty().file("alike.toml", format!("{SMALL}{variants}"));
-    let ran = folder.edgelag("compare alike.toml --trials 3 -o out").run().exits(0);
-    assert!(ran.stdout().contains("Freshest: no significant difference"), "{}", ran.stdout());
+    let ran = folder
+        .edgelag("compare alike.toml --trials 3 -o out")
+        .run()
+        .exits(0);
+    assert!(
+        ran.stdout().contains("Freshest: no significant difference"),
+        "{}",
+        ran.stdout()
+    );
     for title in ["tradeoff", "cases"].map(|chart| title_of(&folder, &format!("out/{chart}.svg"))) {
         // Names stand in parentheses, or before a value in parentheses.
         assert!(
-            title.contains("Stale reads: ") && title.ends_with(" % across the cases") && !title.contains('('),
+            title.contains("Stale reads: ")
+                && title.ends_with(" % across the cases")
+                && !title.contains('('),
             "{title}"
         );
     }
 }
 
-/// The only replica is in FRA, and all round trips have the same distribution: SIN and IAD are equally slow.
+/// The only replica is in FRA, and all round trips have the same distribution: SIN and IAD are
+/// equally slow.
 #[test]
 fn titles_name_no_location_without_a_significant_difference() {
     let text = SMALL.replace(
         "\"SIN\"]\n[network]",
         "\"SIN\", \"IAD\"]\n[network]\njitter.lognormal = { median = \"5ms\", sigma = 1 }",
     );
-    let text = text.replace("replicas = [\"FRA\", \"IAD\", \"SIN\"]", "replicas = [\"FRA\"]");
-    let text =
-        text.replace("quorum = { r = 1, w = 2 }", "single = {}").replace("cache.edge = { ttl = \"2s\" }", "");
+    let text = text.replace(
+        "replicas = [\"FRA\", \"IAD\", \"SIN\"]",
+        "replicas = [\"FRA\"]",
+    );
+    let text = text
+        .replace("quorum = { r = 1, w = 2 }", "single = {}")
+        .replace("cache.edge = { ttl = \"2s\" }", "");
     let folder = Folder::empty().file("alike.toml", text);
     folder.edgelag("run alike.toml -q -o out").run().exits(0);
     let title = title_of(&folder, "out/locations.svg");
-    assert!(title.starts_with("Read p99: ") && title.ends_with(" everywhere"), "{title}");
+    assert!(
+        title.starts_with("Read p99: ") && title.ends_with(" everywhere"),
+        "{title}"
+    );
 }
 
 /// Not the next time at which the chart has a point.
 #[test]
 fn the_title_on_propagation_has_the_time_of_the_table() {
     let folder = Folder::with_small();
-    let output = folder.edgelag("run small.toml -o out").run().exits(0).stdout();
+    let output = folder
+        .edgelag("run small.toml -o out")
+        .run()
+        .exits(0)
+        .stdout();
     let time = output
         .lines()
         .find_map(|line| line.strip_prefix("visible everywhere p99"))
         .expect("it is in the table");
     let title = title_of(&folder, "out/propagation.svg");
-    assert_eq!(title, format!("99 % of writes are visible everywhere after {}", time.trim()));
+    assert_eq!(
+        title,
+        format!(
+            "99 % of writes are visible everywhere after {}",
+            time.trim()
+        )
+    );
 }
 
-/// Only the second system has a cache, so it is alone in the panel of hits. It keeps its colour, orange, in this panel as in
-/// those of stale reads and latency. The pointer shows its name with values.
+/// Only the second system has a cache, so it is alone in the panel of hits. It keeps its colour,
+/// orange, in this panel as in those of stale reads and latency. The pointer shows its name with
+/// values.
 #[test]
 fn a_system_has_one_colour_and_shows_values_at_the_pointer() {
     let plain = SMALL.replace("cache.edge = { ttl = \"2s\" }", "");
     let folder = Folder::with_small().file("plain.toml", plain);
-    folder.edgelag("compare plain.toml small.toml -q -o both").run().exits(0);
+    folder
+        .edgelag("compare plain.toml small.toml -q -o both")
+        .run()
+        .exits(0);
     let timeline = folder.text("both/timeline.svg");
     let elements: Vec<&str> = timeline.lines().collect();
     let is_orange = |line: &str| line.starts_with("<polyline") && line.contains("#D55E00");
     // The dashes of a line follow each other.
-    let lines = elements.chunk_by(|a, b| is_orange(a) && is_orange(b)).filter(|dashes| is_orange(dashes[0]));
+    let lines = elements
+        .chunk_by(|a, b| is_orange(a) && is_orange(b))
+        .filter(|dashes| is_orange(dashes[0]));
     assert_eq!(lines.count(), 3 + 1, "three panels and the legend");
     assert!(folder.text("both/report.html").contains("<title>small: "));
 }
@@ -138,10 +201,22 @@ fn a_system_has_one_colour_and_shows_values_at_the_pointer() {
 #[test]
 fn the_page_allows_no_external_content() {
     let page = small().text("out/report.html");
-    let hash = |text: &str| format!("'sha256-{}'", BASE64_STANDARD.encode(Sha256::digest(text.as_bytes())));
-    let [script] = between(&page, "<script>", "</script>")[..] else { panic!("there is one script") };
-    assert!(!script.contains("createElement") && !script.contains("innerHTML"), "it draws nothing");
-    let [style] = between(&page, "<style>", "</style>")[..] else { panic!("there is one style") };
+    let hash = |text: &str| {
+        format!(
+            "'sha256-{}'",
+            BASE64_STANDARD.encode(Sha256::digest(text.as_bytes()))
+        )
+    };
+    let [script] = between(&page, "<script>", "</script>")[..] else {
+        panic!("there is one script")
+    };
+    assert!(
+        !script.contains("createElement") && !script.contains("innerHTML"),
+        "it draws nothing"
+    );
+    let [style] = between(&page, "<style>", "</style>")[..] else {
+        panic!("there is one style")
+    };
     let policy = format!(
         "default-src 'none'; style-src {}; script-src {}; img-src data:; base-uri 'none'; form-action 'none'",
         hash(style),
@@ -151,11 +226,20 @@ fn the_page_allows_no_external_content() {
         panic!("there is one policy")
     };
     assert_eq!(written, policy);
-    let links = page.match_indices("http").filter(|(at, _)| !page[*at..].starts_with("http-equiv"));
+    let links = page
+        .match_indices("http")
+        .filter(|(at, _)| !page[*at..].starts_with("http-equiv"));
     assert_eq!(links.count(), 0);
-    for loads in
-        ["@import", "url(", "fetch(", "XMLHttpRequest", "WebSocket", "import(", " style=\"", " onclick=\""]
-    {
+    for loads in [
+        "@import",
+        "url(",
+        "fetch(",
+        "XMLHttpRequest",
+        "WebSocket",
+        "import(",
+        " style=\"",
+        " onclick=\"",
+    ] {
         assert!(!page.contains(loads), "{loads}");
     }
 }
@@ -163,23 +247,41 @@ fn the_page_allows_no_external_content() {
 #[test]
 fn names_on_the_page_are_escaped() {
     let title = "</title><script>alert(1)</script>";
-    let hostile =
-        SMALL.replace("edges = [\"FRA\", \"SIN\"]", "edges = [\"FRA\", \"<img src=x onerror=alert(1)>\"]");
+    let hostile = SMALL.replace(
+        "edges = [\"FRA\", \"SIN\"]",
+        "edges = [\"FRA\", \"<img src=x onerror=alert(1)>\"]",
+    );
     let hostile = hostile.replace(
         "[network]",
         "[locations.own]\n\"<img src=x onerror=alert(1)>\" = { latitude = 1, longitude = 2 }\n[network]",
     );
     let hostile = hostile.replace("namespace.kv", "namespace.\"=HYPERLINK('<b>')\"");
     let hostile = hostile.replace("namespace = \"kv\"", "namespace = \"=HYPERLINK('<b>')\"");
-    let text = format!("# Question: why </script><script>alert(2)</script>?\ntitle = \"{title}\"\n{hostile}");
+    let text = format!(
+        "# Question: why </script><script>alert(2)</script>?\ntitle = \"{title}\"\n{hostile}"
+    );
     let folder = Folder::empty().file("a&b.toml", text);
-    folder.edgelag("run --quiet --out out a&b.toml").run().exits(0);
+    folder
+        .edgelag("run --quiet --out out a&b.toml")
+        .run()
+        .exits(0);
     let page = folder.text("out/report.html");
-    for raw in ["<script>alert", "</script><script>alert", "<img src=x", "HYPERLINK('<b>')"] {
+    for raw in [
+        "<script>alert",
+        "</script><script>alert",
+        "<img src=x",
+        "HYPERLINK('<b>')",
+    ] {
         assert!(!page.contains(raw), "{raw}");
     }
-    assert!(page.contains("&lt;/title&gt;&lt;script&gt;alert(1)&lt;/script&gt;"), "it is shown as it is");
-    assert!(page.contains("=HYPERLINK('&lt;b&gt;')"), "without the mark that CSV needs");
+    assert!(
+        page.contains("&lt;/title&gt;&lt;script&gt;alert(1)&lt;/script&gt;"),
+        "it is shown as it is"
+    );
+    assert!(
+        page.contains("=HYPERLINK('&lt;b&gt;')"),
+        "without the mark that CSV needs"
+    );
 }
 
 /// Size limit for 344 locations and all tables of a typical run.
@@ -187,7 +289,9 @@ fn names_on_the_page_are_escaped() {
 fn the_page_stays_below_its_size_limit() {
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
     let folder = Folder::empty();
-    let run = folder.edgelag("run --quiet --trials 2 --out out").arg(root.join("scenarios/global-kv.toml"));
+    let run = folder
+        .edgelag("run --quiet --trials 2 --out out")
+        .arg(root.join("scenarios/global-kv.toml"));
     run.set("warmup=10s").set("horizon=40s").run().exits(0);
     assert_eq!(cells(&folder.bytes("out/locations.csv")).len(), 1 + 344);
     let size = folder.bytes("out/report.html").len();
@@ -197,19 +301,35 @@ fn the_page_stays_below_its_size_limit() {
 #[test]
 fn folders_without_results_are_refused() {
     let folder = small().file("plain.txt", "");
-    folder.edgelag("report nowhere").run().exits(2).says("nowhere is not a results folder");
+    folder
+        .edgelag("report nowhere")
+        .run()
+        .exits(2)
+        .says("nowhere is not a results folder");
     assert!(!folder.at("nowhere").exists(), "looking makes no folder");
     for (manifest, words) in [
         ("[]", "run.json: the version of edgelag is missing"),
-        (r#"{ "name": "x", "files": [] }"#, "run.json: the version of edgelag is missing"),
-        (r#"{ "edgelag": "0.1.0" }"#, "run.json: the list of files is missing"),
+        (
+            r#"{ "name": "x", "files": [] }"#,
+            "run.json: the version of edgelag is missing",
+        ),
+        (
+            r#"{ "edgelag": "0.1.0" }"#,
+            "run.json: the list of files is missing",
+        ),
     ] {
         std::fs::write(folder.at("out/run.json"), manifest).unwrap();
-        folder.edgelag("report out").run().exits(2).says("out is not a results folder").says(words);
+        folder
+            .edgelag("report out")
+            .run()
+            .exits(2)
+            .says("out is not a results folder")
+            .says(words);
     }
 }
 
-/// A dark ring marks the replicas, and one such dot is in the legend. An upper cache holds no copy of the data.
+/// A dark ring marks the replicas, and one such dot is in the legend. An upper cache holds no copy
+/// of the data.
 #[test]
 fn the_map_marks_replicas_only() {
     let upper = "cache.edge = { ttl = \"2s\" }\ncache.upper = { at = [\"NRT\"], ttl = \"2s\" }";
@@ -218,6 +338,8 @@ fn the_map_marks_replicas_only() {
     let folder = Folder::empty().file("s.toml", scenario);
     folder.edgelag("run s.toml -q -o out").run().exits(0);
     let map = folder.text("out/map.svg");
-    let dark = map.lines().filter(|line| line.starts_with("<circle") && line.contains("#1F2328"));
+    let dark = map
+        .lines()
+        .filter(|line| line.starts_with("<circle") && line.contains("#1F2328"));
     assert_eq!(dark.count(), 1 + 3);
 }

@@ -1,13 +1,16 @@
-//! Reproduces the published fits of PBS (P. Bailis et al., Probabilistically Bounded Staleness for Practical Partial
-//! Quorums, PVLDB 5(8), 2012, sections 3.1 and 5.3 to 5.6) with `scenarios/pbs.toml`. The expected values come from
-//! the paper's own model, sampled independently of this program with more trials than in the paper. Figures printed
-//! in the paper lie within its sampling error of them. For YMMR this needs the shape 3.5 instead of the 3.35 in the
-//! paper's Table 3: see the scenario. Times are in milliseconds.
+//! Reproduces the published fits of PBS (P. Bailis et al., Probabilistically Bounded Staleness for
+//! Practical Partial Quorums, PVLDB 5(8), 2012, sections 3.1 and 5.3 to 5.6) with
+//! `scenarios/pbs.toml`. The expected values come from the paper's own model, sampled independently
+//! of this program with more trials than in the paper. Figures printed in the paper lie within its
+//! sampling error of them. For YMMR this needs the shape 3.5 instead of the 3.35 in the paper's
+//! Table 3: see the scenario. Times are in milliseconds.
 
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::stats::Estimate;
 
-use crate::lab::{Finding, TRIALS, agrees, complement, load_with, millis, reads, run_all, standard_error};
+use crate::lab::{
+    Finding, TRIALS, agrees, complement, load_with, millis, reads, run_all, standard_error,
+};
 
 const SCENARIO: &str = include_str!("../../scenarios/pbs.toml");
 
@@ -99,7 +102,10 @@ const WAN: Table = "\
 
 /// Write legs of rate 4, 1 and 0.1, all others of rate 1 (section 5.5).
 const EXPONENTIAL: [(&str, Table); 3] = [
-    ("250us", "3,1,1,P_consistent_t0,0.94304\n3,1,1,t_p99.9,1.005"),
+    (
+        "250us",
+        "3,1,1,P_consistent_t0,0.94304\n3,1,1,t_p99.9,1.005",
+    ),
     ("1ms", "3,1,1,P_consistent_t0,0.75203"),
     ("10ms", "3,1,1,P_consistent_t0,0.41947\n3,1,1,t_p99.9,63.34"),
 ];
@@ -118,15 +124,21 @@ const WITHIN_VERSIONS: [(u32, u32, usize, f64); 10] = [
     (2, 1, 5, 0.9958848),
 ];
 
-/// The scenario at one point of its sweep, with this number of isolated writes and half as many probed ones; one
-/// operation per 10 s.
+/// The scenario at one point of its sweep, with this number of isolated writes and half as many
+/// probed ones; one operation per 10 s.
 fn at(places: &str, (n, r, w): (usize, u32, u32), writes: f64, more: &[&str]) -> Finding {
     let replicas: Vec<String> = (1..=n).map(|replica| format!("\"r{replica}\"")).collect();
     let begin_at = places.split(',').count() as f64;
     let mut settings = vec![
         format!("sweep.\"client.pbs.at\"=[[{places}]]"),
-        format!("horizon=\"{}s\"", (writes * 10.0 / f64::from(TRIALS) / begin_at) as u64),
-        format!("namespace.pbs.visibility.isolated_writes={}", (writes / f64::from(TRIALS)) as u64),
+        format!(
+            "horizon=\"{}s\"",
+            (writes * 10.0 / f64::from(TRIALS) / begin_at) as u64
+        ),
+        format!(
+            "namespace.pbs.visibility.isolated_writes={}",
+            (writes / f64::from(TRIALS)) as u64
+        ),
         format!("namespace.pbs.replicas=[{}]", replicas.join(",")),
         format!("sweep.\"namespace.pbs.replication.quorum.r\"=[{r}]"),
         format!("sweep.\"namespace.pbs.replication.quorum.w\"=[{w}]"),
@@ -138,7 +150,10 @@ fn at(places: &str, (n, r, w): (usize, u32, u32), writes: f64, more: &[&str]) ->
 
 /// Runs each point of a table once and compares it with its rows.
 fn holds(places: &str, table: Table, writes: f64, more: &[&str]) {
-    let rows: Vec<Vec<&str>> = table.lines().map(|line| line.trim().split(',').collect()).collect();
+    let rows: Vec<Vec<&str>> = table
+        .lines()
+        .map(|line| line.trim().split(',').collect())
+        .collect();
     let mut points: Vec<[&str; 3]> = rows.iter().map(|row| [row[0], row[1], row[2]]).collect();
     points.sort_unstable();
     points.dedup();
@@ -147,7 +162,12 @@ fn holds(places: &str, table: Table, writes: f64, more: &[&str]) {
         let found = at(places, (n as usize, r, w), writes, more);
         for row in rows.iter().filter(|row| row[..3] == point) {
             let value: f64 = row[4].parse().expect("a number");
-            check(&format!("{places} N={n} R={r} W={w} {}", row[3]), &found, row[3], value);
+            check(
+                &format!("{places} N={n} R={r} W={w} {}", row[3]),
+                &found,
+                row[3],
+                value,
+            );
         }
         if r + w > n {
             never_stale(&found);
@@ -163,22 +183,33 @@ fn check(what: &str, found: &Finding, metric: &str, value: f64) {
         "t" => near(what, millis(found.read("t_visibility", point)), value),
         "P_consistent" | "P_stale" => {
             let stale = found.stale_after(point[1..].parse().expect("milliseconds"));
-            let share = if kind == "P_stale" { stale } else { complement(stale) };
+            let share = if kind == "P_stale" {
+                stale
+            } else {
+                complement(stale)
+            };
             let off = (share.value - value).abs();
             println!("{what}: {:.6} for {value}, off by {off:.6}", share.value);
-            assert!(off <= 4.0 * standard_error(&share) + 0.0005, "{what}: {share:?} for {value}");
+            assert!(
+                off <= 4.0 * standard_error(&share) + 0.0005,
+                "{what}: {share:?} for {value}"
+            );
         }
         other => panic!("unknown metric {other}"),
     }
 }
 
-/// Asserts that a percentile agrees within four standard errors and 1 % for the table's own simulation, and within 3 %
-/// in any case. Percentiles with few values in the tail have no interval.
+/// Asserts that a percentile agrees within four standard errors and 1 % for the table's own
+/// simulation, and within 3 % in any case. Percentiles with few values in the tail have no
+/// interval.
 fn near(what: &str, found: Estimate, value: f64) {
     let error = found.interval.map_or(value, |_| standard_error(&found));
     let off = (found.value - value).abs();
     println!("{what}: {:.4} ± {error:.4} for {value}", found.value);
-    assert!(off <= (4.0 * error + 0.01 * value).min(0.03 * value), "{what}: {found:?} for {value}");
+    assert!(
+        off <= (4.0 * error + 0.01 * value).min(0.03 * value),
+        "{what}: {found:?} for {value}"
+    );
 }
 
 /// With R + W > N neither sampled reads nor probes are stale.
@@ -216,11 +247,14 @@ fn wan() {
 #[test]
 fn exponential_legs() {
     for (mean, table) in EXPONENTIAL {
-        let write_request = format!("network.legs.write_request={{ exponential.mean = \"{mean}\" }}");
+        let write_request =
+            format!("network.legs.write_request={{ exponential.mean = \"{mean}\" }}");
         let others = ["write_ack", "read_request", "read_response"]
             .map(|leg| format!("network.legs.{leg}={{ exponential.mean = \"1ms\" }}"));
-        let settings: Vec<&str> =
-            std::iter::once(&write_request).chain(&others).map(String::as_str).collect();
+        let settings: Vec<&str> = std::iter::once(&write_request)
+            .chain(&others)
+            .map(String::as_str)
+            .collect();
         holds("\"lnkd-ssd\"", table, 1e6, &settings);
     }
 }
@@ -236,21 +270,40 @@ const RANDOM: [&str; 4] = [
 #[test]
 fn versions_behind_random_quorums() {
     for (r, w) in [(1, 1), (1, 2), (2, 1)] {
-        let found = at("\"lnkd-ssd\"", (3, r, w), 1e6, &[&RANDOM[..], &["warmup=\"10000s\""]].concat());
-        for (_, _, k, value) in WITHIN_VERSIONS.iter().filter(|row| (row.0, row.1) == (r, w)) {
-            agrees(&format!("R={r} W={w} within {k}"), complement(found.behind_by(*k)), *value);
+        let found = at(
+            "\"lnkd-ssd\"",
+            (3, r, w),
+            1e6,
+            &[&RANDOM[..], &["warmup=\"10000s\""]].concat(),
+        );
+        for (_, _, k, value) in WITHIN_VERSIONS
+            .iter()
+            .filter(|row| (row.0, row.1) == (r, w))
+        {
+            agrees(
+                &format!("R={r} W={w} within {k}"),
+                complement(found.behind_by(*k)),
+                *value,
+            );
         }
     }
 }
 
-/// Two quorums of 30 among 100 are disjoint with probability 1.884349e-6. Among 400,000 reads this occurs 0.75 times
-/// on average, and more than six times with probability below 1e-5.
+/// Two quorums of 30 among 100 are disjoint with probability 1.884349e-6. Among 400,000 reads this
+/// occurs 0.75 times on average, and more than six times with probability below 1e-5.
 #[test]
 #[ignore = "slow: 4 s"]
 fn large_random_quorums_intersect() {
     let mix = ["client.pbs.mix={ read = 99, write = 1 }"];
-    let found = at("\"lnkd-ssd\"", (100, 30, 30), 400_000.0, &[&RANDOM[..], &mix].concat());
-    let judged: Vec<_> = found.each(|tally| tally.all.op(OpKind::Read).judged).collect();
+    let found = at(
+        "\"lnkd-ssd\"",
+        (100, 30, 30),
+        400_000.0,
+        &[&RANDOM[..], &mix].concat(),
+    );
+    let judged: Vec<_> = found
+        .each(|tally| tally.all.op(OpKind::Read).judged)
+        .collect();
     let count = |of: fn(&edgelag_core::observe::Judged) -> u64| judged.iter().map(of).sum::<u64>();
     assert!(count(|judged| judged.reads) > 390_000);
     assert!(count(|judged| judged.stale) <= 6, "{judged:?}");

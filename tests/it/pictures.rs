@@ -1,5 +1,5 @@
-//! The published pictures. Each text is complete, lies on the picture, touches no other one, and names one thing in its
-//! panel. Widths are those of the font that edgelag measures with.
+//! The published pictures. Each text is complete, lies on the picture, touches no other one, and
+//! names one thing in its panel. Widths are those of the font that edgelag measures with.
 
 #[allow(dead_code, reason = "only the widths matter here")]
 #[path = "../../src/report/chart/font_widths.rs"]
@@ -28,14 +28,29 @@ impl Text {
     /// Reads an element, from its attributes to its end. `scale`: logical pixels in a unit.
     fn read(element: &str, scale: f64) -> Text {
         let (attributes, text) = element.split_once('>').expect("a tag ends");
-        let text = text.split("</text>").next().expect("split gives one part").trim();
-        let text =
-            text.replace("&lt;", "<").replace("&gt;", ">").replace("&apos;", "'").replace("&amp;", "&");
-        let number = |name: &str| attribute(attributes, name).and_then(|text| text.parse::<f64>().ok());
+        let text = text
+            .split("</text>")
+            .next()
+            .expect("split gives one part")
+            .trim();
+        let text = text
+            .replace("&lt;", "<")
+            .replace("&gt;", ">")
+            .replace("&apos;", "'")
+            .replace("&amp;", "&");
+        let number =
+            |name: &str| attribute(attributes, name).and_then(|text| text.parse::<f64>().ok());
         let size = scale * number("font-size").unwrap_or(13.0);
         let is_bold = attributes.contains("\"bold\"");
-        let widths = if is_bold { &BOLD_WIDTHS } else { &REGULAR_WIDTHS };
-        let units: f64 = text.chars().map(|c| position(c).map_or(EM, |at| f64::from(widths[at]))).sum();
+        let widths = if is_bold {
+            &BOLD_WIDTHS
+        } else {
+            &REGULAR_WIDTHS
+        };
+        let units: f64 = text
+            .chars()
+            .map(|c| position(c).map_or(EM, |at| f64::from(widths[at])))
+            .sum();
         let width = units / EM * size;
         let anchor = attribute(attributes, "text-anchor").unwrap_or("start");
         let left = scale * number("x").expect("a text has a place")
@@ -66,32 +81,55 @@ impl Text {
 }
 
 fn attribute<'t>(attributes: &'t str, name: &str) -> Option<&'t str> {
-    attributes.split_once(&format!(" {name}=\""))?.1.split('"').next()
+    attributes
+        .split_once(&format!(" {name}=\""))?
+        .1
+        .split('"')
+        .next()
 }
 
 /// What is wrong with a picture.
 fn defects(svg: &str) -> Vec<String> {
     let (head, _) = svg.split_once('>').expect("a tag ends");
-    let numbers = attribute(head, "viewBox").expect("a picture has a size").split(' ');
-    let [_, _, width, height] = numbers.map(|number| number.parse::<f64>().unwrap()).collect::<Vec<_>>()[..]
+    let numbers = attribute(head, "viewBox")
+        .expect("a picture has a size")
+        .split(' ');
+    let [_, _, width, height] = numbers
+        .map(|number| number.parse::<f64>().unwrap())
+        .collect::<Vec<_>>()[..]
     else {
         panic!("{head}")
     };
-    let scale = attribute(head, "width").map_or(1.0, |logical| logical.parse::<f64>().unwrap() / width);
-    let texts: Vec<Text> = svg.split("<text").skip(1).map(|element| Text::read(element, scale)).collect();
+    let scale =
+        attribute(head, "width").map_or(1.0, |logical| logical.parse::<f64>().unwrap() / width);
+    let texts: Vec<Text> = svg
+        .split("<text")
+        .skip(1)
+        .map(|element| Text::read(element, scale))
+        .collect();
     let mut defects = Vec::new();
-    // The names since the last title of a panel. Space-time diagrams have none, and repeat the states of replicas.
+    // The names since the last title of a panel. Space-time diagrams have none, and repeat the
+    // states of replicas.
     let mut panel: Option<Vec<&Text>> = None;
     for (at, text) in texts.iter().enumerate() {
-        let Text { text: name, left, top, right, bottom, .. } = text;
+        let Text {
+            text: name,
+            left,
+            top,
+            right,
+            bottom,
+            ..
+        } = text;
         if *left < 0.0 || *top < 0.0 || *right > scale * width || *bottom > scale * height {
             defects.push(format!("{name:?} leaves the picture"));
         }
         if name.contains('…') {
             defects.push(format!("{name:?} is cut"));
         }
-        let decimals =
-            name.split('.').skip(1).map(|rest| rest.chars().take_while(char::is_ascii_digit).count());
+        let decimals = name
+            .split('.')
+            .skip(1)
+            .map(|rest| rest.chars().take_while(char::is_ascii_digit).count());
         if text.is_centred && decimals.max() > Some(7) {
             defects.push(format!("{name:?} is not rounded"));
         }
@@ -134,14 +172,18 @@ fn published() -> Vec<(PathBuf, String)> {
 fn published_pictures_have_clear_texts() {
     let (pictures, mut all) = (published(), Vec::new());
     for (path, svg) in &pictures {
-        all.extend(defects(svg).into_iter().map(|defect| format!("{}: {defect}", path.display())));
+        all.extend(
+            defects(svg)
+                .into_iter()
+                .map(|defect| format!("{}: {defect}", path.display())),
+        );
     }
     assert!(pictures.len() > 100, "{} pictures", pictures.len());
     assert!(all.is_empty(), "{} defects:\n{}", all.len(), all.join("\n"));
 }
 
-/// A finding has a number, or a subject and its value, as in `Main cause: replica behind`. The kind of a chart has neither.
-/// The charts of `results/validation` are not those of a report.
+/// A finding has a number, or a subject and its value, as in `Main cause: replica behind`. The kind
+/// of a chart has neither. The charts of `results/validation` are not those of a report.
 #[test]
 fn titles_of_published_charts_are_findings() {
     let mut charts = published();

@@ -1,5 +1,5 @@
-//! Tables of single locations: they add up to the total, the map matches the scenario, and writes propagate as the
-//! caches allow.
+//! Tables of single locations: they add up to the total, the map matches the scenario, and writes
+//! propagate as the caches allow.
 
 pub(crate) mod tables;
 
@@ -18,7 +18,9 @@ fn is_step(seconds: f64) -> bool {
 
 /// The value of a step curve at `at`; 0 before its first point.
 fn count_at(points: &[&Row], at: &str, value: &str, where_: f64) -> (f64, f64) {
-    let last = points.iter().rfind(|row| row.number(at) <= where_ * (1.0 + 1e-6));
+    let last = points
+        .iter()
+        .rfind(|row| row.number(at) <= where_ * (1.0 + 1e-6));
     let n = points[0].number("n");
     (last.map_or(0.0, |row| row.number(value) * n), n)
 }
@@ -26,7 +28,10 @@ fn count_at(points: &[&Row], at: &str, value: &str, where_: f64) -> (f64, f64) {
 /// Shares of locations have six digits.
 #[track_caller]
 fn assert_adds_up(of_places: f64, whole: f64, n: f64, what: &str) {
-    assert!((of_places - whole).abs() <= 2e-6 * n + 1e-6, "{what}: {of_places} for {whole} of {n}");
+    assert!(
+        (of_places - whole).abs() <= 2e-6 * n + 1e-6,
+        "{what}: {of_places} for {whole} of {n}"
+    );
 }
 
 /// Compares the distributions at single locations with the total, at the steps of both.
@@ -34,25 +39,39 @@ fn distributions_add_up(rows: &[Row], keys: &[&str], at: &str, value: &str, text
     let mut by_key: BTreeMap<Vec<String>, BTreeMap<String, Vec<&Row>>> = BTreeMap::new();
     for row in rows {
         let key = keys.iter().map(|key| row.text(key).to_owned()).collect();
-        by_key.entry(key).or_default().entry(row.text("location").to_owned()).or_default().push(row);
+        by_key
+            .entry(key)
+            .or_default()
+            .entry(row.text("location").to_owned())
+            .or_default()
+            .push(row);
     }
     let mut tried = 0;
     for (key, mut by_location) in by_key {
-        let all = by_location.remove("*").expect("there are rows of all locations");
+        let all = by_location
+            .remove("*")
+            .expect("there are rows of all locations");
         for row in all.into_iter().filter(|row| is_step(row.number(at))) {
             let here = row.number(at);
-            let counts = by_location.values().map(|points| count_at(points, at, value, here));
+            let counts = by_location
+                .values()
+                .map(|points| count_at(points, at, value, here));
             let (sum, n) = counts.fold((0.0, 0.0), |(sum, of), (count, n)| (sum + count, of + n));
             assert_eq!(n, row.number("n"), "{key:?} in\n{text}");
-            assert_adds_up(sum, row.number(value) * n, n, &format!("{key:?} at {here} in\n{text}"));
+            assert_adds_up(
+                sum,
+                row.number(value) * n,
+                n,
+                &format!("{key:?} at {here} in\n{text}"),
+            );
             tried += 1;
         }
     }
     tried
 }
 
-/// Covers stale reads by cause and by time overdue, reads and probes by age, reads and latencies over time,
-/// propagated writes, and operations.
+/// Covers stale reads by cause and by time overdue, reads and probes by age, reads and latencies
+/// over time, propagated writes, and operations.
 #[test]
 #[ignore = "slow: 4 s"]
 fn locations_add_up_to_the_total() {
@@ -60,17 +79,26 @@ fn locations_add_up_to_the_total() {
     for index in 2_000..2_120 {
         let text = draw::scenario(index);
         let tables = Tables::of(&text);
-        for (cause, all, places) in tables.sums("causes.csv", "cause", |row| [row.number("stale_reads")]) {
+        for (cause, all, places) in
+            tables.sums("causes.csv", "cause", |row| [row.number("stale_reads")])
+        {
             assert_eq!(all, places, "{cause} in\n{text}");
             stale += all[0];
         }
         let overdue: Vec<Row> = tables.rows("staleness_cdf.csv", "measure", "overdue_s");
-        tried[0] += distributions_add_up(&overdue, &["namespace"], "at_most", "share_of_reads", &text);
+        tried[0] +=
+            distributions_add_up(&overdue, &["namespace"], "at_most", "share_of_reads", &text);
         let behind: Vec<Row> = tables.rows("staleness_cdf.csv", "at_most", "0");
-        tried[1] +=
-            distributions_add_up(&behind, &["namespace", "measure"], "at_most", "share_of_reads", &text);
+        tried[1] += distributions_add_up(
+            &behind,
+            &["namespace", "measure"],
+            "at_most",
+            "share_of_reads",
+            &text,
+        );
         let spread = tables.all("propagation.csv");
-        tried[2] += distributions_add_up(&spread, &["namespace"], "t_s", "share_of_locations", &text);
+        tried[2] +=
+            distributions_add_up(&spread, &["namespace"], "t_s", "share_of_locations", &text);
         let counted = |row: &Row| [row.number("p_fresh") * row.number("n"), row.number("n")];
         for (key, all, places) in tables.sums("visibility.csv", "source", counted) {
             if key != "threshold" {
@@ -83,12 +111,19 @@ fn locations_add_up_to_the_total() {
         for (key, all, places) in tables.sums("timeline.csv", "metric", figure) {
             if ["stale_rate", "hit_ratio", "read_latency_mean"].contains(&key.as_str()) {
                 assert_eq!(all[1], places[1], "{} in\n{text}", key);
-                assert!((places[0] / all[0] - 1.0).abs() < 1e-5 || all[0] == places[0], "{} in\n{text}", key);
+                assert!(
+                    (places[0] / all[0] - 1.0).abs() < 1e-5 || all[0] == places[0],
+                    "{} in\n{text}",
+                    key
+                );
                 tried[4] += 1;
             }
         }
     }
-    assert!(stale > 10_000.0 && tried.iter().all(|&tried| tried > 100), "{stale} stale reads, {tried:?}");
+    assert!(
+        stale > 10_000.0 && tried.iter().all(|&tried| tried > 100),
+        "{stale} stale reads, {tried:?}"
+    );
 }
 
 /// At no location does a displayed write take longer than the longest recorded time.
@@ -103,20 +138,25 @@ fn displayed_writes_are_included_in_the_counts() {
             assert!(row.number("committed_s") >= row.number("began_s"), "{text}");
             assert_eq!(row.text("trial"), "0");
             let same = |other: &&Row| {
-                ["namespace", "location"].iter().all(|column| other.text(column) == row.text(column))
+                ["namespace", "location"]
+                    .iter()
+                    .all(|column| other.text(column) == row.text(column))
             };
             let mut here = spread.iter().filter(same);
             let longest = here.next_back().expect("it is counted there").number("t_s");
-            assert!(row.number("serves_after_s") <= longest * 1.001 + 1e-6, "{text}");
+            assert!(
+                row.number("serves_after_s") <= longest * 1.001 + 1e-6,
+                "{text}"
+            );
             shown += 1;
         }
     }
     assert!(shown > 100, "{shown} rows");
 }
 
-/// By hand: a city reads its key every second. A fetch takes 100 ms, and entries are valid for ten seconds. Fills are
-/// therefore eleven seconds apart, and the first is within 1.1 s. A write takes 50 ms to the only replica and is
-/// served when the old entry has expired.
+/// By hand: a city reads its key every second. A fetch takes 100 ms, and entries are valid for ten
+/// seconds. Fills are therefore eleven seconds apart, and the first is within 1.1 s. A write takes
+/// 50 ms to the only replica and is served when the old entry has expired.
 #[test]
 fn a_write_is_served_when_the_old_entry_has_expired() {
     let text = scenario()
@@ -135,24 +175,43 @@ fn a_write_is_served_when_the_old_entry_has_expired() {
     let rows = tables.all("spread.csv");
     assert_eq!(rows.len(), 4, "two writes at two places");
     for location in ["a", "b"] {
-        let here: Vec<&Row> = rows.iter().filter(|row| row.text("location") == location).collect();
+        let here: Vec<&Row> = rows
+            .iter()
+            .filter(|row| row.text("location") == location)
+            .collect();
         let picks: Vec<&str> = here.iter().map(|row| row.text("pick")).collect();
         assert_eq!(picks, ["typical", "slowest"]);
         for row in &here {
-            assert_eq!((row.text("from"), row.text("key"), row.text("trial")), ("c", "0", "0"));
+            assert_eq!(
+                (row.text("from"), row.text("key"), row.text("trial")),
+                ("c", "0", "0")
+            );
             assert!((row.number("committed_s") - row.number("began_s") - 0.05).abs() < 1e-6);
             // The phase of this city's client within each second.
             let old_goes = row.number("committed_s") + row.number("serves_after_s");
             let phase = (old_goes - 10.1) % 11.0;
-            assert!(row.number("serves_after_s") == 0.0 || (0.0..1.0).contains(&phase), "{phase} s");
+            assert!(
+                row.number("serves_after_s") == 0.0 || (0.0..1.0).contains(&phase),
+                "{phase} s"
+            );
         }
     }
     let slowest = |row: &&Row| row.text("pick") == "slowest";
-    let longest = rows.iter().filter(slowest).map(|row| row.number("serves_after_s")).fold(0.0, f64::max);
-    assert!((9.0..10.1).contains(&longest), "of 32 writes one is made soon after a fill: {longest} s");
+    let longest = rows
+        .iter()
+        .filter(slowest)
+        .map(|row| row.number("serves_after_s"))
+        .fold(0.0, f64::max);
+    assert!(
+        (9.0..10.1).contains(&longest),
+        "of 32 writes one is made soon after a fill: {longest} s"
+    );
     let followed = tables.all("propagation.csv");
     assert!(followed.iter().any(|row| row.text("location") == "b"));
-    assert!(followed.iter().all(|row| row.text("location") != "hub"), "there are no readers");
+    assert!(
+        followed.iter().all(|row| row.text("location") != "hub"),
+        "there are no readers"
+    );
 }
 
 const MAP: &str = r#"
@@ -180,13 +239,15 @@ arrivals.poisson = "1/s"
 mix.write = 1
 "#;
 
-/// By hand: London and the location in Chad use the upper tier in Frankfurt, Tokyo the one in Singapore. The latter
-/// reads from the nearest replica, which is Frankfurt (10,300 km, compared with 15,500 km to Virginia). Frankfurt is
-/// also the primary, which sends writes to the two others.
+/// By hand: London and the location in Chad use the upper tier in Frankfurt, Tokyo the one in
+/// Singapore. The latter reads from the nearest replica, which is Frankfurt (10,300 km, compared
+/// with 15,500 km to Virginia). Frankfurt is also the primary, which sends writes to the two
+/// others.
 #[test]
 fn the_map_matches_the_scenario() {
     let tables = Tables::of(MAP);
-    let location = |row: &Row| ["location", "kind", "role", "upper"].map(|name| row.text(name).to_owned());
+    let location =
+        |row: &Row| ["location", "kind", "role", "upper"].map(|name| row.text(name).to_owned());
     let locations: Vec<[String; 4]> = tables.all("locations.csv").iter().map(location).collect();
     assert_eq!(
         locations,
@@ -214,49 +275,70 @@ fn the_map_matches_the_scenario() {
             ["FRA", "aws:us-east-1", "replication"],
         ]
     );
-    let outage =
-        |row: &Row| ["trial", "location", "kind", "from_s", "to_s"].map(|name| row.text(name).to_owned());
+    let outage = |row: &Row| {
+        ["trial", "location", "kind", "from_s", "to_s"].map(|name| row.text(name).to_owned())
+    };
     let faults: Vec<[String; 5]> = tables.all("faults.csv").iter().map(outage).collect();
     assert_eq!(faults, [["*", "nowhere", "outage", "2", "5.5"]]);
 }
 
-/// The model of the guide, page Network: 0.75 ms + 2.05 ms per 100 km up to 1,000 km, in Europe along the great circle. The
-/// test calculates distances by the spherical law of cosines.
+/// The model of the guide, page Network: 0.75 ms + 2.05 ms per 100 km up to 1,000 km, in Europe
+/// along the great circle. The test calculates distances by the spherical law of cosines.
 #[test]
 fn links_have_the_delay_of_the_geographic_model() {
     let tables = Tables::of(MAP);
     let places = tables.all("locations.csv");
     let radians = |name: &str| {
-        let row = places.iter().find(|row| row.text("location") == name).expect("it is there");
+        let row = places
+            .iter()
+            .find(|row| row.text("location") == name)
+            .expect("it is there");
         ["latitude", "longitude"].map(|degrees| row.number(degrees).to_radians())
     };
     let ([lat_a, lon_a], [lat_b, lon_b]) = (radians("LHR"), radians("FRA"));
     let cosine = lat_a.sin() * lat_b.sin() + lat_a.cos() * lat_b.cos() * (lon_a - lon_b).cos();
     let hundreds_of_km = 63.71 * cosine.acos();
-    assert!((hundreds_of_km - 6.54).abs() < 0.02, "654 km, by any table of flights");
+    assert!(
+        (hundreds_of_km - 6.54).abs() < 0.02,
+        "654 km, by any table of flights"
+    );
     let links = tables.all("links.csv");
-    let link = links.iter().find(|row| row.text("from") == "LHR").expect("it is there");
+    let link = links
+        .iter()
+        .find(|row| row.text("from") == "LHR")
+        .expect("it is there");
     assert!((link.number("rtt_s") * 1e3 - 0.75 - 2.05 * hundreds_of_km).abs() < 1e-3);
 }
 
-/// Legs with separate delays: 10 ms there and 30 ms back. Without faults there is no table of faults.
+/// Legs with separate delays: 10 ms there and 30 ms back. Without faults there is no table of
+/// faults.
 #[test]
 fn links_have_the_delays_of_their_legs() {
     let text = MAP.replace("network.rtt.geo = { profile = \"backbone\" }", "network.legs = { request.constant = \"10ms\", response.constant = \"30ms\", write_request.constant = \"5ms\" }");
-    let text: String =
-        text.lines().filter(|line| !line.starts_with("outages")).map(|line| format!("{line}\n")).collect();
+    let text: String = text
+        .lines()
+        .filter(|line| !line.starts_with("outages"))
+        .map(|line| format!("{line}\n"))
+        .collect();
     let tables = Tables::of(&text);
     let links = tables.all("links.csv");
     let of = |usage: &str| {
-        links.iter().find(|row| row.text("use") == usage).expect("there is one").number("rtt_s")
+        links
+            .iter()
+            .find(|row| row.text("use") == usage)
+            .expect("there is one")
+            .number("rtt_s")
     };
-    assert_eq!((of("upper"), of("write"), of("replication")), (0.04, 0.04, 0.005));
+    assert_eq!(
+        (of("upper"), of("write"), of("replication")),
+        (0.04, 0.04, 0.005)
+    );
     assert!(!tables.has("faults.csv"));
 }
 
-/// The round trip between London and Frankfurt is 10 ms measured in London and 30 ms measured in Frankfurt; half of
-/// each is one way. By measurements there, Paris is nearer to London than Frankfurt, but not by the full round trip
-/// (4 + 20 ms).
+/// The round trip between London and Frankfurt is 10 ms measured in London and 30 ms measured in
+/// Frankfurt; half of each is one way. By measurements there, Paris is nearer to London than
+/// Frankfurt, but not by the full round trip (4 + 20 ms).
 #[test]
 fn links_of_an_asymmetric_matrix_match_read_latencies() {
     let text = r#"
@@ -272,18 +354,26 @@ fn links_of_an_asymmetric_matrix_match_read_latencies() {
         namespace = "kv"
         arrivals.every = "1s"
     "#;
-    let matrix = "from,to,rtt_ms\nLHR,FRA,10\nFRA,LHR,30\nFRA,FRA,0\nLHR,CDG,8\nCDG,LHR,40\nCDG,FRA,5\n";
+    let matrix =
+        "from,to,rtt_ms\nLHR,FRA,10\nFRA,LHR,30\nFRA,FRA,0\nLHR,CDG,8\nCDG,LHR,40\nCDG,FRA,5\n";
     let tables = Tables::with_file(text, matrix);
     let links = tables.rows("links.csv", "use", "read");
-    let round_trips: Vec<_> = links.iter().map(|row| (row.text("to"), row.number("rtt_s"))).collect();
+    let round_trips: Vec<_> = links
+        .iter()
+        .map(|row| (row.text("to"), row.number("rtt_s")))
+        .collect();
     assert_eq!(round_trips, [("FRA", 0.02)]);
     let latency = tables.rows("summary.csv", "metric", "latency");
-    let mean = latency.iter().find(|row| row.text("stat") == "mean").expect("reads have a latency");
+    let mean = latency
+        .iter()
+        .find(|row| row.text("stat") == "mean")
+        .expect("reads have a latency");
     assert!((mean.number("value") - 0.02).abs() < 1e-9);
 }
 
-/// Matrices as clouds publish them, with 82 ms between both locations: with the locations in the first row and column; half
-/// of it, with decimal commas; with a pair in each row and percentiles; with times in one direction.
+/// Matrices as clouds publish them, with 82 ms between both locations: with the locations in the
+/// first row and column; half of it, with decimal commas; with a pair in each row and percentiles;
+/// with times in one direction.
 #[test]
 fn published_matrices_are_read() {
     let text = r#"
@@ -311,7 +401,14 @@ fn published_matrices_are_read() {
     ] {
         let tables = Tables::with_file(text, matrix);
         let latency = tables.rows("summary.csv", "metric", "latency");
-        let mean = latency.iter().find(|row| row.text("stat") == "mean").expect("reads have a latency");
-        assert!((mean.number("value") - 0.082).abs() < 1e-5, "{} s\n{matrix}", mean.number("value"));
+        let mean = latency
+            .iter()
+            .find(|row| row.text("stat") == "mean")
+            .expect("reads have a latency");
+        assert!(
+            (mean.number("value") - 0.082).abs() < 1e-5,
+            "{} s\n{matrix}",
+            mean.number("value")
+        );
     }
 }

@@ -18,14 +18,21 @@ const QUICKSTART: &str = include_str!("../../scenarios/quickstart.toml");
 /// Places count in UTF-16, as strings of JavaScript do: the fox is two units.
 #[test]
 fn errors_have_places_in_the_text() {
-    let text =
-        format!("title = \"🦊\"\n{}", QUICKSTART.replace("title", "# title").replace("w = 2", "w = 9"));
+    let text = format!(
+        "title = \"🦊\"\n{}",
+        QUICKSTART
+            .replace("title", "# title")
+            .replace("w = 2", "w = 9")
+    );
     let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
     let units: Vec<u16> = text.encode_utf16().collect();
     let place = &answer["errors"][0]["place"];
     let [start, end] = [0, 1].map(|end| place[end].as_u64().expect("it has a place") as usize);
     let marked = String::from_utf16(&units[start..end]).unwrap();
-    assert!(["9", "w = 9"].contains(&marked.as_str()), "{marked}: {answer}");
+    assert!(
+        ["9", "w = 9"].contains(&marked.as_str()),
+        "{marked}: {answer}"
+    );
 }
 
 #[test]
@@ -44,19 +51,25 @@ fn scenarios_can_name_files_of_the_page() {
     for request in ["check", "run", "record"] {
         let request = json!({ "request": request, "name": "mine", "text": text, "inputs": inputs });
         let answer = ask(&request);
-        assert!(answer["failure"].is_null() && answer["errors"].is_null(), "{answer}");
+        assert!(
+            answer["failure"].is_null() && answer["errors"].is_null(),
+            "{answer}"
+        );
     }
     let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
     let message = answer["errors"][0]["message"].as_str().unwrap();
-    assert!(message.contains("base.toml") && message.contains("the page does not contain it"), "{message}");
+    assert!(
+        message.contains("base.toml") && message.contains("the page does not contain it"),
+        "{message}"
+    );
 }
 
 /// All scenarios that the page offers are valid, and most have settings to change.
 #[test]
 fn the_library_is_valid() {
     let library = serde_json::to_value(edgelag_playground::library()).expect("it is JSON");
-    let entries =
-        ["lessons", "examples", "systems"].map(|kind| library[kind].as_array().expect("a list").clone());
+    let entries = ["lessons", "examples", "systems"]
+        .map(|kind| library[kind].as_array().expect("a list").clone());
     assert!(entries[0].len() >= 12 && entries[1].len() >= 5 && entries[2].len() >= 40);
     for entry in entries.iter().flatten() {
         let text = entry.get("text").unwrap_or(&entry["scenario"]);
@@ -79,15 +92,29 @@ fn stale_reads_of_the_moving_world_are_explained() {
         ask(&all)
     };
     let recording = with("record", json!({}));
-    let read = &recording["operations"][recording["featured"].as_u64().expect("a read is stale") as usize];
+    let read =
+        &recording["operations"][recording["featured"].as_u64().expect("a read is stale") as usize];
     let location = &recording["locations"][read["location"].as_u64().expect("a position") as usize];
-    let mut selected = json!({ "location": location["name"], "begun_ns": read["begun_ns"], "trials": 2 });
+    let mut selected =
+        json!({ "location": location["name"], "begun_ns": read["begun_ns"], "trials": 2 });
     for key in ["case", "trial", "namespace", "key"] {
         selected[key] = recording[key].clone();
     }
     let answer = with("explain", selected);
-    let kinds: Vec<&str> =
-        answer["lines"].as_array().expect("a list").iter().filter_map(|line| line["kind"].as_str()).collect();
-    assert!(kinds.contains(&"sentence") && kinds.contains(&"counterfactual"), "{answer}");
-    assert!(answer["svg"].as_str().expect("it is text").starts_with("<svg"));
+    let kinds: Vec<&str> = answer["lines"]
+        .as_array()
+        .expect("a list")
+        .iter()
+        .filter_map(|line| line["kind"].as_str())
+        .collect();
+    assert!(
+        kinds.contains(&"sentence") && kinds.contains(&"counterfactual"),
+        "{answer}"
+    );
+    assert!(
+        answer["svg"]
+            .as_str()
+            .expect("it is text")
+            .starts_with("<svg")
+    );
 }

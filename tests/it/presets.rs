@@ -1,4 +1,5 @@
-//! The presets: each can be combined with any workload, names its sources, and reproduces published figures.
+//! The presets: each can be combined with any workload, names its sources, and reproduces published
+//! figures.
 
 mod consistency;
 mod sources;
@@ -14,20 +15,28 @@ use crate::edgelag::{Folder, SMALL};
 use crate::lab::{self, Finding};
 
 fn load(preset: &Preset, settings: &[&str]) -> Scenario {
-    let settings: Vec<(String, String)> =
-        settings.iter().map(|setting| ("test".to_owned(), (*setting).to_owned())).collect();
-    scenario::load(preset.name, preset.text.as_bytes(), &settings, &|_| panic!("a preset reads no file"))
-        .unwrap_or_else(|failure| panic!("{}: {failure:?}", preset.name))
+    let settings: Vec<(String, String)> = settings
+        .iter()
+        .map(|setting| ("test".to_owned(), (*setting).to_owned()))
+        .collect();
+    scenario::load(preset.name, preset.text.as_bytes(), &settings, &|_| {
+        panic!("a preset reads no file")
+    })
+    .unwrap_or_else(|failure| panic!("{}: {failure:?}", preset.name))
 }
 
 fn find(name: &str) -> &'static Preset {
-    let found = scenario::presets().iter().find(|preset| preset.name == name);
+    let found = scenario::presets()
+        .iter()
+        .find(|preset| preset.name == name);
     found.unwrap_or_else(|| panic!("no preset `{name}`"))
 }
 
 /// The results of a preset with settings.
 fn show(name: &str, settings: &[&str]) -> Finding {
-    lab::run_all(&load(find(name), settings)).pop().expect("a preset has a case")
+    lab::run_all(&load(find(name), settings))
+        .pop()
+        .expect("a preset has a case")
 }
 
 /// Workloads that extend a preset refer to its namespace and clients by name.
@@ -35,9 +44,22 @@ fn show(name: &str, settings: &[&str]) -> Finding {
 fn each_has_one_namespace_and_one_population() {
     for preset in scenario::presets() {
         for case in load(preset, &[]).cases {
-            let namespaces: Vec<&str> = case.namespaces.iter().map(|namespace| &*namespace.name).collect();
-            let populations: Vec<&str> = case.populations.iter().map(|clients| &*clients.name).collect();
-            assert_eq!((&namespaces[..], &populations[..]), (&["kv"][..], &["users"][..]), "{}", preset.name);
+            let namespaces: Vec<&str> = case
+                .namespaces
+                .iter()
+                .map(|namespace| &*namespace.name)
+                .collect();
+            let populations: Vec<&str> = case
+                .populations
+                .iter()
+                .map(|clients| &*clients.name)
+                .collect();
+            assert_eq!(
+                (&namespaces[..], &populations[..]),
+                (&["kv"][..], &["users"][..]),
+                "{}",
+                preset.name
+            );
         }
     }
 }
@@ -45,39 +67,59 @@ fn each_has_one_namespace_and_one_population() {
 #[test]
 fn each_runs() {
     for preset in scenario::presets() {
-        let mut settings = vec!["trials=2", "warmup=1s", "horizon=6s", "namespace.kv.visibility.writes=0.1"];
+        let mut settings = vec![
+            "trials=2",
+            "warmup=1s",
+            "horizon=6s",
+            "namespace.kv.visibility.writes=0.1",
+        ];
         if preset.text.contains("outages") {
-            settings.push(r#"namespace.kv.outages=[{ replicas = ["IAD"], at = "2s", for = "2s" }]"#);
+            settings
+                .push(r#"namespace.kv.outages=[{ replicas = ["IAD"], at = "2s", for = "2s" }]"#);
         }
         let scenario = load(preset, &settings);
-        let outcomes =
-            experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("two threads start");
+        let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
+            .expect("two threads start");
         for trial in &outcomes[0].trials {
             let all = &trial.namespaces[0].all;
-            let of: u64 = OpKind::ALL.into_iter().map(|op| all.op(op).latency.count()).sum();
+            let of: u64 = OpKind::ALL
+                .into_iter()
+                .map(|op| all.op(op).latency.count())
+                .sum();
             assert!(of > 10, "{}: {of} operations", preset.name);
         }
     }
 }
 
-/// A setting of another kind replaces the distribution of the preset. By hand: the last replica has a write 1 s and less
-/// than 200 ms of network delay after its commit. The lag of the preset takes at most 6 ms.
+/// A setting of another kind replaces the distribution of the preset. By hand: the last replica has
+/// a write 1 s and less than 200 ms of network delay after its commit. The lag of the preset takes
+/// at most 6 ms.
 #[test]
 fn another_distribution_replaces_that_of_the_preset() {
-    let settings = ["trials=1", "horizon=40s", "namespace.kv.replication.primary-backup.lag.constant='1s'"];
-    let last = show("redis-replicas", &settings).write("propagation_100", "p50").value;
+    let settings = [
+        "trials=1",
+        "horizon=40s",
+        "namespace.kv.replication.primary-backup.lag.constant='1s'",
+    ];
+    let last = show("redis-replicas", &settings)
+        .write("propagation_100", "p50")
+        .value;
     assert!((1.0..1.2).contains(&last), "{last} s");
 }
 
-/// The others wait for replicas, pass through a log, read the past, merge, or have busy servers; `run.json` says which.
+/// The others wait for replicas, pass through a log, read the past, merge, or have busy servers;
+/// `run.json` says which.
 #[test]
 fn most_compute_their_reads_at_once() {
     let has_obstacles = |preset: &&Preset| {
         let cases = load(preset, &[]).cases;
         cases.iter().any(|case| !Obstacle::of_case(case).is_empty())
     };
-    let coupled: Vec<&str> =
-        scenario::presets().iter().filter(has_obstacles).map(|preset| preset.name).collect();
+    let coupled: Vec<&str> = scenario::presets()
+        .iter()
+        .filter(has_obstacles)
+        .map(|preset| preset.name)
+        .collect();
     assert!(coupled.len() <= 15, "{}: {coupled:?}", coupled.len());
 }
 
@@ -85,11 +127,21 @@ fn most_compute_their_reads_at_once() {
 const SYSTEMS: &[(&str, &[&str])] = &[
     (
         "Workers KV",
-        &["kv-2018", "kv-2023-v2", "kv-2024", "kv-early-2025", "kv-2025-hybrid", "kv-outage-2025-06-12"],
+        &[
+            "kv-2018",
+            "kv-2023-v2",
+            "kv-2024",
+            "kv-early-2025",
+            "kv-2025-hybrid",
+            "kv-outage-2025-06-12",
+        ],
     ),
     ("Workers KV 2025", &["workers-kv"]),
     ("Durable Objects", &["durable-objects"]),
-    ("PostgreSQL", &["postgres-async", "postgres-sync", "postgres-failover"]),
+    (
+        "PostgreSQL",
+        &["postgres-async", "postgres-sync", "postgres-failover"],
+    ),
     ("Aurora", &["aurora-global"]),
     ("MongoDB", &["mongodb-majority", "mongodb-nearest"]),
     ("Redis, Valkey", &["redis-replicas", "elasticache-global"]),
@@ -108,9 +160,22 @@ const SYSTEMS: &[(&str, &[&str])] = &[
     ("DynamoDB MRSC", &["dynamodb-mrsc", "dynamodb-mrsc-witness"]),
     (
         "Cosmos strong, bounded, session, prefix, eventual",
-        &["cosmos-strong", "cosmos-bounded", "cosmos-session", "cosmos-prefix", "cosmos-eventual"],
+        &[
+            "cosmos-strong",
+            "cosmos-bounded",
+            "cosmos-session",
+            "cosmos-prefix",
+            "cosmos-eventual",
+        ],
     ),
-    ("Cassandra", &["cassandra-local-quorum", "cassandra-each-quorum", "cassandra-one"]),
+    (
+        "Cassandra",
+        &[
+            "cassandra-local-quorum",
+            "cassandra-each-quorum",
+            "cassandra-one",
+        ],
+    ),
     ("ScyllaDB", &["scylladb"]),
     ("Riak", &["riak", "dynamo-quorum"]),
     ("Deno KV", &["deno-kv", "deno-kv-strong"]),
@@ -121,7 +186,10 @@ const SYSTEMS: &[(&str, &[&str])] = &[
     ("Corrosion", &["corrosion"]),
     ("Spanner", &["spanner", "spanner-stale"]),
     ("Firestore", &["firestore"]),
-    ("Cockroach", &["cockroachdb", "cockroachdb-follower", "cockroachdb-global"]),
+    (
+        "Cockroach",
+        &["cockroachdb", "cockroachdb-follower", "cockroachdb-global"],
+    ),
     ("YugabyteDB", &["yugabytedb-follower"]),
     ("FoundationDB", &["foundationdb"]),
     ("Redis Active-Active", &["redis-active-active"]),
@@ -130,28 +198,40 @@ const SYSTEMS: &[(&str, &[&str])] = &[
     ("ZooKeeper", &["zookeeper", "zookeeper-sync"]),
     ("memcache", &["fb-memcache", "memcached-leases"]),
     ("TAO", &["tao", "primary-backup"]),
-    ("CDN purge", &["cdn-purge", "cdn-purge-fastly", "cdn-shield-fastly"]),
+    (
+        "CDN purge",
+        &["cdn-purge", "cdn-purge-fastly", "cdn-shield-fastly"],
+    ),
     ("DNS", &["dns"]),
 ];
 
 #[test]
 fn every_system_has_a_preset() {
-    let mut uses: BTreeMap<&str, u32> = scenario::presets().iter().map(|preset| (preset.name, 0)).collect();
+    let mut uses: BTreeMap<&str, u32> = scenario::presets()
+        .iter()
+        .map(|preset| (preset.name, 0))
+        .collect();
     for (system, presets) in SYSTEMS {
         assert!(!presets.is_empty(), "{system}");
         for name in *presets {
-            *uses.get_mut(name).unwrap_or_else(|| panic!("{system}: no preset `{name}`")) += 1;
+            *uses
+                .get_mut(name)
+                .unwrap_or_else(|| panic!("{system}: no preset `{name}`")) += 1;
         }
     }
-    assert!(uses.values().all(|&uses| uses == 1), "a preset that stands for no system, or for two: {uses:?}");
+    assert!(
+        uses.values().all(|&uses| uses == 1),
+        "a preset that stands for no system, or for two: {uses:?}"
+    );
 }
 
-/// The maximum time in seconds until the last location serves a write: a TTL that counts from the origin, a period,
-/// or a published limit.
+/// The maximum time in seconds until the last location serves a write: a TTL that counts from the
+/// origin, a period, or a published limit.
 #[test]
 fn writes_are_visible_everywhere_within_published_limits() {
     let limits = [
-        // A TTL of 60 s for cached copies, source [1] of each preset. Fetches in progress add a moment.
+        // A TTL of 60 s for cached copies, source [1] of each preset. Fetches in progress add a
+        // moment.
         ("netlify-blobs", 60.5),
         ("vercel-blob", 60.5),
         ("workers-kv", 61.0),
@@ -171,19 +251,25 @@ fn writes_are_visible_everywhere_within_published_limits() {
     for (name, limit) in limits {
         let found = show(name, &["trials=1"]);
         let last = found.write("propagation_100", "p99").value;
-        assert!(last <= limit && last > 0.01 * limit, "{name}: {last} s, of at most {limit} s");
+        assert!(
+            last <= limit && last > 0.01 * limit,
+            "{name}: {last} s, of at most {limit} s"
+        );
     }
 }
 
-/// Systems with a typical time but no published limit: the share of locations that serve a write by then.
+/// Systems with a typical time but no published limit: the share of locations that serve a write by
+/// then.
 #[test]
 fn most_writes_are_visible_within_typical_times() {
     let usual = [
-        // "10 seconds or less in the majority of cases"; "usually within 1 second"; "within seconds", earlier 20 s.
+        // "10 seconds or less in the majority of cases"; "usually within 1 second"; "within
+        // seconds", earlier 20 s.
         ("akamai-edgekv", 10.0, 0.5),
         ("dynamodb-mrec", 1.0, 0.8),
         ("alibaba-esa", 20.0, 0.98),
-        // "Typically less than a second"; "usually less than one second"; 99.99 % within 15 minutes.
+        // "Typically less than a second"; "usually less than one second"; 99.99 % within 15
+        // minutes.
         ("aurora-global", 1.0, 0.95),
         ("elasticache-global", 1.0, 0.95),
         ("dynamodb-dax", 1.0, 0.95),
@@ -195,30 +281,42 @@ fn most_writes_are_visible_within_typical_times() {
     for (name, after, least) in usual {
         let found = show(name, &["trials=1"]);
         let (early, then) = (seen(&found, 0.01 * after), seen(&found, after));
-        assert!(then >= least && early < least, "{name}: {early}, and {then} after {after} s");
+        assert!(
+            then >= least && early < least,
+            "{name}: {early}, and {then} after {after} s"
+        );
     }
 }
 
-/// The share of pairs of write and location that serve the write this many seconds after its commit.
+/// The share of pairs of write and location that serve the write this many seconds after its
+/// commit.
 fn seen(found: &Finding, after: f64) -> f64 {
-    let reached = found.curves.propagation.iter().rfind(|point| point.at <= after);
+    let reached = found
+        .curves
+        .propagation
+        .iter()
+        .rfind(|point| point.at <= after);
     reached.map_or(0.0, |point| point.estimate.value)
 }
 
-/// TAO, USENIX ATC 2013: the lag of a replica is below 1 s for 85 % of the time, 3 s for 99 %, 10 s for 99.8 %. These
-/// shares of 15,000 writes at two replicas must have arrived by then, and few more.
+/// TAO, USENIX ATC 2013: the lag of a replica is below 1 s for 85 % of the time, 3 s for 99 %, 10 s
+/// for 99.8 %. These shares of 15,000 writes at two replicas must have arrived by then, and few
+/// more.
 #[test]
 fn tao_lags_as_published() {
     let found = show("tao", &[]);
     for (after, share, most) in [(1.0, 0.85, 0.88), (3.0, 0.99, 0.993), (10.0, 0.998, 0.9995)] {
         let seen = seen(&found, after);
         let error = 4.0 * (share * (1.0 - share) / 15_000.0_f64).sqrt();
-        assert!((share - error..most + error).contains(&seen), "{seen} after {after} s");
+        assert!(
+            (share - error..most + error).contains(&seen),
+            "{seen} after {after} s"
+        );
     }
 }
 
-/// The outage of 2025-06-12, in which 90.22 % of the requests failed. The TTL was chosen to reproduce this share
-/// during the outage.
+/// The outage of 2025-06-12, in which 90.22 % of the requests failed. The TTL was chosen to
+/// reproduce this share during the outage.
 #[test]
 fn the_outage_reproduces_the_published_failure_rate() {
     let found = show("kv-outage-2025-06-12", &[]);
@@ -231,7 +329,8 @@ fn the_outage_reproduces_the_published_failure_rate() {
 #[ignore = "slow: 4 s"]
 fn read_latencies_match_published_limits() {
     let limits = [
-        // "Most <= 5 ms, p99 < 15 ms"; p50 4 ms, p99 10 ms; 90 % within 1 ms, 99.9 % within 7 ms; p90 below 12 ms.
+        // "Most <= 5 ms, p99 < 15 ms"; p50 4 ms, p99 10 ms; 90 % within 1 ms, 99.9 % within 7 ms;
+        // p90 below 12 ms.
         ("vercel-edge-config", "p50", 5.0),
         ("vercel-edge-config", "p99", 15.0),
         ("cosmos-session", "p50", 4.0),
@@ -252,7 +351,11 @@ fn read_latencies_match_published_limits() {
     ];
     for (name, stat, limit) in limits {
         // The longest detour in the network of a trial determines the tail.
-        let trials = if stat == "p99.9" { "trials=10" } else { "trials=1" };
+        let trials = if stat == "p99.9" {
+            "trials=10"
+        } else {
+            "trials=1"
+        };
         let latency = 1e3 * show(name, &[trials]).read("latency", stat).value;
         assert!(
             latency <= limit && latency > 0.1 * limit,
@@ -261,8 +364,8 @@ fn read_latencies_match_published_limits() {
     }
 }
 
-/// Soft purges behind a shield: the shield must not serve what it renews, as Fastly advises. Hard purges leave fewest
-/// reads stale.
+/// Soft purges behind a shield: the shield must not serve what it renews, as Fastly advises. Hard
+/// purges leave fewest reads stale.
 #[test]
 fn a_shield_that_revalidates_keeps_old_content_alive() {
     let stale = |name: &str, settings: &[&str]| {
@@ -270,32 +373,58 @@ fn a_shield_that_revalidates_keeps_old_content_alive() {
         show(name, &settings).read("stale_rate", "rate").value
     };
     let both = stale("cdn-shield-fastly", &[]);
-    let advised = stale("cdn-shield-fastly", &["namespace.kv.cache.upper.stale_while_revalidate='off'"]);
+    let advised = stale(
+        "cdn-shield-fastly",
+        &["namespace.kv.cache.upper.stale_while_revalidate='off'"],
+    );
     let hard = stale("cdn-purge-fastly", &[]);
-    assert!(both > 2.0 * advised && advised > 5.0 * hard, "{both}, {advised}, {hard}");
+    assert!(
+        both > 2.0 * advised && advised > 5.0 * hard,
+        "{both}, {advised}, {hard}"
+    );
 }
 
-/// Purges: half of them complete worldwide within 150 ms (Cloudflare), or 150 ms on average (Fastly).
+/// Purges: half of them complete worldwide within 150 ms (Cloudflare), or 150 ms on average
+/// (Fastly).
 #[test]
 #[ignore = "slow: 6 s"]
 fn purge_times_match_published_figures() {
-    let median = 1e3 * show("cdn-purge", &["trials=20"]).write("propagation_100", "p50").value;
+    let median = 1e3
+        * show("cdn-purge", &["trials=20"])
+            .write("propagation_100", "p50")
+            .value;
     assert!((100.0..150.0).contains(&median), "{median} ms");
-    let mean = 1e3 * show("cdn-purge-fastly", &["trials=20"]).write("propagation_100", "mean").value;
+    let mean = 1e3
+        * show("cdn-purge-fastly", &["trials=20"])
+            .write("propagation_100", "mean")
+            .value;
     assert!((140.0..160.0).contains(&mean), "{mean} ms");
 }
 
 /// Users with a token never see an older state than before.
 #[test]
 fn tokens_keep_sessions() {
-    for name in ["cosmos-session", "litefs", "d1-replicas", "zookeeper", "bunny-database"] {
+    for name in [
+        "cosmos-session",
+        "litefs",
+        "d1-replicas",
+        "zookeeper",
+        "bunny-database",
+    ] {
         let found = show(name, &["trials=2", "client.users.sessions.users=3"]);
         for guarantee in ["ryw_violations", "monotonic_reads_violations"] {
-            assert_eq!(found.read(guarantee, "rate").value, 0.0, "{name}: {guarantee}");
+            assert_eq!(
+                found.read(guarantee, "rate").value,
+                0.0,
+                "{name}: {guarantee}"
+            );
         }
     }
     // Without tokens there are violations.
-    let found = show("primary-backup", &["trials=2", "client.users.sessions.users=3"]);
+    let found = show(
+        "primary-backup",
+        &["trials=2", "client.users.sessions.users=3"],
+    );
     assert!(found.read("ryw_violations", "rate").value > 0.001);
 }
 
@@ -315,11 +444,24 @@ fn updates_with_compare_and_set_succeed() {
 fn published_cards_are_current() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/results/presets/cards.txt");
     let published = std::fs::read_to_string(path).unwrap();
-    for name in ["workers-kv", "kv-2018", "etcd", "mongodb-majority", "dynamodb-mrec"] {
+    for name in [
+        "workers-kv",
+        "kv-2018",
+        "etcd",
+        "mongodb-majority",
+        "dynamodb-mrec",
+    ] {
         let folder = crate::edgelag::Folder::empty();
-        let card = folder.edgelag(&format!("presets card {name}")).run().exits(0).stdout();
+        let card = folder
+            .edgelag(&format!("presets card {name}"))
+            .run()
+            .exits(0)
+            .stdout();
         let lines: Vec<&str> = card.lines().map(str::trim_end).collect();
-        assert!(published.contains(&lines.join("\n")), "results/presets/cards.txt should contain:\n{card}");
+        assert!(
+            published.contains(&lines.join("\n")),
+            "results/presets/cards.txt should contain:\n{card}"
+        );
     }
 }
 
@@ -327,7 +469,11 @@ fn published_cards_are_current() {
 #[test]
 fn names_are_not_taken_for_keys() {
     let folder = Folder::empty().file("s.toml", SMALL.replace("client.users", "client.rest"));
-    folder.edgelag("check s.toml").set("client.rest.timeout=2s").run().exits(0);
+    folder
+        .edgelag("check s.toml")
+        .set("client.rest.timeout=2s")
+        .run()
+        .exits(0);
 }
 
 /// Compositions have a workload of their own, and can be extended like any preset.
@@ -341,6 +487,10 @@ fn compositions_can_be_run_and_extended() {
             preset.name
         );
         let extended = format!("extends = \"preset:{}\"\n", preset.name);
-        Folder::empty().file("s.toml", extended).edgelag("check s.toml").run().exits(0);
+        Folder::empty()
+            .file("s.toml", extended)
+            .edgelag("check s.toml")
+            .run()
+            .exits(0);
     }
 }

@@ -11,8 +11,13 @@ use crate::scenario_text::scenario;
 
 #[track_caller]
 fn value(rows: &[Row], metric: &str, stat: &str) -> f64 {
-    let found = rows.iter().find(|row| row.location != "*" && (row.metric, row.stat) == (metric, stat));
-    found.unwrap_or_else(|| panic!("no row {metric} {stat}")).estimate.value
+    let found = rows
+        .iter()
+        .find(|row| row.location != "*" && (row.metric, row.stat) == (metric, stat));
+    found
+        .unwrap_or_else(|| panic!("no row {metric} {stat}"))
+        .estimate
+        .value
 }
 
 /// Completed and failed operations by kind.
@@ -36,14 +41,28 @@ pub(crate) fn site(draw: &mut Draw, bounded: bool, scenario: &str) -> String {
         "replica_read = \"10ms\"",
         "replica_write.pareto = { min = \"5ms\", shape = 1.2 }",
     ]);
-    let caches = draw.one_of(&["hit = \"5ms\", fill = \"10ms\"", "hit.exponential.mean = \"90ms\""]);
-    let replicas = scenario.lines().find_map(|line| line.strip_prefix("replicas = "));
+    let caches = draw.one_of(&[
+        "hit = \"5ms\", fill = \"10ms\"",
+        "hit.exponential.mean = \"90ms\"",
+    ]);
+    let replicas = scenario
+        .lines()
+        .find_map(|line| line.strip_prefix("replicas = "));
     let stores = (replicas.expect("there are replicas"), stores);
-    let caches = scenario.contains("cache.edge").then_some(("\"edges\"", caches));
+    let caches = scenario
+        .contains("cache.edge")
+        .then_some(("\"edges\"", caches));
     let mut tables = String::new();
-    for (name, (at, service)) in [("stores", stores)].into_iter().chain(caches.map(|it| ("caches", it))) {
+    for (name, (at, service)) in [("stores", stores)]
+        .into_iter()
+        .chain(caches.map(|it| ("caches", it)))
+    {
         let servers = draw.from(1, 3);
-        let queue = if bounded { draw.one_of(&["", "queue = 0\n", "queue = 3\n"]) } else { "" };
+        let queue = if bounded {
+            draw.one_of(&["", "queue = 0\n", "queue = 3\n"])
+        } else {
+            ""
+        };
         let bandwidth = draw.one_of(&["", "bandwidth = \"100kbit/s\"\n"]);
         tables += &format!(
             "[site.{name}]\nat = {at}\nservers = {servers}\nservice = {{ {service} }}\n{queue}{bandwidth}"
@@ -68,8 +87,8 @@ pub(crate) fn impatience(draw: &mut Draw) -> String {
     format!("{timeout}{retries}{hedge}")
 }
 
-/// Arrivals are independent of results. Each operation ends exactly once, completed or failed, whatever waits, times
-/// out, is hedged or retried.
+/// Arrivals are independent of results. Each operation ends exactly once, completed or failed,
+/// whatever waits, times out, is hedged or retried.
 #[test]
 fn every_operation_ends_exactly_once() {
     let (mut ops, mut failed) = (0, 0);
@@ -82,24 +101,39 @@ fn every_operation_ends_exactly_once() {
             "cache.edge = { ttl = \"500ms\" }\n\
                                    cache.upper = { ttl = \"1s\", at = [\"FRA\", \"SIN\"] }\n",
         ]);
-        let outages = if draw.coin() { draw.outages() } else { String::new() };
+        let outages = if draw.coin() {
+            draw.outages()
+        } else {
+            String::new()
+        };
         let head = draw.scenario(&policy, &(cache.to_owned() + &outages));
         let patient = draw.clients(&MIXES, "");
-        let faults = if index % 3 == 0 { draw.faults(&EDGES) } else { String::new() };
+        let faults = if index % 3 == 0 {
+            draw.faults(&EDGES)
+        } else {
+            String::new()
+        };
         let plain = trial(&format!("{head}{patient}{faults}"));
         let (site, impatience) = (site(&mut draw, true, &head), impatience(&mut draw));
         let text = format!("{head}{patient}{impatience}{site}{faults}");
         let queued = trial(&text);
-        assert_eq!(ended(&plain), ended(&queued), "in scenario {index}:\n{text}");
+        assert_eq!(
+            ended(&plain),
+            ended(&queued),
+            "in scenario {index}:\n{text}"
+        );
         ops += ended(&queued).iter().sum::<u64>();
         let all = &queued.namespaces[0].all;
-        failed += OpKind::ALL.iter().map(|&kind| all.op(kind).failed.iter().sum::<u64>()).sum::<u64>();
+        failed += OpKind::ALL
+            .iter()
+            .map(|&kind| all.op(kind).failed.iter().sum::<u64>())
+            .sum::<u64>();
     }
     assert!(ops > 10_000 && failed > 500, "{failed} of {ops} failed");
 }
 
-/// R + W > N: queues change when replicas are read and written, but R and W replicas still overlap. Hedged reads also
-/// ask R replicas.
+/// R + W > N: queues change when replicas are read and written, but R and W replicas still overlap.
+/// Hedged reads also ask R replicas.
 #[test]
 #[ignore = "slow: 5 s"]
 fn a_strict_quorum_is_never_stale_under_load() {
@@ -126,15 +160,16 @@ fn trial_judged(text: &str, kind: OpKind) -> (u64, u64) {
     (judged.reads, judged.stale)
 }
 
-/// Little's law: the time integral of the queue length equals the sum of waiting times. Waits are cut at the horizon.
-/// The difference is at most the longest wait times the maximum queue length.
+/// Little's law: the time integral of the queue length equals the sum of waiting times. Waits are
+/// cut at the horizon. The difference is at most the longest wait times the maximum queue length.
 #[test]
 fn queues_follow_littles_law() {
     let mut waited = 0;
     for index in 0..60 {
         let mut draw = Draw::new("little", index, 2, 4);
         let policy = draw.any_policy();
-        let text = draw.scenario(&policy, "cache.edge = { ttl = \"1s\" }") + &draw.clients(&MIXES, "");
+        let text =
+            draw.scenario(&policy, "cache.edge = { ttl = \"1s\" }") + &draw.clients(&MIXES, "");
         let site = site(&mut draw, false, &text);
         let text = text.replace("warmup = \"2s\"", "warmup = \"0s\"\nstart = \"cold\"") + &site;
         for tally in trial(&text).sites.iter().flatten() {
@@ -142,15 +177,20 @@ fn queues_follow_littles_law() {
             let sum = tally.waits.sum();
             assert!(tally.queued <= sum, "{} of {sum} in\n{text}", tally.queued);
             let lack = longest * u128::from(tally.most_queued);
-            assert!(sum - tally.queued <= lack, "{} of {sum} in\n{text}", tally.queued);
+            assert!(
+                sum - tally.queued <= lack,
+                "{} of {sum} in\n{text}",
+                tally.queued
+            );
             waited += tally.queued;
         }
     }
     assert!(waited > 0);
 }
 
-/// By hand: one server gets a request every 2 ms and needs 4 ms for each, so it is never idle after the first
-/// arrival. Request k, counted from 0, waits 2k ms. Values of 1,000 B leave at 1 MB/s, in 1 ms.
+/// By hand: one server gets a request every 2 ms and needs 4 ms for each, so it is never idle after
+/// the first arrival. Request k, counted from 0, waits 2k ms. Values of 1,000 B leave at 1 MB/s, in
+/// 1 ms.
 #[test]
 fn waits_grow_at_an_overloaded_server() {
     let text = scenario()
@@ -158,42 +198,64 @@ fn waits_grow_at_an_overloaded_server() {
         .times("0s", "200ms")
         .replicas("here", "single = {}")
         .clients("users", "here", "arrivals.every = '2ms'")
-        .table("site.store", "at = 'here', service.replica_read = '4ms', bandwidth = '1MB/s'");
+        .table(
+            "site.store",
+            "at = 'here', service.replica_read = '4ms', bandwidth = '1MB/s'",
+        );
     let rows = rows(&text.text());
-    let begun = rows.iter().find(|row| row.location == "*" && row.metric == "operations");
+    let begun = rows
+        .iter()
+        .find(|row| row.location == "*" && row.metric == "operations");
     let n = begun.expect("there are reads").estimate.n as f64 / 2.0;
-    let near =
-        |found: f64, expected: f64| assert!((found / expected - 1.0).abs() < 1e-3, "{found} for {expected}");
+    let near = |found: f64, expected: f64| {
+        assert!(
+            (found / expected - 1.0).abs() < 1e-3,
+            "{found} for {expected}"
+        )
+    };
     near(value(&rows, "queue_wait", "mean"), 0.002 * (n - 1.0) / 2.0);
     // All of the time except up to 2 ms before the first arrival.
     assert!((0.99..=1.0).contains(&value(&rows, "utilisation", "rate")));
-    let latency =
-        rows.iter().find(|row| row.location == "*" && (row.metric, row.stat) == ("latency", "mean"));
-    near(latency.expect("there are reads").estimate.value, 0.002 * (n - 1.0) / 2.0 + 0.005);
+    let latency = rows
+        .iter()
+        .find(|row| row.location == "*" && (row.metric, row.stat) == ("latency", "mean"));
+    near(
+        latency.expect("there are reads").estimate.value,
+        0.002 * (n - 1.0) / 2.0 + 0.005,
+    );
     // One value every 4 ms.
     assert!((value(&rows, "egress", "rate") / 250_000.0 - 1.0).abs() < 0.03);
 }
 
-/// By hand: a write every 2 s, which a server stores within 1.5 s. After 0.3 s it counts as missed and is checked
-/// every 0.2 s, but because it is still in progress it is served only once.
+/// By hand: a write every 2 s, which a server stores within 1.5 s. After 0.3 s it counts as missed
+/// and is checked every 0.2 s, but because it is still in progress it is served only once.
 #[test]
 fn a_hint_is_not_sent_while_the_write_waits() {
     let text = scenario()
         .trials(1)
         .times("0s", "100s")
         .keys("count = 5")
-        .replicas("here slow", "quorum = { r = 1, w = 1, hints = { after = '300ms', retry = '200ms' } }")
+        .replicas(
+            "here slow",
+            "quorum = { r = 1, w = 1, hints = { after = '300ms', retry = '200ms' } }",
+        )
         .clients("users", "here", "arrivals.every = '2s', mix.write = 1")
         .table("site.slow", "at = 'slow', service.replica_write = '1500ms'");
     let found = trial(&text.text());
-    let served: u64 = found.sites.iter().flatten().map(|tally| tally.waits.count()).sum();
+    let served: u64 = found
+        .sites
+        .iter()
+        .flatten()
+        .map(|tally| tally.waits.count())
+        .sum();
     assert_eq!(served, ended(&found).iter().sum::<u64>());
 }
 
-/// 600 requests a second for a server that handles 1,000. During an outage of 3 s requests accumulate. With a timeout
-/// of 50 ms and four retries, clients send 3,000 requests a second as long as answers are late. This exceeds the
-/// capacity, so the overload persists (a metastable failure: Bronson et al., HotOS 2021). With a retry budget of 10 %
-/// they send 660, and the backlog shrinks by 340 a second.
+/// 600 requests a second for a server that handles 1,000. During an outage of 3 s requests
+/// accumulate. With a timeout of 50 ms and four retries, clients send 3,000 requests a second as
+/// long as answers are late. This exceeds the capacity, so the overload persists (a metastable
+/// failure: Bronson et al., HotOS 2021). With a retry budget of 10 % they send 660, and the backlog
+/// shrinks by 340 a second.
 #[test]
 fn retries_without_a_budget_sustain_an_overload() {
     const OUTAGE: &str = "outages = [{ replicas = ['here'], at = '10s', for = '3s' }]";
@@ -204,7 +266,11 @@ fn retries_without_a_budget_sustain_an_overload() {
             .times("50s", "60s")
             .keys("count = 10")
             .replicas("here", "single = {}")
-            .clients("users", "here", &format!("arrivals.poisson = '600/s', timeout = '50ms', {retries}"))
+            .clients(
+                "users",
+                "here",
+                &format!("arrivals.poisson = '600/s', timeout = '50ms', {retries}"),
+            )
             .table("site.store", "at = 'here', service.replica_read = '1ms'");
         let text = if is_down { text.with(OUTAGE) } else { text };
         value(&rows(&text.text()), "availability", "rate")
@@ -229,14 +295,26 @@ fn a_run_away_queue_is_stopped() {
         .table("limits", "waiting = 1000");
     let scenario = load(&text.text());
     let warning = "offered load exceeds capacity: the load on the servers of FRA is 2.00; the queue grows without bound";
-    assert!(scenario.warnings().iter().any(|reported| reported == warning), "{:?}", scenario.warnings());
+    assert!(
+        scenario
+            .warnings()
+            .iter()
+            .any(|reported| reported == warning),
+        "{:?}",
+        scenario.warnings()
+    );
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true);
-    let Err(RunError::Overrun(overrun)) = outcomes else { panic!("the run was not stopped") };
-    assert_eq!((overrun.trial, &*overrun.location, overrun.most), (0, "FRA", 1000));
+    let Err(RunError::Overrun(overrun)) = outcomes else {
+        panic!("the run was not stopped")
+    };
+    assert_eq!(
+        (overrun.trial, &*overrun.location, overrun.most),
+        (0, "FRA", 1000)
+    );
 }
 
-/// In one second the server completes nine requests of 0.1 s each; the first one arrived soon after the start. The
-/// others wait when the site fails, and never get an answer.
+/// In one second the server completes nine requests of 0.1 s each; the first one arrived soon after
+/// the start. The others wait when the site fails, and never get an answer.
 #[test]
 fn a_site_that_goes_down_loses_its_queue() {
     let text = scenario()
@@ -245,9 +323,16 @@ fn a_site_that_goes_down_loses_its_queue() {
         .keys("count = 10")
         .replicas("NRT", "single = {}")
         .with("timeout = '5s'")
-        .clients("users", "FRA", "arrivals.bursts = { at = ['9s'], for = '1s', rate = '100/s' }")
+        .clients(
+            "users",
+            "FRA",
+            "arrivals.bursts = { at = ['9s'], for = '1s', rate = '100/s' }",
+        )
         .table("site.store", "at = 'NRT', service.replica_read = '100ms'")
-        .table("fault.down", "what.site-down.at = 'NRT', at = '10s', for = '2s'");
+        .table(
+            "fault.down",
+            "what.site-down.at = 'NRT', at = '10s', for = '2s'",
+        );
     let trial = trial(&text.text());
     let reads = trial.namespaces[0].all.op(OpKind::Read);
     assert_eq!(reads.latency.count(), 9);
@@ -269,11 +354,17 @@ fn anti_entropy_ends_if_no_replica_has_a_write() {
                 "FRA NRT IAD SIN",
                 "arrivals.poisson = '20/s', mix = { read = 0.5, write = 0.5 }",
             )
-            .table("fault.harm", &format!("what.{fault}, at = '5s', for = '1s'"))
+            .table(
+                "fault.harm",
+                &format!("what.{fault}, at = '5s', for = '1s'"),
+            )
             .text()
     };
     for (replication, fault) in [
-        ("gossip = { every = \"500ms\" }", "site-down = { at = \"FRA\", disk = \"lost\" }"),
+        (
+            "gossip = { every = \"500ms\" }",
+            "site-down = { at = \"FRA\", disk = \"lost\" }",
+        ),
         (
             "quorum = { r = 2, w = 2, coordinator = \"local\", anti_entropy.every = \"2s\" }",
             "cut-off.at = [\"SIN\"]",

@@ -15,9 +15,9 @@ impl Choices {
         let name = test.bytes().fold(0xCBF2_9CE4_8422_2325, |hash: u64, byte| {
             (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01B3)
         });
-        let bits = [0, name, index]
-            .into_iter()
-            .fold(mix(seed), |bits, label| mix(bits ^ mix(label.wrapping_add(0x9E37_79B9_7F4A_7C15))));
+        let bits = [0, name, index].into_iter().fold(mix(seed), |bits, label| {
+            mix(bits ^ mix(label.wrapping_add(0x9E37_79B9_7F4A_7C15)))
+        });
         Choices(Xoshiro256PlusPlus::seed_from_u64(bits))
     }
 
@@ -45,8 +45,9 @@ impl Choices {
     }
 }
 
-/// A bijection whose output bits each depend on every input bit (the finaliser of SplitMix64). It is repeated here so
-/// that random scenarios stay the same when the random numbers of the program change.
+/// A bijection whose output bits each depend on every input bit (the finaliser of SplitMix64). It
+/// is repeated here so that random scenarios stay the same when the random numbers of the program
+/// change.
 const fn mix(x: u64) -> u64 {
     let x = (x ^ (x >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
     let x = (x ^ (x >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);

@@ -11,9 +11,13 @@ use std::path::Path;
 use edgelag::Stat;
 use edgelag_core::case::METRICS;
 
-/// Holds the files in the repository to what the program says now, or writes them if `EDGELAG_UPDATE` is set.
+/// Holds the files in the repository to what the program says now, or writes them if
+/// `EDGELAG_UPDATE` is set.
 #[test]
-#[allow(clippy::disallowed_methods, reason = "the user decides whether to update")]
+#[allow(
+    clippy::disallowed_methods,
+    reason = "the user decides whether to update"
+)]
 fn generated_files_are_up_to_date() {
     let files = [
         ("docs/src/reference/scenario.md", scenario::page()),
@@ -21,9 +25,15 @@ fn generated_files_are_up_to_date() {
         ("docs/src/reference/files.md", pages::files()),
         ("docs/src/reference/exit-codes.md", pages::exit_codes()),
         #[cfg(feature = "schema")]
-        ("scenarios/scenario.schema.json", json(&edgelag_scenario::schema())),
+        (
+            "scenarios/scenario.schema.json",
+            json(&edgelag_scenario::schema()),
+        ),
         #[cfg(feature = "schema")]
-        ("src/api/results.schema.json", json(&edgelag_api::results_schema())),
+        (
+            "src/api/results.schema.json",
+            json(&edgelag_api::results_schema()),
+        ),
     ];
     let is_update = std::env::var_os("EDGELAG_UPDATE").is_some();
     let mut outdated = Vec::new();
@@ -52,7 +62,10 @@ fn json(schema: &serde_json::Value) -> String {
 
 #[test]
 fn the_library_has_every_statistic() {
-    for stat in METRICS.iter().flat_map(|metric| metric.stats.iter().chain(metric.at_locations)) {
+    for stat in METRICS
+        .iter()
+        .flat_map(|metric| metric.stats.iter().chain(metric.at_locations))
+    {
         assert!(
             Stat::ALL.iter().any(|known| known.name() == *stat),
             "`Stat` in src/api/names.rs lacks {stat}"

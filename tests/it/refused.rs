@@ -20,10 +20,10 @@ users = { at = ["here", "there"], namespace = "kv", trace = { file = "t.csv", st
 backup = { at = "there", servers = 1, queue = 0, service.replica_write = "250ms" }
 "#;
 
-/// By hand: the first write reaches the backup at 1.05 s and is stored at 1.3 s. The second arrives at 1.15 s, is
-/// rejected, is resent at 1.35 s and stored at 1.6 s. The third arrives at 1.4 s and is rejected. It is resent at 1.6
-/// s, just when the server becomes free. If it is too early, it is resent again at 1.85 s, after a delay equal to its
-/// age. So it is stored at 1.85 or 2.1 s.
+/// By hand: the first write reaches the backup at 1.05 s and is stored at 1.3 s. The second arrives
+/// at 1.15 s, is rejected, is resent at 1.35 s and stored at 1.6 s. The third arrives at 1.4 s and
+/// is rejected. It is resent at 1.6 s, just when the server becomes free. If it is too early, it is
+/// resent again at 1.85 s, after a delay equal to its age. So it is stored at 1.85 or 2.1 s.
 #[test]
 fn writes_rejected_by_a_full_backup_are_resent() {
     let trace = "time,location,operation,key\n1,here,set,a\n1.1,here,set,a\n1.25,there,get,a\n1.35,here,set,a\n\

@@ -15,8 +15,8 @@ use flate2::write::GzEncoder;
 use crate::edgelag::Folder;
 use crate::lab::{load, load_with_file, try_load};
 
-/// Three cities on a deterministic network, without clients. The two uneven delays prevent one from being a multiple
-/// of another.
+/// Three cities on a deterministic network, without clients. The two uneven delays prevent one from
+/// being a multiple of another.
 fn world(clients: &str) -> String {
     format!(
         "seed = 5\ntrials = 1\nstart = \"cold\"\nwarmup = \"10s\"\nhorizon = \"100s\"\nlocations.edges = [\"FRA\", \"SIN\", \"SJC\"]\n\
@@ -38,23 +38,34 @@ fn exported(scenario: &Scenario, history: &History) -> String {
         let place = &scenario.cases[0].locations[record.location.index()].name;
         let nanos = record.begun.as_nanos();
         let seconds = format!("{}.{:09}", nanos / 1_000_000_000, nanos % 1_000_000_000);
-        let _ = writeln!(csv, "{seconds},{place},{},number {}", record.kind.name(), record.key.0);
+        let _ = writeln!(
+            csv,
+            "{seconds},{place},{},number {}",
+            record.kind.name(),
+            record.key.0
+        );
     }
     csv
 }
 
-/// The trace contains everything random. Each operation therefore starts and ends at the same time and location, and
-/// returns or writes the same version with the same staleness and cause.
+/// The trace contains everything random. Each operation therefore starts and ends at the same time
+/// and location, and returns or writes the same version with the same staleness and cause.
 #[test]
 fn replaying_a_history_reproduces_the_run() {
     let clients = "arrivals.poisson = \"30/s\"\nmix = { read = 0.9, write = 0.08, delete = 0.02 }";
     let synthetic = load(&world(clients));
     let before = history(&synthetic);
     let trace = exported(&synthetic, &before);
-    let replayed = load_with_file(&world("trace = { file = \"t.csv\", start = \"0\" }"), &trace);
+    let replayed = load_with_file(
+        &world("trace = { file = \"t.csv\", start = \"0\" }"),
+        &trace,
+    );
     let after = history(&replayed);
-    let stale =
-        before.records.iter().filter(|r| matches!(r.outcome, Outcome::Read { behind: 1.., .. })).count();
+    let stale = before
+        .records
+        .iter()
+        .filter(|r| matches!(r.outcome, Outcome::Read { behind: 1.., .. }))
+        .count();
     assert!(
         before.records.len() > 8_000 && stale > 100,
         "{} operations, {stale} stale",
@@ -62,8 +73,11 @@ fn replaying_a_history_reproduces_the_run() {
     );
     assert_eq!(before.records.len(), after.records.len());
     for (a, b) in before.records.iter().zip(&after.records) {
-        let fields =
-            |r: &edgelag_world::Record| (r.kind, r.begun, r.ended, r.version, r.outcome, r.cause, r.measured);
+        let fields = |r: &edgelag_world::Record| {
+            (
+                r.kind, r.begun, r.ended, r.version, r.outcome, r.cause, r.measured,
+            )
+        };
         assert_eq!(fields(a), fields(b));
         let name = |scenario: &Scenario, r: &edgelag_world::Record| {
             scenario.cases[0].locations[r.location.index()].name.clone()
@@ -75,20 +89,24 @@ fn replaying_a_history_reproduces_the_run() {
 fn begun(scenario: &Scenario) -> Vec<(u64, String, &'static str, u32)> {
     let case = &scenario.cases[0];
     let fields = |r: &edgelag_world::Record| {
-        (r.begun.as_nanos(), case.locations[r.location.index()].name.clone(), r.kind.name(), r.key.0)
+        (
+            r.begun.as_nanos(),
+            case.locations[r.location.index()].name.clone(),
+            r.kind.name(),
+            r.key.0,
+        )
     };
     history(scenario).records.iter().map(fields).collect()
 }
 
-/// By hand: a column mapping, milliseconds, a start time, a scale of two, operation names of other systems, quotes, a
-/// byte order mark and Windows line ends. Keys are numbered by first appearance after the start, and equal times keep
-/// their order.
+/// By hand: a column mapping, milliseconds, a start time, a scale of two, operation names of other
+/// systems, quotes, a byte order mark and Windows line ends. Keys are numbered by first appearance
+/// after the start, and equal times keep their order.
 #[test]
 fn rows_follow_the_configured_format() {
     let trace = "\u{feff}op, when ,where,\"the key\",rest\r\nget,900,FRA,early,\r\nGET,1000,FRA,\"a, b\",x\r\n\
                  set,1000.5,SIN,b,\r\n\r\ndel,1000.5,SIN,\"a, b\",\"y\"\r\nget,1000.5,SJC,c,\r\nget,60000,FRA,late,";
-    let columns =
-        "columns = { time = \"when\", location = \"where\", operation = \"op\", key = \"the key\" }";
+    let columns = "columns = { time = \"when\", location = \"where\", operation = \"op\", key = \"the key\" }";
     let text = world(&format!(
         "trace = {{ file = \"t.csv\", unit = \"ms\", start = \"1000\", time_scale = 2, {columns} }}"
     ));
@@ -99,8 +117,10 @@ fn rows_follow_the_configured_format() {
         (1_000_000, "SIN", "delete", 0),
         (1_000_000, "SJC", "read", 2),
     ];
-    let expected: Vec<_> =
-        expected.into_iter().map(|(at, place, kind, key)| (at, place.to_owned(), kind, key)).collect();
+    let expected: Vec<_> = expected
+        .into_iter()
+        .map(|(at, place, kind, key)| (at, place.to_owned(), kind, key))
+        .collect();
     assert_eq!(begun(&scenario), expected);
     // The last row begins at 118 s.
     let warnings = scenario.warnings().join("\n");
@@ -111,27 +131,32 @@ fn rows_follow_the_configured_format() {
     assert!(warnings.contains("1 is after the horizon"), "{warnings}");
 }
 
-/// Without a location column, locations are random with weights 3 to 1. Without an operation column, all rows are
-/// reads. The trial begins with the first row.
+/// Without a location column, locations are random with weights 3 to 1. Without an operation
+/// column, all rows are reads. The trial begins with the first row.
 #[test]
 fn missing_columns_are_sampled() {
     let mut trace = "time,key\n".to_owned();
-    (0..8_000).for_each(|row| trace += &format!("{},k{}\n", 5_000.0 + f64::from(row) / 100.0, row % 7));
+    (0..8_000)
+        .for_each(|row| trace += &format!("{},k{}\n", 5_000.0 + f64::from(row) / 100.0, row % 7));
     let text = world("trace.file = \"t.csv\"\nweights.each = { FRA = 3, SIN = 1, SJC = 0 }");
     let all = begun(&load_with_file(&text, &trace));
     assert_eq!((all.len(), all[0].0), (8_000, 0));
     assert!(all.iter().all(|(.., kind, _)| *kind == "read"));
     let of = |name: &str| all.iter().filter(|(_, place, ..)| place == name).count() as f64;
     // Four standard deviations of a share of 3/4.
-    assert!((of("FRA") - 6_000.0).abs() < 4.0 * (8_000.0f64 * 0.75 * 0.25).sqrt() && of("SJC") == 0.0);
+    assert!(
+        (of("FRA") - 6_000.0).abs() < 4.0 * (8_000.0f64 * 0.75 * 0.25).sqrt() && of("SJC") == 0.0
+    );
 }
 
-/// Keys have their first size in the trace. By hand, 3 · 10 + 2 · 7 bytes in 90 s come from the replicas, because
-/// nothing is cached.
+/// Keys have their first size in the trace. By hand, 3 · 10 + 2 · 7 bytes in 90 s come from the
+/// replicas, because nothing is cached.
 #[test]
 fn keys_have_the_sizes_in_the_trace() {
-    let trace = "time,location,key,size\n20,FRA,a,10\n21,FRA,b,7\n30,FRA,a,99\n40,FRA,b,\n50,FRA,a,10\n";
-    let text = world("trace = { file = \"t.csv\", start = \"0\" }").replace("ttl = \"7s\"", "ttl = \"0s\"");
+    let trace =
+        "time,location,key,size\n20,FRA,a,10\n21,FRA,b,7\n30,FRA,a,99\n40,FRA,b,\n50,FRA,a,10\n";
+    let text = world("trace = { file = \"t.csv\", start = \"0\" }")
+        .replace("ttl = \"7s\"", "ttl = \"0s\"");
     let (observations, _) = record_trial(&load_with_file(&text, trace).cases[0], 0).unwrap();
     assert_eq!(observations.namespaces[0].all.origin_bytes, 44);
 }
@@ -142,7 +167,9 @@ const BAD: &str = "time,location,operation,key,size\n1,FRA,get,a,1\nsoon,FRA,get
 /// Invalid rows are reported together with their line numbers. If skipped, they are counted.
 #[test]
 fn invalid_rows_are_reported_and_may_be_skipped() {
-    let folder = Folder::empty().file("case.toml", world("trace.file = \"t.csv\"")).file("t.csv", BAD);
+    let folder = Folder::empty()
+        .file("case.toml", world("trace.file = \"t.csv\""))
+        .file("t.csv", BAD);
     let error = folder.edgelag("check case.toml").run().exits(2).stderr();
     for words in [
         "`t.csv` has 6 rows that cannot be replayed",
@@ -156,12 +183,27 @@ fn invalid_rows_are_reported_and_may_be_skipped() {
     ] {
         assert!(error.contains(words), "{words} is not in\n{error}");
     }
-    let ran = folder.edgelag("run case.toml --quiet --skip-bad-rows --out out").run().exits(0);
-    assert!(ran.stderr().contains("clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed"));
-    let manifest: serde_json::Value = serde_json::from_slice(&folder.bytes("out/run.json")).expect("JSON");
+    let ran = folder
+        .edgelag("run case.toml --quiet --skip-bad-rows --out out")
+        .run()
+        .exits(0);
+    assert!(
+        ran.stderr()
+            .contains("clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed")
+    );
+    let manifest: serde_json::Value =
+        serde_json::from_slice(&folder.bytes("out/run.json")).expect("JSON");
     let trace = &manifest["cases"][0]["traces"][0];
-    assert_eq!((trace["rows"].as_u64(), trace["rows_skipped"].as_u64()), (Some(3), Some(6)));
-    assert!(manifest["command"].as_str().expect("a text").contains("--skip-bad-rows"));
+    assert_eq!(
+        (trace["rows"].as_u64(), trace["rows_skipped"].as_u64()),
+        (Some(3), Some(6))
+    );
+    assert!(
+        manifest["command"]
+            .as_str()
+            .expect("a text")
+            .contains("--skip-bad-rows")
+    );
 }
 
 /// Of a hundred errors, ten are shown.
@@ -170,8 +212,14 @@ fn at_most_ten_invalid_rows_are_shown() {
     let mut trace = "time,location,key\n".to_owned();
     (0..100).for_each(|row| trace += &format!("{row},FRA,a\n{row},X{row},a\n"));
     let failure = refused("trace.file = \"t.csv\"", &trace);
-    assert!(failure.contains("t.csv:21: `X9` is not a location of the clients"), "{failure}");
-    assert!(!failure.contains("t.csv:23:") && failure.contains("and 90 more"), "{failure}");
+    assert!(
+        failure.contains("t.csv:21: `X9` is not a location of the clients"),
+        "{failure}"
+    );
+    assert!(
+        !failure.contains("t.csv:23:") && failure.contains("and 90 more"),
+        "{failure}"
+    );
 }
 
 #[track_caller]
@@ -182,15 +230,27 @@ fn refused(clients: &str, trace: &str) -> String {
 /// Ignored columns are listed with their number. `op` is recognised as the operation.
 #[test]
 fn ignored_columns_are_reported() {
-    let load = |trace: &str| load_with_file(&world("trace = { file = \"t.csv\", start = \"0\" }"), trace);
+    let load =
+        |trace: &str| load_with_file(&world("trace = { file = \"t.csv\", start = \"0\" }"), trace);
     let scenario = load("time,location,key,op,city,age\n1e1,FRA,a,set,x,9\n20,FRA,a,get,x,9\n");
-    let kinds: Vec<_> = begun(&scenario).into_iter().map(|(at, _, kind, _)| (at, kind)).collect();
+    let kinds: Vec<_> = begun(&scenario)
+        .into_iter()
+        .map(|(at, _, kind, _)| (at, kind))
+        .collect();
     assert_eq!(kinds, [(10_000_000_000, "write"), (20_000_000_000, "read")]);
     let warning = "the columns `city`, `age` of `t.csv` are ignored";
-    assert!(scenario.warnings().contains(&warning.to_owned()), "{:?}", scenario.warnings());
+    assert!(
+        scenario.warnings().contains(&warning.to_owned()),
+        "{:?}",
+        scenario.warnings()
+    );
     let scenario = load("time,location,key,operation,op\n1,FRA,a,get,set\n");
     let warning = "the column `op` of `t.csv` is ignored".to_owned();
-    assert!(scenario.warnings().contains(&warning), "{:?}", scenario.warnings());
+    assert!(
+        scenario.warnings().contains(&warning),
+        "{:?}",
+        scenario.warnings()
+    );
 }
 
 /// An unbalanced quote affects only its own line.
@@ -208,11 +268,18 @@ fn a_quote_ends_with_its_line() {
     ] {
         assert!(failure.contains(line), "{line} is not in\n{failure}");
     }
-    let text = world("trace.file = \"t.csv\"").replace("trials = 1", "trials = 1\nskip_bad_rows = true");
+    let text =
+        world("trace.file = \"t.csv\"").replace("trials = 1", "trials = 1\nskip_bad_rows = true");
     assert_eq!(begun(&load_with_file(&text, trace)).len(), 2);
     let failure = try_load(&text, "time,location,key\n1,,a\n2,,b\n").expect_err("no row is left");
-    assert!(failure.contains("all 2 rows of `t.csv` cannot be replayed"), "{failure}");
-    assert!(failure.contains("t.csv:2: the location is missing (also 1 other row)"), "{failure}");
+    assert!(
+        failure.contains("all 2 rows of `t.csv` cannot be replayed"),
+        "{failure}"
+    );
+    assert!(
+        failure.contains("t.csv:2: the location is missing (also 1 other row)"),
+        "{failure}"
+    );
     assert!(!failure.contains("--skip-bad-rows"), "{failure}");
 }
 
@@ -238,7 +305,11 @@ fn invalid_trace_settings_are_reported() {
             one,
             "`arrivals` and `trace` cannot be combined",
         ),
-        ("trace.file = \"t.csv\"\nmix = { read = 1 }", one, "`mix` and `trace` cannot be combined"),
+        (
+            "trace.file = \"t.csv\"\nmix = { read = 1 }",
+            one,
+            "`mix` and `trace` cannot be combined",
+        ),
         (
             "trace.file = \"t.csv\"\nday.sine = { peak = \"9h\", night = 0.1 }",
             one,
@@ -250,8 +321,16 @@ fn invalid_trace_settings_are_reported() {
             "`weights` has no effect",
         ),
         ("trace.file = \"t.csv\"", "", "it is empty"),
-        ("trace.file = \"t.csv\"", "time,location,key\n", "no rows between"),
-        ("trace.file = \"t.csv\"", "ts,location,key\n1,FRA,a\n", "its columns are `ts`, `location`, `key`"),
+        (
+            "trace.file = \"t.csv\"",
+            "time,location,key\n",
+            "no rows between",
+        ),
+        (
+            "trace.file = \"t.csv\"",
+            "ts,location,key\n1,FRA,a\n",
+            "its columns are `ts`, `location`, `key`",
+        ),
         (
             "trace.file = \"t.csv\"",
             "ts,key\n",
@@ -262,34 +341,74 @@ fn invalid_trace_settings_are_reported() {
             "time;location;key\n1;FRA;a\n",
             "help: separate columns by commas; the first line contains semicolons",
         ),
-        ("trace.file = \"t.csv\"", "time\tkey\n", "the first line contains tabs"),
-        ("trace.file = \"t.csv\"", "BZh91AY\n", "`t.csv`: it is compressed"),
-        ("trace.file = \"t.csv\"", "time,\"key\n", "in its first line, the quote at character 6"),
-        ("trace = { file = \"t.csv\", columns.key = \"id\" }", one, "no column `id`"),
-        ("trace = { file = \"t.csv\", start = \"noon\" }", one, "not a time in s"),
-        ("trace = { file = \"t.csv\", time_scale = 0 }", one, "between 1e-9 and 1e9"),
+        (
+            "trace.file = \"t.csv\"",
+            "time\tkey\n",
+            "the first line contains tabs",
+        ),
+        (
+            "trace.file = \"t.csv\"",
+            "BZh91AY\n",
+            "`t.csv`: it is compressed",
+        ),
+        (
+            "trace.file = \"t.csv\"",
+            "time,\"key\n",
+            "in its first line, the quote at character 6",
+        ),
+        (
+            "trace = { file = \"t.csv\", columns.key = \"id\" }",
+            one,
+            "no column `id`",
+        ),
+        (
+            "trace = { file = \"t.csv\", start = \"noon\" }",
+            one,
+            "not a time in s",
+        ),
+        (
+            "trace = { file = \"t.csv\", time_scale = 0 }",
+            one,
+            "between 1e-9 and 1e9",
+        ),
         ("arrivals.poisson = \"1/s\"\n[limits]\n", one, ""),
     ] {
         if words.is_empty() {
             let text = world(clients).replace("trials = 1", "trials = 1\nskip_bad_rows = true");
             let failure = try_load(&text, one).expect_err("there is no trace");
-            assert!(failure.contains("`skip_bad_rows` has no effect"), "{failure}");
+            assert!(
+                failure.contains("`skip_bad_rows` has no effect"),
+                "{failure}"
+            );
             continue;
         }
         let failure = refused(clients, trace);
         assert!(failure.contains(words), "{words} is not in\n{failure}");
     }
     let many: String = (0..41).map(|key| format!("{key},FRA,k{key}\n")).collect();
-    let failure = refused("trace.file = \"t.csv\"", &format!("time,location,key\n{many}"));
-    assert!(failure.contains("name 41 keys, but it has only 40"), "{failure}");
+    let failure = refused(
+        "trace.file = \"t.csv\"",
+        &format!("time,location,key\n{many}"),
+    );
+    assert!(
+        failure.contains("name 41 keys, but it has only 40"),
+        "{failure}"
+    );
     assert!(failure.contains("9 | keys = {"), "{failure}");
     let long = format!("{one}2,FRA,{}\n3,FRA,b\n", "x".repeat(70_000));
-    assert!(refused("trace.file = \"t.csv\"", &long).contains("`t.csv`: line 3 exceeds the limit of 64 KiB"));
+    assert!(
+        refused("trace.file = \"t.csv\"", &long)
+            .contains("`t.csv`: line 3 exceeds the limit of 64 KiB")
+    );
 }
 
-/// Removes the rows of the trace from memory, as if there were too many. Trials then read the file again.
+/// Removes the rows of the trace from memory, as if there were too many. Trials then read the file
+/// again.
 fn without_rows(mut scenario: Scenario) -> Scenario {
-    let trace = scenario.cases[0].populations[0].trace.as_mut().expect("it is replayed");
+    let trace = scenario.cases[0].populations[0]
+        .trace
+        .as_mut()
+        .expect("it is replayed");
     assert!(trace.rows.take().is_some());
     scenario
 }
@@ -301,10 +420,21 @@ fn long_traces_are_replayed_from_their_file() {
         let mut trace = format!("{columns}\n");
         for row in 0..3_000 {
             let (time, key, op) = (row / 20, row * 7 % 31, ["get", "get", "set"][row % 3]);
-            let fields = [time.to_string(), key.to_string(), op.into(), (row % 5).to_string(), "SIN".into()];
+            let fields = [
+                time.to_string(),
+                key.to_string(),
+                op.into(),
+                (row % 5).to_string(),
+                "SIN".into(),
+            ];
             let _ = writeln!(trace, "{}", fields[..columns.split(',').count()].join(","));
         }
-        let load = || load_with_file(&world("trace = { file = \"t.csv\", start = \"9\" }"), &trace);
+        let load = || {
+            load_with_file(
+                &world("trace = { file = \"t.csv\", start = \"9\" }"),
+                &trace,
+            )
+        };
         let records = |scenario: &Scenario| format!("{:?}", history(scenario).records);
         let in_memory = records(&load());
         assert!(in_memory.len() > 100_000, "{columns}");
@@ -321,19 +451,33 @@ fn a_trace_that_changes_is_an_error() {
         "time\n",
         "time,location,key\n1,FRA,z\n",
     ];
-    for (later, is_long) in changed.into_iter().flat_map(|later| [(later, false), (later, true)]) {
+    for (later, is_long) in changed
+        .into_iter()
+        .flat_map(|later| [(later, false), (later, true)])
+    {
         let opened = Arc::new(AtomicU32::new(0));
         let beside = SourceFile::new(move || {
             // Loading reads the file once.
             let is_loading = opened.fetch_add(1, Ordering::Relaxed) < 1;
-            let text = if is_loading { "time,location,key\n1,FRA,a\n" } else { later };
+            let text = if is_loading {
+                "time,location,key\n1,FRA,a\n"
+            } else {
+                later
+            };
             Ok(Box::new(text.as_bytes()))
         });
         let files = |_: &str| Ok(beside.clone());
         let text = world("trace.file = \"t.csv\"");
         let scenario = scenario::load("case", text.as_bytes(), &[], &files).expect("it is right");
-        let scenario = if is_long { without_rows(scenario) } else { scenario };
-        let trace = scenario.cases[0].populations[0].trace.as_ref().expect("it is replayed");
+        let scenario = if is_long {
+            without_rows(scenario)
+        } else {
+            scenario
+        };
+        let trace = scenario.cases[0].populations[0]
+            .trace
+            .as_ref()
+            .expect("it is replayed");
         assert_eq!(trace.broken(), None);
         record_trial(&scenario.cases[0], 0).expect("nothing waits");
         assert!(trace.broken().is_some(), "{later}");
@@ -345,10 +489,18 @@ fn a_trace_that_changes_is_an_error() {
 fn a_trace_can_be_compressed() {
     let mut trace = "time,location,key,operation\n".to_owned();
     for row in 0..2_000 {
-        let _ = writeln!(trace, "{},SIN,{},{}", row / 30, row * 7 % 31, ["get", "get", "set"][row % 3]);
+        let _ = writeln!(
+            trace,
+            "{},SIN,{},{}",
+            row / 30,
+            row * 7 % 31,
+            ["get", "get", "set"][row % 3]
+        );
     }
     let mut packer = GzEncoder::new(Vec::new(), Compression::default());
-    packer.write_all(trace.as_bytes()).expect("memory can be written");
+    packer
+        .write_all(trace.as_bytes())
+        .expect("memory can be written");
     let packed = SourceFile::from(packer.finish().expect("memory can be written"));
     let text = world("trace.file = \"t.csv.gz\"");
     let files = |_: &str| Ok(packed.clone());
@@ -368,7 +520,10 @@ fn traces_of_a_namespace_share_its_keys() {
         _ => Ok("time,location,key,operation\n30,IAD,y,put\n".into()),
     };
     let scenario = scenario::load("case", text.as_bytes(), &[], &files).expect("it is right");
-    let all: Vec<_> = begun(&scenario).into_iter().map(|(.., kind, key)| (kind, key)).collect();
+    let all: Vec<_> = begun(&scenario)
+        .into_iter()
+        .map(|(.., kind, key)| (kind, key))
+        .collect();
     assert_eq!(all, [("read", 0), ("write", 1), ("read", 1)]);
 }
 
@@ -376,13 +531,20 @@ fn traces_of_a_namespace_share_its_keys() {
 #[test]
 fn the_script_reproduces_the_committed_trace() {
     let root = env!("CARGO_MANIFEST_DIR");
-    let made = match Command::new("python3").arg(format!("{root}/tools/trace.py")).output() {
+    let made = match Command::new("python3")
+        .arg(format!("{root}/tools/trace.py"))
+        .output()
+    {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
             eprintln!("there is no python3 here: the trace was not made again");
             return;
         }
         made => made.expect("it starts"),
     };
-    let committed = std::fs::read(format!("{root}/scenarios/trace-replay.csv")).expect("it is there");
-    assert!(made.status.success() && made.stdout == committed, "tools/trace.py makes another trace");
+    let committed =
+        std::fs::read(format!("{root}/scenarios/trace-replay.csv")).expect("it is there");
+    assert!(
+        made.status.success() && made.stdout == committed,
+        "tools/trace.py makes another trace"
+    );
 }

@@ -1,4 +1,5 @@
-//! Trace formats of other tools. Each is read, or refused with a helpful message. No rows are lost silently.
+//! Trace formats of other tools. Each is read, or refused with a helpful message. No rows are lost
+//! silently.
 
 use edgelag_scenario::Scenario;
 use edgelag_world::record_trial;
@@ -20,8 +21,9 @@ fn load(more: &str, trace: &str, head: &str) -> Result<Scenario, String> {
 fn begun(scenario: &Scenario) -> Vec<(u64, &'static str, u32)> {
     let (_, history) = record_trial(&scenario.cases[0], 0).expect("it runs");
     let records = history.records.iter();
-    let mut begun: Vec<_> =
-        records.map(|it| (it.begun.as_nanos() / 1_000_000, it.kind.name(), it.key.0)).collect();
+    let mut begun: Vec<_> = records
+        .map(|it| (it.begun.as_nanos() / 1_000_000, it.kind.name(), it.key.0))
+        .collect();
     begun.sort_unstable();
     begun
 }
@@ -41,58 +43,128 @@ const TWITTER: &str = "0,a,47,96,12,get,0\n0,b,47,205,31,set,86400\n1,a,47,96,12
 #[test]
 fn a_trace_without_a_header() {
     let help = "columns = { time = 1, key = 2, size = 4, operation = 6, ttl = 7 }";
-    refused("", TWITTER, &["it has no header; its first line is a row", "header = false", help]);
-    refused(", columns = { time = \"0\", key = \"a\" }", TWITTER, &["it has no header"]);
-    refused(", header = false", TWITTER, &["it has no header", "columns.time = 1"]);
-    refused(", header = false, columns.time = \"0\"", TWITTER, &["column `0` cannot be found by name"]);
-    refused(", header = false, columns = { time = 1, key = 9 }", TWITTER, &["it has no column 9"]);
+    refused(
+        "",
+        TWITTER,
+        &[
+            "it has no header; its first line is a row",
+            "header = false",
+            help,
+        ],
+    );
+    refused(
+        ", columns = { time = \"0\", key = \"a\" }",
+        TWITTER,
+        &["it has no header"],
+    );
+    refused(
+        ", header = false",
+        TWITTER,
+        &["it has no header", "columns.time = 1"],
+    );
+    refused(
+        ", header = false, columns.time = \"0\"",
+        TWITTER,
+        &["column `0` cannot be found by name"],
+    );
+    refused(
+        ", header = false, columns = { time = 1, key = 9 }",
+        TWITTER,
+        &["it has no column 9"],
+    );
     let read = load(&format!(", header = false, {help}"), TWITTER, "").expect("all is given");
-    assert_eq!(begun(&read), [(0, "read", 0), (0, "write", 1), (1_000, "read", 0)]);
-    assert_eq!(read.warnings().iter().filter(|warning| warning.contains("t.csv")).count(), 0);
+    assert_eq!(
+        begun(&read),
+        [(0, "read", 0), (0, "write", 1), (1_000, "read", 0)]
+    );
+    assert_eq!(
+        read.warnings()
+            .iter()
+            .filter(|warning| warning.contains("t.csv"))
+            .count(),
+        0
+    );
 }
 
 #[test]
 fn duplicate_column_names() {
     let trace = "time,key,key,op\n1,a,b,get\n";
-    refused("", trace, &["it has two columns named `key`", "columns.key = 2 or 3"]);
+    refused(
+        "",
+        trace,
+        &["it has two columns named `key`", "columns.key = 2 or 3"],
+    );
     let read = load(", columns.key = 3", trace, "").expect("the column is given");
     assert_eq!(begun(&read), [(0, "read", 0)]);
 }
 
 #[test]
 fn files_that_are_no_tables() {
-    refused("", "{\"time\":1,\"key\":\"a\"}\n", &["it is JSON or NDJSON, not CSV", "jq -r"]);
+    refused(
+        "",
+        "{\"time\":1,\"key\":\"a\"}\n",
+        &["it is JSON or NDJSON, not CSV", "jq -r"],
+    );
     refused(
         "",
         "2026-01-01 00:00:10:123 10 sec: 1200 operations; 120 current ops/sec;\n",
         &["it is a YCSB report, not CSV"],
     );
-    refused("", "\u{7f}ELF\u{2}\u{1}\n", &["it is not CSV; its first line is not text"]);
+    refused(
+        "",
+        "\u{7f}ELF\u{2}\u{1}\n",
+        &["it is not CSV; its first line is not text"],
+    );
 }
 
-/// Milliseconds since 1970 in a column of seconds are an error, and dates are valid times. By hand: 1.25 s and 2 s
-/// after the first.
+/// Milliseconds since 1970 in a column of seconds are an error, and dates are valid times. By hand:
+/// 1.25 s and 2 s after the first.
 #[test]
 fn times_in_other_forms() {
     let millis = "time,key\n1604038471123,a\n1604038471323,b\n";
-    refused("", millis, &["`1604038471123` is not a time in s; it may be in ms; set unit = \"ms\""]);
+    refused(
+        "",
+        millis,
+        &["`1604038471123` is not a time in s; it may be in ms; set unit = \"ms\""],
+    );
     let read = load(", unit = \"ms\"", millis, "").expect("the unit is given");
     assert_eq!(begun(&read), [(0, "read", 0), (200, "read", 1)]);
     let dates = "time,key,op\n2024-05-01T00:00:00Z,a,get\n2024-05-01T00:00:01.250Z,b,get\n2024-05-01T02:00:02+02:00,a,put\n";
     let read = load("", dates, "").expect("dates are times");
-    assert_eq!(begun(&read), [(0, "read", 0), (1_250, "read", 1), (2_000, "write", 0)]);
+    assert_eq!(
+        begun(&read),
+        [(0, "read", 0), (1_250, "read", 1), (2_000, "write", 0)]
+    );
 }
 
-/// Bad rows can be skipped. Rows out of order cannot, because either of two may have the wrong time.
+/// Bad rows can be skipped. Rows out of order cannot, because either of two may have the wrong
+/// time.
 #[test]
 fn bad_rows_and_unsorted_files() {
     let trace = "time,key\n1,a\n2,b\n5,\n6,f\n";
-    refused("", trace, &["`t.csv` has 1 row that cannot be replayed", "t.csv:4: it has no key"]);
+    refused(
+        "",
+        trace,
+        &[
+            "`t.csv` has 1 row that cannot be replayed",
+            "t.csv:4: it has no key",
+        ],
+    );
     let read = load("", trace, "skip_bad_rows = true").expect("the other rows are valid");
-    assert_eq!(begun(&read), [(0, "read", 0), (1_000, "read", 1), (5_000, "read", 2)]);
-    let error = load("", "time,key\n1,a\n15,x\n3,c\n4,d\n", "skip_bad_rows = true");
+    assert_eq!(
+        begun(&read),
+        [(0, "read", 0), (1_000, "read", 1), (5_000, "read", 2)]
+    );
+    let error = load(
+        "",
+        "time,key\n1,a\n15,x\n3,c\n4,d\n",
+        "skip_bad_rows = true",
+    );
     let error = error.expect_err("it is not sorted");
-    assert!(error.contains("`t.csv` is not sorted by time: line 4 is earlier"), "{error}");
+    assert!(
+        error.contains("`t.csv` is not sorted by time: line 4 is earlier"),
+        "{error}"
+    );
 }
 
 /// The trace determines the number of keys, unless the scenario sets a greater one.
@@ -100,15 +172,20 @@ fn bad_rows_and_unsorted_files() {
 fn keys_are_counted_in_the_trace() {
     let read = load("", "time,key\n1,a\n2,b\n3,a\n", "").expect("the trace names its keys");
     assert_eq!(read.cases[0].namespaces[0].catalogue.count(), 2);
-    for (keys, missing) in [("keys = {}\n", "missing key `count`"), ("", "missing key `keys`")] {
+    for (keys, missing) in [
+        ("keys = {}\n", "missing key `count`"),
+        ("", "missing key `keys`"),
+    ] {
         let text = format!(
             "horizon = \"20s\"\n[namespace.kv]\n{keys}replicas = [\"IAD\"]\nreplication.single = {{}}\n\
              [client.users]\nat = \"SJC\"\nnamespace = \"kv\"\n"
         );
         let load = |clients: &str| try_load(&format!("{text}{clients}"), "time,key\n1,a\n2,b\n");
-        let error = load("arrivals.poisson = \"1/s\"\n").expect_err("the number of keys is unknown");
+        let error =
+            load("arrivals.poisson = \"1/s\"\n").expect_err("the number of keys is unknown");
         assert!(error.contains(missing), "{error}");
-        let read = load("trace.file = \"t.csv\"\n").expect("the trace determines the number of keys");
+        let read =
+            load("trace.file = \"t.csv\"\n").expect("the trace determines the number of keys");
         assert_eq!(read.cases[0].namespaces[0].catalogue.count(), 2);
     }
 }
@@ -116,15 +193,26 @@ fn keys_are_counted_in_the_trace() {
 /// All trials replay the same rows. Other clients would arrive at random times.
 #[test]
 fn replays_say_what_their_intervals_cover() {
-    let replay = SMALL
-        .replace("arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }", "trace.file = \"t.csv\"");
-    let others = "[client.others]\nat = \"edges\"\nnamespace = \"kv\"\narrivals.poisson = \"1/s\"\n";
+    let replay = SMALL.replace(
+        "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }",
+        "trace.file = \"t.csv\"",
+    );
+    let others =
+        "[client.others]\nat = \"edges\"\nnamespace = \"kv\"\narrivals.poisson = \"1/s\"\n";
     let folder = Folder::empty()
         .file("t.csv", "time,location,key\n0,FRA,a\n5,FRA,b\n6,FRA,b\n")
         .file("replay.toml", &replay)
         .file("both.toml", format!("{replay}{others}"));
     for (scenario, is_replay) in [("replay", true), ("both", false)] {
-        let text = folder.edgelag(&format!("run {scenario}.toml")).run().exits(0).stdout();
-        assert_eq!(text.contains("so ± does not cover variation of the traffic"), is_replay, "{text}");
+        let text = folder
+            .edgelag(&format!("run {scenario}.toml"))
+            .run()
+            .exits(0)
+            .stdout();
+        assert_eq!(
+            text.contains("so ± does not cover variation of the traffic"),
+            is_replay,
+            "{text}"
+        );
     }
 }

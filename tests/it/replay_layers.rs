@@ -1,4 +1,5 @@
-//! Traces in scenarios that extend others, and traces that are too large to be stored in the shares of a sweep.
+//! Traces in scenarios that extend others, and traces that are too large to be stored in the shares
+//! of a sweep.
 
 use std::fmt::Write;
 use std::io::Cursor;
@@ -18,12 +19,18 @@ const NAMESPACE: &str = "seed = 5\ntrials = 1\nhorizon = \"100s\"\nnetwork.rtt.c
 const REPLAYED: &str = "trace = { file = \"t.csv\", start = \"0\" }\n";
 
 fn load(text: &str, base: &str) -> Result<Scenario, String> {
-    let files = |name: &str| Ok(if name == "t.csv" { TRACE.into() } else { base.into() });
+    let files = |name: &str| {
+        Ok(if name == "t.csv" {
+            TRACE.into()
+        } else {
+            base.into()
+        })
+    };
     scenario::load("case", text.as_bytes(), &[], &files).map_err(|failure| failure.to_string())
 }
 
-/// The extending file determines how operations begin: a trace replaces arrivals, mix and day, and arrivals replace a
-/// trace. Both in the same file are an error.
+/// The extending file determines how operations begin: a trace replaces arrivals, mix and day, and
+/// arrivals replace a trace. Both in the same file are an error.
 #[test]
 fn a_trace_replaces_inherited_arrivals() {
     let base = format!("{NAMESPACE}{ARRIVALS}");
@@ -32,23 +39,34 @@ fn a_trace_replaces_inherited_arrivals() {
     assert!(load(&over, &base).is_ok_and(replays));
     let variant = format!("{base}[variant.as-it-is]\n[variant.recorded.client.users]\n{REPLAYED}");
     let variants = load(&variant, "").expect("it is right").cases;
-    assert!(variants.iter().any(|case| case.populations[0].trace.is_some()));
-    let base = format!("{NAMESPACE}[client.users]\nat = [\"FRA\", \"SIN\"]\nnamespace = \"kv\"\n{REPLAYED}");
+    assert!(
+        variants
+            .iter()
+            .any(|case| case.populations[0].trace.is_some())
+    );
+    let base = format!(
+        "{NAMESPACE}[client.users]\nat = [\"FRA\", \"SIN\"]\nnamespace = \"kv\"\n{REPLAYED}"
+    );
     let over = "extends = \"base.toml\"\nclient.users.arrivals.poisson = \"7/s\"\n";
     assert!(load(over, &base).is_ok_and(|scenario| !replays(scenario)));
-    let both =
-        format!("extends = \"base.toml\"\nclient.users.arrivals.poisson = \"7/s\"\nclient.users.{REPLAYED}");
+    let both = format!(
+        "extends = \"base.toml\"\nclient.users.arrivals.poisson = \"7/s\"\nclient.users.{REPLAYED}"
+    );
     let failure = load(&both, &base).expect_err("it is wrong");
-    assert!(failure.contains("`arrivals` and `trace` cannot be combined"), "{failure}");
+    assert!(
+        failure.contains("`arrivals` and `trace` cannot be combined"),
+        "{failure}"
+    );
 }
 
-/// With a trace of more than 64 MiB, shares give the results of the whole sweep, as long as the trace file is
-/// unchanged and in the same place.
+/// With a trace of more than 64 MiB, shares give the results of the whole sweep, as long as the
+/// trace file is unchanged and in the same place.
 #[test]
 fn large_traces_work_with_shares() {
     let mut trace = "time,location,key,rest\n".to_owned();
     let rest = "x".repeat(65_000);
-    (0..1_040).for_each(|row| writeln!(trace, "{}.5,FRA,k{},{rest}", row / 11, row % 3).expect("a text"));
+    (0..1_040)
+        .for_each(|row| writeln!(trace, "{}.5,FRA,k{},{rest}", row / 11, row % 3).expect("a text"));
     assert!(trace.len() > 64 << 20);
     let text = format!(
         "{NAMESPACE}client.users = {{ at = \"FRA\", namespace = \"kv\", trace.file = \"t.csv\" }}\n\
@@ -56,42 +74,86 @@ fn large_traces_work_with_shares() {
     )
     .replace("w = 1 } }", "w = 1 }, cache.edge.ttl = \"1s\" }");
     let folder = Folder::empty().file("s.toml", &text).file("t.csv", &trace);
-    folder.edgelag("sweep s.toml --quiet --out whole").run().exits(0);
+    folder
+        .edgelag("sweep s.toml --quiet --out whole")
+        .run()
+        .exits(0);
     for share in ["1/2", "2/2"] {
-        folder.edgelag(&format!("sweep s.toml --quiet --shard {share}")).run().exits(0);
+        folder
+            .edgelag(&format!("sweep s.toml --quiet --shard {share}"))
+            .run()
+            .exits(0);
     }
     assert!(folder.bytes("results/s-shards/1-of-2/trials.edgelag").len() < 1 << 20);
-    folder.edgelag("merge results/s-shards --quiet --out merged").run().exits(0);
-    assert_eq!(folder.text("merged/sweep.csv"), folder.text("whole/sweep.csv"));
+    folder
+        .edgelag("merge results/s-shards --quiet --out merged")
+        .run()
+        .exits(0);
+    assert_eq!(
+        folder.text("merged/sweep.csv"),
+        folder.text("whole/sweep.csv")
+    );
     let folder = folder.file("t.csv", TRACE);
-    let error = folder.edgelag("merge results/s-shards --quiet --out other").run().exits(2).stderr();
-    assert!(error.contains("t.csv has changed since the shards were run"), "{error}");
+    let error = folder
+        .edgelag("merge results/s-shards --quiet --out other")
+        .run()
+        .exits(2)
+        .stderr();
+    assert!(
+        error.contains("t.csv has changed since the shards were run"),
+        "{error}"
+    );
     std::fs::remove_file(folder.at("t.csv")).expect("it was there");
-    let error = folder.edgelag("merge results/s-shards --quiet --out other").run().exits(2).stderr();
-    assert!(error.contains("merge on the machine that ran them, or copy it to this path"), "{error}");
+    let error = folder
+        .edgelag("merge results/s-shards --quiet --out other")
+        .run()
+        .exits(2)
+        .stderr();
+    assert!(
+        error.contains("merge on the machine that ran them, or copy it to this path"),
+        "{error}"
+    );
 }
 
-/// The points of a sweep share their trace. Only what changes the replayed rows reads it again, here the horizon.
+/// The points of a sweep share their trace. Only what changes the replayed rows reads it again,
+/// here the horizon.
 #[test]
 fn a_sweep_reads_its_trace_once() {
-    let text = format!("{NAMESPACE}[client.users]\nat = [\"FRA\", \"SIN\"]\nnamespace = \"kv\"\n{REPLAYED}");
+    let text = format!(
+        "{NAMESPACE}[client.users]\nat = [\"FRA\", \"SIN\"]\nnamespace = \"kv\"\n{REPLAYED}"
+    );
     let opened = Arc::new(AtomicUsize::new(0));
     let files = |_: &str| {
         let opened = opened.clone();
         Ok(SourceFile::new(move || {
             opened.fetch_add(1, Ordering::Relaxed);
-            Ok(Box::new(Cursor::new("time,location,key\n1,FRA,a\n60,SIN,b\n")))
+            Ok(Box::new(Cursor::new(
+                "time,location,key\n1,FRA,a\n60,SIN,b\n",
+            )))
         }))
     };
     for (sweep, times_read, rows) in [
-        ("\"network.rtt.constant\" = [\"1ms\", \"2ms\", \"3ms\"]", 1, vec![2, 2, 2]),
+        (
+            "\"network.rtt.constant\" = [\"1ms\", \"2ms\", \"3ms\"]",
+            1,
+            vec![2, 2, 2],
+        ),
         ("horizon = [\"50s\", \"100s\"]", 2, vec![1, 2]),
     ] {
         let text = format!("{text}[sweep]\n{sweep}\n");
-        let cases = scenario::load("case", text.as_bytes(), &[], &files).expect("it is right").cases;
+        let cases = scenario::load("case", text.as_bytes(), &[], &files)
+            .expect("it is right")
+            .cases;
         assert_eq!(opened.swap(0, Ordering::Relaxed), times_read);
-        let traces = cases.iter().filter_map(|case| case.populations[0].trace.as_ref());
-        let found: Vec<_> = traces.map(|trace| (trace.keys.count() as u64, trace.counts.rows)).collect();
-        assert_eq!(found, rows.iter().map(|&rows| (rows, rows)).collect::<Vec<_>>());
+        let traces = cases
+            .iter()
+            .filter_map(|case| case.populations[0].trace.as_ref());
+        let found: Vec<_> = traces
+            .map(|trace| (trace.keys.count() as u64, trace.counts.rows))
+            .collect();
+        assert_eq!(
+            found,
+            rows.iter().map(|&rows| (rows, rows)).collect::<Vec<_>>()
+        );
     }
 }

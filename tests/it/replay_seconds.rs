@@ -5,50 +5,78 @@ use edgelag_world::{Outcome, Record, record_trial};
 use crate::edgelag::Folder;
 use crate::lab::load_with_file;
 
-/// By hand: each second has a write and nine reads in Singapore. A write in Singapore commits after 10 ms and reaches the
-/// backup there after 270 ms. In whole seconds, no read begins in this period; if they are spread, those after 100 and 200 ms
-/// do. A write in Frankfurt commits at once and reaches the backup after 260 ms. In whole seconds, all reads begin in this
-/// period.
+/// By hand: each second has a write and nine reads in Singapore. A write in Singapore commits after
+/// 10 ms and reaches the backup there after 270 ms. In whole seconds, no read begins in this
+/// period; if they are spread, those after 100 and 200 ms do. A write in Frankfurt commits at once
+/// and reaches the backup after 260 ms. In whole seconds, all reads begin in this period.
 #[test]
 fn rows_of_a_second_can_be_spread() {
     let text = "trials = 2\nhorizon = \"200s\"\nnetwork.rtt.constant = \"20ms\"\n[namespace.kv]\nreplicas = [\"FRA\", \"SIN\"]\n\
                 replication.primary-backup = { primary = \"FRA\", lag = \"250ms\" }\n[client.users]\nat = [\"SIN\", \"FRA\"]\n\
                 namespace = \"kv\"\ntrace = { file = \"t.csv\", start = \"0\"MORE }\n";
     let spread = ", resolution = \"1s\"";
-    for (writer, more, stale) in
-        [("SIN", "", 0), ("SIN", spread, 2 * 200), ("FRA", "", 9 * 200), ("FRA", spread, 2 * 200)]
-    {
+    for (writer, more, stale) in [
+        ("SIN", "", 0),
+        ("SIN", spread, 2 * 200),
+        ("FRA", "", 9 * 200),
+        ("FRA", spread, 2 * 200),
+    ] {
         let mut trace = "time,key,op,location\n".to_owned();
         (0..200).for_each(|second| {
             trace += &format!("{second},a,set,{writer}\n");
             (0..9).for_each(|_| trace += &format!("{second},a,get,SIN\n"));
         });
-        let folder =
-            Folder::empty().file("case.toml", text.replace("MORE", more)).file("t.csv", trace.clone());
+        let folder = Folder::empty()
+            .file("case.toml", text.replace("MORE", more))
+            .file("t.csv", trace.clone());
         let warned = folder.edgelag("check case.toml").run().exits(0).stderr();
-        assert_eq!(warned.contains("are multiples of 1 s"), more.is_empty(), "{warned}");
+        assert_eq!(
+            warned.contains("are multiples of 1 s"),
+            more.is_empty(),
+            "{warned}"
+        );
         assert!(!warned.contains("ends after"), "{warned}");
-        let longer = folder.edgelag("check case.toml").set("horizon=500s").run().exits(0).stderr();
-        assert!(longer.contains("`t.csv` ends after 200 s, but the horizon is 500 s"), "{longer}");
+        let longer = folder
+            .edgelag("check case.toml")
+            .set("horizon=500s")
+            .run()
+            .exits(0)
+            .stderr();
+        assert!(
+            longer.contains("`t.csv` ends after 200 s, but the horizon is 500 s"),
+            "{longer}"
+        );
         let scenario = load_with_file(&text.replace("MORE", more), &trace);
         let (_, history) = record_trial(&scenario.cases[0], 0).unwrap();
-        let is_stale = |record: &&Record| matches!(record.outcome, Outcome::Read { behind: 1.., .. });
-        assert_eq!(history.records.iter().filter(is_stale).count(), stale, "{writer} {more}");
+        let is_stale =
+            |record: &&Record| matches!(record.outcome, Outcome::Read { behind: 1.., .. });
+        assert_eq!(
+            history.records.iter().filter(is_stale).count(),
+            stale,
+            "{writer} {more}"
+        );
     }
 }
 
-/// 1,000 reads of two keys at one location: at most two of them miss because the cache starts empty. Where purges renew the
-/// entries, the others miss as often as in a long run, however long the TTL is.
+/// 1,000 reads of two keys at one location: at most two of them miss because the cache starts
+/// empty. Where purges renew the entries, the others miss as often as in a long run, however long
+/// the TTL is.
 #[test]
 fn purged_caches_need_no_long_run() {
     let text = "trials = 2\nhorizon = \"1000s\"\n[namespace.kv]\nreplicas = [\"FRA\"]\nreplication.single = {}\n\
                 cache.edge = { ttl = \"10h\"PURGE }\n[client.users]\nat = \"FRA\"\nnamespace = \"kv\"\ntrace = { file = \"t.csv\" }\n";
-    let rows = (0..1000)
-        .map(|second| format!("{second}.5,{},{}\n", second % 2, if second % 9 == 0 { "set" } else { "get" }));
+    let rows = (0..1000).map(|second| {
+        format!(
+            "{second}.5,{},{}\n",
+            second % 2,
+            if second % 9 == 0 { "set" } else { "get" }
+        )
+    });
     let trace = format!("time,key,op\n{}", rows.collect::<String>());
     for (purge, warned) in [("", true), (", purge = { delay = \"50ms\" }", false)] {
         let warnings = load_with_file(&text.replace("PURGE", purge), &trace).warnings();
-        let is_about_misses = |warning: &String| warning.contains("reads miss more often than in a long run");
+        let is_about_misses =
+            |warning: &String| warning.contains("reads miss more often than in a long run");
         assert_eq!(warnings.iter().any(is_about_misses), warned, "{warnings:?}");
     }
 }

@@ -17,8 +17,8 @@ namespace.kv = { keys.count = 40, replicas = ["IAD"], replication.quorum = { r =
 client.users = { at = ["FRA", "SIN"], namespace = "kv", trace = { file = "t.csv", start = "0" } }
 "#;
 
-/// By hand: a miss takes 100 ms and then fills the entry; a hit takes no time. Entries are valid for 10 s unless a
-/// row has a TTL.
+/// By hand: a miss takes 100 ms and then fills the entry; a hit takes no time. Entries are valid
+/// for 10 s unless a row has a TTL.
 #[test]
 fn entries_expire_by_the_ttl_of_their_row() {
     const ROWS: [(&str, &str, Option<bool>, u32); 15] = [
@@ -45,13 +45,19 @@ fn entries_expire_by_the_ttl_of_their_row() {
         ("80.2,FRA,get", "", Some(false), 0),
     ];
     let mut trace = "time,location,operation,key,ttl\n".to_owned();
-    ROWS.iter().for_each(|(row, ttl, ..)| writeln!(trace, "{row},a,{ttl}").expect("a text"));
-    let (_, history) = record_trial(&load_with_file(WORLD, &trace).cases[0], 0).expect("nothing waits");
+    ROWS.iter()
+        .for_each(|(row, ttl, ..)| writeln!(trace, "{row},a,{ttl}").expect("a text"));
+    let (_, history) =
+        record_trial(&load_with_file(WORLD, &trace).cases[0], 0).expect("nothing waits");
     assert_eq!(history.records.len(), ROWS.len());
     for (record, (row, _, is_hit, missed)) in history.records.iter().zip(ROWS) {
         let took = record.ended.since(record.begun).as_nanos();
         if let (Some(is_hit), Outcome::Read { behind, .. }) = (is_hit, record.outcome) {
-            assert_eq!((took, behind), (if is_hit { 0 } else { 100_000_000 }, missed), "{row}");
+            assert_eq!(
+                (took, behind),
+                (if is_hit { 0 } else { 100_000_000 }, missed),
+                "{row}"
+            );
         }
     }
 }
@@ -73,9 +79,17 @@ fn rows_with_the_ttl_of_the_namespace_change_nothing() {
     let observed = |trace: &str| {
         let (observations, history) =
             record_trial(&load_with_file(&text, trace).cases[0], 0).expect("nothing waits");
-        let stale =
-            |record: &edgelag_world::Record| matches!(record.outcome, Outcome::Read { behind: 1.., .. });
-        assert!(history.records.iter().filter(|record| stale(record)).count() > 100);
+        let stale = |record: &edgelag_world::Record| {
+            matches!(record.outcome, Outcome::Read { behind: 1.., .. })
+        };
+        assert!(
+            history
+                .records
+                .iter()
+                .filter(|record| stale(record))
+                .count()
+                > 100
+        );
         serde_json::to_string(&observations).expect("JSON")
     };
     assert_eq!(observed(&with), observed(&without));
@@ -83,30 +97,48 @@ fn rows_with_the_ttl_of_the_namespace_change_nothing() {
     assert_ne!(observed(&shorter), observed(&without));
 }
 
-/// A TTL without effect is refused or reported. An invalid one makes the row invalid. The summary of a run counts the
-/// rows with a TTL.
+/// A TTL without effect is refused or reported. An invalid one makes the row invalid. The summary
+/// of a run counts the rows with a TTL.
 #[test]
 fn invalid_ttls_are_reported() {
     let trace = "time,location,op,key,ttl\n1,FRA,get,a,-5\n2,FRA,get,a,5\n";
     let uncached = WORLD.replace(", cache.edge.ttl = \"10s\"", "");
     let failed = |text: &str, trace: &str| try_load(text, trace).expect_err("it is invalid");
     let failure = failed(WORLD, trace);
-    assert!(failure.contains("t.csv:2: `-5` is not a TTL in seconds"), "{failure}");
+    assert!(
+        failure.contains("t.csv:2: `-5` is not a TTL in seconds"),
+        "{failure}"
+    );
     let mapped = uncached.replace("start = \"0\"", "columns.ttl = \"ttl\"");
     let failure = failed(&mapped, trace);
-    assert!(failure.contains("`columns.ttl` needs an edge cache"), "{failure}");
+    assert!(
+        failure.contains("`columns.ttl` needs an edge cache"),
+        "{failure}"
+    );
     assert!(failure.contains("add one: cache.edge.ttl"), "{failure}");
     let warnings = load_with_file(&uncached, trace).warnings().join("\n");
     assert!(
-        warnings.contains("the column `ttl` of `t.csv` is ignored: the namespace has no edge cache"),
+        warnings
+            .contains("the column `ttl` of `t.csv` is ignored: the namespace has no edge cache"),
         "{warnings}"
     );
-    let hedged =
-        WORLD.replace("namespace = \"kv\", trace", "namespace = \"kv\", hedge.after = \"1s\", trace");
+    let hedged = WORLD.replace(
+        "namespace = \"kv\", trace",
+        "namespace = \"kv\", hedge.after = \"1s\", trace",
+    );
     let failure = failed(&hedged, &trace.replace("-5", "5"));
-    assert!(failure.contains("`hedge` cannot be combined with a trace"), "{failure}");
-    let folder = Folder::empty().file("case.toml", WORLD).file("t.csv", trace.replace("-5", "0"));
-    folder.edgelag("run case.toml --quiet --out out").run().exits(0);
-    let manifest: serde_json::Value = serde_json::from_slice(&folder.bytes("out/run.json")).expect("JSON");
+    assert!(
+        failure.contains("`hedge` cannot be combined with a trace"),
+        "{failure}"
+    );
+    let folder = Folder::empty()
+        .file("case.toml", WORLD)
+        .file("t.csv", trace.replace("-5", "0"));
+    folder
+        .edgelag("run case.toml --quiet --out out")
+        .run()
+        .exits(0);
+    let manifest: serde_json::Value =
+        serde_json::from_slice(&folder.bytes("out/run.json")).expect("JSON");
     assert_eq!(manifest["cases"][0]["traces"][0]["rows_with_ttl"], 1);
 }

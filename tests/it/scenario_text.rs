@@ -1,11 +1,12 @@
 //! Builds scenario texts with a standard set-up, so that a test shows only what matters to it.
 //!
-//! Arguments called `fields` are TOML: `key = value` pairs, separated by commas. Locations are separated by blanks.
+//! Arguments called `fields` are TOML: `key = value` pairs, separated by commas. Locations are
+//! separated by blanks.
 
 use crate::lab::TRIALS;
 
-/// Starts a scenario with these defaults: 20 trials without warm-up, messages that take no time, no clients, and a
-/// namespace `store` with one key, without probes or sampled writes.
+/// Starts a scenario with these defaults: 20 trials without warm-up, messages that take no time, no
+/// clients, and a namespace `store` with one key, without probes or sampled writes.
 pub(crate) fn scenario() -> ScenarioText {
     ScenarioText {
         head: String::new(),
@@ -93,17 +94,26 @@ impl ScenarioText {
 
     /// Adds clients `readers` with Poisson arrivals at this rate.
     pub(crate) fn readers(self, locations: &str, rate: &str) -> ScenarioText {
-        self.clients("readers", locations, &format!("arrivals.poisson = '{rate}'"))
+        self.clients(
+            "readers",
+            locations,
+            &format!("arrivals.poisson = '{rate}'"),
+        )
     }
 
     /// Adds clients `writers` with Poisson arrivals at this rate.
     pub(crate) fn writers(self, locations: &str, rate: &str) -> ScenarioText {
-        self.clients("writers", locations, &format!("arrivals.poisson = '{rate}', mix.write = 1"))
+        self.clients(
+            "writers",
+            locations,
+            &format!("arrivals.poisson = '{rate}', mix.write = 1"),
+        )
     }
 
     /// Adds a population of clients.
     pub(crate) fn clients(mut self, name: &str, locations: &str, fields: &str) -> ScenarioText {
-        self.clients.push([name, locations, fields].map(str::to_owned));
+        self.clients
+            .push([name, locations, fields].map(str::to_owned));
         self
     }
 
@@ -115,15 +125,31 @@ impl ScenarioText {
 
     /// The text. Locations in lower case are defined in it; others are built in.
     pub(crate) fn text(&self) -> String {
-        let ScenarioText { head, trials, network, namespace, keys, visibility, more, tables, .. } = self;
+        let ScenarioText {
+            head,
+            trials,
+            network,
+            namespace,
+            keys,
+            visibility,
+            more,
+            tables,
+            ..
+        } = self;
         let list = |locations: &str| format!("{:?}", locations.split(' ').collect::<Vec<_>>());
-        let mut own: Vec<&str> =
-            self.clients.iter().flat_map(|[_, locations, _]| locations.split(' ')).collect();
+        let mut own: Vec<&str> = self
+            .clients
+            .iter()
+            .flat_map(|[_, locations, _]| locations.split(' '))
+            .collect();
         own.extend(self.replicas.split(' '));
         own.retain(|name| name.starts_with(char::is_lowercase) && !name.contains(':'));
         own.sort_unstable();
         own.dedup();
-        let own: String = own.iter().map(|name| format!("locations.own.{name} = {{}}\n")).collect();
+        let own: String = own
+            .iter()
+            .map(|name| format!("locations.own.{name} = {{}}\n"))
+            .collect();
         let replicas = list(&self.replicas);
         let mut text = format!(
             "{head}trials = {trials}\n{own}network = {{ {network} }}\nnamespace.{namespace} = {{ keys = {{ {keys} }}, \
@@ -131,7 +157,8 @@ impl ScenarioText {
         );
         for [name, locations, fields] in &self.clients {
             let at = list(locations);
-            text += &format!("client.{name} = {{ at = {at}, namespace = '{namespace}', {fields} }}\n");
+            text +=
+                &format!("client.{name} = {{ at = {at}, namespace = '{namespace}', {fields} }}\n");
         }
         text + tables
     }

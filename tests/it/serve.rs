@@ -13,7 +13,8 @@ mod workerd;
 
 use server::{Server, json};
 
-/// One replica, in Paris. A message between the cities takes 50 ms, and edge caches keep values for a minute.
+/// One replica, in Paris. A message between the cities takes 50 ms, and edge caches keep values for
+/// a minute.
 pub(crate) const SCENARIO: &str = r#"
 horizon = "10min"
 network.rtt.constant = "100ms"
@@ -30,42 +31,59 @@ namespace = "kv"
 arrivals.poisson = "1/s"
 "#;
 
-/// By hand: Tokyo fetches the value in 100 ms and keeps it for 60 s from then on. So it returns the old value until 60
-/// s after the fetch, while Paris, where nobody has read before, returns the new one.
+/// By hand: Tokyo fetches the value in 100 ms and keeps it for 60 s from then on. So it returns the
+/// old value until 60 s after the fetch, while Paris, where nobody has read before, returns the new
+/// one.
 #[test]
 fn a_change_is_visible_elsewhere_when_the_cache_entry_ends() {
     let server = Server::start("--clock manual --no-traffic");
     server.put("CDG", "user123", "light");
     let first = server.get("NRT", "user123");
-    assert_eq!((first.as_str().unwrap(), first.header("EL-Latency-Ms")), ("light", Some("100")));
+    assert_eq!(
+        (first.as_str().unwrap(), first.header("EL-Latency-Ms")),
+        ("light", Some("100"))
+    );
     server.put("CDG", "user123", "dark");
     let stale = server.get("NRT", "user123");
-    assert_eq!((stale.as_str().unwrap(), stale.header("EL-Latency-Ms")), ("light", Some("0")));
-    assert_eq!((stale.header("EL-Stale"), stale.header("EL-Version")), (Some("edge-cache"), Some("1")));
+    assert_eq!(
+        (stale.as_str().unwrap(), stale.header("EL-Latency-Ms")),
+        ("light", Some("0"))
+    );
+    assert_eq!(
+        (stale.header("EL-Stale"), stale.header("EL-Version")),
+        (Some("edge-cache"), Some("1"))
+    );
     let statuses = [&first, &stale].map(|answer| answer.header("CF-Cache-Status"));
     assert_eq!(statuses, [Some("MISS"), Some("HIT; stale=edge-cache")]);
     let fresh = server.get("CDG", "user123");
-    assert_eq!((fresh.as_str().unwrap(), fresh.header("EL-Stale")), ("dark", None));
+    assert_eq!(
+        (fresh.as_str().unwrap(), fresh.header("EL-Stale")),
+        ("dark", None)
+    );
     server.advance(59.0);
     assert_eq!(server.get("NRT", "user123").as_str().unwrap(), "light");
     server.advance(1.1);
     assert_eq!(server.get("NRT", "user123").as_str().unwrap(), "dark");
 }
 
-/// A missing key is cached like a value: after the put, Tokyo still answers 404 for the rest of the minute.
+/// A missing key is cached like a value: after the put, Tokyo still answers 404 for the rest of the
+/// minute.
 #[test]
 fn not_found_is_cached() {
     let server = Server::start("--clock manual --no-traffic");
     assert_eq!(server.get("NRT", "new").status_code, 404);
     server.put("CDG", "new", "here");
     let stale = server.get("NRT", "new");
-    assert_eq!((stale.status_code, stale.header("EL-Stale")), (404, Some("negative-entry")));
+    assert_eq!(
+        (stale.status_code, stale.header("EL-Stale")),
+        (404, Some("negative-entry"))
+    );
     server.advance(61.0);
     assert_eq!(server.get("NRT", "new").status_code, 200);
 }
 
-/// Simulated clients read all 100 keys in each city, one per second. They do not ask for keys before these are put;
-/// otherwise half of the new keys would be "not found" in Tokyo.
+/// Simulated clients read all 100 keys in each city, one per second. They do not ask for keys
+/// before these are put; otherwise half of the new keys would be "not found" in Tokyo.
 #[test]
 fn simulated_clients_do_not_ask_for_keys_that_nobody_has_put() {
     let server = Server::start("--clock manual");
@@ -76,8 +94,9 @@ fn simulated_clients_do_not_ask_for_keys_that_nobody_has_put() {
     }
 }
 
-/// The log judges each read by the definitions: `behind` counts the newer versions that had committed when the read
-/// began, and `overdue` is the time since the first of them had. The two puts are 10 s apart, and the read 20 s later.
+/// The log judges each read by the definitions: `behind` counts the newer versions that had
+/// committed when the read began, and `overdue` is the time since the first of them had. The two
+/// puts are 10 s apart, and the read 20 s later.
 #[test]
 fn the_log_judges_each_read() {
     let server = Server::start("--clock manual --no-traffic");
@@ -88,14 +107,25 @@ fn the_log_judges_each_read() {
     server.put("CDG", "k", "3");
     server.advance(20.0);
     server.get("NRT", "k");
-    let log = json(&server.request("GET", "/edgelag/log?since=4").send().unwrap());
+    let log = json(
+        &server
+            .request("GET", "/edgelag/log?since=4")
+            .send()
+            .unwrap(),
+    );
     let read = &log[0];
     assert_eq!(
         (&read["operation"], &read["location"], &read["key"]),
         (&"get".into(), &"NRT".into(), &"k".into())
     );
-    assert_eq!((&read["version"], &read["newest"], &read["behind"]), (&1.into(), &3.into(), &2.into()));
-    assert_eq!((&read["stale"], &read["cause"]), (&true.into(), &"edge-cache".into()));
+    assert_eq!(
+        (&read["version"], &read["newest"], &read["behind"]),
+        (&1.into(), &3.into(), &2.into())
+    );
+    assert_eq!(
+        (&read["stale"], &read["cause"]),
+        (&true.into(), &"edge-cache".into())
+    );
     let overdue = read["overdue"].as_f64().unwrap();
     assert!((overdue - 30.0).abs() < 1e-6, "{overdue}");
 }
@@ -106,23 +136,38 @@ fn two_manual_sessions_are_identical() {
     let session = || {
         let server = Server::start("--clock manual");
         for round in 0..20 {
-            server.put(if round % 3 == 0 { "CDG" } else { "NRT" }, "k", &round.to_string());
+            server.put(
+                if round % 3 == 0 { "CDG" } else { "NRT" },
+                "k",
+                &round.to_string(),
+            );
             server.get("NRT", "k");
             server.get("CDG", "k");
             server.advance(7.0);
         }
-        server.request("GET", "/edgelag/log").send().unwrap().into_bytes()
+        server
+            .request("GET", "/edgelag/log")
+            .send()
+            .unwrap()
+            .into_bytes()
     };
     let log = session();
     assert_eq!(log, session());
-    assert!(String::from_utf8(log).unwrap().contains("\"stale\":true"), "the session has stale reads");
+    assert!(
+        String::from_utf8(log).unwrap().contains("\"stale\":true"),
+        "the session has stale reads"
+    );
 }
 
-/// With a clock at ten times real time, the 100 ms of a fetch take 10 ms, or longer on a busy machine.
+/// With a clock at ten times real time, the 100 ms of a fetch take 10 ms, or longer on a busy
+/// machine.
 #[test]
 fn answers_take_as_long_as_simulated() {
     let server = Server::start("--clock 10x --no-traffic");
-    #[allow(clippy::disallowed_methods, reason = "how long it takes is what is tested")]
+    #[allow(
+        clippy::disallowed_methods,
+        reason = "how long it takes is what is tested"
+    )]
     let begun = std::time::Instant::now();
     for key in 0..20 {
         server.get("NRT", &key.to_string());

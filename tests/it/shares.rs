@@ -1,5 +1,5 @@
-//! Shares lie between 0 and 1 and within their intervals, in all tables of many random scenarios with updates,
-//! retries, faults and warm-ups. Each operation is counted exactly once.
+//! Shares lie between 0 and 1 and within their intervals, in all tables of many random scenarios
+//! with updates, retries, faults and warm-ups. Each operation is counted exactly once.
 
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment as experiment;
@@ -13,13 +13,17 @@ use crate::policies::draw::{Draw, EDGES};
 type TableOfShares = (&'static str, &'static str, fn(&Row) -> bool);
 
 const TABLES: [TableOfShares; 7] = [
-    ("summary.csv", "value", |row| row.text("unit") == "1" && row.text("stat") == "rate"),
+    ("summary.csv", "value", |row| {
+        row.text("unit") == "1" && row.text("stat") == "rate"
+    }),
     ("latency_cdf.csv", "latency_s", |_| false),
     ("staleness_cdf.csv", "share_of_reads", |_| true),
     ("visibility.csv", "p_fresh", |_| true),
     ("propagation.csv", "share_of_locations", |_| true),
     ("causes.csv", "share_of_reads", |_| true),
-    ("timeline.csv", "value", |row| row.text("unit") == "1" && row.text("metric") != "queue_length"),
+    ("timeline.csv", "value", |row| {
+        row.text("unit") == "1" && row.text("metric") != "queue_length"
+    }),
 ];
 
 /// The number of shares.
@@ -58,7 +62,11 @@ fn shares_lie_between_0_and_1_and_within_their_intervals() {
         let mut draw = Draw::new("shares", index, 2, 4);
         let policy = draw.any_policy();
         let mut more = draw.one_of(&["", "timeout = \"300ms\"\n"]).to_owned();
-        more += draw.one_of(&["", "cache.edge = { ttl = \"1s\" }\n", "quota.writes_per_key = \"2/s\"\n"]);
+        more += draw.one_of(&[
+            "",
+            "cache.edge = { ttl = \"1s\" }\n",
+            "quota.writes_per_key = \"2/s\"\n",
+        ]);
         let clients = draw.one_of(&[
             "",
             "retries = { retries = 2, backoff = \"150ms\" }\n",
@@ -77,8 +85,8 @@ fn shares_lie_between_0_and_1_and_within_their_intervals() {
     assert!(shares > 10_000, "{shares}");
 }
 
-/// Three scenarios that once exceeded 100 %: increments kept of 413 %, because only one of two replicas had the
-/// writes, and lost updates that had committed during the warm-up.
+/// Three scenarios that once exceeded 100 %: increments kept of 413 %, because only one of two
+/// replicas had the writes, and lost updates that had committed during the warm-up.
 #[test]
 fn shares_that_once_exceeded_1() {
     let uncommitted = r#"
@@ -143,8 +151,9 @@ fn shares_that_once_exceeded_1() {
     }
 }
 
-/// Reads with a token wait at most 100 ms for the replica to catch up, and have no other reason to fail. The summary
-/// reports these failures and matches the history. The same holds for other failures.
+/// Reads with a token wait at most 100 ms for the replica to catch up, and have no other reason to
+/// fail. The summary reports these failures and matches the history. The same holds for other
+/// failures.
 #[test]
 fn each_operation_is_either_answered_or_failed() {
     let mut failed = 0;
@@ -160,11 +169,18 @@ fn each_operation_is_either_answered_or_failed() {
         };
         let more = match index % 3 {
             0 => "",
-            _ => draw.one_of(&["", "timeout = \"100ms\"\n", "quota.writes_per_key = \"1/s\"\n"]),
+            _ => draw.one_of(&[
+                "",
+                "timeout = \"100ms\"\n",
+                "quota.writes_per_key = \"1/s\"\n",
+            ]),
         };
         let mut text = draw.scenario(&policy, more)
             + &draw.clients(
-                &["{ read = 0.7, write = 0.3 }", "{ read = 0.6, write = 0.2, delete = 0.2 }"],
+                &[
+                    "{ read = 0.7, write = 0.3 }",
+                    "{ read = 0.6, write = 0.2, delete = 0.2 }",
+                ],
                 session,
             );
         if index % 3 == 2 {
@@ -185,21 +201,41 @@ fn assert_all_have_ended(text: &str) -> usize {
     let mut all_failed = 0;
     for op in OpKind::ALL {
         let of = |metric: &str| summary.find("", "kv", op.name(), metric, "rate");
-        let records = history.records.iter().filter(|record| record.kind == op && record.measured);
-        let (begun, failed) = (records.clone().count(), records.filter(|r| r.failure.is_some()).count());
+        let records = history
+            .records
+            .iter()
+            .filter(|record| record.kind == op && record.measured);
+        let (begun, failed) = (
+            records.clone().count(),
+            records.filter(|r| r.failure.is_some()).count(),
+        );
         if begun == 0 {
             continue;
         }
         let Some(answered) = of("availability") else {
-            assert_eq!(failed, 0, "no row reports the failures of {} in\n{text}", op.name());
+            assert_eq!(
+                failed,
+                0,
+                "no row reports the failures of {} in\n{text}",
+                op.name()
+            );
             continue;
         };
-        let failures = edgelag_core::base::Failure::ALL.into_iter().filter_map(|failure| of(failure.name()));
+        let failures = edgelag_core::base::Failure::ALL
+            .into_iter()
+            .filter_map(|failure| of(failure.name()));
         let sum = answered.value + failures.map(|failure| failure.value).sum::<f64>();
-        assert!((sum - 1.0).abs() < 1e-9, "{sum} of {} in\n{text}", op.name());
+        assert!(
+            (sum - 1.0).abs() < 1e-9,
+            "{sum} of {} in\n{text}",
+            op.name()
+        );
         assert_eq!(answered.n, begun as u64, "{text}");
         let share = failed as f64 / begun as f64;
-        assert!((1.0 - answered.value - share).abs() < 1e-9, "{answered:?} for {share} in\n{text}");
+        assert!(
+            (1.0 - answered.value - share).abs() < 1e-9,
+            "{answered:?} for {share} in\n{text}"
+        );
         all_failed += failed;
     }
     all_failed

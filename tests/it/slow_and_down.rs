@@ -8,10 +8,10 @@ use edgelag_world::Execution;
 use crate::lab::{load, trial};
 use crate::scenario_text::{ScenarioText, scenario};
 
-/// One server gets a request every 10 ms and needs 4 ms for each, or 16 ms during a fault of 1,004 ms with factor 4.
-/// It then starts 63 requests, whatever the phase. Request k, counted from 0, waits 6k ms. The first one afterwards
-/// waits 63 * 16 ms less 63 * 10 ms, and each later one 6 ms less than the one before. Factors of simultaneous faults
-/// multiply.
+/// One server gets a request every 10 ms and needs 4 ms for each, or 16 ms during a fault of
+/// 1,004 ms with factor 4. It then starts 63 requests, whatever the phase. Request k, counted from
+/// 0, waits 6k ms. The first one afterwards waits 63 * 16 ms less 63 * 10 ms, and each later one
+/// 6 ms less than the one before. Factors of simultaneous faults multiply.
 #[test]
 fn a_slow_server_delays_requests_started_during_the_fault() {
     let text = |faults: &[(&str, f64)]| {
@@ -23,7 +23,10 @@ fn a_slow_server_delays_requests_started_during_the_fault() {
             .table("site.store", "at = 'here', service.replica_read = '4ms'");
         let add_fault = |text: ScenarioText, &(name, factor): &(&str, f64)| {
             let slow = format!("what.site-slow = {{ at = 'here', factor = {factor:?} }}");
-            text.table(&format!("fault.{name}"), &format!("{slow}, at = '1s', for = '1004ms'"))
+            text.table(
+                &format!("fault.{name}"),
+                &format!("{slow}, at = '1s', for = '1004ms'"),
+            )
         };
         faults.iter().fold(text, add_fault).text()
     };
@@ -32,20 +35,28 @@ fn a_slow_server_delays_requests_started_during_the_fault() {
         let site = trial.sites[0].as_deref().expect("it has a server");
         assert_eq!(site.waits.count(), 1_000);
         // The last service can end after the horizon, which cuts off less than 4 ms.
-        (site.waits.sum() / 1_000_000, site.busy.next_multiple_of(4_000_000))
+        (
+            site.waits.sum() / 1_000_000,
+            site.busy.next_multiple_of(4_000_000),
+        )
     };
-    let waited: u128 = (0..63).map(|k| 6 * k).sum::<u128>() + (0..63).map(|k| 378 - 6 * k).sum::<u128>();
+    let waited: u128 =
+        (0..63).map(|k| 6 * k).sum::<u128>() + (0..63).map(|k| 378 - 6 * k).sum::<u128>();
     let expected = (waited, 63 * 16_000_000 + 937 * 4_000_000);
     assert_eq!(served(&[("one", 4.0)]), expected);
     assert_eq!(served(&[("one", 2.0), ("two", 2.0)]), expected);
     let warnings = load(&text(&[("one", 4.0)])).warnings().concat();
-    assert!(warnings.contains("servers of here is 1.60 during `fault.one`"), "{warnings}");
+    assert!(
+        warnings.contains("servers of here is 1.60 during `fault.one`"),
+        "{warnings}"
+    );
 }
 
-/// The link gets a value every 50 ms and needs 100 ms for each. When the site fails after 10 s, 99 of 200 values have
-/// left. The others are lost, and so are the 40 requested during the outage. Afterwards the link is free: of the 160
-/// values until the horizon, value k takes 100 ms plus 50k ms, as before the fault. Lost values do not count as
-/// egress. The site's own clients can use it as soon as the fault ends, although others had noticed the fault.
+/// The link gets a value every 50 ms and needs 100 ms for each. When the site fails after 10 s, 99
+/// of 200 values have left. The others are lost, and so are the 40 requested during the outage.
+/// Afterwards the link is free: of the 160 values until the horizon, value k takes 100 ms plus 50k
+/// ms, as before the fault. Lost values do not count as egress. The site's own clients can use it
+/// as soon as the fault ends, although others had noticed the fault.
 #[test]
 fn values_waiting_for_a_link_are_lost_when_the_site_fails() {
     let text = scenario()
@@ -55,18 +66,24 @@ fn values_waiting_for_a_link_are_lost_when_the_site_fails() {
         .replicas("here", "single = {}")
         .clients("users", "here", "arrivals.every = '50ms'")
         .table("site.store", "at = 'here', bandwidth = '10kB/s'")
-        .table("fault.down", "what.site-down.at = 'here', at = '10s', for = '2s'");
+        .table(
+            "fault.down",
+            "what.site-down.at = 'here', at = '10s', for = '2s'",
+        );
     let trial = trial(&text.text());
     let reads = trial.namespaces[0].all.op(OpKind::Read);
     let millis = |count: u128| (0..count).map(|k| 100 + 50 * k).sum::<u128>();
     assert_eq!(reads.latency.count(), 99 + 160);
     assert_eq!(reads.latency.sum() / 1_000_000, millis(99) + millis(160));
     assert_eq!(reads.failed.iter().sum::<u64>(), 101 + 40);
-    assert_eq!(trial.sites[0].as_deref().map(|site| site.egress), Some((99 + 160) * 1_000));
+    assert_eq!(
+        trial.sites[0].as_deref().map(|site| site.egress),
+        Some((99 + 160) * 1_000)
+    );
 }
 
-/// The same for answers to clients elsewhere, which time out. In the second before the failure nine values leave, and
-/// part of a tenth.
+/// The same for answers to clients elsewhere, which time out. In the second before the failure nine
+/// values leave, and part of a tenth.
 #[test]
 fn remote_clients_get_no_value_from_a_failed_link() {
     let text = scenario()
@@ -75,18 +92,28 @@ fn remote_clients_get_no_value_from_a_failed_link() {
         .keys("count = 1, size = '1kB'")
         .replicas("NRT", "single = {}")
         .with("timeout = '5s'")
-        .clients("users", "FRA", "arrivals.bursts = { at = ['9s'], for = '1s', rate = '100/s' }")
+        .clients(
+            "users",
+            "FRA",
+            "arrivals.bursts = { at = ['9s'], for = '1s', rate = '100/s' }",
+        )
         .table("site.store", "at = 'NRT', bandwidth = '10kB/s'")
-        .table("fault.down", "what.site-down.at = 'NRT', at = '10s', for = '2s'");
+        .table(
+            "fault.down",
+            "what.site-down.at = 'NRT', at = '10s', for = '2s'",
+        );
     let trial = trial(&text.text());
     let reads = trial.namespaces[0].all.op(OpKind::Read);
     assert_eq!(reads.latency.count(), 9);
-    assert_eq!(reads.failed.iter().sum::<u64>(), reads.failed[Failure::TimedOut as usize]);
+    assert_eq!(
+        reads.failed.iter().sum::<u64>(),
+        reads.failed[Failure::TimedOut as usize]
+    );
     assert!(reads.failed.iter().sum::<u64>() > 50, "about 100 began");
 }
 
-/// A sweep may start with an additional delay of zero, which equals a link without the fault: 80 ms round trip, and
-/// 180 ms with 50 ms more each way.
+/// A sweep may start with an additional delay of zero, which equals a link without the fault: 80 ms
+/// round trip, and 180 ms with 50 ms more each way.
 #[test]
 fn a_slow_link_may_have_no_added_delay() {
     let text = scenario()
@@ -98,12 +125,22 @@ fn a_slow_link_may_have_no_added_delay() {
         .replicas("IAD", "single = {}")
         .visibility("")
         .clients("users", "FRA", "arrivals.poisson = '1/s'")
-        .table("fault.slow", "what.link-slow = { added = '10ms' }, at = '20s', for = '40s'")
-        .table("sweep", "'fault.slow.what.link-slow.added' = ['0ms', '50ms']");
+        .table(
+            "fault.slow",
+            "what.link-slow = { added = '10ms' }, at = '20s', for = '40s'",
+        )
+        .table(
+            "sweep",
+            "'fault.slow.what.link-slow.added' = ['0ms', '50ms']",
+        );
     let scenario = load(&text.text());
-    let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("it runs");
+    let outcomes =
+        experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("it runs");
     let slowest = |case: usize| {
-        let latency = &outcomes[case].trials[0].namespaces[0].all.op(OpKind::Read).latency;
+        let latency = &outcomes[case].trials[0].namespaces[0]
+            .all
+            .op(OpKind::Read)
+            .latency;
         latency.max().expect("there are reads") as f64 / 1e6
     };
     assert!((slowest(0) / 80.0 - 1.0).abs() < 0.01, "{} ms", slowest(0));

@@ -11,7 +11,9 @@ fn run(text: &ScenarioText) -> Finding {
 fn stale_at_first(found: &Finding) -> f64 {
     let (stale, all) = found
         .each(|tally| tally.all.timeline[0].stale)
-        .fold((0, 0), |(stale, all), slice| (stale + slice.hits, all + slice.of));
+        .fold((0, 0), |(stale, all), slice| {
+            (stale + slice.hits, all + slice.of)
+        });
     stale as f64 / all as f64
 }
 
@@ -20,15 +22,16 @@ fn fetched(found: &Finding) -> f64 {
     found.each(|tally| tally.all.origin_requests).sum::<u64>() as f64 / f64::from(TRIALS)
 }
 
-/// Two edges share an upper cache. Both tiers have a TTL of 60 s. Each edge has 400 reads a second over 200 keys, which
-/// have 0.4 writes a second.
+/// Two edges share an upper cache. Both tiers have a TTL of 60 s. Each edge has 400 reads a second
+/// over 200 keys, which have 0.4 writes a second.
 ///
-/// After an entry expires, the first edge to request it causes the upper cache to renew it. The other edge gets the
-/// renewed entry a time d later. Expiry is more likely in the longer of the two gaps between their requests, so d has
-/// the density 2 (1 − d/T)/T. With write rate μ, T = 60 s and x = μT = 0.12, an entry is fresh with probability e =
-/// (1 − exp(−x))/x = 0.9423, and the second edge's with 2 (1 − e)/x = 0.9612 times that. Together 7.60 % of the reads
-/// are stale. Monte Carlo simulations give 7.4 % (1,000 keys) and 7.55 % (200,000 keys). If all caches start empty, d
-/// is nearly 0: 6.1 %.
+/// After an entry expires, the first edge to request it causes the upper cache to renew it. The
+/// other edge gets the renewed entry a time d later. Expiry is more likely in the longer of the two
+/// gaps between their requests, so d has the density 2 (1 − d/T)/T. With write rate μ, T = 60 s and
+/// x = μT = 0.12, an entry is fresh with probability e = (1 − exp(−x))/x = 0.9423, and the second
+/// edge's with 2 (1 − e)/x = 0.9612 times that. Together 7.60 % of the reads are stale. Monte Carlo
+/// simulations give 7.4 % (1,000 keys) and 7.55 % (200,000 keys). If all caches start empty, d is
+/// nearly 0: 6.1 %.
 #[test]
 fn two_tiers_start_with_independent_ages() {
     let text = scenario()
@@ -44,7 +47,10 @@ fn two_tiers_start_with_independent_ages() {
     let found = run(&text);
     agrees_within(0.05, "stale", found.read("stale_rate", "rate"), 0.0760, 0.0);
     let first = stale_at_first(&found);
-    assert!((first - 0.0760).abs() < 0.004, "{first} in the first second");
+    assert!(
+        (first - 0.0760).abs() < 0.004,
+        "{first} in the first second"
+    );
     agrees("hits", found.read("hit_ratio", "rate"), 120.0 / 121.0);
 }
 
@@ -64,8 +70,9 @@ fn one_tier(ttl: u32) -> ScenarioText {
     reads_and_writes("50/s", "IAD", "single = {}").with(&format!("cache.edge.ttl = '{ttl}s'"))
 }
 
-/// Entries read in the second half of their 60 s are refreshed. A key is read every 10 s on average: three times in
-/// the first half, then once more. Only that read can miss, if it comes after the expiry, with probability exp(−3).
+/// Entries read in the second half of their 60 s are refreshed. A key is read every 10 s on
+/// average: three times in the first half, then once more. Only that read can miss, if it comes
+/// after the expiry, with probability exp(−3).
 #[test]
 fn refresh_ahead_starts_in_steady_state() {
     let text = reads_and_writes("10/s", "IAD", "single = {}")
@@ -74,21 +81,30 @@ fn refresh_ahead_starts_in_steady_state() {
     let found = run(&text);
     let misses = 1.0 - found.read("hit_ratio", "rate").value;
     let expected = (-3.0f64).exp() / 4.0;
-    assert!((misses / expected - 1.0).abs() < 0.1, "{misses} for {expected}");
+    assert!(
+        (misses / expected - 1.0).abs() < 0.1,
+        "{misses} for {expected}"
+    );
 }
 
-/// A backup pulls changes every T = 60 s, and keys are written with rate μ = 0.05/s, so 1 − (1 − exp(−μT))/(μT) of
-/// the reads are stale.
+/// A backup pulls changes every T = 60 s, and keys are written with rate μ = 0.05/s, so 1 − (1 −
+/// exp(−μT))/(μT) of the reads are stale.
 #[test]
 fn replica_lag_starts_in_steady_state() {
     let backup = "primary-backup = { primary = 'IAD', fan_out.pull = '60s' }";
     let found = run(&reads_and_writes("50/s", "IAD FRA", backup).times("0s", "60s"));
     let expected = 1.0 - (1.0 - (-3.0f64).exp()) / 3.0;
-    agrees_within(0.05, "stale", found.read("stale_rate", "rate"), expected, 0.0);
+    agrees_within(
+        0.05,
+        "stale",
+        found.read("stale_rate", "rate"),
+        expected,
+        0.0,
+    );
 }
 
-/// Hits λT/(1 + λT) and stale reads λ(T − (1 − exp(−μT))/μ)/(1 + λT), as in `closed_forms`, in the first sixtieth of
-/// 600 s alone. This time is much shorter than the longer TTLs.
+/// Hits λT/(1 + λT) and stale reads λ(T − (1 − exp(−μT))/μ)/(1 + λT), as in `closed_forms`, in the
+/// first sixtieth of 600 s alone. This time is much shorter than the longer TTLs.
 #[test]
 fn closed_forms_hold_from_the_start() {
     for ttl in [1, 5, 20, 60, 300] {
@@ -98,7 +114,13 @@ fn closed_forms_hold_from_the_start() {
             let edge = tally.all.timeline[0].edge;
             (edge.hits, edge.of)
         });
-        agrees_within(0.1, &format!("hits, {ttl} s"), hits, l * t / (1.0 + l * t), 0.0);
+        agrees_within(
+            0.1,
+            &format!("hits, {ttl} s"),
+            hits,
+            l * t / (1.0 + l * t),
+            0.0,
+        );
         let stale = found.share(|tally| {
             let stale = tally.all.timeline[0].stale;
             (stale.hits, stale.of)
@@ -108,7 +130,8 @@ fn closed_forms_hold_from_the_start() {
     }
 }
 
-/// An LRU cache for 200 of 2,000 keys has the same hit ratio in the first minute as after half an hour.
+/// An LRU cache for 200 of 2,000 keys has the same hit ratio in the first minute as after half an
+/// hour.
 #[test]
 fn bounded_caches_start_full() {
     let text = scenario()
@@ -123,24 +146,36 @@ fn bounded_caches_start_full() {
     let hits = |text: ScenarioText| run(&text).read("hit_ratio", "rate");
     let first = hits(text.clone().times("0s", "60s"));
     let later = hits(text.top_level("start = 'cold'").times("30min", "31min"));
-    agrees_within(0.01, "hits", first, later.value, 4.0 * standard_error(&later));
+    agrees_within(
+        0.01,
+        "hits",
+        first,
+        later.value,
+        4.0 * standard_error(&later),
+    );
 }
 
 /// In an empty cache the first read of each key misses.
 #[test]
 fn a_cold_start_has_empty_caches() {
     let found = run(&one_tier(300).top_level("start = 'cold'").times("0s", "1s"));
-    // 50 reads of 100 keys include 100 (1 − exp(−1/2)) = 39.3 different ones, each of which misses once.
+    // 50 reads of 100 keys include 100 (1 − exp(−1/2)) = 39.3 different ones, each of which misses
+    // once.
     let fetched = fetched(&found);
-    assert!((fetched - 39.3).abs() < 4.0 * 39.3_f64.sqrt() / f64::from(TRIALS).sqrt(), "{fetched}");
+    assert!(
+        (fetched - 39.3).abs() < 4.0 * 39.3_f64.sqrt() / f64::from(TRIALS).sqrt(),
+        "{fetched}"
+    );
 }
 
-/// A restart empties the caches of an edge 10 s after the start of a stationary trial. In the next 10 s each of 100
-/// keys, read 5 times on average, misses once.
+/// A restart empties the caches of an edge 10 s after the start of a stationary trial. In the next
+/// 10 s each of 100 keys, read 5 times on average, misses once.
 #[test]
 fn a_restart_by_a_fault_leaves_caches_empty() {
     let restart = "what.site-down = { at = 'FRA', caches_only = true }, at = '10s', for = '1ms'";
-    let text = one_tier(3_600).times("10s", "20s").table("fault.restart", restart);
+    let text = one_tier(3_600)
+        .times("10s", "20s")
+        .table("fault.restart", restart);
     let after = fetched(&run(&text));
     // 100 (1 − exp(−5)) = 99.3
     assert!((after - 99.3).abs() < 2.0, "{after} keys were fetched anew");
@@ -152,24 +187,34 @@ fn warnings(text: &ScenarioText) -> String {
 
 #[test]
 fn a_warm_up_that_is_too_short_is_reported() {
-    let cold = |warmup: &str| one_tier(60).top_level("start = 'cold'").times(warmup, "120s");
+    let cold = |warmup: &str| {
+        one_tier(60)
+            .top_level("start = 'cold'")
+            .times(warmup, "120s")
+    };
     for text in [one_tier(60).times("0s", "60s"), cold("60s")] {
         assert_eq!(warnings(&text), "");
     }
     let short = warnings(&cold("10s"));
     assert!(short.contains("set warmup = \"60s\""), "{short}");
     let long_ttl = warnings(&one_tier(3_600).times("0s", "60s"));
-    assert!(long_ttl.contains("need 3600 s") && long_ttl.contains("only 120 s"), "{long_ttl}");
+    assert!(
+        long_ttl.contains("need 3600 s") && long_ttl.contains("only 120 s"),
+        "{long_ttl}"
+    );
 }
 
-/// Points of a sweep need 10 s, 600 s and 6 h. The horizon that the warning recommends suffices for all of them, and no
-/// horizon that is much shorter does.
+/// Points of a sweep need 10 s, 600 s and 6 h. The horizon that the warning recommends suffices for
+/// all of them, and no horizon that is much shorter does.
 #[test]
 fn the_recommended_horizon_suffices_for_the_longest_ttl() {
     let sweep = "'namespace.kv.cache.edge.ttl' = ['10s', '600s', '6h']";
     let at = |horizon: &str| warnings(&one_tier(60).times("0s", horizon).table("sweep", sweep));
     let warning = at("60s");
-    assert!(warning.contains("(2 of 3 points, longest: ttl=6h)"), "{warning}");
+    assert!(
+        warning.contains("(2 of 3 points, longest: ttl=6h)"),
+        "{warning}"
+    );
     let (_, horizon) = warning.split_once("set horizon = \"").unwrap();
     let horizon = horizon.split('"').next().unwrap();
     assert_eq!(horizon, "10800s");
@@ -177,8 +222,9 @@ fn the_recommended_horizon_suffices_for_the_longest_ttl() {
     assert!(at("10000s").contains("ttl=6h"));
 }
 
-/// The time in which a cache is replaced is estimated from mean sizes, nominal rates and the popularity of the namespace. Where
-/// these do not describe the reads, trials must still start one TTL early.
+/// The time in which a cache is replaced is estimated from mean sizes, nominal rates and the
+/// popularity of the namespace. Where these do not describe the reads, trials must still start one
+/// TTL early.
 #[test]
 fn only_plain_reads_through_lru_caches_start_later() {
     let lead = |clients: &str, cache: &str, more: &str| {
@@ -188,7 +234,9 @@ fn only_plain_reads_through_lru_caches_start_later() {
              replicas = ['IAD']\nreplication.single = {{}}\ncache.edge.ttl = '60s'\n[client.users]\nat = 'edges'\n\
              namespace = 'kv'\n{clients}\n{more}"
         );
-        edgelag_core::base::Time::ZERO.since(load(&text).cases[0].namespaces[0].begins).as_secs_f64()
+        edgelag_core::base::Time::ZERO
+            .since(load(&text).cases[0].namespaces[0].begins)
+            .as_secs_f64()
     };
     let (poisson, small) = ("arrivals.poisson = '200/s'", "entries = 100");
     let large = "[namespace.large]\nkeys = { count = 5_000, size = '100kB' }\nreplicas = ['IAD']\nreplication.single = {}\n\
@@ -201,6 +249,9 @@ fn only_plain_reads_through_lru_caches_start_later() {
         (poisson, "entries = 100, eviction = 'sieve'", ""),
         ("arrivals.closed={clients=2,think='1ms'}", small, ""),
     ] {
-        assert!(lead(clients, cache, more) > 60.0, "{clients} {cache} {more}");
+        assert!(
+            lead(clients, cache, more) > 60.0,
+            "{clients} {cache} {more}"
+        );
     }
 }

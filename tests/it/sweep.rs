@@ -1,4 +1,5 @@
-//! Sweeps store their trials. After interruptions, damage, sharding and merging they give the same bytes.
+//! Sweeps store their trials. After interruptions, damage, sharding and merging they give the same
+//! bytes.
 
 mod content;
 mod damage;
@@ -41,17 +42,20 @@ pub(super) fn undisturbed(text: &str) -> Vec<(String, Vec<u8>)> {
     folder.results("results/s")
 }
 
-/// Ends a command by SIGKILL six times, each time after it has saved up to this number of further bytes. Then it
-/// finishes.
+/// Ends a command by SIGKILL six times, each time after it has saved up to this number of further
+/// bytes. Then it finishes.
 #[track_caller]
 pub(crate) fn finish_after_kills(folder: &Folder, command: impl Fn() -> Edgelag, bytes: u64) {
-    let length = || std::fs::metadata(folder.at("results/s/trials.edgelag")).map_or(0, |file| file.len());
+    let length =
+        || std::fs::metadata(folder.at("results/s/trials.edgelag")).map_or(0, |file| file.len());
     let mut rng = RngStream::of_trial(20, 0).rng();
     let mut resumed = 0;
     for _ in 0..6 {
         let enough = length() + rng.random_range(0..bytes);
         let mut child = command().start();
-        until("further trials", || length() > enough || child.try_wait().unwrap().is_some());
+        until("further trials", || {
+            length() > enough || child.try_wait().unwrap().is_some()
+        });
         child.kill().unwrap();
         resumed += u32::from(Ran::of(child).stderr().starts_with("resuming: "));
     }
@@ -62,15 +66,17 @@ pub(crate) fn finish_after_kills(folder: &Folder, command: impl Fn() -> Edgelag,
 /// 48 trials of about 3 kB.
 #[test]
 fn an_interrupted_sweep_gives_the_same_results() {
-    let text = FOUR.replace("trials = 3", "trials = 12").replace("10s", "1min");
+    let text = FOUR
+        .replace("trials = 3", "trials = 12")
+        .replace("10s", "1min");
     let expected = undisturbed(&text);
     let folder = Folder::empty().file("s.toml", text);
     finish_after_kills(&folder, || folder.edgelag("sweep s.toml"), 20_000);
     assert!(folder.results("results/s") == expected, "the bytes differ");
 }
 
-/// `run` covers the same points. Its tables are identical to those of `sweep`, except the command in the manifest and
-/// the page.
+/// `run` covers the same points. Its tables are identical to those of `sweep`, except the command
+/// in the manifest and the page.
 #[test]
 fn a_sweep_gives_the_results_of_a_run() {
     let folder = Folder::empty().file("s.toml", FOUR);
@@ -78,23 +84,43 @@ fn a_sweep_gives_the_results_of_a_run() {
     folder.edgelag("sweep s.toml -o sweep").run().exits(0);
     for (name, bytes) in folder.results("run") {
         if name != "run.json" && name != "report.html" {
-            assert!(folder.bytes(&format!("sweep/{name}")) == bytes, "{name} differs");
+            assert!(
+                folder.bytes(&format!("sweep/{name}")) == bytes,
+                "{name} differs"
+            );
         }
     }
     let names = folder.names("sweep");
-    assert!(names.contains(&"sweep.svg".to_owned()) && !names.contains(&"trials.edgelag".to_owned()));
+    assert!(
+        names.contains(&"sweep.svg".to_owned()) && !names.contains(&"trials.edgelag".to_owned())
+    );
     let table = folder.text("sweep/sweep.csv");
     let header = "scenario,case,namespace.kv.replication.quorum.w,client.users.arrivals.poisson,namespace,location,op,";
     assert!(table.starts_with(header), "{table}");
-    assert!(table.contains("s,w=2 poisson=10/s,2,10,kv,*,read,stale_rate,rate,"), "{table}");
+    assert!(
+        table.contains("s,w=2 poisson=10/s,2,10,kv,*,read,stale_rate,rate,"),
+        "{table}"
+    );
 }
 
 #[test]
 fn scenarios_without_a_sweep_are_refused() {
     let folder = Folder::with_small();
-    folder.edgelag("sweep small.toml").run().exits(2).says("small.toml has no [sweep]");
+    folder
+        .edgelag("sweep small.toml")
+        .run()
+        .exits(2)
+        .says("small.toml has no [sweep]");
     let variants = format!("{}[variant.a]\n[variant.b]\n", crate::edgelag::SMALL);
     let folder = folder.file("arms.toml", variants);
-    folder.edgelag("sweep arms.toml").run().exits(2).says("edgelag compare arms.toml");
-    assert_eq!(folder.names("."), ["arms.toml", "small.toml"], "mistakes leave nothing behind");
+    folder
+        .edgelag("sweep arms.toml")
+        .run()
+        .exits(2)
+        .says("edgelag compare arms.toml");
+    assert_eq!(
+        folder.names("."),
+        ["arms.toml", "small.toml"],
+        "mistakes leave nothing behind"
+    );
 }

@@ -46,9 +46,14 @@ const TABLES: &str = r#"
 /// The paths of all keys, at any depth.
 fn key_paths(table: &Table) -> Vec<Vec<String>> {
     let below = |(key, value): (&String, &Value)| {
-        let inner = value.as_table().map_or_else(Vec::new, key_paths).into_iter();
+        let inner = value
+            .as_table()
+            .map_or_else(Vec::new, key_paths)
+            .into_iter();
         let inner = inner.map(|path| [vec![key.clone()], path].concat());
-        std::iter::once(vec![key.clone()]).chain(inner).collect::<Vec<_>>()
+        std::iter::once(vec![key.clone()])
+            .chain(inner)
+            .collect::<Vec<_>>()
     };
     table.iter().flat_map(below).collect()
 }
@@ -57,7 +62,9 @@ fn key_paths(table: &Table) -> Vec<Vec<String>> {
 fn resolved(scenario: &Table) -> Option<String> {
     let loaded = try_load(&scenario.to_string(), "").ok()?;
     let text = format!("{:?}", loaded.cases);
-    let parts = text.split("span: ").map(|part| part.split_once(", value: ").map_or(part, |(_, rest)| rest));
+    let parts = text
+        .split("span: ")
+        .map(|part| part.split_once(", value: ").map_or(part, |(_, rest)| rest));
     Some(parts.collect())
 }
 
@@ -65,13 +72,20 @@ fn resolved(scenario: &Table) -> Option<String> {
 #[test]
 fn off_is_the_same_as_a_missing_key() {
     let scenario: Table = TABLES.parse().unwrap();
-    assert!(resolved(&scenario).is_some(), "{:?}", try_load(TABLES, "").err());
+    assert!(
+        resolved(&scenario).is_some(),
+        "{:?}",
+        try_load(TABLES, "").err()
+    );
     let mut valid = 0;
     for path in key_paths(&scenario) {
         let (last, parents) = path.split_last().unwrap();
         let [mut off, mut without] = [scenario.clone(), scenario.clone()];
-        let parent =
-            |table| parents.iter().fold(table, |table: &mut Table, key| table[key].as_table_mut().unwrap());
+        let parent = |table| {
+            parents.iter().fold(table, |table: &mut Table, key| {
+                table[key].as_table_mut().unwrap()
+            })
+        };
         parent(&mut off).insert(last.clone(), "off".into());
         parent(&mut without).remove(last);
         let without = resolved(&without);
@@ -90,6 +104,10 @@ fn only_what_exists_can_be_switched_off() {
         ("namespace.kv.cache.egde=off", "unknown key `egde`"),
         ("horizon=off", "missing key `horizon`"),
     ] {
-        folder.edgelag(&format!("check s.toml --set {setting}")).run().exits(2).says(error);
+        folder
+            .edgelag(&format!("check s.toml --set {setting}"))
+            .run()
+            .exits(2)
+            .says(error);
     }
 }

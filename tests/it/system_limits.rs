@@ -14,11 +14,17 @@ const WORKLOAD: &str = "trials = 2\nhorizon = '5s'\nlocations.edges = ['FRA', 'S
 #[test]
 fn a_workload_beyond_the_limits_of_a_system_is_warned_of() {
     let on = |keys: &str, traffic: &str, system: &str| {
-        let text = WORKLOAD.replace("count = 50_000", keys).replace("'50/s'", traffic);
+        let text = WORKLOAD
+            .replace("count = 50_000", keys)
+            .replace("'50/s'", traffic);
         let settings = [format!("compare.systems=[\"{system}\", \"riak\"]")];
         let warnings = load_with(&text, &settings).warnings().into_iter();
-        let warnings =
-            warnings.filter_map(|it| Some(it.strip_prefix("beyond a limit of the system: ")?.to_owned()));
+        let warnings = warnings.filter_map(|it| {
+            Some(
+                it.strip_prefix("beyond a limit of the system: ")?
+                    .to_owned(),
+            )
+        });
         warnings.collect::<Vec<_>>()
     };
     let read = "'50/s'";
@@ -31,7 +37,8 @@ fn a_workload_beyond_the_limits_of_a_system_is_warned_of() {
         ]
     );
     assert!(
-        on("count = 50_000", read, "vercel-edge-config")[0].contains("50 MB of values; the limit is 64 kB")
+        on("count = 50_000", read, "vercel-edge-config")[0]
+            .contains("50 MB of values; the limit is 64 kB")
     );
     assert!(
         on("count = 1, size.constant = '2kB'", read, "cloudfront-kvs")[0]
@@ -40,10 +47,12 @@ fn a_workload_beyond_the_limits_of_a_system_is_warned_of() {
     // These writes arrive at each of two locations.
     assert!(on("count = 200", "'50/s', mix.write = 1", "litefs").is_empty());
     assert!(
-        on("count = 200", "'51/s', mix.write = 1", "litefs")[0].contains("102 writes/s; the limit is 100/s")
+        on("count = 200", "'51/s', mix.write = 1", "litefs")[0]
+            .contains("102 writes/s; the limit is 100/s")
     );
     assert!(
-        on("count = 10_000_001", read, "akamai-edgekv")[0].contains("10000001 keys; the limit is 10000000")
+        on("count = 10_000_001", read, "akamai-edgekv")[0]
+            .contains("10000001 keys; the limit is 10000000")
     );
     assert!(on("count = 50_000", read, "workers-kv").is_empty());
 }
@@ -56,15 +65,21 @@ fn a_ttl_below_the_minimum_is_warned_of() {
     let warnings = load(text).warnings();
     let expected = "`kv` has an edge TTL of 5s; the minimum is 30s";
     let found = warnings.iter().find(|warning| warning.contains(expected));
-    assert!(found.is_some_and(|warning| warning.ends_with(" (ttl=5s)")), "{warnings:?}");
+    assert!(
+        found.is_some_and(|warning| warning.ends_with(" (ttl=5s)")),
+        "{warnings:?}"
+    );
 }
 
 /// The system that cannot store the data would be the fastest one.
 #[test]
 fn a_system_beyond_its_limits_is_not_ranked() {
     let folder = Folder::empty().file("app.toml", WORKLOAD);
-    let text =
-        folder.edgelag("compare app.toml --on cloudfront-kvs,etcd,dynamodb-mrec").run().exits(0).stdout();
+    let text = folder
+        .edgelag("compare app.toml --on cloudfront-kvs,etcd,dynamodb-mrec")
+        .run()
+        .exits(0)
+        .stdout();
     let answer = text.split("\n\n").next().unwrap().replace("\n  ", " ");
     assert!(
         answer.contains(
@@ -72,21 +87,33 @@ fn a_system_beyond_its_limits_is_not_ranked() {
         ),
         "{text}"
     );
-    let is_ranking =
-        |line: &&str| ["Freshest", "Fastest", "Cheapest"].iter().any(|word| line.starts_with(word));
+    let is_ranking = |line: &&str| {
+        ["Freshest", "Fastest", "Cheapest"]
+            .iter()
+            .any(|word| line.starts_with(word))
+    };
     let ranked: Vec<&str> = answer.lines().filter(is_ranking).collect();
-    assert!(!ranked.is_empty() && !ranked.concat().contains("cloudfront"), "{text}");
+    assert!(
+        !ranked.is_empty() && !ranked.concat().contains("cloudfront"),
+        "{text}"
+    );
 }
 
 #[test]
 fn presets_respect_their_own_limits() {
     let mut limited = 0;
     for preset in scenario::presets() {
-        let loaded =
-            scenario::load(preset.name, preset.text.as_bytes(), &[], &|_| Err("no files".to_owned()));
+        let loaded = scenario::load(preset.name, preset.text.as_bytes(), &[], &|_| {
+            Err("no files".to_owned())
+        });
         let loaded = loaded.expect("presets are valid");
         let warnings = loaded.warnings();
-        assert!(!warnings.iter().any(|warning| warning.contains("beyond a limit")), "{warnings:?}");
+        assert!(
+            !warnings
+                .iter()
+                .any(|warning| warning.contains("beyond a limit")),
+            "{warnings:?}"
+        );
         limited += u32::from(loaded.cases[0].namespaces[0].limits.is_some());
     }
     assert!(limited >= 20, "{limited}");

@@ -22,28 +22,61 @@ sessions = { users = 5 }
 "#;
 
 fn load(text: &str, settings: &[&str]) -> Result<scenario::Scenario, scenario::text::Failure> {
-    let settings: Vec<(String, String)> =
-        settings.iter().map(|setting| ("test".to_owned(), (*setting).to_owned())).collect();
-    scenario::load("app.toml", text.as_bytes(), &settings, &|_| Err("there are no files here".to_owned()))
+    let settings: Vec<(String, String)> = settings
+        .iter()
+        .map(|setting| ("test".to_owned(), (*setting).to_owned()))
+        .collect();
+    scenario::load("app.toml", text.as_bytes(), &settings, &|_| {
+        Err("there are no files here".to_owned())
+    })
 }
 
-/// Each system brings its own storage. Everything else comes from the workload, so all systems get the same operations.
+/// Each system brings its own storage. Everything else comes from the workload, so all systems get
+/// the same operations.
 #[test]
 fn systems_share_the_workload_and_keep_their_storage() {
     let on = r#"compare.systems=["workers-kv", "dynamodb-mrec", "cosmos-session"]"#;
     let loaded = load(WORKLOAD, &[on]).unwrap();
     for case in &loaded.cases {
         let namespace = &case.namespaces[0];
-        let alone =
-            load(scenario::presets().iter().find(|it| it.name == case.label).unwrap().text, &[]).unwrap();
+        let alone = load(
+            scenario::presets()
+                .iter()
+                .find(|it| it.name == case.label)
+                .unwrap()
+                .text,
+            &[],
+        )
+        .unwrap();
         let stored = &alone.cases[0].namespaces[0];
-        let names =
-            |case: &edgelag_core::case::Case, namespace: &edgelag_core::case::Namespace| -> Vec<String> {
-                namespace.placement.at.iter().map(|at| case.locations[at.index()].name.clone()).collect()
-            };
-        assert_eq!(names(case, namespace), names(&alone.cases[0], stored), "{}", case.label);
-        assert_eq!(format!("{:?}", namespace.policy), format!("{:?}", stored.policy), "{}", case.label);
-        assert_eq!(namespace.edge.is_some(), stored.edge.is_some(), "{}", case.label);
+        let names = |case: &edgelag_core::case::Case,
+                     namespace: &edgelag_core::case::Namespace|
+         -> Vec<String> {
+            namespace
+                .placement
+                .at
+                .iter()
+                .map(|at| case.locations[at.index()].name.clone())
+                .collect()
+        };
+        assert_eq!(
+            names(case, namespace),
+            names(&alone.cases[0], stored),
+            "{}",
+            case.label
+        );
+        assert_eq!(
+            format!("{:?}", namespace.policy),
+            format!("{:?}", stored.policy),
+            "{}",
+            case.label
+        );
+        assert_eq!(
+            namespace.edge.is_some(),
+            stored.edge.is_some(),
+            "{}",
+            case.label
+        );
         assert_eq!(namespace.name, "preferences");
         assert_eq!(namespace.catalogue.count(), 5);
         let clients = &case.populations[0];
@@ -57,24 +90,37 @@ fn systems_share_the_workload_and_keep_their_storage() {
 /// Every preset with one namespace stores the keys of clients who are elsewhere.
 #[test]
 fn presets_take_workloads_of_other_places() {
-    let one = scenario::presets()
-        .iter()
-        .filter(|it| it.text.matches("\n[namespace.").count() < 2 || !it.text.contains("\n[change-stream"));
+    let one = scenario::presets().iter().filter(|it| {
+        it.text.matches("\n[namespace.").count() < 2 || !it.text.contains("\n[change-stream")
+    });
     let names: Vec<String> = one.map(|it| format!("{:?}", it.name)).collect();
     let on = format!("compare.systems=[{}]", names.join(","));
     let loaded = load(WORKLOAD, &[&on, "locations.edges=[\"AKL\",\"LIM\"]"]);
-    assert_eq!(loaded.map(|it| it.cases.len()).map_err(|error| error.to_string()), Ok(names.len()));
+    assert_eq!(
+        loaded
+            .map(|it| it.cases.len())
+            .map_err(|error| error.to_string()),
+        Ok(names.len())
+    );
 }
 
-/// IAD and aws:us-east-1 are one place, but each system knows only one of them. A fault can name both.
+/// IAD and aws:us-east-1 are one place, but each system knows only one of them. A fault can name
+/// both.
 #[test]
 fn a_region_fails_under_all_its_names() {
     let on = r#"compare.systems=["redis-replicas","dynamodb-mrec"]"#;
     let with_fault = |at: &str| {
         let fault = format!("fault.region={{what.site-down.at={at},at=\"5s\",for=\"5s\"}}");
-        load(WORKLOAD, &[on, "locations.edges=[\"IAD\"]", &fault]).expect("both are known").warnings()
+        load(WORKLOAD, &[on, "locations.edges=[\"IAD\"]", &fault])
+            .expect("both are known")
+            .warnings()
     };
-    let leaves_up = |warnings: &[String]| warnings.iter().filter(|text| text.contains("same place")).count();
+    let leaves_up = |warnings: &[String]| {
+        warnings
+            .iter()
+            .filter(|text| text.contains("same place"))
+            .count()
+    };
     assert_eq!(leaves_up(&with_fault(r#""IAD""#)), 1);
     assert_eq!(leaves_up(&with_fault(r#"["IAD","aws:us-east-1"]"#)), 0);
 }
@@ -85,10 +131,17 @@ fn systems_define_the_namespaces_that_clients_name() {
     let (head, clients) = WORKLOAD.split_at(WORKLOAD.find("[client").expect("it has clients"));
     let head = &head[..head.find("[namespace").expect("it has a namespace")];
     let on = r#"compare.systems=["workers-kv", "dynamodb-mrec"]"#;
-    let loaded = load(&format!("{head}{clients}"), &[on, "namespace.preferences.keys.count=7"]).unwrap();
+    let loaded = load(
+        &format!("{head}{clients}"),
+        &[on, "namespace.preferences.keys.count=7"],
+    )
+    .unwrap();
     for case in &loaded.cases {
         assert_eq!(
-            (case.namespaces[0].name.as_str(), case.namespaces[0].catalogue.count()),
+            (
+                case.namespaces[0].name.as_str(),
+                case.namespaces[0].catalogue.count()
+            ),
             ("preferences", 7)
         );
     }
@@ -98,19 +151,34 @@ fn systems_define_the_namespaces_that_clients_name() {
 #[test]
 fn systems_can_be_named_on_the_command_line_and_in_the_scenario() {
     let listed = format!("{WORKLOAD}[compare]\nsystems = [\"etcd\", \"mine.toml\"]\n");
-    let folder =
-        Folder::empty().file("app.toml", WORKLOAD).file("listed.toml", listed).file("mine.toml", SMALL);
-    folder.edgelag("compare app.toml --on etcd,mine.toml -o a").run().exits(0).says_nothing();
-    folder.edgelag("compare listed.toml -o b").run().exits(0).says_nothing();
+    let folder = Folder::empty()
+        .file("app.toml", WORKLOAD)
+        .file("listed.toml", listed)
+        .file("mine.toml", SMALL);
+    folder
+        .edgelag("compare app.toml --on etcd,mine.toml -o a")
+        .run()
+        .exits(0)
+        .says_nothing();
+    folder
+        .edgelag("compare listed.toml -o b")
+        .run()
+        .exits(0)
+        .says_nothing();
     let cells = |name: &str| {
         let table = folder.text(&format!("{name}/summary.csv"));
-        let rows = table.lines().map(|line| line.split_once(',').unwrap().1.to_owned());
+        let rows = table
+            .lines()
+            .map(|line| line.split_once(',').unwrap().1.to_owned());
         rows.collect::<Vec<_>>()
     };
     assert_eq!(cells("a"), cells("b"));
     let manifest: Value = serde_json::from_str(&folder.text("a/run.json")).unwrap();
     assert!(
-        manifest["command"].as_str().unwrap().ends_with(" --on etcd,mine.toml"),
+        manifest["command"]
+            .as_str()
+            .unwrap()
+            .ends_with(" --on etcd,mine.toml"),
         "{}",
         manifest["command"]
     );
@@ -122,32 +190,57 @@ fn results_of_systems_do_not_replace_those_of_the_scenario() {
     let folder = Folder::with_small().file("other.toml", SMALL);
     folder.edgelag("run small.toml -q").run().exits(0);
     let before = folder.text("results/small/summary.csv");
-    folder.edgelag("compare small.toml --on other.toml,etcd -q").run().exits(0);
+    folder
+        .edgelag("compare small.toml --on other.toml,etcd -q")
+        .run()
+        .exits(0);
     assert_eq!(folder.text("results/small/summary.csv"), before);
     assert_eq!(folder.names("results"), ["small", "small-on-systems"]);
 }
 
-/// `check --on` shows what `compare --on` would complain about, and the merged scenario of each system.
+/// `check --on` shows what `compare --on` would complain about, and the merged scenario of each
+/// system.
 #[test]
 fn check_accepts_systems() {
-    let folder =
-        Folder::with_small().file("app.toml", format!("{WORKLOAD}[fault.cut]\nwhat.cut-off.at = \"SIN\"\n"));
+    let folder = Folder::with_small().file(
+        "app.toml",
+        format!("{WORKLOAD}[fault.cut]\nwhat.cut-off.at = \"SIN\"\n"),
+    );
     for systems in ["etcd", "etcd,small", "etcd,small.toml"] {
         let [check, compare] = ["check", "compare"].map(|command| {
-            folder.edgelag(&format!("{command} app.toml --on {systems}")).run().exits(2).stderr()
+            folder
+                .edgelag(&format!("{command} app.toml --on {systems}"))
+                .run()
+                .exits(2)
+                .stderr()
         });
         assert_eq!(check, compare);
         assert!(check.starts_with("error: "), "{check}");
     }
     let folder = folder.file("app.toml", WORKLOAD);
     let on = "app.toml --on etcd,small.toml --set horizon=3s";
-    let [check, compare] =
-        ["check", "compare"].map(|command| folder.edgelag(&format!("{command} {on}")).run().exits(0));
+    let [check, compare] = ["check", "compare"]
+        .map(|command| folder.edgelag(&format!("{command} {on}")).run().exits(0));
     assert_eq!(check.stderr(), compare.stderr());
-    assert!(check.stdout().contains(" · 2 cases · "), "{}", check.stdout());
-    assert!(compare.stdout().contains(" · 3 to 5 locations\n"), "{}", compare.stdout());
-    let resolved = folder.edgelag(&format!("check {on} --resolved")).run().exits(0).stdout();
-    let scenarios: Vec<&str> = resolved.lines().filter(|line| line.starts_with("# ")).collect();
+    assert!(
+        check.stdout().contains(" · 2 cases · "),
+        "{}",
+        check.stdout()
+    );
+    assert!(
+        compare.stdout().contains(" · 3 to 5 locations\n"),
+        "{}",
+        compare.stdout()
+    );
+    let resolved = folder
+        .edgelag(&format!("check {on} --resolved"))
+        .run()
+        .exits(0)
+        .stdout();
+    let scenarios: Vec<&str> = resolved
+        .lines()
+        .filter(|line| line.starts_with("# "))
+        .collect();
     assert_eq!(scenarios, ["# etcd", "# small"]);
     assert!(resolved.contains("# small.toml, line "), "{resolved}");
 }
@@ -155,15 +248,27 @@ fn check_accepts_systems() {
 /// Files of the same name are called by their paths.
 #[test]
 fn systems_of_the_same_name_have_different_names() {
-    let folder = Folder::with_small().file("app.toml", WORKLOAD).file("etcd.toml", SMALL);
+    let folder = Folder::with_small()
+        .file("app.toml", WORKLOAD)
+        .file("etcd.toml", SMALL);
     std::fs::create_dir(folder.at("old")).unwrap();
     let folder = folder.file("old/small.toml", SMALL);
     let names = |systems: &str| -> Vec<String> {
-        let checked = folder.edgelag(&format!("check app.toml --on {systems}")).run().exits(0).stdout();
-        checked.lines().filter_map(|line| Some(line.strip_prefix("  ")?.to_owned())).collect()
+        let checked = folder
+            .edgelag(&format!("check app.toml --on {systems}"))
+            .run()
+            .exits(0)
+            .stdout();
+        checked
+            .lines()
+            .filter_map(|line| Some(line.strip_prefix("  ")?.to_owned()))
+            .collect()
     };
     assert_eq!(names("old/small.toml,small.toml"), ["old/small", "small"]);
-    assert_eq!(names("etcd,./small.toml,old/../etcd.toml"), ["etcd", "small", "…/etcd"]);
+    assert_eq!(
+        names("etcd,./small.toml,old/../etcd.toml"),
+        ["etcd", "small", "…/etcd"]
+    );
     folder
         .edgelag("check app.toml --on small.toml,./small.toml")
         .run()
@@ -175,9 +280,17 @@ fn systems_of_the_same_name_have_different_names() {
 #[test]
 fn results_contain_the_files_of_the_workload() {
     let text = format!("{WORKLOAD}[network]\nrtt.matrix = \"rtt.csv\"\n");
-    let folder = Folder::with_small().file("app.toml", text).file("other.toml", SMALL);
-    let folder = folder.file("rtt.csv", "from,to,rtt_ms\nFRA,SIN,150\nFRA,IAD,90\nIAD,SIN,220\n");
-    folder.edgelag("compare app.toml --on small.toml,other.toml -o out").run().exits(0);
+    let folder = Folder::with_small()
+        .file("app.toml", text)
+        .file("other.toml", SMALL);
+    let folder = folder.file(
+        "rtt.csv",
+        "from,to,rtt_ms\nFRA,SIN,150\nFRA,IAD,90\nIAD,SIN,220\n",
+    );
+    folder
+        .edgelag("compare app.toml --on small.toml,other.toml -o out")
+        .run()
+        .exits(0);
     std::fs::remove_file(folder.at("rtt.csv")).unwrap();
     folder.edgelag("why out --quiet").run().exits(0);
 }
@@ -194,12 +307,16 @@ fn suggested_commands_keep_the_settings() {
         ("sweep small.toml", "edgelag run small.toml"),
         ("compare small.toml", "edgelag compare small.toml"),
     ] {
-        let said = folder.edgelag(&format!("{command} {options}")).run().stderr();
+        let said = folder
+            .edgelag(&format!("{command} {options}"))
+            .run()
+            .stderr();
         assert!(said.contains(&format!("{suggestion} {options}")), "{said}");
     }
 }
 
-/// The traps of people who compared presets: different workloads, and a scenario that hides the system of a variant.
+/// The traps of people who compared presets: different workloads, and a scenario that hides the
+/// system of a variant.
 #[test]
 fn unlike_scenarios_are_not_compared_unawares() {
     let folder = Folder::with_small();
@@ -215,20 +332,32 @@ fn unlike_scenarios_are_not_compared_unawares() {
         "{SMALL}[variant.current]\n[variant.mrec]\nextends = \"preset:dynamodb-mrec\"\n[variant.same]\n"
     );
     let warnings = load(&text, &[]).unwrap().warnings();
-    assert!(warnings[0].contains("`mrec` keeps `namespace.kv.replication` of the scenario"), "{warnings:?}");
+    assert!(
+        warnings[0].contains("`mrec` keeps `namespace.kv.replication` of the scenario"),
+        "{warnings:?}"
+    );
     assert!(warnings[0].contains("preset:dynamodb-mrec"), "{warnings:?}");
-    assert!(warnings.contains(&"the variants `current` and `same` are equal".to_owned()), "{warnings:?}");
+    assert!(
+        warnings.contains(&"the variants `current` and `same` are equal".to_owned()),
+        "{warnings:?}"
+    );
 }
 
 /// `check --resolved` names the file and line, or the option, behind each value.
 #[test]
 fn the_merged_scenario_names_its_sources() {
     let folder = Folder::empty().file("app.toml", "extends = \"preset:etcd\"\nseed = 9\n");
-    let ran = folder.edgelag("check app.toml --resolved --set trials=3").run().exits(0).says_nothing();
+    let ran = folder
+        .edgelag("check app.toml --resolved --set trials=3")
+        .run()
+        .exits(0)
+        .says_nothing();
     let text = ran.stdout();
     let source = |start: &str| {
-        let line =
-            text.lines().find(|line| line.starts_with(start)).unwrap_or_else(|| panic!("{start}:\n{text}"));
+        let line = text
+            .lines()
+            .find(|line| line.starts_with(start))
+            .unwrap_or_else(|| panic!("{start}:\n{text}"));
         line.rsplit_once("# ").unwrap().1.to_owned()
     };
     assert_eq!(source("seed = 9 "), "app.toml, line 2");
@@ -244,28 +373,51 @@ fn wrong_systems_are_reported() {
     for (systems, expected) in [
         (r#"["etcd"]"#, "a comparison needs at least two systems"),
         (r#"["etcd", "etcd"]"#, "`etcd` is listed twice"),
-        (r#"["etcd", "dynamodb-mrecc"]"#, "unknown preset `dynamodb-mrecc`"),
+        (
+            r#"["etcd", "dynamodb-mrecc"]"#,
+            "unknown preset `dynamodb-mrecc`",
+        ),
     ] {
         let error = load(WORKLOAD, &[&format!("compare.systems={systems}")]).unwrap_err();
         assert!(error.to_string().contains(expected), "{error}");
     }
 }
 
-/// A law: a variant that extends a preset is the scenario on this system. The presets have clients `users` with writes
-/// and sessions, skewed keys in `kv`, a network and a warm-up; none of them may reach a scenario with the same names.
+/// A law: a variant that extends a preset is the scenario on this system. The presets have clients
+/// `users` with writes and sessions, skewed keys in `kv`, a network and a warm-up; none of them may
+/// reach a scenario with the same names.
 #[test]
 fn a_variant_that_extends_a_preset_equals_the_scenario_on_it() {
     let only_reads = &WORKLOAD[..WORKLOAD.find("mix =").unwrap()];
     let systems = ["redis-replicas", "workers-kv", "cosmos-session"];
-    let variants = systems.map(|name| format!("[variant.{name}]\nextends = \"preset:{name}\"\n")).concat();
+    let variants = systems
+        .map(|name| format!("[variant.{name}]\nextends = \"preset:{name}\"\n"))
+        .concat();
     let merged = |text: &str, settings: &[&str]| -> Vec<String> {
-        load(text, settings).unwrap().variants.into_iter().map(|variant| variant.resolved).collect()
+        load(text, settings)
+            .unwrap()
+            .variants
+            .into_iter()
+            .map(|variant| variant.resolved)
+            .collect()
     };
-    for workload in [only_reads.replace("preferences", "kv").replace("people", "users"), WORKLOAD.to_owned()]
-    {
+    for workload in [
+        only_reads
+            .replace("preferences", "kv")
+            .replace("people", "users"),
+        WORKLOAD.to_owned(),
+    ] {
         let extended = merged(&format!("{workload}{variants}"), &[]);
-        assert_eq!(extended, merged(&workload, &[&format!("compare.systems={systems:?}")]));
-        assert!(extended.iter().all(|text| text.contains("mix") == workload.contains("mix")), "{extended:?}");
+        assert_eq!(
+            extended,
+            merged(&workload, &[&format!("compare.systems={systems:?}")])
+        );
+        assert!(
+            extended
+                .iter()
+                .all(|text| text.contains("mix") == workload.contains("mix")),
+            "{extended:?}"
+        );
     }
 }
 
@@ -274,7 +426,9 @@ fn costs_of_a_reduced_load_come_with_advice() {
     let has_advice = |setting: &str| {
         let on = r#"compare.systems=["dynamodb-mrec", "redis-replicas"]"#;
         let notes = load(WORKLOAD, &[on, setting]).unwrap().notes;
-        notes.iter().any(|note| note.contains("multiply those of requests and traffic"))
+        notes
+            .iter()
+            .any(|note| note.contains("multiply those of requests and traffic"))
     };
     assert!(has_advice("client.people.arrivals.poisson=\"1/s\"") && !has_advice("horizon=\"9s\""));
 }

@@ -1,4 +1,5 @@
-//! The output for people and for CI services: the answer first, one table that fits a terminal, JUnit, Markdown, JSON.
+//! The output for people and for CI services: the answer first, one table that fits a terminal,
+//! JUnit, Markdown, JSON.
 
 mod faults;
 mod formats;
@@ -12,8 +13,13 @@ use crate::edgelag::{Folder, SMALL};
 /// The number of columns of a line, without codes for colours.
 fn width(line: &str) -> usize {
     let parts = line.split('\u{1b}').enumerate();
-    let visible = parts
-        .map(|(at, part)| if at == 0 { part } else { part.split_once('m').map_or("", |(_, rest)| rest) });
+    let visible = parts.map(|(at, part)| {
+        if at == 0 {
+            part
+        } else {
+            part.split_once('m').map_or("", |(_, rest)| rest)
+        }
+    });
     visible.map(UnicodeWidthStr::width).sum()
 }
 
@@ -23,22 +29,40 @@ fn assert_narrow(text: &str) {
     assert!(wide.is_empty(), "{}\nin\n{text}", wide.join("\n"));
 }
 
-/// Five variants with long names do not fit side by side. The table has the same metrics as in a wide terminal.
+/// Five variants with long names do not fit side by side. The table has the same metrics as in a
+/// wide terminal.
 #[test]
 fn a_table_of_five_variants_has_all_metrics() {
     let names = ["a", "b", "c", "d", "e"].map(|letter| format!("variant-{}", letter.repeat(9)));
-    let folder =
-        names.iter().fold(Folder::empty(), |folder, name| folder.file(&format!("{name}.toml"), SMALL));
+    let folder = names.iter().fold(Folder::empty(), |folder, name| {
+        folder.file(&format!("{name}.toml"), SMALL)
+    });
     let command = format!("compare {}.toml --trials 2 -o out", names.join(".toml "));
     let narrow = folder.edgelag(&command).run().exits(0).stdout();
     assert_narrow(&narrow);
-    let wide = folder.edgelag(&format!("{command} --force")).env("COLUMNS", "300").run().exits(0).stdout();
-    let metrics =
-        wide.lines().skip_while(|line| !line.starts_with('─')).skip(1).take_while(|line| !line.is_empty());
+    let wide = folder
+        .edgelag(&format!("{command} --force"))
+        .env("COLUMNS", "300")
+        .run()
+        .exits(0)
+        .stdout();
+    let metrics = wide
+        .lines()
+        .skip_while(|line| !line.starts_with('─'))
+        .skip(1)
+        .take_while(|line| !line.is_empty());
     for name in names {
-        let rows = narrow.lines().filter(|line| line.starts_with(&format!("{name}  ")));
-        let cells: usize = rows.map(|row| row.split("  ").filter(|cell| !cell.is_empty()).count() - 1).sum();
-        assert_eq!(cells, metrics.clone().count(), "{name} in\n{narrow}\n{wide}");
+        let rows = narrow
+            .lines()
+            .filter(|line| line.starts_with(&format!("{name}  ")));
+        let cells: usize = rows
+            .map(|row| row.split("  ").filter(|cell| !cell.is_empty()).count() - 1)
+            .sum();
+        assert_eq!(
+            cells,
+            metrics.clone().count(),
+            "{name} in\n{narrow}\n{wide}"
+        );
     }
 }
 
@@ -49,8 +73,14 @@ fn the_answer_comes_first() {
     let text = folder.edgelag("run small.toml").run().exits(0).stdout();
     let (answer, rest) = text.split_once("\n\n").unwrap();
     let answer = answer.replace("\n  ", " ");
-    assert!(answer.contains(" of reads are stale, ") && answer.contains(" of them because "), "{answer}");
-    assert!(answer.contains("\nThe median read is answered at the user's location"), "{answer}");
+    assert!(
+        answer.contains(" of reads are stale, ") && answer.contains(" of them because "),
+        "{answer}"
+    );
+    assert!(
+        answer.contains("\nThe median read is answered at the user's location"),
+        "{answer}"
+    );
     let table: Vec<&str> = rest.lines().take(4).collect();
     assert!(
         table[0].starts_with("±: 95 % confidence  ")
@@ -60,7 +90,10 @@ fn the_answer_comes_first() {
         "{text}"
     );
     assert_narrow(&text);
-    assert!(!text.contains("Writes that are visible") && !text.contains('\u{1b}'), "{text}");
+    assert!(
+        !text.contains("Writes that are visible") && !text.contains('\u{1b}'),
+        "{text}"
+    );
     let verbose = folder.edgelag("run small.toml -v").run().exits(0).stdout();
     assert!(
         verbose.contains("Writes that are visible after a time")
@@ -80,35 +113,69 @@ fn a_comparison_of_many_systems_fits_a_screen() {
     };
     let text = format!("{SMALL}{}", (0..17).map(variant).collect::<String>());
     let folder = Folder::empty().file("s.toml", text);
-    let text = folder.edgelag("compare s.toml --color always").run().exits(0).stdout();
+    let text = folder
+        .edgelag("compare s.toml --color always")
+        .run()
+        .exits(0)
+        .stdout();
     assert_narrow(&text);
     assert!(text.lines().count() <= 30, "{text}");
     let table = text.split("\n\n").nth(1).unwrap();
     assert_eq!(table.lines().count(), 3 + 17, "{text}");
     // A TTL of 10 ms is freshest, and one of 4.8 s is not.
-    assert!(text.starts_with("Freshest: system-with-a-long-name-0, stale reads "), "{text}");
-    let highlighted = |line: usize| table.lines().nth(3 + line).unwrap().contains("\u{1b}[1;32m");
+    assert!(
+        text.starts_with("Freshest: system-with-a-long-name-0, stale reads "),
+        "{text}"
+    );
+    let highlighted = |line: usize| {
+        table
+            .lines()
+            .nth(3 + line)
+            .unwrap()
+            .contains("\u{1b}[1;32m")
+    };
     assert!(highlighted(0), "{text}");
     let plain = folder.edgelag("compare s.toml").run().exits(0).stdout();
     assert!(!plain.contains('\u{1b}'), "{plain}");
 }
 
-/// Two variants have a column with their differences, if the width permits. With this seed the intervals are short.
+/// Two variants have a column with their differences, if the width permits. With this seed the
+/// intervals are short.
 #[test]
 fn two_variants_are_compared_side_by_side() {
     let variants = "[variant.weak]\n\"namespace.kv.replication\" = { quorum = { r = 1, w = 1 } }\n\
                     [variant.strict]\n\"namespace.kv.replication\" = { quorum = { r = 2, w = 2 } }\n";
-    let text = format!("{}{variants}", SMALL.replace("cache.edge = { ttl = \"2s\" }\n", ""));
-    let text =
-        Folder::empty().file("s.toml", text).edgelag("compare s.toml --seed 9").run().exits(0).stdout();
-    assert!(text.starts_with("Freshest: strict, stale reads 0 (< "), "{text}");
-    assert!(text.contains("; significantly better than weak\nFastest by median: weak, read p50 "), "{text}");
-    let stale = text.lines().find(|line| line.starts_with("stale reads ")).unwrap();
-    assert!(stale.contains(" 0 % ") && stale.ends_with(" points"), "{text}");
+    let text = format!(
+        "{}{variants}",
+        SMALL.replace("cache.edge = { ttl = \"2s\" }\n", "")
+    );
+    let text = Folder::empty()
+        .file("s.toml", text)
+        .edgelag("compare s.toml --seed 9")
+        .run()
+        .exits(0)
+        .stdout();
+    assert!(
+        text.starts_with("Freshest: strict, stale reads 0 (< "),
+        "{text}"
+    );
+    assert!(
+        text.contains("; significantly better than weak\nFastest by median: weak, read p50 "),
+        "{text}"
+    );
+    let stale = text
+        .lines()
+        .find(|line| line.starts_with("stale reads "))
+        .unwrap();
+    assert!(
+        stale.contains(" 0 % ") && stale.ends_with(" points"),
+        "{text}"
+    );
     assert_narrow(&text);
 }
 
-/// A primary that is down for half of the time answers few writes, so its few stale reads do not make it the best.
+/// A primary that is down for half of the time answers few writes, so its few stale reads do not
+/// make it the best.
 #[test]
 fn a_system_that_answers_too_little_is_not_ranked() {
     let text = format!(
@@ -117,10 +184,21 @@ fn a_system_that_answers_too_little_is_not_ranked() {
          \"namespace.kv.timeout\" = \"1s\"\n",
         SMALL
     );
-    let text = Folder::empty().file("s.toml", text).edgelag("compare s.toml").run().exits(0).stdout();
+    let text = Folder::empty()
+        .file("s.toml", text)
+        .edgelag("compare s.toml")
+        .run()
+        .exits(0)
+        .stdout();
     let answer = text.split("\n\n").next().unwrap();
-    assert!(answer.contains("\nRanked only by read latency: primary answers only "), "{text}");
-    assert!(answer.contains(" of writes") && !answer.contains("Freshest"), "{text}");
+    assert!(
+        answer.contains("\nRanked only by read latency: primary answers only "),
+        "{text}"
+    );
+    assert!(
+        answer.contains(" of writes") && !answer.contains("Freshest"),
+        "{text}"
+    );
 }
 
 /// The value `"off"` removes an optional table, also one that `--set` or a sweep replaces.
@@ -132,19 +210,32 @@ fn off_removes_a_table() {
         format!("{purged}[sweep]\n\"namespace.kv.cache.edge.purge\" = [\"off\", {{ loss = \"10%\" }}]\n"),
     );
     let rows = |args: &str, start: &str| -> Vec<String> {
-        folder.edgelag(&format!("run {args} -o out -q")).run().exits(0);
+        folder
+            .edgelag(&format!("run {args} -o out -q"))
+            .run()
+            .exits(0);
         let summary = folder.text("out/summary.csv");
-        summary.lines().filter_map(|line| Some(line.strip_prefix(start)?.to_owned())).collect()
+        summary
+            .lines()
+            .filter_map(|line| Some(line.strip_prefix(start)?.to_owned()))
+            .collect()
     };
     let without = rows("small.toml", "small,,");
     assert!(!without.is_empty());
     assert_ne!(rows("purged.toml", "purged,,"), without);
-    assert_eq!(rows("purged.toml --set namespace.kv.cache.edge.purge=off", "purged,,"), without);
+    assert_eq!(
+        rows(
+            "purged.toml --set namespace.kv.cache.edge.purge=off",
+            "purged,,"
+        ),
+        without
+    );
     assert_eq!(rows("sweep.toml", "sweep,purge=off,"), without);
 }
 
-/// A cache answers most reads at once and the others in 200 ms; without it, all take 50 ms. So the first has the best
-/// median, the second the best p99. Only two of three variants have prices: 1 and 2 USD for a million writes.
+/// A cache answers most reads at once and the others in 200 ms; without it, all take 50 ms. So the
+/// first has the best median, the second the best p99. Only two of three variants have prices: 1
+/// and 2 USD for a million writes.
 #[test]
 fn the_best_system_depends_on_the_figure() {
     let variants = r#"[variant.cached]
@@ -157,19 +248,36 @@ fn the_best_system_depends_on_the_figure() {
 [variant.free]
 "network.rtt.constant" = "300ms"
 "#;
-    let text =
-        SMALL.replace("replicas = [\"FRA\", \"IAD\", \"SIN\"]", "replicas = [\"IAD\", \"SJC\"]") + variants;
+    let text = SMALL.replace(
+        "replicas = [\"FRA\", \"IAD\", \"SIN\"]",
+        "replicas = [\"IAD\", \"SJC\"]",
+    ) + variants;
     // Long enough for ten reads beyond the p99 of each trial.
     let text = text.replace("22s", "62s");
-    let text = Folder::empty().file("s.toml", text).edgelag("compare s.toml").run().exits(0).stdout();
+    let text = Folder::empty()
+        .file("s.toml", text)
+        .edgelag("compare s.toml")
+        .run()
+        .exits(0)
+        .stdout();
     let text = text.replace("\n  ", " ");
-    assert!(text.contains("\nFastest by median: cached, read p50 local"), "{text}");
-    assert!(text.contains("\nFastest by p99: direct, read p99 50 ms"), "{text}");
-    assert!(text.contains("\nCheapest of 2 with prices: direct, "), "{text}");
+    assert!(
+        text.contains("\nFastest by median: cached, read p50 local"),
+        "{text}"
+    );
+    assert!(
+        text.contains("\nFastest by p99: direct, read p99 50 ms"),
+        "{text}"
+    );
+    assert!(
+        text.contains("\nCheapest of 2 with prices: direct, "),
+        "{text}"
+    );
 }
 
-/// Half of the reads come from a location 10 ms away, half from one 200 ms away. Chance alone decides where between 10 and
-/// 200 ms the median of a trial falls, so the answer and the table give both.
+/// Half of the reads come from a location 10 ms away, half from one 200 ms away. Chance alone
+/// decides where between 10 and 200 ms the median of a trial falls, so the answer and the table
+/// give both.
 #[test]
 fn a_median_between_near_and_far_locations_is_explained() {
     let text = "trials = 4\nhorizon = '20s'\nlocations.own = { home = {}, near = {}, far = {} }\n\
@@ -178,7 +286,15 @@ fn a_median_between_near_and_far_locations_is_explained() {
                 arrivals.every = '100ms'\n";
     let matrix = "from,to,rtt_ms\nnear,home,10\nfar,home,200\nnear,far,200\n";
     let folder = Folder::empty().file("s.toml", text).file("rtt.csv", matrix);
-    let answer = folder.edgelag("run s.toml -o out").run().exits(0).stdout().replace("\n  ", " ");
+    let answer = folder
+        .edgelag("run s.toml -o out")
+        .run()
+        .exits(0)
+        .stdout()
+        .replace("\n  ", " ");
     let sentence = "Half of the reads are answered near the user, within about 10 ms; the others take about 200 ms or more";
-    assert!(answer.contains(sentence) && answer.contains("10 ms or 200 ms"), "{answer}");
+    assert!(
+        answer.contains(sentence) && answer.contains("10 ms or 200 ms"),
+        "{answer}"
+    );
 }

@@ -1,5 +1,6 @@
-//! Formulas beside the results. Expected values were computed independently of this program, from the formulas of the
-//! literature; each has the name of its entry there. Rates are per second unless stated.
+//! Formulas beside the results. Expected values were computed independently of this program, from
+//! the formulas of the literature; each has the name of its entry there. Rates are per second
+//! unless stated.
 
 use edgelag_experiment::{self as experiment, TheoryRow, beside_theory};
 use edgelag_world::Execution;
@@ -10,49 +11,84 @@ use crate::scenario_text::{ScenarioText, scenario};
 /// The rows of theory of a scenario with one case.
 fn theory(text: &ScenarioText) -> Vec<TheoryRow> {
     let scenario = load(&text.text());
-    let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it runs");
+    let outcomes =
+        experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it runs");
     beside_theory(&scenario.cases[0], &experiment::summarise(&outcomes).rows)
 }
 
 /// The formula for a metric has this value.
 #[track_caller]
 fn is(rows: &[TheoryRow], op: &str, metric: &str, stat: &str, expected: f64) {
-    let is_wanted =
-        |row: &&TheoryRow| (row.simulated.op, row.simulated.metric, row.simulated.stat) == (op, metric, stat);
+    let is_wanted = |row: &&TheoryRow| {
+        (row.simulated.op, row.simulated.metric, row.simulated.stat) == (op, metric, stat)
+    };
     let row = rows.iter().find(is_wanted);
-    let theory = row.unwrap_or_else(|| panic!("no theory for {op} {metric} {stat}")).theory;
-    assert!((theory / expected - 1.0).abs() < 1e-6, "{metric} {stat}: {theory} for {expected}");
+    let theory = row
+        .unwrap_or_else(|| panic!("no theory for {op} {metric} {stat}"))
+        .theory;
+    assert!(
+        (theory / expected - 1.0).abs() < 1e-6,
+        "{metric} {stat}: {theory} for {expected}"
+    );
 }
 
 /// Clients read at an edge through a cache, and write at the only replica.
 fn cached(cache: &str) -> ScenarioText {
-    let replicas = scenario().trials(3).times("0s", "300s").replicas("origin", "single = {}");
+    let replicas = scenario()
+        .trials(3)
+        .times("0s", "300s")
+        .replicas("origin", "single = {}");
     replicas.with(&format!("cache.edge = {{ {cache} }}"))
 }
 
-/// B1: λ = 0.5, μ = 0.05, T = 60. B2: λ = 2, μ = 0.2, T = 5, with a fetch of 50 ms and 80 ms. A5: 100 reads of 1,000
-/// keys with the Zipf exponent 0.9, T = 10.
+/// B1: λ = 0.5, μ = 0.05, T = 60. B2: λ = 2, μ = 0.2, T = 5, with a fetch of 50 ms and 80 ms. A5:
+/// 100 reads of 1,000 keys with the Zipf exponent 0.9, T = 10.
 #[test]
 fn caches_with_a_ttl() {
-    let rows = theory(&cached("ttl = '60s'").readers("edge", "0.5/s").writers("origin", "0.05/s"));
+    let rows = theory(
+        &cached("ttl = '60s'")
+            .readers("edge", "0.5/s")
+            .writers("origin", "0.05/s"),
+    );
     is(&rows, "read", "hit_ratio", "rate", 0.967_741_935_483_871);
     is(&rows, "read", "stale_rate", "rate", 0.661_221_634_957_375_5);
     is(&rows, "read", "behind", "mean", 1.451_612_903_225_806_5);
-    is(&rows, "read", "origin_requests", "rate", 0.016_129_032_258_064_516);
+    is(
+        &rows,
+        "read",
+        "origin_requests",
+        "rate",
+        0.016_129_032_258_064_516,
+    );
     let slow = cached("ttl = '5s'").network("legs = { request = '50ms', response = '80ms' }");
     let rows = theory(&slow.readers("edge", "2/s").writers("origin", "0.2/s"));
-    is(&rows, "read", "stale_rate", "rate", 0.335_737_307_765_086_65);
+    is(
+        &rows,
+        "read",
+        "stale_rate",
+        "rate",
+        0.335_737_307_765_086_65,
+    );
     let many = cached("ttl = '10s'").keys("count = 1_000, popularity.zipf = 0.9");
     let rows = theory(&many.readers("edge", "100/s"));
     is(&rows, "read", "hit_ratio", "rate", 0.671_678_009_441_932_9);
-    is(&rows, "read", "origin_requests", "rate", 32.832_199_055_806_726);
+    is(
+        &rows,
+        "read",
+        "origin_requests",
+        "rate",
+        32.832_199_055_806_726,
+    );
 }
 
-/// The sum over a million keys, in Python: p = k^(−0.99) / Σ, Σ p · 200 p T / (1 + 200 p T) with T = 10.
+/// The sum over a million keys, in Python: p = k^(−0.99) / Σ, Σ p · 200 p T / (1 + 200 p T) with T
+/// = 10.
 #[test]
 fn formulas_hold_for_many_keys() {
     let rows = theory(
-        &cached("ttl = '10s'").keys("count = 1_000_000, popularity.zipf = 0.99").readers("edge", "200/s"),
+        &cached("ttl = '10s'")
+            .keys("count = 1_000_000, popularity.zipf = 0.99")
+            .readers("edge", "200/s"),
     );
     is(&rows, "read", "hit_ratio", "rate", 0.366_223_965_850_910_1);
 }
@@ -60,7 +96,10 @@ fn formulas_hold_for_many_keys() {
 /// C2: 500 of 10,000 keys with the Zipf exponent 0.8.
 #[test]
 fn caches_of_limited_capacity() {
-    for (eviction, hits) in [("lru", 0.331_186_233_742_238_16), ("fifo", 0.293_747_161_825_754_06)] {
+    for (eviction, hits) in [
+        ("lru", 0.331_186_233_742_238_16),
+        ("fifo", 0.293_747_161_825_754_06),
+    ] {
         let many = cached("ttl = '1000000s'").keys("count = 10_000, popularity.zipf = 0.8");
         let site = format!("at = 'edge', cache = {{ entries = 500, eviction = '{eviction}' }}");
         let rows = theory(&many.readers("edge", "20/s").table("site.edge", &site));
@@ -68,20 +107,28 @@ fn caches_of_limited_capacity() {
     }
 }
 
-/// While a popular key is fetched, many reads miss it. The approximation for that has no published values.
+/// While a popular key is fetched, many reads miss it. The approximation for that has no published
+/// values.
 #[test]
 fn slow_fetches_into_caches_of_limited_capacity() {
     for eviction in ["lru", "fifo"] {
-        let slow = cached("ttl = '1000000s'").network("legs = { request = '200ms', response = '100ms' }");
-        let many = slow.keys("count = 2_000, popularity.zipf = 1.0").readers("edge", "500/s");
+        let slow =
+            cached("ttl = '1000000s'").network("legs = { request = '200ms', response = '100ms' }");
+        let many = slow
+            .keys("count = 2_000, popularity.zipf = 1.0")
+            .readers("edge", "500/s");
         let site = format!("at = 'edge', cache = {{ entries = 200, eviction = '{eviction}' }}");
         let rows = theory(&many.table("site.edge", &site));
         let [row] = &rows[..] else { panic!("{rows:?}") };
-        assert!((row.simulated.estimate.value - row.theory).abs() < 0.003, "{eviction}: {row:?}");
+        assert!(
+            (row.simulated.estimate.value - row.theory).abs() < 0.003,
+            "{eviction}: {row:?}"
+        );
     }
 }
 
-/// The formula of `closed_forms/purge.rs`, evaluated there for entries that never expire: λ = 2, μ = 0.2, a delay of 1 s.
+/// The formula of `closed_forms/purge.rs`, evaluated there for entries that never expire: λ = 2, μ
+/// = 0.2, a delay of 1 s.
 #[test]
 fn caches_with_purges() {
     for (loss, stale, hits) in [
@@ -120,14 +167,36 @@ fn own_writes_behind_a_ttl() {
 #[test]
 fn partial_quorums() {
     for (r, w, mean, stale, visible) in [
-        (1, 1, "10ms", 0.580_440_955_983_159_4, 0.063_637_880_836_189_15),
-        (1, 1, "250us", 0.057_053_273_984_490_93, 0.001_010_996_365_661_380_7),
+        (
+            1,
+            1,
+            "10ms",
+            0.580_440_955_983_159_4,
+            0.063_637_880_836_189_15,
+        ),
+        (
+            1,
+            1,
+            "250us",
+            0.057_053_273_984_490_93,
+            0.001_010_996_365_661_380_7,
+        ),
         (2, 1, "10ms", 0.242_697_560_293_628_3, 0.027_459_080_301_639),
-        (1, 2, "10ms", 0.286_779_128_450_177_56, 0.056_587_123_321_936_964),
+        (
+            1,
+            2,
+            "10ms",
+            0.286_779_128_450_177_56,
+            0.056_587_123_321_936_964,
+        ),
     ] {
         let legs = "write_ack.exponential.mean = '1ms', read_request.exponential.mean = '1ms', \
                     read_response.exponential.mean = '1ms'";
-        let text = quorum(r, w, &format!("legs = {{ write_request.exponential.mean = '{mean}', {legs} }}"));
+        let text = quorum(
+            r,
+            w,
+            &format!("legs = {{ write_request.exponential.mean = '{mean}', {legs} }}"),
+        );
         let rows = theory(&text);
         is(&rows, "read", "fresh_at_commit", "rate", 1.0 - stale);
         is(&rows, "read", "t_visibility", "p99.9", visible);
@@ -149,9 +218,17 @@ fn latencies_of_quorums() {
 
 fn quorum(r: u16, w: u16, network: &str) -> ScenarioText {
     let policy = format!("quorum = {{ r = {r}, w = {w}, coordinator = 'local' }}");
-    let text = scenario().trials(3).times("0s", "10s").replicas("a b c", &policy).network(network);
+    let text = scenario()
+        .trials(3)
+        .times("0s", "10s")
+        .replicas("a b c", &policy)
+        .network(network);
     let text = text.visibility("delays = [], writes = 0, isolated_writes = 1_000");
-    text.clients("users", "here", "arrivals.poisson = '10/s', mix = { read = 1, write = 1 }")
+    text.clients(
+        "users",
+        "here",
+        "arrivals.poisson = '10/s', mix = { read = 1, write = 1 }",
+    )
 }
 
 /// H3: two updates per second, 0.3 s from read to commit.
@@ -164,14 +241,23 @@ fn lost_updates() {
         .network("rtt.constant = '300ms'");
     let rows = theory(&text.clients("fans", "far", "arrivals.poisson = '2/s', mix.update = 1"));
     is(&rows, "update", "increments_kept", "rate", 0.625);
-    is(&rows, "update", "overwritten_updates", "rate", 0.451_188_363_905_973_6);
+    is(
+        &rows,
+        "update",
+        "overwritten_updates",
+        "rate",
+        0.451_188_363_905_973_6,
+    );
 }
 
 /// D2: M/M/5 with a load of 4.
 #[test]
 fn servers() {
-    let text =
-        scenario().trials(3).times("0s", "100s").replicas("origin", "single = {}").readers("origin", "4/s");
+    let text = scenario()
+        .trials(3)
+        .times("0s", "100s")
+        .replicas("origin", "single = {}")
+        .readers("origin", "4/s");
     let site = "at = 'origin', servers = 5, service.replica_read.exponential.mean = '1s'";
     let rows = theory(&text.table("site.store", site));
     is(&rows, "*", "queue_wait", "mean", 0.554_112_554_112_554_1);
@@ -183,20 +269,43 @@ fn servers() {
 /// Each change makes the formula wrong, so none may be shown.
 #[test]
 fn other_shapes_have_no_theory() {
-    let plain = || cached("ttl = '5s'").readers("edge", "2/s").writers("origin", "0.2/s");
+    let plain = || {
+        cached("ttl = '5s'")
+            .readers("edge", "2/s")
+            .writers("origin", "0.2/s")
+    };
     assert_eq!(theory(&plain()).len(), 4);
     let changed = [
-        ("periodic reads", plain().clients("others", "edge", "arrivals.every = '1s'")),
+        (
+            "periodic reads",
+            plain().clients("others", "edge", "arrivals.every = '1s'"),
+        ),
         ("a timeout", plain().with("timeout = '1s'")),
         ("a local cache", plain().with("cache.local.ttl = '1s'")),
-        ("updates", plain().clients("others", "edge", "arrivals.poisson = '1/s', mix.update = 1")),
+        (
+            "updates",
+            plain().clients("others", "edge", "arrivals.poisson = '1/s', mix.update = 1"),
+        ),
         (
             "access delays",
-            plain().clients("others", "edge", "arrivals.poisson = '1/s', access.constant = '50ms'"),
+            plain().clients(
+                "others",
+                "edge",
+                "arrivals.poisson = '1/s', access.constant = '50ms'",
+            ),
         ),
-        ("refreshes", cached("ttl = '5s', refresh_ahead = '1s'").readers("edge", "2/s")),
+        (
+            "refreshes",
+            cached("ttl = '5s', refresh_ahead = '1s'").readers("edge", "2/s"),
+        ),
         ("a cold start", plain().top_level("start = 'cold'")),
-        ("a fault", plain().table("fault.down", "what.site-down.at = ['origin'], at = '10s', for = '10s'")),
+        (
+            "a fault",
+            plain().table(
+                "fault.down",
+                "what.site-down.at = ['origin'], at = '10s', for = '10s'",
+            ),
+        ),
     ];
     for (change, text) in changed {
         assert_eq!(theory(&text), [], "{change}");

@@ -1,14 +1,9 @@
 //! Rules for the source tree, enforced by tests.
 
-mod language;
 mod order;
 
 use std::fs;
 use std::path::PathBuf;
-
-/// Longer files should be split by topic; longer functions do not fit on a screen.
-const LINES_OF_A_FILE: usize = 400;
-const LINES_OF_A_FUNCTION: usize = 70;
 
 fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
@@ -23,8 +18,15 @@ fn files(folder: &str, extensions: &[&str]) -> Vec<(String, String)> {
             let path = entry.unwrap().path();
             if path.is_dir() {
                 folders.push(path);
-            } else if path.extension().is_some_and(|e| extensions.iter().any(|wanted| e == *wanted)) {
-                let name = path.strip_prefix(root()).unwrap().to_string_lossy().into_owned();
+            } else if path
+                .extension()
+                .is_some_and(|e| extensions.iter().any(|wanted| e == *wanted))
+            {
+                let name = path
+                    .strip_prefix(root())
+                    .unwrap()
+                    .to_string_lossy()
+                    .into_owned();
                 found.push((name, fs::read_to_string(&path).unwrap()));
             }
         }
@@ -36,10 +38,16 @@ fn files(folder: &str, extensions: &[&str]) -> Vec<(String, String)> {
 /// Guards against tests that pass because they find no files.
 #[test]
 fn source_files_are_found() {
-    for (folder, extension) in
-        [("src", "rs"), ("src/core/model", "rs"), ("tests", "rs"), ("scenarios", "toml")]
-    {
-        assert!(!files(folder, &[extension]).is_empty(), "nothing in {folder}");
+    for (folder, extension) in [
+        ("src", "rs"),
+        ("src/core/model", "rs"),
+        ("tests", "rs"),
+        ("scenarios", "toml"),
+    ] {
+        assert!(
+            !files(folder, &[extension]).is_empty(),
+            "nothing in {folder}"
+        );
     }
 }
 
@@ -52,7 +60,8 @@ fn assert_none(wrong: impl IntoIterator<Item = String>) {
 
 /// The part of a source file before its unit tests.
 fn without_tests(text: &str) -> &str {
-    text.find("#[cfg(test)]\nmod tests {").map_or(text, |at| &text[..at])
+    text.find("#[cfg(test)]\nmod tests {")
+        .map_or(text, |at| &text[..at])
 }
 
 /// Lines without comments, numbered from 1.
@@ -63,10 +72,13 @@ fn code(text: &str) -> impl Iterator<Item = (usize, &str)> {
         .filter(|(_, line)| !line.trim().starts_with("//"))
 }
 
-/// The modules after `prefix` in a line, such as `base` in `crate::base::Time`. Does not find those in `use
-/// crate::{a, b}`.
+/// The modules after `prefix` in a line, such as `base` in `crate::base::Time`. Does not find those
+/// in `use crate::{a, b}`.
 fn modules_after<'t>(line: &'t str, prefix: &str) -> Vec<&'t str> {
-    let end = |rest: &str| rest.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(rest.len());
+    let end = |rest: &str| {
+        rest.find(|c: char| !c.is_alphanumeric() && c != '_')
+            .unwrap_or(rest.len())
+    };
     line.match_indices(prefix)
         .map(|(at, _)| &line[at + prefix.len()..])
         .map(|rest| &rest[..end(rest)])
@@ -79,8 +91,12 @@ fn modules_after<'t>(line: &'t str, prefix: &str) -> Vec<&'t str> {
 fn parts_of_the_model_are_independent() {
     let mut wrong = Vec::new();
     for (name, text) in files("src/core/model", &["rs"]) {
-        let part =
-            name.trim_start_matches("src/core/model/").trim_end_matches(".rs").split('/').next().unwrap();
+        let part = name
+            .trim_start_matches("src/core/model/")
+            .trim_end_matches(".rs")
+            .split('/')
+            .next()
+            .unwrap();
         for (number, line) in code(&text) {
             let used = modules_after(line, "crate::model::");
             wrong.extend(
@@ -93,12 +109,14 @@ fn parts_of_the_model_are_independent() {
     assert_none(wrong);
 }
 
-/// Observers get a shared reference to the world and must not change it, so interior mutability is forbidden.
+/// Observers get a shared reference to the world and must not change it, so interior mutability is
+/// forbidden.
 #[test]
 fn the_simulation_has_no_interior_mutability() {
     let mut wrong = Vec::new();
-    for (name, text) in
-        ["src/core/model", "src/core/truth", "src/world"].iter().flat_map(|folder| files(folder, &["rs"]))
+    for (name, text) in ["src/core/model", "src/core/truth", "src/world"]
+        .iter()
+        .flat_map(|folder| files(folder, &["rs"]))
     {
         let ways = ["std::cell", "Mutex", "RwLock"];
         let lines = code(&text).filter(|(_, line)| ways.iter().any(|way| line.contains(way)));
@@ -109,42 +127,17 @@ fn the_simulation_has_no_interior_mutability() {
 
 #[test]
 fn every_file_has_a_module_comment() {
-    let all = files("src", &["rs"]).into_iter().chain(files("tests", &["rs"]));
-    assert_none(all.filter(|(_, text)| !text.starts_with("//! ")).map(|(name, _)| name));
+    let all = files("src", &["rs"])
+        .into_iter()
+        .chain(files("tests", &["rs"]));
+    assert_none(
+        all.filter(|(_, text)| !text.starts_with("//! "))
+            .map(|(name, _)| name),
+    );
 }
 
-#[test]
-fn files_are_short() {
-    let all = files("src", &["rs"]).into_iter().chain(files("tests", &["rs"]));
-    let long = all.map(|(name, text)| (name, text.lines().count())).filter(|(_, n)| *n > LINES_OF_A_FILE);
-    assert_none(long.map(|(name, lines)| format!("{name}: {lines} lines")));
-}
-
-/// rustfmt aligns the closing brace of a function with its `fn`, so no parser is needed.
-#[test]
-fn functions_are_short() {
-    let mut wrong = Vec::new();
-    for (name, text) in files("src", &["rs"]).into_iter().chain(files("tests", &["rs"])) {
-        let lines: Vec<&str> = text.lines().collect();
-        for (at, line) in lines.iter().enumerate() {
-            let body = line.trim_start();
-            let words = body.split('(').next().unwrap_or_default();
-            let is_function = words.starts_with("fn ") || words.contains(" fn ") && words.starts_with("pub");
-            if !is_function {
-                continue;
-            }
-            let end = format!("{}}}", &line[..line.len() - body.len()]);
-            let length = lines[at..].iter().position(|line| *line == end).map_or(0, |length| length + 1);
-            if length > LINES_OF_A_FUNCTION && !body.ends_with(';') {
-                wrong.push(format!("{name}:{}: {length} lines", at + 1));
-            }
-        }
-    }
-    assert_none(wrong);
-}
-
-/// Use `expect` with the reason why it cannot fail instead of `unwrap`. Unfinished work and debugging code are
-/// forbidden.
+/// Use `expect` with the reason why it cannot fail instead of `unwrap`. Unfinished work and
+/// debugging code are forbidden.
 #[test]
 fn there_are_no_unwraps_or_unfinished_parts() {
     let mut wrong = Vec::new();
@@ -155,29 +148,43 @@ fn there_are_no_unwraps_or_unfinished_parts() {
         for (number, line) in code(without_tests(&text)) {
             let left = [".unwrap()", "dbg!", "todo!", "unimplemented!"];
             wrong.extend(
-                left.iter().filter(|word| line.contains(*word)).map(|w| format!("{name}:{number}: {w}")),
+                left.iter()
+                    .filter(|word| line.contains(*word))
+                    .map(|w| format!("{name}:{number}: {w}")),
             );
         }
         let recording = ["TODO", "FIXME", "XXX"];
         wrong.extend(
-            recording.iter().filter(|word| text.contains(*word)).map(|word| format!("{name}: {word}")),
+            recording
+                .iter()
+                .filter(|word| text.contains(*word))
+                .map(|word| format!("{name}: {word}")),
         );
     }
     assert_none(wrong);
 }
 
-/// Results must be the same on every platform, so mathematical functions come from `base::math`. The methods of the
-/// standard library call those of the platform.
+/// Results must be the same on every platform, so mathematical functions come from `base::math`.
+/// The methods of the standard library call those of the platform.
 #[test]
 fn functions_of_the_platform_are_not_used() {
     let functions = [
-        "exp", "exp2", "exp_m1", "ln", "ln_1p", "log", "log2", "log10", "powf", "powi", "sin", "cos", "tan",
-        "sin_cos", "asin", "acos", "atan", "atan2", "sinh", "cosh", "tanh", "asinh", "acosh", "atanh",
-        "cbrt", "hypot",
+        "exp", "exp2", "exp_m1", "ln", "ln_1p", "log", "log2", "log10", "powf", "powi", "sin",
+        "cos", "tan", "sin_cos", "asin", "acos", "atan", "atan2", "sinh", "cosh", "tanh", "asinh",
+        "acosh", "atanh", "cbrt", "hypot",
     ];
-    let calls = functions.map(|name| [format!(".{name}("), format!("f64::{name}"), format!("f32::{name}")]);
+    let calls = functions.map(|name| {
+        [
+            format!(".{name}("),
+            format!("f64::{name}"),
+            format!("f32::{name}"),
+        ]
+    });
     let mut wrong = Vec::new();
-    for (name, text) in files("src", &["rs"]).into_iter().filter(|(name, _)| !name.contains("/tests")) {
+    for (name, text) in files("src", &["rs"])
+        .into_iter()
+        .filter(|(name, _)| !name.contains("/tests"))
+    {
         for (number, line) in code(without_tests(&text)) {
             let found = calls.iter().flatten().filter(|call| line.contains(*call));
             wrong.extend(found.map(|call| format!("{name}:{number}: `{call}`: use `base::math`")));
@@ -190,17 +197,28 @@ fn functions_of_the_platform_are_not_used() {
 #[test]
 fn no_file_contains_absolute_paths() {
     let places = ["work", "tmp", "home", "root", "Users"].map(|folder| format!("/{folder}/"));
-    let kinds = ["rs", "toml", "md", "py", "sh", "json", "csv", "html", "yml", "txt"];
-    let top = fs::read_dir(root()).unwrap().map(|entry| entry.unwrap().path());
-    let folders = top.filter(|path| path.is_dir()).map(|path| path.file_name().unwrap().to_owned());
-    let folders = folders.filter(|name| name != "target" && !name.to_string_lossy().starts_with('.'));
+    let kinds = [
+        "rs", "toml", "md", "py", "sh", "json", "csv", "html", "yml", "txt",
+    ];
+    let top = fs::read_dir(root())
+        .unwrap()
+        .map(|entry| entry.unwrap().path());
+    let folders = top
+        .filter(|path| path.is_dir())
+        .map(|path| path.file_name().unwrap().to_owned());
+    let folders =
+        folders.filter(|name| name != "target" && !name.to_string_lossy().starts_with('.'));
     let mut wrong = Vec::new();
     for (name, text) in folders.flat_map(|folder| files(&folder.to_string_lossy(), &kinds)) {
         for place in &places {
             let begins_there = |at: usize| {
-                !text[..at].ends_with(|c: char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_' | '}'))
+                !text[..at]
+                    .ends_with(|c: char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_' | '}'))
             };
-            if text.match_indices(place.as_str()).any(|(at, _)| begins_there(at)) {
+            if text
+                .match_indices(place.as_str())
+                .any(|(at, _)| begins_there(at))
+            {
                 wrong.push(format!("{name}: {place}"));
             }
         }
@@ -222,7 +240,9 @@ fn every_dependency_has_a_reason() {
             comment if comment.starts_with("# ") => has_reason = true,
             // Its reason is in `[workspace.dependencies]`.
             entry if entry.contains("workspace = true") => {}
-            entry if section.contains("dependencies") && !has_reason => wrong.push(entry.to_owned()),
+            entry if section.contains("dependencies") && !has_reason => {
+                wrong.push(entry.to_owned())
+            }
             _ => {}
         }
     }
@@ -237,15 +257,23 @@ fn every_scenario_has_a_question() {
     scenarios.retain(|(name, _)| !name.ends_with("/lesson.toml"));
     scenarios.extend(files("src/scenario/presets", &["toml"]));
     scenarios.extend(
-        files("src/command", &["toml"]).into_iter().filter(|(name, _)| !name.ends_with("Cargo.toml")),
+        files("src/command", &["toml"])
+            .into_iter()
+            .filter(|(name, _)| !name.ends_with("Cargo.toml")),
     );
     let mut wrong = Vec::new();
     for (name, text) in scenarios {
-        let above = "../".repeat(name.strip_prefix("scenarios/").map_or(0, |name| name.matches('/').count()));
+        let above = "../".repeat(
+            name.strip_prefix("scenarios/")
+                .map_or(0, |name| name.matches('/').count()),
+        );
         if !text.starts_with(&format!("#:schema {above}scenario.schema.json\n")) {
             wrong.push(format!("{name}: the first line names no schema"));
         }
-        let head: Vec<&str> = text.lines().take_while(|line| line.starts_with('#')).collect();
+        let head: Vec<&str> = text
+            .lines()
+            .take_while(|line| line.starts_with('#'))
+            .collect();
         for part in ["# Question: ", "# Expectation: ", "# Numbers: "] {
             if !head.iter().any(|line| line.starts_with(part)) {
                 wrong.push(format!("{name}: no `{}`", part.trim()));

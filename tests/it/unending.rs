@@ -18,8 +18,8 @@ fn writes(policy: &str, clients: &str) -> String {
     )
 }
 
-/// Some of 120 clients have messages that travel for a century. Their writes are ordered and propagated like others,
-/// and the trial ends.
+/// Some of 120 clients have messages that travel for a century. Their writes are ordered and
+/// propagated like others, and the trial ends.
 #[test]
 fn writes_may_come_a_century_after_the_horizon() {
     let late = "access.lognormal = { median = \"3s\", sigma = 10 }";
@@ -31,27 +31,39 @@ fn writes_may_come_a_century_after_the_horizon() {
         "replication.quorum = { r = 1, w = 2 }\nconflicts.hybrid-clock.skew.normal = \"1ms\"",
     ] {
         let scenario = load(&writes(policy, late));
-        let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("it ends");
-        let answered = outcomes[0].trials[0].namespaces[0].all.op(OpKind::Write).latency.count();
+        let outcomes =
+            experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("it ends");
+        let answered = outcomes[0].trials[0].namespaces[0]
+            .all
+            .op(OpKind::Write)
+            .latency
+            .count();
         assert!(answered > 80, "{answered}: {policy}");
     }
 }
 
-/// A coordinator sends hints to a replica that is down, a billion times a second. A few operations take hours, and `check`
-/// must not wait for them.
+/// A coordinator sends hints to a replica that is down, a billion times a second. A few operations
+/// take hours, and `check` must not wait for them.
 #[test]
 fn endless_events_do_not_stop_a_check() {
-    let hints = "replication.quorum = { r = 1, w = 2, hints = { after = \"1us\", retry = \"1ns\" } }";
+    let hints =
+        "replication.quorum = { r = 1, w = 2, hints = { after = \"1us\", retry = \"1ns\" } }";
     let down = "[fault.down]\nwhat.site-down.at = \"SIN\"\nat = \"0s\"\nfor = \"6s\"";
-    let check =
-        Folder::empty().file("s.toml", writes(hints, down)).edgelag("check s.toml").cpu_limit(20).run();
+    let check = Folder::empty()
+        .file("s.toml", writes(hints, down))
+        .edgelag("check s.toml")
+        .cpu_limit(20)
+        .run();
     let text = check.exits(0).stdout();
-    assert!(text.contains("to run it: about ") && text.contains("minute"), "{text}");
+    assert!(
+        text.contains("to run it: about ") && text.contains("minute"),
+        "{text}"
+    );
 }
 
-/// These scenarios only generate random numbers: reads of which one in 100,000 is a write, and reads of one
-/// key. Each asks at least ten times whether to continue. After the first refusal,
-/// it must end.
+/// These scenarios only generate random numbers: reads of which one in 100,000 is a write, and
+/// reads of one key. Each asks at least ten times whether to continue. After the first refusal, it
+/// must end.
 #[test]
 fn long_random_generation_can_be_interrupted() {
     for clients in [
@@ -75,7 +87,8 @@ fn long_random_generation_can_be_interrupted() {
     }
 }
 
-/// The means of random times are estimated once. When each use estimated them again, the check took four minutes.
+/// The means of random times are estimated once. When each use estimated them again, the check took
+/// four minutes.
 #[test]
 fn thousands_of_client_populations_are_checked_quickly() {
     let edges: Vec<_> = edgelag_core::model::topology::names().take(16).collect();
@@ -93,7 +106,12 @@ fn thousands_of_client_populations_are_checked_quickly() {
          [namespace.kv]\nkeys.count = 5\nreplicas = [\"FRA\", \"IAD\", \"SIN\"]\nreplication.quorum = {{ r = 2, w = 2 }}\n\
          [site.s]\nat = \"replicas\"\nservice.replica_read.lognormal = {{ median = \"1us\", sigma = 1 }}\n{clients}"
     );
-    Folder::empty().file("s.toml", scenario).edgelag("check s.toml").cpu_limit(60).run().exits(0);
+    Folder::empty()
+        .file("s.toml", scenario)
+        .edgelag("check s.toml")
+        .cpu_limit(60)
+        .run()
+        .exits(0);
 }
 
 /// Only the first unknown names are compared with all known ones. Otherwise this took 18 s.
@@ -108,11 +126,16 @@ fn many_unknown_locations_are_reported_quickly() {
          [namespace.kv]\nkeys.count = 5\nreplicas = [\"IAD\"]\nreplication.single = {{}}\n{}",
         clients.collect::<String>()
     );
-    let check = Folder::empty().file("s.toml", scenario).edgelag("check s.toml").cpu_limit(25).run();
+    let check = Folder::empty()
+        .file("s.toml", scenario)
+        .edgelag("check s.toml")
+        .cpu_limit(25)
+        .run();
     check.exits(2).says("and 75980 more errors");
 }
 
-/// 66,000 faults in a trial. Each is compared only with faults at similar times; comparing all pairs took 16 s.
+/// 66,000 faults in a trial. Each is compared only with faults at similar times; comparing all
+/// pairs took 16 s.
 #[test]
 fn time_grows_linearly_with_the_number_of_faults() {
     let own: String = (0..7).map(|at| format!("r{at} = {{}}\n")).collect();
@@ -124,5 +147,10 @@ fn time_grows_linearly_with_the_number_of_faults() {
          [client.users]\nat = \"here\"\nnamespace = \"kv\"\narrivals.poisson = \"0.1/s\"\n\
          [fault.down]\nwhat.site-down.at = {replicas:?}\neach = true\nrate = \"3.16/min\"\nfor.exponential.mean = \"1s\"\n"
     );
-    Folder::empty().file("s.toml", scenario).edgelag("run s.toml").cpu_limit(20).run().exits(0);
+    Folder::empty()
+        .file("s.toml", scenario)
+        .edgelag("run s.toml")
+        .cpu_limit(20)
+        .run()
+        .exits(0);
 }

@@ -6,7 +6,8 @@ use edgelag_world::{History, Outcome, Record, Status, record_trial};
 
 use crate::lab::{load, run};
 
-/// Users who read back their writes in Singapore, keys that do not exist, and 20 s in which most writes time out.
+/// Users who read back their writes in Singapore, keys that do not exist, and 20 s in which most
+/// writes time out.
 const USERS: &str = r#"
     seed = 3
     trials = 1
@@ -42,9 +43,12 @@ fn share(records: &[&Record], is_hit: impl Fn(&Record) -> bool) -> f64 {
 #[test]
 fn shares_match_the_history() {
     let found = run(USERS);
-    let (_, History { records, .. }) = record_trial(&load(USERS).cases[0], 0).expect("nothing waits");
+    let (_, History { records, .. }) =
+        record_trial(&load(USERS).cases[0], 0).expect("nothing waits");
     let started: Vec<&Record> = records.iter().filter(|record| record.measured).collect();
-    let useful = share(&started, |record| record.status() == Status::Done && !is_stale(record));
+    let useful = share(&started, |record| {
+        record.status() == Status::Done && !is_stale(record)
+    });
     assert_eq!(found.figure("*", "useful", "rate").value, useful);
     assert!((0.5..0.95).contains(&useful), "{useful}");
 
@@ -53,11 +57,15 @@ fn shares_match_the_history() {
     let not_found = share(&reads, |record| record.version.is_absent());
     assert_eq!(found.read("not_found", "rate").value, not_found);
     // The hottest 1 % of 200 keys are the first two.
-    let (hot, others): (Vec<&Record>, Vec<&Record>) = reads.into_iter().partition(|record| record.key.0 < 2);
+    let (hot, others): (Vec<&Record>, Vec<&Record>) =
+        reads.into_iter().partition(|record| record.key.0 < 2);
     let rates = [share(&hot, is_stale), share(&others, is_stale)];
     assert_eq!(found.read("hot_keys_stale_rate", "rate").value, rates[0]);
     assert_eq!(found.read("other_keys_stale_rate", "rate").value, rates[1]);
-    assert!(not_found > 0.1 && rates[0] > 2.0 * rates[1], "{not_found} {rates:?}");
+    assert!(
+        not_found > 0.1 && rates[0] > 2.0 * rates[1],
+        "{not_found} {rates:?}"
+    );
 }
 
 /// A read-back begins exactly one second after the answer to a write of the same user.
@@ -66,7 +74,10 @@ fn read_backs_match_the_history() {
     let found = run(USERS);
     let (_, history) = record_trial(&load(USERS).cases[0], 0).expect("nothing waits");
     let after = Span::from_nanos(1_000_000_000);
-    let writes = history.records.iter().filter(|record| record.writes() && record.status() == Status::Done);
+    let writes = history
+        .records
+        .iter()
+        .filter(|record| record.writes() && record.status() == Status::Done);
     let read_backs = writes.filter_map(|write| {
         let is_read_back = |read: &&Record| {
             (read.client, read.key, read.begun) == (write.client, write.key, write.ended + after)
@@ -76,20 +87,29 @@ fn read_backs_match_the_history() {
     });
     let read_backs: Vec<bool> = read_backs.collect();
     let stale = read_backs.iter().filter(|&&is_stale| is_stale).count();
-    assert_eq!(found.read("stale_read_backs", "rate").value, stale as f64 / read_backs.len() as f64);
+    assert_eq!(
+        found.read("stale_read_backs", "rate").value,
+        stale as f64 / read_backs.len() as f64
+    );
     // Singapore misses some writes for ever, because it was down.
     let visible_later = found.read("read_back_lag", "mean").n;
-    assert!(visible_later > 100 && visible_later <= stale as u64, "{visible_later} of {stale}");
+    assert!(
+        visible_later > 100 && visible_later <= stale as u64,
+        "{visible_later} of {stale}"
+    );
 
     let violations = history.records.iter().zip(history.violations());
     let went_back = violations.filter(|(record, broken)| {
-        record.measured && record.status() == Status::Done && broken.contains(Guarantee::MonotonicReads)
+        record.measured
+            && record.status() == Status::Done
+            && broken.contains(Guarantee::MonotonicReads)
     });
     assert_eq!(found.read("step_back", "mean").n, went_back.count() as u64);
 }
 
-/// By hand: one replica, and 100 writes in 100 s, each to a key of its own. The disk is lost at 50 s, after 50 writes. The
-/// replica is down for a second and misses one write: 99 commit, and 50 of them are lost.
+/// By hand: one replica, and 100 writes in 100 s, each to a key of its own. The disk is lost at
+/// 50 s, after 50 writes. The replica is down for a second and misses one write: 99 commit, and 50
+/// of them are lost.
 #[test]
 fn a_lost_disk_loses_committed_writes() {
     let found = run(r#"

@@ -8,7 +8,8 @@ use edgelag_measurements::Observation;
 
 use crate::edgelag::{Folder, Ran};
 
-/// A store in Frankfurt that needs an exponential time of 10 ms on average. Users in Singapore are 80 ms away.
+/// A store in Frankfurt that needs an exponential time of 10 ms on average. Users in Singapore are
+/// 80 ms away.
 const SCENARIO: &str = r#"
 seed = 3
 trials = 4
@@ -37,8 +38,14 @@ mix = { read = 1 }
 /// What users measure, in ms by round trip and share of requests.
 type Law = fn(f64, f64) -> f64;
 
-const SHARES: [(&str, f64); 6] =
-    [("p10", 0.1), ("p25", 0.25), ("p50", 0.5), ("p90", 0.9), ("p95", 0.95), ("p99", 0.99)];
+const SHARES: [(&str, f64); 6] = [
+    ("p10", 0.1),
+    ("p25", 0.25),
+    ("p50", 0.5),
+    ("p90", 0.9),
+    ("p95", 0.95),
+    ("p99", 0.99),
+];
 
 /// The quantile of an exponential distribution with this mean.
 fn exponential(mean: f64, share: f64) -> f64 {
@@ -53,31 +60,55 @@ fn as_modelled(round_trip: f64, share: f64) -> f64 {
 fn table(law: Law, count: u32) -> String {
     let header = SHARES.map(|(name, _)| format!(",{name}_ms")).concat();
     let rows = [("FRA", 0.0), ("SIN", 80.0)].map(|(place, round_trip)| {
-        let values = SHARES.map(|(_, share)| format!(",{:.2}", law(round_trip, share))).concat();
+        let values = SHARES
+            .map(|(_, share)| format!(",{:.2}", law(round_trip, share)))
+            .concat();
         format!("{place},read,{count}{values}\n")
     });
     format!("location,operation,count{header}\n{}", rows.concat())
 }
 
 fn validated(measured: &str) -> Ran {
-    let folder = Folder::empty().file("s.toml", SCENARIO).file("measured.csv", measured);
+    let folder = Folder::empty()
+        .file("s.toml", SCENARIO)
+        .file("measured.csv", measured);
     folder.edgelag("validate s.toml measured.csv").run()
 }
 
 /// Twelve dots on two lines, and the verdict as title.
 #[test]
 fn a_chart_shows_both() {
-    let folder = Folder::empty().file("s.toml", SCENARIO).file("measured.csv", table(as_modelled, 50_000));
-    folder.edgelag("validate s.toml measured.csv --chart new/chart.svg").run().exits(0);
+    let folder = Folder::empty()
+        .file("s.toml", SCENARIO)
+        .file("measured.csv", table(as_modelled, 50_000));
+    folder
+        .edgelag("validate s.toml measured.csv --chart new/chart.svg")
+        .run()
+        .exits(0);
     let chart = folder.text("new/chart.svg");
-    assert!(chart.contains("The simulation fits your measurements") && chart.contains("SIN read"), "{chart}");
+    assert!(
+        chart.contains("The simulation fits your measurements") && chart.contains("SIN read"),
+        "{chart}"
+    );
 }
 
 #[test]
 fn differences_have_their_reasons() {
     let cases: [(Law, u32, i32, &str, &str); 8] = [
-        (as_modelled, 50_000, 0, "The simulation fits your measurements: 12 values agree.", ""),
-        (as_modelled, 20, 3, "Too few samples to tell", "Measure for longer"),
+        (
+            as_modelled,
+            50_000,
+            0,
+            "The simulation fits your measurements: 12 values agree.",
+            "",
+        ),
+        (
+            as_modelled,
+            20,
+            3,
+            "Too few samples to tell",
+            "Measure for longer",
+        ),
         // A cache answers 30 % of the reads in Singapore within 1 ms.
         (
             |round_trip, share| match share {
@@ -90,7 +121,8 @@ fn differences_have_their_reasons() {
             "The simulation does not fit in one place only: reads in SIN.",
             "Something nearer answers a part of the reads, 25 % or more",
         ),
-        // One server at 95 % of its capacity: the time in the system is exponential with 10 ms / (1 - 0.95).
+        // One server at 95 % of its capacity: the time in the system is exponential with 10 ms /
+        // (1 - 0.95).
         (
             |round_trip, share| round_trip + exponential(200.0, share),
             50_000,
@@ -114,7 +146,9 @@ fn differences_have_their_reasons() {
         ),
         // A lost packet is sent again after 200 ms.
         (
-            |round_trip, share| as_modelled(round_trip, share) + if share > 0.98 { 200.0 } else { 0.0 },
+            |round_trip, share| {
+                as_modelled(round_trip, share) + if share > 0.98 { 200.0 } else { 0.0 }
+            },
             50_000,
             1,
             "does not fit: reads in FRA, reads in SIN",
@@ -129,8 +163,14 @@ fn differences_have_their_reasons() {
         ),
     ];
     for (law, count, code, verdict, reason) in cases {
-        let output = validated(&table(law, count)).exits(code).stdout().replace("\n  ", " ");
-        assert!(output.lines().next().unwrap().contains(verdict), "no {verdict}\n{output}");
+        let output = validated(&table(law, count))
+            .exits(code)
+            .stdout()
+            .replace("\n  ", " ");
+        assert!(
+            output.lines().next().unwrap().contains(verdict),
+            "no {verdict}\n{output}"
+        );
         assert!(output.contains(reason), "no {reason}\n{output}");
     }
 }
@@ -139,11 +179,16 @@ fn differences_have_their_reasons() {
 #[test]
 fn the_same_measurements_have_many_forms() {
     let [fra, sin] = [0.0, 80.0].map(|round_trip| {
-        [0.5, 0.9].map(|share| format!("{:.0}", 1e3 * as_modelled(round_trip, share))).join(";")
+        [0.5, 0.9]
+            .map(|share| format!("{:.0}", 1e3 * as_modelled(round_trip, share)))
+            .join(";")
     });
     let k6 = |round_trip: f64| {
         let row = |at: u32| {
-            let millis = as_modelled(round_trip, (f64::from((at + 2500) * 7919 % 5000) + 0.5) / 5e3);
+            let millis = as_modelled(
+                round_trip,
+                (f64::from((at + 2500) * 7919 % 5000) + 0.5) / 5e3,
+            );
             format!("http_req_duration,{at},{millis},true,GET\n")
         };
         let rows: String = (0..5000).map(row).collect();
@@ -152,7 +197,10 @@ fn the_same_measurements_have_many_forms() {
     let table = |rows: &str| format!("Region;Method;Requests;Median (us);P90 [µs]\n{rows}");
     let folder = Folder::empty()
         .file("s.toml", SCENARIO)
-        .file("all.csv", table(&format!("frankfurt;GET;9000;{fra}\neast;GET;9000;{sin}\n")))
+        .file(
+            "all.csv",
+            table(&format!("frankfurt;GET;9000;{fra}\neast;GET;9000;{sin}\n")),
+        )
         .file("from-fra.csv", table(&format!(";GET;9000;{fra}\n")))
         .file("from-sin.csv", table(&format!(";GET;9000;{sin}\n")))
         .file("k6-fra.csv", k6(0.0))
@@ -162,43 +210,82 @@ fn the_same_measurements_have_many_forms() {
         ("from-fra.csv from-sin.csv", "4 values agree"),
         ("k6-fra.csv k6-sin.csv", "14 values agree"),
     ] {
-        let output = folder.edgelag(&format!("validate s.toml {files}")).run().exits(0).stdout();
-        assert!(output.contains(values) && output.contains("SIN read p90"), "{output}");
+        let output = folder
+            .edgelag(&format!("validate s.toml {files}"))
+            .run()
+            .exits(0)
+            .stdout();
+        assert!(
+            output.contains(values) && output.contains("SIN read p90"),
+            "{output}"
+        );
     }
-    folder.edgelag("validate s.toml all.csv").run().exits(2).says("no location `east`");
+    folder
+        .edgelag("validate s.toml all.csv")
+        .run()
+        .exits(2)
+        .says("no location `east`");
 }
 
-/// One key that expires after 1 s and is read 10 times a second: of 11 reads, 10 are hits (Jung et al., INFOCOM 2003).
+/// One key that expires after 1 s and is read 10 times a second: of 11 reads, 10 are hits (Jung et
+/// al., INFOCOM 2003).
 #[test]
 fn hit_ratios_and_the_load_of_the_origin_are_compared() {
-    let scenario = SCENARIO.replace("count = 5", "count = 1").replace("200/s", "10/s").replace("\"SIN\"", "");
+    let scenario = SCENARIO
+        .replace("count = 5", "count = 1")
+        .replace("200/s", "10/s")
+        .replace("\"SIN\"", "");
     let scenario = scenario.replace("[site.store]", "cache.edge.ttl = \"1s\"\n[site.store]");
-    let folder =
-        Folder::empty().file("s.toml", scenario.replace("horizon = \"201s\"", "horizon = \"3001s\""));
+    let folder = Folder::empty().file(
+        "s.toml",
+        scenario.replace("horizon = \"201s\"", "horizon = \"3001s\""),
+    );
     let folder = folder
-        .file("good.csv", "location,requests,cache hits,origin/s,stale reads\nFRA,90000,81500,0.92,0 %\n")
-        .file("bad.csv", "location,requests,hit ratio,origin/s,stale reads\nFRA,90000,0.8,2,0\n");
+        .file(
+            "good.csv",
+            "location,requests,cache hits,origin/s,stale reads\nFRA,90000,81500,0.92,0 %\n",
+        )
+        .file(
+            "bad.csv",
+            "location,requests,hit ratio,origin/s,stale reads\nFRA,90000,0.8,2,0\n",
+        );
     folder.edgelag("validate s.toml good.csv").run().exits(0);
     let line = |at: u32| {
-        let (minute, second, status) =
-            (at / 600, at / 10 % 60, if at.is_multiple_of(11) { "MISS" } else { "HIT" });
+        let (minute, second, status) = (
+            at / 600,
+            at / 10 % 60,
+            if at.is_multiple_of(11) { "MISS" } else { "HIT" },
+        );
         format!(
             "10.0.0.1 - - [01/Jan/2026:00:{minute:02}:{second:02} +0000] \"GET /1 HTTP/1.1\" 200 9 \"-\" \"-\" {status} -\n"
         )
     };
     let folder = folder.file("nginx-fra.log", (0..33_000).map(line).collect::<String>());
     // Reads during a fetch would miss, too.
-    let at_once = folder.edgelag("validate s.toml nginx-fra.log").set("site.store.service.replica_read=0s");
+    let at_once = folder
+        .edgelag("validate s.toml nginx-fra.log")
+        .set("site.store.service.replica_read=0s");
     let log = at_once.run().exits(0).stdout();
-    assert!(log.contains("FRA hit ratio") && log.contains("FRA origin requests"), "{log}");
-    let bad = folder.edgelag("validate s.toml bad.csv --format markdown").run().exits(1).stdout();
-    assert!(bad.contains("does not fit: FRA hit ratio, FRA origin requests."), "{bad}");
+    assert!(
+        log.contains("FRA hit ratio") && log.contains("FRA origin requests"),
+        "{log}"
+    );
+    let bad = folder
+        .edgelag("validate s.toml bad.csv --format markdown")
+        .run()
+        .exits(1)
+        .stdout();
+    assert!(
+        bad.contains("does not fit: FRA hit ratio, FRA origin requests."),
+        "{bad}"
+    );
     assert!(bad.contains("| FRA stale reads |"), "{bad}");
 }
 
-/// Writes reach the replica in Singapore after 100 ms. It is read each 50 ms, so a read is stale if the last write is younger: by
-/// hand, 2 of 20 after each write. In a simulation with a round trip of 200 ms, the same happens. The scenario's own clients
-/// would hardly see a stale read, as they rarely write.
+/// Writes reach the replica in Singapore after 100 ms. It is read each 50 ms, so a read is stale if
+/// the last write is younger: by hand, 2 of 20 after each write. In a simulation with a round trip
+/// of 200 ms, the same happens. The scenario's own clients would hardly see a stale read, as they
+/// rarely write.
 #[test]
 fn operations_of_a_probe_are_repeated() {
     let scenario = SCENARIO.replace(
@@ -212,19 +299,47 @@ fn operations_of_a_probe_are_repeated() {
             history += &format!("writer,write,k,,{at}000000,{at}000000,ok,{write}\n");
         }
         let version = if read < 2 { write - 1 } else { write };
-        history += &format!("SIN,read,k,,{}000000,{}000000,ok,{version}\n", at + 10, at + 10);
+        history += &format!(
+            "SIN,read,k,,{}000000,{}000000,ok,{version}\n",
+            at + 10,
+            at + 10
+        );
     }
-    let folder = Folder::empty().file("s.toml", scenario).file("probe.csv", history);
-    let run = |options: &str| folder.edgelag(&format!("validate s.toml probe.csv {options}")).run();
+    let folder = Folder::empty()
+        .file("s.toml", scenario)
+        .file("probe.csv", history);
+    let run = |options: &str| {
+        folder
+            .edgelag(&format!("validate s.toml probe.csv {options}"))
+            .run()
+    };
     run("").exits(2).says("no location `writer`");
-    let same = run("--place writer=FRA --set network.rtt.constant=200ms").exits(0).stdout();
-    assert!(same.contains("SIN stale reads") && same.contains("0 points ✓"), "{same}");
-    let slower = run("--place writer=FRA --set network.rtt.constant=800ms").exits(1).stdout();
-    assert!(slower.contains("not fit: SIN stale reads, SIN write visible."), "{slower}");
-    // Writes take 150 ms. Reads that begin after 10, 60 and 110 ms miss them, unless they need 45 ms to arrive.
-    let far =
-        |more: &str| run(&format!("--place writer=FRA --set network.rtt.constant=300ms {more}")).stdout();
-    assert!(far("").contains(" 5 points") && far("--set client.users.access=45ms").contains(" 0 points ✓"));
+    let same = run("--place writer=FRA --set network.rtt.constant=200ms")
+        .exits(0)
+        .stdout();
+    assert!(
+        same.contains("SIN stale reads") && same.contains("0 points ✓"),
+        "{same}"
+    );
+    let slower = run("--place writer=FRA --set network.rtt.constant=800ms")
+        .exits(1)
+        .stdout();
+    assert!(
+        slower.contains("not fit: SIN stale reads, SIN write visible."),
+        "{slower}"
+    );
+    // Writes take 150 ms. Reads that begin after 10, 60 and 110 ms miss them, unless they need
+    // 45 ms to arrive.
+    let far = |more: &str| {
+        run(&format!(
+            "--place writer=FRA --set network.rtt.constant=300ms {more}"
+        ))
+        .stdout()
+    };
+    assert!(
+        far("").contains(" 5 points")
+            && far("--set client.users.access=45ms").contains(" 0 points ✓")
+    );
     // The middle value, whatever the seed; and a horizon that is not that of the file.
     for seed in 1..4 {
         let uncertain = format!(
@@ -236,14 +351,21 @@ fn operations_of_a_probe_are_repeated() {
     }
     // No write arrives, so its delay is unknown, which is no agreement.
     let never = run("--place writer=FRA --set network.rtt.constant=500s").exits(1);
-    let never = never.says("note: the simulation does not predict SIN write visible p50").stdout();
+    let never = never
+        .says("note: the simulation does not predict SIN write visible p50")
+        .stdout();
     assert!(!never.contains('✓'), "{never}");
     let header = "client,op,key,value,start_ns,end_ns,ok,version\n";
     let folder = folder.file("empty.csv", header);
-    folder.edgelag("validate s.toml empty.csv").run().exits(2).says("empty.csv: it has no successful reads");
+    folder
+        .edgelag("validate s.toml empty.csv")
+        .run()
+        .exits(2)
+        .says("empty.csv: it has no successful reads");
 }
 
-/// Reads of 80 ms in Singapore. With a cache, the simulation answers most of them at once; with a replica, after the service time.
+/// Reads of 80 ms in Singapore. With a cache, the simulation answers most of them at once; with a
+/// replica, after the service time.
 #[test]
 fn a_simulation_can_be_nearer_than_the_store() {
     let folder = Folder::empty()
@@ -255,17 +377,27 @@ fn a_simulation_can_be_nearer_than_the_store() {
         )
         .file("hits.csv", "location,operation,count,p50_ms,hit_ratio\nSIN,read,9000,86.9,0.5\n");
     let replicas = "namespace.kv.replicas=[\"FRA\",\"SIN\"]";
-    let replication = "namespace.kv.replication={primary-backup={primary=\"FRA\",mode=\"asynchronous\"}}";
+    let replication =
+        "namespace.kv.replication={primary-backup={primary=\"FRA\",mode=\"asynchronous\"}}";
     for options in [
         "far.csv --set namespace.kv.cache.edge.ttl=1min".to_owned(),
         format!("part.csv --set {replicas} --set {replication} --set site.store.at=replicas"),
     ] {
-        let output = folder.edgelag(&format!("validate s.toml {options}")).run().exits(1).stdout();
+        let output = folder
+            .edgelag(&format!("validate s.toml {options}"))
+            .run()
+            .exits(1)
+            .stdout();
         let output = output.replace("\n  ", " ");
-        assert!(output.contains("answers these reads from a nearby cache or replica"), "{output}");
+        assert!(
+            output.contains("answers these reads from a nearby cache or replica"),
+            "{output}"
+        );
     }
     let ran = folder.edgelag("validate s.toml hits.csv").run().exits(0);
-    let output = ran.says("note: the simulation does not predict SIN hit ratio").stdout();
+    let output = ran
+        .says("note: the simulation does not predict SIN hit ratio")
+        .stdout();
     assert!(output.contains(": 1 value agrees."), "{output}");
 }
 
@@ -293,26 +425,40 @@ fn values_agree_if_they_are_close_or_their_intervals_overlap() {
             stat,
             estimate: estimate(value, half),
         };
-        assert_eq!(Validated::new(measured, estimate(182.0, 5.0)).verdict, verdict, "{value} ± {half}");
+        assert_eq!(
+            Validated::new(measured, estimate(182.0, 5.0)).verdict,
+            verdict,
+            "{value} ± {half}"
+        );
     }
 }
 
-/// For 10,000 samples of a log-normal distribution, the textbook formulas give the 95 % intervals: the median has a standard
-/// error of √(¼ / n) / φ(0) in normal scores, and the mean one of √((exp(σ²) − 1) / n) of its value.
+/// For 10,000 samples of a log-normal distribution, the textbook formulas give the 95 % intervals:
+/// the median has a standard error of √(¼ / n) / φ(0) in normal scores, and the mean one of
+/// √((exp(σ²) − 1) / n) of its value.
 #[test]
 fn percentiles_and_means_have_intervals() {
     let (sigma, scores) = (0.5f64, [-1.281_552, 0.0, 1.281_552, 2.326_348]);
     let [p10, p50, p90, p99] = scores.map(|score| 10.0 * (sigma * score).exp());
     let mean = 10.0 * (sigma * sigma / 2.0).exp();
-    let text = format!("operation,count,p10,p50,p90,p99,mean\nread,10000,{p10},{p50},{p90},{p99},{mean}\n");
+    let text = format!(
+        "operation,count,p10,p50,p90,p99,mean\nread,10000,{p10},{p50},{p90},{p99},{mean}\n"
+    );
     let measured = edgelag_measurements::read(text.as_bytes(), "a.csv").unwrap();
-    let (found, _) = edgelag_measurements::observations(&[("a.csv".to_owned(), measured)], &BTreeMap::new());
+    let (found, _) =
+        edgelag_measurements::observations(&[("a.csv".to_owned(), measured)], &BTreeMap::new());
     let median = 1.96 * sigma * 0.005 / 0.398_942;
-    for (stat, expected) in [("p50", median), ("mean", 0.0196 * ((sigma * sigma).exp() - 1.0).sqrt())] {
+    for (stat, expected) in [
+        ("p50", median),
+        ("mean", 0.0196 * ((sigma * sigma).exp() - 1.0).sqrt()),
+    ] {
         let estimate = found.iter().find(|one| one.stat == stat).unwrap().estimate;
         let (low, high) = estimate.interval.unwrap();
         let half = (high - low) / 2.0 / estimate.value;
-        assert!((half / expected - 1.0).abs() < 0.01, "{stat}: {half} for {expected}");
+        assert!(
+            (half / expected - 1.0).abs() < 0.01,
+            "{stat}: {half} for {expected}"
+        );
     }
 }
 

@@ -5,11 +5,14 @@ use crate::lab::load;
 use crate::scenario_text::{ScenarioText, scenario};
 
 fn warns(text: &ScenarioText, words: &str) -> bool {
-    load(&text.text()).warnings().iter().any(|warning| warning.contains(words))
+    load(&text.text())
+        .warnings()
+        .iter()
+        .any(|warning| warning.contains(words))
 }
 
-/// Each of 100 keys is read twice a second through a TTL of 1 s, so one in three reads misses: 200/3 reads of 30 ms in a
-/// second are a load of 2.0.
+/// Each of 100 keys is read twice a second through a TTL of 1 s, so one in three reads misses:
+/// 200/3 reads of 30 ms in a second are a load of 2.0.
 #[test]
 fn misses_of_caches_can_overload_servers() {
     let text = |ttl: &str| {
@@ -38,11 +41,16 @@ fn a_site_that_loses_its_servers_is_reported() {
             .replicas("origin", "single = {}")
             .with("cache.edge.ttl = '10s'")
             .clients("users", "edge", "arrivals.poisson = '2/s'")
-            .table("site.first", "at = ['edge', 'origin'], service = { hit = '1ms', replica_read = '1ms' }")
+            .table(
+                "site.first",
+                "at = ['edge', 'origin'], service = { hit = '1ms', replica_read = '1ms' }",
+            )
             .table("site.second", &format!("at = 'edge', {more}"))
     };
     let words = "[site.first] has no effect at edge: the later table [site.second] replaces all of its keys";
-    assert!(warns(&text("bandwidth = '1Gbit/s'"), words) && warns(&text("cache.entries = 10"), words));
+    assert!(
+        warns(&text("bandwidth = '1Gbit/s'"), words) && warns(&text("cache.entries = 10"), words)
+    );
     assert!(!warns(&text("service.hit = '2ms'"), words));
 }
 
@@ -56,9 +64,15 @@ fn faults_that_hardly_occur_are_reported() {
             .keys("count = 100")
             .replicas("origin", "single = {}")
             .clients("users", "edge", "arrivals.poisson = '2/s'")
-            .table("fault.rare", &format!("what.site-down.at = 'origin', rate = '{rate}', for = '10s'"))
+            .table(
+                "fault.rare",
+                &format!("what.site-down.at = 'origin', rate = '{rate}', for = '10s'"),
+            )
     };
-    assert!(warns(&text("10/d"), "fault `rare` occurs about 0.3 times in all trials together"));
+    assert!(warns(
+        &text("10/d"),
+        "fault `rare` occurs about 0.3 times in all trials together"
+    ));
     assert!(!warns(&text("10/h"), "fault `rare`"));
 }
 
@@ -71,7 +85,11 @@ fn clients_that_give_up_before_caches_do_are_reported() {
             .keys("count = 100")
             .replicas("origin", "single = {}")
             .with("timeout = '1s', cache.edge = { ttl = '10s', stale_if_error = '1h' }")
-            .clients("users", "edge", &format!("arrivals.poisson = '2/s', timeout = '{timeout}'"))
+            .clients(
+                "users",
+                "edge",
+                &format!("arrivals.poisson = '2/s', timeout = '{timeout}'"),
+            )
     };
     assert!(warns(&text("500ms"), "clients `users` give up after 500ms"));
     assert!(!warns(&text("2s"), "give up"));
@@ -86,7 +104,11 @@ fn monthly_costs_of_partial_days_are_reported() {
             .network("")
             .replicas("FRA", "single = {}")
             .with("price.reads = { each_million = 1 }")
-            .clients("users", "SIN", "arrivals.poisson = '1/s', day.sine = { peak = '20h', night = 0.1 }")
+            .clients(
+                "users",
+                "SIN",
+                "arrivals.poisson = '1/s', day.sine = { peak = '20h', night = 0.1 }",
+            )
     };
     assert!(warns(&text("1h"), "follows the time of day"));
     assert!(!warns(&text("48h"), "follows the time of day"));
@@ -96,13 +118,25 @@ fn monthly_costs_of_partial_days_are_reported() {
 #[test]
 fn results_contain_the_warnings() {
     let folder = Folder::empty().file("s.toml", SMALL);
-    let ran = |more: &str| folder.edgelag(&format!("run s.toml --trials 1 {more}")).run().exits(0);
+    let ran = |more: &str| {
+        folder
+            .edgelag(&format!("run s.toml --trials 1 {more}"))
+            .run()
+            .exits(0)
+    };
     let words = "one trial gives no confidence intervals";
-    assert!(ran("--format markdown").stdout().contains(&format!("- **Warning:** {words}")));
+    assert!(
+        ran("--format markdown")
+            .stdout()
+            .contains(&format!("- **Warning:** {words}"))
+    );
     let document: serde_json::Value = serde_json::from_str(&ran("--format json").stdout()).unwrap();
     assert!(document["warnings"][0].as_str().unwrap().contains(words));
     for file in ["run.json", "report.html"] {
-        assert!(folder.text(&format!("results/s/{file}")).contains(words), "{file}");
+        assert!(
+            folder.text(&format!("results/s/{file}")).contains(words),
+            "{file}"
+        );
     }
     folder.edgelag("run s.toml").run().exits(0);
     assert!(!folder.text("results/s/run.json").contains("warnings"));
@@ -117,13 +151,20 @@ fn an_overloaded_link_is_reported() {
             .keys("count = 100, size = '1kB'")
             .replicas("origin", "single = {}")
             .clients("users", "edge", "arrivals.poisson = '100/s'")
-            .table("site.edge", &format!("at = 'edge', bandwidth = '{bandwidth}'"))
+            .table(
+                "site.edge",
+                &format!("at = 'edge', bandwidth = '{bandwidth}'"),
+            )
     };
-    assert!(warns(&text("400kbit/s"), "the load on the link of edge is 2.00"));
+    assert!(warns(
+        &text("400kbit/s"),
+        "the load on the link of edge is 2.00"
+    ));
     assert!(!warns(&text("1Mbit/s"), "the load on the link"));
 }
 
-/// 20 reads a second of one key need 100 ms each, twice as much time as there is. Without coalescing they do not wait.
+/// 20 reads a second of one key need 100 ms each, twice as much time as there is. Without
+/// coalescing they do not wait.
 #[test]
 fn reads_that_wait_for_unshared_fetches_are_reported() {
     let text = |cache: &str| {
@@ -133,26 +174,45 @@ fn reads_that_wait_for_unshared_fetches_are_reported() {
             .replicas("origin", "single = {}")
             .with(&format!("cache.edge = {{ {cache} }}"))
             .clients("users", "edge", "arrivals.poisson = '20/s'")
-            .table("site.store", "at = 'origin', servers = 100, service.replica_read = '40ms'")
+            .table(
+                "site.store",
+                "at = 'origin', servers = 100, service.replica_read = '40ms'",
+            )
     };
-    assert!(warns(&text("ttl = '0s'"), "20 reads a second need 100 ms each"));
-    assert!(!warns(&text("ttl = '0s', coalesce = false"), "wait for one another"));
+    assert!(warns(
+        &text("ttl = '0s'"),
+        "20 reads a second need 100 ms each"
+    ));
+    assert!(!warns(
+        &text("ttl = '0s', coalesce = false"),
+        "wait for one another"
+    ));
     assert!(!warns(&text("ttl = '1s'"), "wait for one another"));
     // No key exists, and "not found" is not stored.
-    let absent = |cache: &str| text(&format!("ttl = '1s', {cache}")).keys("count = 1, existing = 0");
-    assert!(warns(&absent("negative = false"), "the edge cache does not store \"not found\""));
-    assert!(warns(&absent("negative_ttl = '0s'"), "the edge cache does not store \"not found\""));
+    let absent =
+        |cache: &str| text(&format!("ttl = '1s', {cache}")).keys("count = 1, existing = 0");
+    assert!(warns(
+        &absent("negative = false"),
+        "the edge cache does not store \"not found\""
+    ));
+    assert!(warns(
+        &absent("negative_ttl = '0s'"),
+        "the edge cache does not store \"not found\""
+    ));
     assert!(!warns(&absent("negative = true"), "wait for one another"));
     // Without entries of its own, the edge cache passes all reads on.
     let upper = |edge: &str| {
-        text(&format!("ttl = '{edge}', coalesce = false }}, cache.upper = {{ at = ['edge'], ttl = '0s'"))
+        text(&format!(
+            "ttl = '{edge}', coalesce = false }}, cache.upper = {{ at = ['edge'], ttl = '0s'"
+        ))
     };
     assert!(warns(&upper("0s"), "the upper cache does not store values"));
     assert!(!warns(&upper("1s"), "wait for one another"));
 }
 
-/// p50 and p99 allow each mean above 0.49 · 12 + 0.01 · 80 ms. That of the log-normal distribution through both is 17 ms. With a
-/// p90 of 500 ms, it is 12 · exp(σ² / 2) = 830 ms for σ = ln(500 / 12) / 1.2816, and nothing limits the tail.
+/// p50 and p99 allow each mean above 0.49 · 12 + 0.01 · 80 ms. That of the log-normal distribution
+/// through both is 17 ms. With a p90 of 500 ms, it is 12 · exp(σ² / 2) = 830 ms for σ = ln(500
+/// / 12) / 1.2816, and nothing limits the tail.
 #[test]
 fn few_percentiles_say_little_about_the_mean() {
     let text = |time: &str| {
@@ -160,15 +220,24 @@ fn few_percentiles_say_little_about_the_mean() {
             .times("0s", "100s")
             .replicas("origin", "single = {}")
             .readers("edge", "2/s")
-            .table("site.store", &format!("at = 'origin', service.replica_read = {{ {time} }}"))
+            .table(
+                "site.store",
+                &format!("at = 'origin', service.replica_read = {{ {time} }}"),
+            )
     };
     let words = "`site.store.service.replica_read`: these percentiles allow any mean above 6.7ms; edgelag assumes 17ms. \
                  The mean decides how busy servers are: add `mean`, or else `p90`";
     assert!(warns(&text("p50 = '12ms', p99 = '80ms'"), words));
-    assert!(warns(&text("p50 = '12ms', p90 = '500ms'"), "any mean above 55ms; edgelag assumes 830ms"));
+    assert!(warns(
+        &text("p50 = '12ms', p90 = '500ms'"),
+        "any mean above 55ms; edgelag assumes 830ms"
+    ));
     assert!(warns(
         &text("p50 = '12ms', p99 = '80ms', mean = '20ms'"),
         "p90 may be anything from 12ms to 80ms"
     ));
-    assert!(!warns(&text("p50 = '13ms', p90 = '20ms', p99 = '30ms'"), "replica_read"));
+    assert!(!warns(
+        &text("p50 = '13ms', p90 = '20ms', p99 = '30ms'"),
+        "replica_read"
+    ));
 }

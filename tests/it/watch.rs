@@ -18,17 +18,28 @@ fn seen<T: Send>(
 ) -> (Vec<T>, Vec<CaseTrials<'_>>) {
     let looks = Mutex::new(Vec::new());
     let heed = |outcomes: &[CaseTrials]| looks.lock().expect("nobody panics").push(look(outcomes));
-    let plan = experiment::Plan { cases: &scenario.cases, execution: Execution::Direct, until: None };
+    let plan = experiment::Plan {
+        cases: &scenario.cases,
+        execution: Execution::Direct,
+        until: None,
+    };
     let outcomes = experiment::run_plan(plan, Order::Cases, threads, &|_| true, &heed);
-    (looks.into_inner().expect("nobody panics"), outcomes.expect("the threads start"))
+    (
+        looks.into_inner().expect("nobody panics"),
+        outcomes.expect("the threads start"),
+    )
 }
 
 /// Each update adds the next trial in order, and the last one equals the summary.
 #[test]
 fn estimates_are_updated_after_each_trial() {
     let scenario = lab::load_with(SMALL, &["namespace.kv.cache.edge.ttl=\"3s\"".to_owned()]);
-    let look =
-        |outcomes: &[CaseTrials]| (outcomes[0].numbers.clone(), experiment::summarise_overall(outcomes));
+    let look = |outcomes: &[CaseTrials]| {
+        (
+            outcomes[0].numbers.clone(),
+            experiment::summarise_overall(outcomes),
+        )
+    };
     let (looks, outcomes) = seen(&scenario, 2, look);
     for (done, (numbers, _)) in (1..).zip(&looks) {
         assert_eq!(numbers.len(), done);
@@ -40,18 +51,27 @@ fn estimates_are_updated_after_each_trial() {
     assert_eq!(looks[3].1.rows, all);
 }
 
-/// Intervals are shown from the second trial on. On one thread, because their form depends on which trials finish first.
+/// Intervals are shown from the second trial on. On one thread, because their form depends on which
+/// trials finish first.
 #[test]
 fn the_table_during_a_run_has_intervals_and_fits() {
     let scenario = lab::load(SMALL);
-    let (tables, _) = seen(&scenario, 1, |outcomes: &[CaseTrials]| live_metrics(outcomes, 3));
-    assert!(tables.iter().all(|table| table.lines().count() == 3), "{tables:?}");
+    let (tables, _) = seen(&scenario, 1, |outcomes: &[CaseTrials]| {
+        live_metrics(outcomes, 3)
+    });
+    assert!(
+        tables.iter().all(|table| table.lines().count() == 3),
+        "{tables:?}"
+    );
     assert!(tables[0].starts_with("kv · 1 of 4 trials"), "{}", tables[0]);
-    assert!(!tables[0].contains('±') && tables[1..].iter().all(|table| table.contains('±')), "{tables:?}");
+    assert!(
+        !tables[0].contains('±') && tables[1..].iter().all(|table| table.contains('±')),
+        "{tables:?}"
+    );
 }
 
-/// Four trials know the stale rate within some percent; the run doubles them until one point is enough. The number of threads
-/// changes nothing, and the message names the trials.
+/// Four trials know the stale rate within some percent; the run doubles them until one point is
+/// enough. The number of threads changes nothing, and the message names the trials.
 #[test]
 fn trials_are_added_until_the_precision_is_reached() {
     let folder = Folder::with_small();
@@ -62,8 +82,15 @@ fn trials_are_added_until_the_precision_is_reached() {
         (output.stderr(), folder.results("out"))
     };
     let (message, results) = run(1);
-    let trials: u32 = message.split(' ').next().and_then(|count| count.parse().ok()).expect(&message);
-    assert!(message.ends_with(" trials gave the requested precision\n"), "{message}");
+    let trials: u32 = message
+        .split(' ')
+        .next()
+        .and_then(|count| count.parse().ok())
+        .expect(&message);
+    assert!(
+        message.ends_with(" trials gave the requested precision\n"),
+        "{message}"
+    );
     assert!(trials > 4 && trials.is_power_of_two(), "{message}");
     assert!(run(2) == (message, results));
 }
@@ -77,12 +104,27 @@ fn trials_are_added_to_the_points_of_a_sweep() {
         "ttls.toml",
         format!("{SMALL}\n[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"20s\"]\n"),
     );
-    let message = folder.edgelag(&format!("sweep ttls.toml --until {until} -o out")).run().exits(0).stderr();
-    assert!(message.ends_with(" trials gave the requested precision\n"), "{message}");
-    let run: serde_json::Value = serde_json::from_str(&folder.text("out/run.json")).expect("it is JSON");
-    let trials = run["cases"].as_array().unwrap().iter().map(|case| case["trials"].as_u64().unwrap());
+    let message = folder
+        .edgelag(&format!("sweep ttls.toml --until {until} -o out"))
+        .run()
+        .exits(0)
+        .stderr();
+    assert!(
+        message.ends_with(" trials gave the requested precision\n"),
+        "{message}"
+    );
+    let run: serde_json::Value =
+        serde_json::from_str(&folder.text("out/run.json")).expect("it is JSON");
+    let trials = run["cases"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|case| case["trials"].as_u64().unwrap());
     let trials: Vec<u64> = trials.collect();
-    assert!(trials[0] != trials[1] && trials.iter().all(|trials| trials.is_power_of_two()), "{trials:?}");
+    assert!(
+        trials[0] != trials[1] && trials.iter().all(|trials| trials.is_power_of_two()),
+        "{trials:?}"
+    );
 }
 
 /// A precision that cannot be reached, and mistakes.
@@ -94,7 +136,10 @@ fn a_wrong_precision_is_an_error() {
         ("soon", "`soon` is not a precision above 0"),
         ("stale+-1%", "unknown metric `stale`"),
     ] {
-        let output = folder.edgelag(&format!("run small.toml -o out --until {until}")).run().exits(2);
+        let output = folder
+            .edgelag(&format!("run small.toml -o out --until {until}"))
+            .run()
+            .exits(2);
         assert!(output.stderr().contains(problem), "{}", output.stderr());
     }
 }

@@ -1,5 +1,5 @@
-//! Explanations of stale reads: they match the exported history, the suggested changes have the stated effect, and
-//! tracing does not affect the trial.
+//! Explanations of stale reads: they match the exported history, the suggested changes have the
+//! stated effect, and tracing does not affect the trial.
 
 mod cached;
 mod command;
@@ -26,15 +26,30 @@ use crate::policies::draw::Draw;
 /// All results of a trial, with and without tracing a key.
 fn leaves_no_trace(case: &Case, index: u64) -> usize {
     let (observations, history) = record_trial(case, 0).expect("nothing waits");
-    let mut rng = RngStream::of_trial(20_271, 0).named("traced").substream(index).rng();
+    let mut rng = RngStream::of_trial(20_271, 0)
+        .named("traced")
+        .substream(index)
+        .rng();
     let namespace = rng.random_range(0..case.namespaces.len());
     let key = rng.random_range(0..case.namespaces[namespace].catalogue.count().min(3)) as u32;
-    let traced =
-        trace_trial(case, 0, NamespaceIx::from_position(namespace), KeyId(key)).expect("nothing waits");
-    assert_eq!(observations.fingerprint, traced.observations.fingerprint, "scenario {index}");
-    assert_eq!(observations.events, traced.observations.events, "scenario {index}");
-    assert!(format!("{observations:?}") == format!("{:?}", traced.observations), "scenario {index}");
-    assert!(format!("{history:?}") == format!("{:?}", traced.history), "scenario {index}");
+    let traced = trace_trial(case, 0, NamespaceIx::from_position(namespace), KeyId(key))
+        .expect("nothing waits");
+    assert_eq!(
+        observations.fingerprint, traced.observations.fingerprint,
+        "scenario {index}"
+    );
+    assert_eq!(
+        observations.events, traced.observations.events,
+        "scenario {index}"
+    );
+    assert!(
+        format!("{observations:?}") == format!("{:?}", traced.observations),
+        "scenario {index}"
+    );
+    assert!(
+        format!("{history:?}") == format!("{:?}", traced.history),
+        "scenario {index}"
+    );
     traced.trace.steps.len()
 }
 
@@ -46,7 +61,11 @@ fn tracing_changes_nothing_under_any_policy() {
     for index in 0..120 {
         let mut draw = Draw::new("trace", index, 2, 5);
         let policy = draw.any_policy();
-        let more = if draw.coin() { draw.outages() } else { String::new() };
+        let more = if draw.coin() {
+            draw.outages()
+        } else {
+            String::new()
+        };
         let cache = draw.one_of(&[
             "",
             "cache.edge.ttl = \"1s\"\n",
@@ -55,7 +74,13 @@ fn tracing_changes_nothing_under_any_policy() {
         ]);
         let sessions = draw.one_of(&["", "sessions = { users = 3, route_change = 0.3 }\n"]);
         let text = draw.scenario(&policy, &(more + cache))
-            + &draw.clients(&["{ read = 0.7, write = 0.3 }", "{ read = 0.5, update = 0.5 }"], sessions);
+            + &draw.clients(
+                &[
+                    "{ read = 0.7, write = 0.3 }",
+                    "{ read = 0.5, update = 0.5 }",
+                ],
+                sessions,
+            );
         steps += leaves_no_trace(&load(&text).cases[0], index);
     }
     assert!(steps > 10_000, "{steps}");

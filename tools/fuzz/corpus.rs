@@ -38,30 +38,58 @@ pub(crate) fn read_corpus() -> Vec<Input> {
 }
 
 fn read_folder(folder: &Path) -> Vec<Input> {
-    let entries = fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
-    let mut paths: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();
+    let entries =
+        fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+    let mut paths: Vec<PathBuf> = entries
+        .filter_map(|entry| Some(entry.ok()?.path()))
+        .collect();
     paths.sort();
-    let is_scenario = |path: &Path| path.extension().is_some_and(|extension| extension == "toml");
-    let name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    let read = |path: &Path| fs::read(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-    let files: BTreeMap<String, Vec<u8>> =
-        paths.iter().filter(|path| path.is_file()).map(|path| (name(path), read(path))).collect();
+    let is_scenario = |path: &Path| {
+        path.extension()
+            .is_some_and(|extension| extension == "toml")
+    };
+    let name = |path: &Path| {
+        path.file_name()
+            .unwrap_or_default()
+            .to_string_lossy()
+            .into_owned()
+    };
+    let read =
+        |path: &Path| fs::read(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    let files: BTreeMap<String, Vec<u8>> = paths
+        .iter()
+        .filter(|path| path.is_file())
+        .map(|path| (name(path), read(path)))
+        .collect();
     let scenarios = paths.iter().filter(|path| is_scenario(path));
     let input = |path: &PathBuf| {
         let text = read(path);
         let lines = String::from_utf8_lossy(&text).into_owned();
-        let settings =
-            lines.lines().filter_map(|line| line.strip_prefix(SETTING)).map(str::to_owned).collect();
+        let settings = lines
+            .lines()
+            .filter_map(|line| line.strip_prefix(SETTING))
+            .map(str::to_owned)
+            .collect();
         // Include only files that the scenario names.
-        let named = files.iter().filter(|(name, _)| lines.contains(&format!("\"{name}\"")));
-        let files = named.map(|(name, bytes)| (name.clone(), bytes.clone())).collect();
-        Input { name: name(path), text, settings, files }
+        let named = files
+            .iter()
+            .filter(|(name, _)| lines.contains(&format!("\"{name}\"")));
+        let files = named
+            .map(|(name, bytes)| (name.clone(), bytes.clone()))
+            .collect();
+        Input {
+            name: name(path),
+            text,
+            settings,
+            files,
+        }
     };
     scenarios.map(input).collect()
 }
 
 impl Input {
-    /// Writes the input to a folder for inspection, or for copying into the corpus. Returns the folder.
+    /// Writes the input to a folder for inspection, or for copying into the corpus. Returns the
+    /// folder.
     pub(crate) fn save(&self) -> String {
         let mut text = self.text.clone();
         for setting in &self.settings {
@@ -74,7 +102,9 @@ impl Input {
         let written = fs::create_dir_all(&folder)
             .and_then(|()| fs::write(folder.join("scenario.toml"), text))
             .and_then(|()| {
-                self.files.iter().try_for_each(|(name, bytes)| fs::write(folder.join(name), bytes))
+                self.files
+                    .iter()
+                    .try_for_each(|(name, bytes)| fs::write(folder.join(name), bytes))
             });
         match written {
             Ok(()) => folder.display().to_string(),

@@ -41,7 +41,8 @@ pub(crate) struct Judge {
     runs: u64,
     longest_check: Duration,
     most_memory: u64,
-    /// The current input and the CPU time at its start, for the thread that ends the process if it hangs.
+    /// The current input and the CPU time at its start, for the thread that ends the process if it
+    /// hangs.
     now: Arc<Mutex<Option<(Duration, String, Input)>>>,
 }
 
@@ -66,7 +67,14 @@ impl Judge {
                 }
             }
         });
-        Judge { checks: 0, accepted: 0, runs: 0, longest_check: Duration::ZERO, most_memory: 0, now }
+        Judge {
+            checks: 0,
+            accepted: 0,
+            runs: 0,
+            longest_check: Duration::ZERO,
+            most_memory: 0,
+            now,
+        }
     }
 
     /// Records the next input so that a hang can be reported.
@@ -82,8 +90,11 @@ impl Judge {
 
     /// Loads a scenario as `edgelag check` does.
     pub(crate) fn check(&mut self, input: &Input) -> (Option<Scenario>, Option<Finding>) {
-        let settings: Vec<(String, String)> =
-            input.settings.iter().map(|setting| ("--set".to_owned(), setting.clone())).collect();
+        let settings: Vec<(String, String)> = input
+            .settings
+            .iter()
+            .map(|setting| ("--set".to_owned(), setting.clone()))
+            .collect();
         let files = |name: &str| match input.files.get(name) {
             Some(bytes) => Ok(SourceFile::from(bytes.clone())),
             None => Err("there is no such file".to_owned()),
@@ -125,7 +136,9 @@ impl Judge {
             scenario.cases.iter().map(operations).sum::<f64>() <= MOST_OPERATIONS
                 && keys.all(|namespace| namespace.catalogue.count() <= MOST_KEYS)
         };
-        let Some(scenario) = scenario.filter(small) else { return found };
+        let Some(scenario) = scenario.filter(small) else {
+            return found;
+        };
         self.runs += 1;
         let begun = cpu_time();
         let ran = caught(|| {
@@ -139,9 +152,10 @@ impl Judge {
         let what = match ran {
             Err(panic) => Some(format!("panic in run: {panic}")),
             Ok(Some(row)) => Some(row),
-            Ok(None) if time > 2 * TIME_OF_A_RUN => {
-                Some(format!("the run stopped only after {:.1} s", time.as_secs_f64()))
-            }
+            Ok(None) if time > 2 * TIME_OF_A_RUN => Some(format!(
+                "the run stopped only after {:.1} s",
+                time.as_secs_f64()
+            )),
             Ok(None) => None,
         };
         found.or(what.map(|what| Finding { what }))
@@ -168,16 +182,29 @@ fn outside(summary: &edgelag_experiment::Summary) -> Option<String> {
 
 /// Returns the result of a function, or the message of its panic.
 fn caught<T>(act: impl FnOnce() -> T) -> Result<T, String> {
-    panic::catch_unwind(AssertUnwindSafe(act))
-        .map_err(|_| PANIC.lock().map_or_else(|_| String::new(), |told| told.clone()))
+    panic::catch_unwind(AssertUnwindSafe(act)).map_err(|_| {
+        PANIC
+            .lock()
+            .map_or_else(|_| String::new(), |told| told.clone())
+    })
 }
 
-/// CPU time of all threads of this process, which excludes other programs; 0 if the system does not report it.
+/// CPU time of all threads of this process, which excludes other programs; 0 if the system does not
+/// report it.
 fn cpu_time() -> Duration {
     let stat = std::fs::read_to_string("/proc/self/stat").unwrap_or_default();
-    // Hundredths of a second in user and in kernel mode, the 12th and 13th field after the name of the program.
-    let fields = stat.rsplit(')').next().unwrap_or_default().split_whitespace();
-    let ticks: u64 = fields.skip(11).take(2).filter_map(|field| field.parse::<u64>().ok()).sum();
+    // Hundredths of a second in user and in kernel mode, the 12th and 13th field after the name of
+    // the program.
+    let fields = stat
+        .rsplit(')')
+        .next()
+        .unwrap_or_default()
+        .split_whitespace();
+    let ticks: u64 = fields
+        .skip(11)
+        .take(2)
+        .filter_map(|field| field.parse::<u64>().ok())
+        .sum();
     Duration::from_millis(10 * ticks)
 }
 
@@ -192,7 +219,8 @@ fn start_memory() -> u64 {
 fn memory(name: &str) -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let peak = status.lines().find_map(|line| line.strip_prefix(name));
-    peak.and_then(|peak| peak.trim().strip_suffix(" kB")?.parse().ok()).unwrap_or(0)
+    peak.and_then(|peak| peak.trim().strip_suffix(" kB")?.parse().ok())
+        .unwrap_or(0)
 }
 
 impl fmt::Display for Judge {

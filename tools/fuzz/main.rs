@@ -1,7 +1,10 @@
-//! A fuzzer on stable Rust. It damages scenarios and the files that they name, then checks that edgelag neither
-//! panics nor exceeds its limits of time and memory. See `tools/fuzz/README.md`.
+//! A fuzzer on stable Rust. It damages scenarios and the files that they name, then checks that
+//! edgelag neither panics nor exceeds its limits of time and memory. See `tools/fuzz/README.md`.
 
-#![allow(clippy::disallowed_methods, reason = "it measures time, and reads the command line")]
+#![allow(
+    clippy::disallowed_methods,
+    reason = "it measures time, and reads the command line"
+)]
 
 mod corpus;
 mod folders;
@@ -47,7 +50,13 @@ folders of results and trials. Sends damaged HTTP requests to an `edgelag serve`
 
 fn plan() -> Option<Plan> {
     let day = Duration::from_secs(86_400);
-    let mut plan = Plan { seed: 1, from: 0, checks: 1_000, runs: 100, time: day };
+    let mut plan = Plan {
+        seed: 1,
+        from: 0,
+        checks: 1_000,
+        runs: 100,
+        time: day,
+    };
     let mut args = std::env::args().skip(1);
     while let Some(name) = args.next() {
         let number = args.next()?.parse().ok()?;
@@ -63,7 +72,8 @@ fn plan() -> Option<Plan> {
     Some(plan)
 }
 
-/// One input in this many is a damaged folder, and one a series of HTTP requests. They take much longer than scenarios.
+/// One input in this many is a damaged folder, and one a series of HTTP requests. They take much
+/// longer than scenarios.
 const FOLDERS: u64 = 50;
 
 fn main() -> ExitCode {
@@ -81,7 +91,11 @@ fn main() -> ExitCode {
     println!("corpus: {} inputs, {findings} findings", corpus.len());
     findings += fuzz(&plan, &corpus, &mut judge);
     println!("{judge}");
-    if findings == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if findings == 0 {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    }
 }
 
 fn fuzz(plan: &Plan, corpus: &[Input], judge: &mut Judge) -> u64 {
@@ -93,7 +107,10 @@ fn fuzz(plan: &Plan, corpus: &[Input], judge: &mut Judge) -> u64 {
             break;
         }
         // Each input depends only on the seed and its number, so it can be reproduced.
-        let mut rng = RngStream::of_trial(plan.seed, 0).named("fuzz").substream(number).rng();
+        let mut rng = RngStream::of_trial(plan.seed, 0)
+            .named("fuzz")
+            .substream(number)
+            .rng();
         let name = format!("--seed {} --from {number} --checks 1", plan.seed);
         if number % FOLDERS < 2 {
             let found = if number % FOLDERS == 0 {
@@ -116,13 +133,19 @@ fn fuzz(plan: &Plan, corpus: &[Input], judge: &mut Judge) -> u64 {
         runs = judge.runs();
         findings += report(&name, &input, found);
     }
-    println!("{} damaged folders, {} HTTP requests", folders.tried(), requests.tried);
+    println!(
+        "{} damaged folders, {} HTTP requests",
+        folders.tried(),
+        requests.tried
+    );
     findings
 }
 
 /// Prints a finding and saves its input.
 fn report(name: &str, input: &Input, found: Option<Finding>) -> u64 {
-    let Some(Finding { what }) = found else { return 0 };
+    let Some(Finding { what }) = found else {
+        return 0;
+    };
     println!("FOUND {name}: {what}\n  input: {}", input.save());
     1
 }

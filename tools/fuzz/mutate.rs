@@ -1,4 +1,5 @@
-//! Damages scenarios: changes their TOML tree, inserts pieces of other scenarios, and sometimes changes single bytes.
+//! Damages scenarios: changes their TOML tree, inserts pieces of other scenarios, and sometimes
+//! changes single bytes.
 
 use edgelag_core::base::Rng;
 use rand::RngExt;
@@ -19,8 +20,12 @@ type Path = Vec<String>;
 
 impl<'c> Mutator<'c> {
     pub(crate) fn new(corpus: &'c [Input]) -> Mutator<'c> {
-        let tree = |input: &'c Input| Some((input, std::str::from_utf8(&input.text).ok()?.parse().ok()?));
-        Mutator { corpus, trees: corpus.iter().filter_map(tree).collect() }
+        let tree =
+            |input: &'c Input| Some((input, std::str::from_utf8(&input.text).ok()?.parse().ok()?));
+        Mutator {
+            corpus,
+            trees: corpus.iter().filter_map(tree).collect(),
+        }
     }
 
     /// Creates one damaged input.
@@ -39,8 +44,15 @@ impl<'c> Mutator<'c> {
             input.settings.push(self.setting(rng));
         }
         if rng.random_bool(0.3) {
-            let others: Vec<&Vec<u8>> = self.corpus.iter().flat_map(|input| input.files.values()).collect();
-            input.files.values_mut().for_each(|file| tables::damage(file, &others, rng));
+            let others: Vec<&Vec<u8>> = self
+                .corpus
+                .iter()
+                .flat_map(|input| input.files.values())
+                .collect();
+            input
+                .files
+                .values_mut()
+                .for_each(|file| tables::damage(file, &others, rng));
         }
         if rng.random_bool(0.05) {
             damage_bytes(&mut input.text, rng);
@@ -59,8 +71,11 @@ impl<'c> Mutator<'c> {
             // A value of another scenario, from the same key or from any.
             4..=6 => {
                 let (_, other) = one_of(&self.trees, rng);
-                let from =
-                    if at(&mut other.clone(), &path).is_some() { path.clone() } else { any_path(other, rng) };
+                let from = if at(&mut other.clone(), &path).is_some() {
+                    path.clone()
+                } else {
+                    any_path(other, rng)
+                };
                 if let Some(value) = at(&mut other.clone(), &from).cloned() {
                     put(tree, &from, value);
                 }
@@ -69,7 +84,12 @@ impl<'c> Mutator<'c> {
             8 => repeat(tree, &path, rng),
             _ => {
                 let mut gates = vec![Value::String(gates::gate(rng))];
-                gates.extend(tree.get("gates").and_then(Value::as_array).cloned().unwrap_or_default());
+                gates.extend(
+                    tree.get("gates")
+                        .and_then(Value::as_array)
+                        .cloned()
+                        .unwrap_or_default(),
+                );
                 tree.insert("gates".to_owned(), Value::Array(gates));
             }
         }
@@ -79,12 +99,15 @@ impl<'c> Mutator<'c> {
     fn setting(&self, rng: &mut Rng) -> String {
         let (_, other) = one_of(&self.trees, rng);
         let path = any_path(other, rng);
-        let mut value = at(&mut other.clone(), &path).cloned().unwrap_or(Value::Integer(0));
+        let mut value = at(&mut other.clone(), &path)
+            .cloned()
+            .unwrap_or(Value::Integer(0));
         values::change(&mut value, rng);
         let mut text = format!("{}={value}", path.join("."));
         if rng.random_bool(0.1) {
-            let end =
-                (0..=text.len()).rev().find(|&end| text.is_char_boundary(end) && end < text.len().max(1));
+            let end = (0..=text.len())
+                .rev()
+                .find(|&end| text.is_char_boundary(end) && end < text.len().max(1));
             text.truncate(end.unwrap_or(0));
         }
         text
@@ -115,25 +138,37 @@ fn any_path(tree: &Table, rng: &mut Rng) -> Path {
             path.pop();
         };
         match value {
-            Value::Table(table) => table.iter().for_each(|(key, value)| below(key.clone(), value)),
+            Value::Table(table) => table
+                .iter()
+                .for_each(|(key, value)| below(key.clone(), value)),
             Value::Array(items) => {
-                items.iter().take(20).enumerate().for_each(|(at, value)| below(at.to_string(), value));
+                items
+                    .iter()
+                    .take(20)
+                    .enumerate()
+                    .for_each(|(at, value)| below(at.to_string(), value));
             }
             _ => {}
         }
     }
     let mut found = Vec::new();
-    tree.iter().for_each(|(key, value)| gather(value, &mut vec![key.clone()], &mut found));
-    if found.is_empty() { vec!["horizon".to_owned()] } else { one_of(&found, rng).clone() }
+    tree.iter()
+        .for_each(|(key, value)| gather(value, &mut vec![key.clone()], &mut found));
+    if found.is_empty() {
+        vec!["horizon".to_owned()]
+    } else {
+        one_of(&found, rng).clone()
+    }
 }
 
 fn at<'t>(tree: &'t mut Table, path: &[String]) -> Option<&'t mut Value> {
     let (first, rest) = path.split_first()?;
-    rest.iter().try_fold(tree.get_mut(first)?, |value, key| match value {
-        Value::Table(table) => table.get_mut(key),
-        Value::Array(items) => items.get_mut(key.parse::<usize>().ok()?),
-        _ => None,
-    })
+    rest.iter()
+        .try_fold(tree.get_mut(first)?, |value, key| match value {
+            Value::Table(table) => table.get_mut(key),
+            Value::Array(items) => items.get_mut(key.parse::<usize>().ok()?),
+            _ => None,
+        })
 }
 
 /// Sets the value at a path, as far as the tables on the way exist.
@@ -144,7 +179,9 @@ fn put(tree: &mut Table, path: &[String], value: Value) {
             tree.insert(key.clone(), value);
         }
         [key, rest @ ..] => {
-            let below = tree.entry(key.clone()).or_insert_with(|| Value::Table(Table::new()));
+            let below = tree
+                .entry(key.clone())
+                .or_insert_with(|| Value::Table(Table::new()));
             match below {
                 Value::Table(table) => put(table, rest, value),
                 other => *other = value,
@@ -154,7 +191,9 @@ fn put(tree: &mut Table, path: &[String], value: Value) {
 }
 
 fn remove(tree: &mut Table, path: &[String]) {
-    let Some((last, above)) = path.split_last() else { return };
+    let Some((last, above)) = path.split_last() else {
+        return;
+    };
     match above {
         [] => {
             tree.remove(last);
@@ -164,17 +203,25 @@ fn remove(tree: &mut Table, path: &[String]) {
                 table.remove(last);
             }
             Some(Value::Array(items)) => {
-                last.parse::<usize>().ok().filter(|&at| at < items.len()).map(|at| items.remove(at));
+                last.parse::<usize>()
+                    .ok()
+                    .filter(|&at| at < items.len())
+                    .map(|at| items.remove(at));
             }
             _ => {}
         },
     }
 }
 
-/// Duplicates existing data: a list element once or many times, or a table entry under another name.
+/// Duplicates existing data: a list element once or many times, or a table entry under another
+/// name.
 fn repeat(tree: &mut Table, path: &[String], rng: &mut Rng) {
-    let Some(value) = at(tree, path).cloned() else { return };
-    let Some((last, above)) = path.split_last() else { return };
+    let Some(value) = at(tree, path).cloned() else {
+        return;
+    };
+    let Some((last, above)) = path.split_last() else {
+        return;
+    };
     let times = *one_of(&[1, 1, 1, 2, 30, 1_200], rng);
     let add = |table: &mut Table| {
         (0..times).for_each(|time| {

@@ -38,7 +38,11 @@ pub(crate) fn damage(file: &mut Vec<u8>, others: &[&Vec<u8>], rng: &mut Rng) {
         if lines.is_empty() {
             break;
         }
-        let line = if rng.random_bool(0.3) { 0 } else { rng.random_range(0..lines.len()) };
+        let line = if rng.random_bool(0.3) {
+            0
+        } else {
+            rng.random_range(0..lines.len())
+        };
         match rng.random_range(0..5) {
             0 => {
                 lines.remove(line);

@@ -47,8 +47,8 @@ const INTEGERS: [i64; 16] = [
     i64::MIN,
 ];
 const UNITS: [&str; 22] = [
-    "ns", "us", "ms", "s", "min", "h", "d", "y", "/s", "/min", "/h", "/d", "%", "B", "kB", "MiB", "GB",
-    "kB/s", "Mbit/s", "", "M", " ms",
+    "ns", "us", "ms", "s", "min", "h", "d", "y", "/s", "/min", "/h", "/d", "%", "B", "kB", "MiB",
+    "GB", "kB/s", "Mbit/s", "", "M", " ms",
 ];
 const WORDS: [&str; 24] = [
     "",
@@ -115,7 +115,9 @@ fn quantity(rng: &mut Rng) -> String {
 
 /// Changes the number or the unit, or replaces the text.
 fn changed_text(text: &str, rng: &mut Rng) -> String {
-    let end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
+    let end = text
+        .find(|c: char| !c.is_ascii_digit() && c != '.')
+        .unwrap_or(text.len());
     let (number, unit) = text.split_at(end);
     match rng.random_range(0..6) {
         0..=2 if !number.is_empty() => format!("{}{unit}", one_of(&NUMBERS, rng)),

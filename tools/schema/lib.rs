@@ -1,5 +1,6 @@
-//! JSON Schemas. With the feature `generate`, this is [schemars](https://docs.rs/schemars). Otherwise it has just the names
-//! that edgelag's types use, and generates nothing: `edgelag schema` prints the committed files.
+//! JSON Schemas. With the feature `generate`, this is [schemars](https://docs.rs/schemars).
+//! Otherwise it has just the names that edgelag's types use, and generates nothing:
+//! `edgelag schema` prints the committed files.
 
 #[cfg(feature = "generate")]
 pub use schemars::*;

@@ -18,20 +18,31 @@ const SCRIPT: &str = joined!(
     "scenes/cable.js" "scenes/mend.js" "scenes/you.js" "scenes/class.js" "main.js"
 );
 
-/// The page. With the address of a playground, it links to that and to the lessons there. Without an engine, it has stored
-/// results and one cache rule.
+/// The page. With the address of a playground, it links to that and to the lessons there. Without
+/// an engine, it has stored results and one cache rule.
 pub(crate) fn page(playground: Option<&str>, engine: Option<Engine>) -> String {
-    let script = ["\"use strict\";\n", COMMON_SCRIPTS, GLOBE_SCRIPT, engine::SCRIPT, SCRIPT].concat();
+    let script = [
+        "\"use strict\";\n",
+        COMMON_SCRIPTS,
+        GLOBE_SCRIPT,
+        engine::SCRIPT,
+        SCRIPT,
+    ]
+    .concat();
     let (compiled, sources) = engine.map_or(("", ""), Engine::permissions);
     let policy = format!(
         "default-src 'none'; script-src {} {compiled}; style-src {}; img-src data:; {sources} base-uri 'none'; form-action 'none'",
         csp_hash(&script),
         csp_hash(STYLE),
     );
-    let lessons: Vec<_> = lessons().iter().map(|lesson| (lesson.name, &lesson.title)).collect();
-    let links = json!({ "playground": playground, "lessons": lessons, "has_engine": engine.is_some() })
-        .to_string()
-        .replace('<', "\\u003c");
+    let lessons: Vec<_> = lessons()
+        .iter()
+        .map(|lesson| (lesson.name, &lesson.title))
+        .collect();
+    let links =
+        json!({ "playground": playground, "lessons": lessons, "has_engine": engine.is_some() })
+            .to_string()
+            .replace('<', "\\u003c");
     let document = html! {
         (DOCTYPE)
         html lang="en" {

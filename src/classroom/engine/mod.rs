@@ -26,7 +26,11 @@ impl Engine<'_> {
 
     /// The elements from which `engine.js` loads it.
     pub(crate) fn elements(self) -> Markup {
-        let packed = if let Engine::Packed(bytes) = self { bytes } else { &[] };
+        let packed = if let Engine::Packed(bytes) = self {
+            bytes
+        } else {
+            &[]
+        };
         html! { (data("worker", include_str!("worker.js"))) (data("engine", &BASE64_STANDARD.encode(packed))) }
     }
 }

@@ -1,4 +1,5 @@
-//! The learner's answers: one small file in the folder `learn` of the current folder, so that a class can hand it in.
+//! The learner's answers: one small file in the folder `learn` of the current folder, so that a
+//! class can hand it in.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -30,7 +31,8 @@ pub(super) struct Answer {
     /// The prediction, as typed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) prediction: Option<String>,
-    /// Whether all gates passed after the learner's change; `None` if the learner has not reached the task.
+    /// Whether all gates passed after the learner's change; `None` if the learner has not reached
+    /// the task.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) solved: Option<bool>,
     /// The settings that the learner typed for the task.
@@ -61,11 +63,16 @@ impl Answers {
         let path = folder.path().join(name);
         let bytes = match folder.read(name) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Answers::default()),
-            read => read.map_err(|error| CliError::io(format!("reading {}", display_path(&path)), &error))?,
+            read => read.map_err(|error| {
+                CliError::io(format!("reading {}", display_path(&path)), &error)
+            })?,
         };
         toml::from_slice(&bytes).map_err(|error| {
             let reason = error.message().to_owned();
-            CliError::user(format!("{} contains no answers: {reason}", display_path(&path)))
+            CliError::user(format!(
+                "{} contains no answers: {reason}",
+                display_path(&path)
+            ))
         })
     }
 
@@ -75,7 +82,11 @@ impl Answers {
     }
 
     /// Changes the answers to a lesson and saves all.
-    pub(super) fn update(&mut self, lesson: &str, change: impl FnOnce(&mut Answer)) -> Result<(), CliError> {
+    pub(super) fn update(
+        &mut self,
+        lesson: &str,
+        change: impl FnOnce(&mut Answer),
+    ) -> Result<(), CliError> {
         // Another lesson may be open in another terminal.
         *self = Answers::read()?;
         change(self.lesson.entry(lesson.to_owned()).or_default());

@@ -12,8 +12,8 @@ pub struct LearnArgs {
     /// Print the teacher's key: the right answers, common mistakes and hints for the discussion
     #[arg(long)]
     pub(crate) key: bool,
-    /// Compare the answers of a class: a folder with a copy of each student's `learn/answers.toml`, named after the
-    /// student
+    /// Compare the answers of a class: a folder with a copy of each student's `learn/answers.toml`,
+    /// named after the student
     #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath, conflicts_with_all = ["key", "lesson"])]
     pub(crate) class: Option<PathBuf>,
     /// Write one HTML file with slides for each lesson

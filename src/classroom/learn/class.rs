@@ -1,4 +1,5 @@
-//! The answers of a class: who predicted and solved what, and which mistakes are worth a discussion.
+//! The answers of a class: who predicted and solved what, and which mistakes are worth a
+//! discussion.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -17,8 +18,15 @@ type Student = (String, Answers);
 /// Prints a table of all students, and the most common wrong prediction of each lesson.
 pub(super) fn compare(folder: &Path) -> Result<(), CliError> {
     let students = read(folder)?;
-    let width = students.iter().map(|(name, _)| name.chars().count()).max().unwrap_or(0).max(7);
-    let numbers: String = (1..=lessons().len()).map(|number| format!("{number:>4}")).collect();
+    let width = students
+        .iter()
+        .map(|(name, _)| name.chars().count())
+        .max()
+        .unwrap_or(0)
+        .max(7);
+    let numbers: String = (1..=lessons().len())
+        .map(|number| format!("{number:>4}"))
+        .collect();
     let mut text = format!("{:width$}{numbers}\n", "student");
     for (name, answers) in &students {
         let cell = |lesson: &Lesson| {
@@ -39,12 +47,14 @@ pub(super) fn compare(folder: &Path) -> Result<(), CliError> {
 /// One student for each file in the folder.
 fn read(folder: &Path) -> Result<Vec<Student>, CliError> {
     let opened = Directory::open(folder);
-    let directory =
-        opened.map_err(|error| CliError::io(format!("opening {}", display_path(folder)), &error))?;
+    let directory = opened
+        .map_err(|error| CliError::io(format!("opening {}", display_path(folder)), &error))?;
     let names = directory
         .names()
         .map_err(|error| CliError::io(format!("listing {}", display_path(folder)), &error))?;
-    let files = names.iter().filter_map(|file| Some((file.strip_suffix(".toml")?.to_owned(), file)));
+    let files = names
+        .iter()
+        .filter_map(|file| Some((file.strip_suffix(".toml")?.to_owned(), file)));
     let mut students = Vec::new();
     for (name, file) in files {
         match Answers::read_from(&directory, file) {
@@ -67,9 +77,13 @@ fn read(folder: &Path) -> Result<Vec<Student>, CliError> {
     Ok(students)
 }
 
-/// The number of right predictions, and the most common wrong one; empty if nobody predicted anything.
+/// The number of right predictions, and the most common wrong one; empty if nobody predicted
+/// anything.
 fn summary(number: usize, lesson: &Lesson, students: &[Student]) -> String {
-    let answers: Vec<_> = students.iter().map(|(_, answers)| answers.get(lesson.name)).collect();
+    let answers: Vec<_> = students
+        .iter()
+        .map(|(_, answers)| answers.get(lesson.name))
+        .collect();
     let is_right = answers.iter().filter_map(|answer| answer.is_right(lesson));
     let predictions: Vec<bool> = is_right.collect();
     if predictions.is_empty() {
@@ -77,8 +91,13 @@ fn summary(number: usize, lesson: &Lesson, students: &[Student]) -> String {
     }
     let right = predictions.iter().filter(|is_right| **is_right).count();
     let mut wrong: BTreeMap<&str, usize> = BTreeMap::new();
-    for answer in answers.iter().filter(|answer| answer.is_right(lesson) == Some(false)) {
-        *wrong.entry(answer.prediction.as_deref().unwrap_or_default()).or_default() += 1;
+    for answer in answers
+        .iter()
+        .filter(|answer| answer.is_right(lesson) == Some(false))
+    {
+        *wrong
+            .entry(answer.prediction.as_deref().unwrap_or_default())
+            .or_default() += 1;
     }
     let mut line = format!(
         "{number}. {}: {right} of {} right",
@@ -86,7 +105,11 @@ fn summary(number: usize, lesson: &Lesson, students: &[Student]) -> String {
         pluralize(predictions.len(), "prediction")
     );
     if let Some((answer, count)) = wrong.into_iter().max_by_key(|(_, count)| *count) {
-        let _ = write!(line, "; most common mistake: {answer} ({})", pluralize(count, "time"));
+        let _ = write!(
+            line,
+            "; most common mistake: {answer} ({})",
+            pluralize(count, "time")
+        );
         let value = lesson.prediction.read(answer).ok();
         if let Some(because) = value.and_then(|value| lesson.misunderstanding(value)) {
             let _ = write!(line, ". {because}");

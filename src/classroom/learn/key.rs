@@ -11,15 +11,26 @@ use edgelag_scenario::{Prediction, lessons};
 pub(super) fn print_key(numbers: RangeInclusive<usize>) -> Result<(), CliError> {
     for number in numbers {
         let lesson = &lessons()[number - 1];
-        print(&format!("{number}. {} ({} minutes)\n\n", lesson.title, lesson.minutes))?;
+        print(&format!(
+            "{number}. {} ({} minutes)\n\n",
+            lesson.title, lesson.minutes
+        ))?;
         print_paragraphs(&format!("Question: {}", lesson.question))?;
         let right = lesson.prediction.describe(lesson.prediction.right());
         print_paragraphs(&format!("Answer: {right}{}", accepted(&lesson.prediction)))?;
-        print_paragraphs(&format!("Solution of the task: `{}`", lesson.solution.join("` and `")))?;
+        print_paragraphs(&format!(
+            "Solution of the task: `{}`",
+            lesson.solution.join("` and `")
+        ))?;
         print_paragraphs(&format!("Guarantee at stake: {}.", lesson.guarantee))?;
-        let wrong =
-            lesson.wrong_answers.iter().map(|wrong| format!("- {}: {}\n", wrong.answer, wrong.because));
-        print(&format!("Common wrong answers:\n{}\n", wrong.collect::<String>()))?;
+        let wrong = lesson
+            .wrong_answers
+            .iter()
+            .map(|wrong| format!("- {}: {}\n", wrong.answer, wrong.because));
+        print(&format!(
+            "Common wrong answers:\n{}\n",
+            wrong.collect::<String>()
+        ))?;
         print_paragraphs(&lesson.teacher)?;
     }
     Ok(())
@@ -27,6 +38,14 @@ pub(super) fn print_key(numbers: RangeInclusive<usize>) -> Result<(), CliError> 
 
 /// The range that counts as right.
 fn accepted(prediction: &Prediction) -> String {
-    let Prediction::Number { accept: [from, to], .. } = prediction else { return String::new() };
-    format!(" (from {from} to {} counts as right)", prediction.describe(*to))
+    let Prediction::Number {
+        accept: [from, to], ..
+    } = prediction
+    else {
+        return String::new();
+    };
+    format!(
+        " (from {from} to {} counts as right)",
+        prediction.describe(*to)
+    )
 }

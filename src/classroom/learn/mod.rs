@@ -23,7 +23,9 @@ pub fn learn(args: &LearnArgs) -> Result<(), CliError> {
     let count = lessons().len();
     if let Some(number) = args.lesson.filter(|number| !(1..=count).contains(number)) {
         let help = format!("lessons have numbers from 1 to {count}");
-        return Err(CliError::user(format!("there is no lesson {number}\n  = help: {help}")));
+        return Err(CliError::user(format!(
+            "there is no lesson {number}\n  = help: {help}"
+        )));
     }
     let numbers = args.lesson.map_or(1..=count, |number| number..=number);
     match (&args.class, &args.slides, args.lesson) {
@@ -38,22 +40,47 @@ pub fn learn(args: &LearnArgs) -> Result<(), CliError> {
 /// Lists the lessons with the learner's progress.
 fn list() -> Result<(), CliError> {
     let answers = Answers::read()?;
-    let width = lessons().iter().map(|lesson| lesson.title.chars().count()).max().unwrap_or(0);
-    let mut text = format!("{:>2}  {:width$}  {:>7}  {:10}  task\n", "", "lesson", "minutes", "prediction");
-    for (at, lesson @ Lesson { name, title, minutes, .. }) in lessons().iter().enumerate() {
+    let width = lessons()
+        .iter()
+        .map(|lesson| lesson.title.chars().count())
+        .max()
+        .unwrap_or(0);
+    let mut text = format!(
+        "{:>2}  {:width$}  {:>7}  {:10}  task\n",
+        "", "lesson", "minutes", "prediction"
+    );
+    for (
+        at,
+        lesson @ Lesson {
+            name,
+            title,
+            minutes,
+            ..
+        },
+    ) in lessons().iter().enumerate()
+    {
         let answer = answers.get(name);
         let [prediction, task] =
             [answer.is_right(lesson), answer.solved].map(|it| mark(it).unwrap_or_default());
-        let line = format!("{:>2}  {title:width$}  {minutes:>7}  {prediction:10}  {task}", at + 1);
+        let line = format!(
+            "{:>2}  {title:width$}  {minutes:>7}  {prediction:10}  {task}",
+            at + 1
+        );
         let _ = writeln!(text, "{}", line.trim_end());
     }
-    let first = |solved| lessons().iter().position(|lesson| answers.get(lesson.name).solved == solved);
+    let first = |solved| {
+        lessons()
+            .iter()
+            .position(|lesson| answers.get(lesson.name).solved == solved)
+    };
     let next = match (first(None), first(Some(false))) {
         (Some(next), _) => format!("Start the next one: edgelag learn {}", next + 1),
         (None, Some(open)) => format!("Solve the open task: edgelag learn {}", open + 1),
         (None, None) => "You have finished all lessons.".to_owned(),
     };
-    print(&format!("{text}\n{next}\nYour answers are kept in {FOLDER}/{FILE}.\n"))
+    print(&format!(
+        "{text}\n{next}\nYour answers are kept in {FOLDER}/{FILE}.\n"
+    ))
 }
 
 /// A symbol for a right or wrong answer; `None` without an answer.

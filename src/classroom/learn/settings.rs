@@ -17,18 +17,27 @@ pub(super) fn short(key: &str) -> &str {
     key.rsplit('.').next().unwrap_or(key)
 }
 
-/// The settings on a line, with the full names of the keys that the task names. If it names only one, its value is
-/// enough.
+/// The settings on a line, with the full names of the keys that the task names. If it names only
+/// one, its value is enough.
 pub(super) fn read(typed: &str, named: &[&str]) -> Vec<String> {
-    split(typed).into_iter().map(|setting| complete(setting, named)).collect()
+    split(typed)
+        .into_iter()
+        .map(|setting| complete(setting, named))
+        .collect()
 }
 
-/// Separates settings such as `r=2 w=2`; an empty line has none. A line with spaces in values is one setting.
+/// Separates settings such as `r=2 w=2`; an empty line has none. A line with spaces in values is
+/// one setting.
 fn split(typed: &str) -> Vec<&str> {
     let words = typed.split_whitespace().filter(|word| *word != "and");
     let words: Vec<&str> = words.map(|word| word.trim_matches(['`', ','])).collect();
-    let is_list = words.iter().all(|word| word.contains('=')) && !typed.contains(['{', '[', '"', '\'']);
-    if is_list { words } else { vec![typed.trim_matches('`')] }
+    let is_list =
+        words.iter().all(|word| word.contains('=')) && !typed.contains(['{', '[', '"', '\'']);
+    if is_list {
+        words
+    } else {
+        vec![typed.trim_matches('`')]
+    }
 }
 
 fn complete(setting: &str, named: &[&str]) -> String {
@@ -38,8 +47,10 @@ fn complete(setting: &str, named: &[&str]) -> String {
         (None, [only]) => (*only, setting),
         (None, _) => return setting.to_owned(),
     };
-    let is_named =
-        |name: &&&str| name.strip_suffix(key).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'));
+    let is_named = |name: &&&str| {
+        name.strip_suffix(key)
+            .is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
+    };
     let mut matching = named.iter().filter(is_named);
     match (matching.next(), matching.next()) {
         (Some(name), None) => format!("{name}={value}"),

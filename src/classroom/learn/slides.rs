@@ -19,10 +19,19 @@ pub(super) fn write_all(folder: &Path, numbers: RangeInclusive<usize>) -> Result
     let progress = Progress::new(count as u64, false, false);
     for number in numbers {
         let lesson = &lessons()[number - 1];
-        let results = api::run(lesson.scenario, &Options::new().name(lesson.name)).map_err(CliError::user)?;
+        let results =
+            api::run(lesson.scenario, &Options::new().name(lesson.name)).map_err(CliError::user)?;
         let figures = lesson_figures(lesson, results.summary(), results.theory());
-        let chart = lesson.chart.as_ref().and_then(|name| str::from_utf8(results.file(name)?).ok());
-        let page = lesson_slides(number, lesson, &figures, [chart, diagram(lesson).as_deref()]);
+        let chart = lesson
+            .chart
+            .as_ref()
+            .and_then(|name| str::from_utf8(results.file(name)?).ok());
+        let page = lesson_slides(
+            number,
+            lesson,
+            &figures,
+            [chart, diagram(lesson).as_deref()],
+        );
         write(folder, &format!("{}.html", lesson.name), &page)?;
         progress.add(1.0);
     }
@@ -34,13 +43,17 @@ pub(super) fn write_all(folder: &Path, numbers: RangeInclusive<usize>) -> Result
     ))
 }
 
-/// The space-time diagram of the lesson's read, as the playground shows it; `None` if the read is not stale.
+/// The space-time diagram of the lesson's read, as the playground shows it; `None` if the read is
+/// not stale.
 fn diagram(lesson: &Lesson) -> Option<String> {
     let ask = |kind: &str, mut request: Value| {
         (request["request"], request["name"], request["text"]) =
             (json!(kind), json!(lesson.name), json!(lesson.scenario));
-        serde_json::from_slice::<Value>(&edgelag_playground::answer(request.to_string().as_bytes(), || true))
-            .ok()
+        serde_json::from_slice::<Value>(&edgelag_playground::answer(
+            request.to_string().as_bytes(),
+            || true,
+        ))
+        .ok()
     };
     // A recording names the case, the trial and the key of its reads.
     let mut world = ask("record", json!({}))?;

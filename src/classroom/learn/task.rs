@@ -21,27 +21,41 @@ const MAX_BYTES: u64 = 1 << 20;
 const INCONCLUSIVE: &str = "Inconclusive: the value is too close to the limit for this number of trials, which are \
      repetitions of the simulation. Change your setting further, or set `trials` to a larger number.";
 
-/// Lets the learner change the scenario until all gates pass. Returns `false` at the end of the input.
-pub(super) fn solve(lesson: &Lesson, folder: &Path, answers: &mut Answers) -> Result<bool, CliError> {
+/// Lets the learner change the scenario until all gates pass. Returns `false` at the end of the
+/// input.
+pub(super) fn solve(
+    lesson: &Lesson,
+    folder: &Path,
+    answers: &mut Answers,
+) -> Result<bool, CliError> {
     let path = folder.join(COPY);
     if !path.exists() {
         write(folder, COPY, lesson.scenario.as_bytes())?;
     }
     print_paragraphs(&lesson.change)?;
     let named = named_keys(&lesson.change);
-    let short: Vec<String> = named.iter().map(|key| format!("`{}=`", short(key))).collect();
+    let short: Vec<String> = named
+        .iter()
+        .map(|key| format!("`{}=`", short(key)))
+        .collect();
     print_paragraphs(&format!(
         "Type {} and the new value. {}Times need a unit: `30s`.\n\n\
          Or edit {} and press Enter. You can also type `hint`, `solution` or `skip`.\n\n\
          The conditions of the task are called gates. All must pass.",
         short.join(" or "),
-        if named.len() > 1 { "Earlier changes stay. " } else { "" },
+        if named.len() > 1 {
+            "Earlier changes stay. "
+        } else {
+            ""
+        },
         display_path(&path)
     ))?;
     answers.update(lesson.name, |answer| _ = answer.solved.get_or_insert(false))?;
     let mut settings: Vec<String> = Vec::new();
     loop {
-        let Some(input) = ask("Your change:")? else { return Ok(false) };
+        let Some(input) = ask("Your change:")? else {
+            return Ok(false);
+        };
         match input.as_str() {
             "skip" => return Ok(true),
             "hint" => print_paragraphs(&lesson.hint)?,
@@ -68,19 +82,31 @@ pub(super) fn solve(lesson: &Lesson, folder: &Path, answers: &mut Answers) -> Re
 
 /// The settings with further ones, which replace earlier ones of the same keys.
 fn with(settings: &[String], further: &[String]) -> Vec<String> {
-    let key = |setting: &String| setting.split('=').next().unwrap_or_default().trim().to_owned();
+    let key = |setting: &String| {
+        setting
+            .split('=')
+            .next()
+            .unwrap_or_default()
+            .trim()
+            .to_owned()
+    };
     let replaced: Vec<String> = further.iter().map(key).collect();
-    let kept = settings.iter().filter(|setting| !replaced.contains(&key(setting)));
+    let kept = settings
+        .iter()
+        .filter(|setting| !replaced.contains(&key(setting)));
     kept.chain(further).cloned().collect()
 }
 
-/// Runs the copy with the settings, prints the verdicts and returns that on all gates together. Returns `None` after
-/// printing the errors if the scenario or a setting is invalid.
+/// Runs the copy with the settings, prints the verdicts and returns that on all gates together.
+/// Returns `None` after printing the errors if the scenario or a setting is invalid.
 fn run(path: &Path, settings: &[String]) -> Result<Option<Verdict>, CliError> {
     let read = input::read(path, MAX_BYTES);
-    let bytes = read.map_err(|error| CliError::io(format!("reading {}", display_path(path)), &error))?;
+    let bytes =
+        read.map_err(|error| CliError::io(format!("reading {}", display_path(path)), &error))?;
     let text = String::from_utf8_lossy(&bytes);
-    let options = settings.iter().fold(Options::new(), |options, setting| options.set(setting));
+    let options = settings
+        .iter()
+        .fold(Options::new(), |options, setting| options.set(setting));
     match api::run(&text, &options) {
         Err(error) => {
             print_results(&format!("{}\n\n", error.to_string().trim_end()))?;
@@ -105,13 +131,26 @@ fn run(path: &Path, settings: &[String]) -> Result<Option<Verdict>, CliError> {
 fn verdicts(results: &Results) -> String {
     let line = |gate: Gate| {
         let estimate = gate.value.map(|value| {
-            let estimate =
-                Estimate { value, interval: gate.ci_lo.zip(gate.ci_hi), trials: gate.trials, n: 0 };
+            let estimate = Estimate {
+                value,
+                interval: gate.ci_lo.zip(gate.ci_hi),
+                trials: gate.trials,
+                n: 0,
+            };
             format!(": {}", with_unit(&estimate, gate.unit, gate.stat))
         });
-        let more = gate.trials_needed.filter(|_| gate.verdict == Verdict::Inconclusive);
-        let more = more.map_or_else(String::new, |more| format!("; about {more} more trials needed"));
-        format!("{:12}  {}{}{more}\n", gate.verdict.name(), gate.gate, estimate.unwrap_or_default())
+        let more = gate
+            .trials_needed
+            .filter(|_| gate.verdict == Verdict::Inconclusive);
+        let more = more.map_or_else(String::new, |more| {
+            format!("; about {more} more trials needed")
+        });
+        format!(
+            "{:12}  {}{}{more}\n",
+            gate.verdict.name(),
+            gate.gate,
+            estimate.unwrap_or_default()
+        )
     };
     results.gates().map(line).collect()
 }

@@ -20,7 +20,10 @@ const MAX_INPUT: u64 = 4_096;
 /// Prints paragraphs, with an empty line after each.
 pub(super) fn print_paragraphs(text: &str) -> Result<(), CliError> {
     let width = results_width().min(MAX_WIDTH);
-    let paragraphs = text.trim().split("\n\n").map(|paragraph| fill(paragraph, width) + "\n\n");
+    let paragraphs = text
+        .trim()
+        .split("\n\n")
+        .map(|paragraph| fill(paragraph, width) + "\n\n");
     print_results(&paragraphs.collect::<String>())
 }
 
@@ -57,7 +60,10 @@ pub(super) fn figures(figures: &[LessonFigure]) -> String {
         }
         table.add_row(cells);
     }
-    table.column_iter_mut().skip(1).for_each(|column| column.set_cell_alignment(CellAlignment::Right));
+    table
+        .column_iter_mut()
+        .skip(1)
+        .for_each(|column| column.set_cell_alignment(CellAlignment::Right));
     format!("{}\n{INTERVALS}\n\n", table.trim_fmt())
 }
 
@@ -65,6 +71,9 @@ pub(super) fn figures(figures: &[LessonFigure]) -> String {
 pub(super) fn formula(figures: &[LessonFigure]) -> String {
     let theory = figures.iter().find_map(|figure| figure.theory.as_ref());
     theory.map_or_else(String::new, |theory| {
-        format!("Formula: {}\n  {}\n{DEVIATION_NOTE}\n\n", theory.formula, theory.symbols)
+        format!(
+            "Formula: {}\n  {}\n{DEVIATION_NOTE}\n\n",
+            theory.formula, theory.symbols
+        )
     })
 }

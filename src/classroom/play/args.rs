@@ -23,9 +23,15 @@ pub struct PlayArgs {
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with = "address")]
     pub(crate) out: Option<PathBuf>,
     /// Where you publish the playground; the written "Catch the old value" links to its lessons
-    #[arg(long, value_name = "URL", requires = "out", conflicts_with = "scenario")]
+    #[arg(
+        long,
+        value_name = "URL",
+        requires = "out",
+        conflicts_with = "scenario"
+    )]
     pub(crate) playground: Option<String>,
-    /// The engine for browsers, which `tools/wasm/build.sh` builds: the page then simulates without a server
+    /// The engine for browsers, which `tools/wasm/build.sh` builds: the page then simulates without
+    /// a server
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) engine: Option<PathBuf>,
 }

@@ -1,4 +1,5 @@
-//! `edgelag play`: "Catch the old value", and the playground, where a change of a scenario shows its results at once.
+//! `edgelag play`: "Catch the old value", and the playground, where a change of a scenario shows
+//! its results at once.
 
 mod args;
 mod page;
@@ -39,39 +40,55 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
         json!({ "name": name, "text": text, "inputs": inputs(source) })
     });
     let packed = args.engine.as_deref().map(read_engine).transpose()?;
-    let engine = packed.as_deref().map(Engine::Packed).or(args.out.is_none().then_some(Engine::Server));
+    let engine = packed
+        .as_deref()
+        .map(Engine::Packed)
+        .or(args.out.is_none().then_some(Engine::Server));
     let playground = engine.map(|engine| page::page(&start.unwrap_or_default(), engine));
-    let address = args.playground.as_deref().or(args.out.is_none().then_some("playground"));
+    let address = args
+        .playground
+        .as_deref()
+        .or(args.out.is_none().then_some("playground"));
     let first = match source.is_some() || args.only_playground {
-        true => {
-            playground.clone().ok_or_else(|| CliError::user("the playground as a file needs --engine"))?
-        }
+        true => playground
+            .clone()
+            .ok_or_else(|| CliError::user("the playground as a file needs --engine"))?,
         false => catch::page(address, engine),
     };
     let Some(path) = &args.out else {
-        return server::serve(args.address, args.hosts.clone(), [first, playground.unwrap_or_default()]);
+        return server::serve(
+            args.address,
+            args.hosts.clone(),
+            [first, playground.unwrap_or_default()],
+        );
     };
     let written = write_named(path, |file| file.write_all(first.as_bytes()));
     written.map_err(|error| CliError::io(format!("writing {}", display_path(path)), &error))?;
-    print_message(&format!("created {0}; open it in a browser", display_path(path)));
+    print_message(&format!(
+        "created {0}; open it in a browser",
+        display_path(path)
+    ));
     Ok(ExitCode::SUCCESS)
 }
 
 /// Reads the engine for browsers and packs it.
 fn read_engine(path: &Path) -> Result<Vec<u8>, CliError> {
     let engine = input::read(path, ENGINE_BYTES);
-    let engine =
-        engine.map_err(|error| CliError::user(format!("cannot read {}: {error}", display_path(path))))?;
+    let engine = engine
+        .map_err(|error| CliError::user(format!("cannot read {}: {error}", display_path(path))))?;
     if !engine.starts_with(b"\0asm") {
         let problem = format!("{} is not WebAssembly", display_path(path));
-        return Err(CliError::user(format!("{problem}\n  = help: `tools/wasm/build.sh` builds the engine")));
+        return Err(CliError::user(format!(
+            "{problem}\n  = help: `tools/wasm/build.sh` builds the engine"
+        )));
     }
     let mut packed = GzEncoder::new(Vec::new(), Compression::best());
     let packed = packed.write_all(&engine).and_then(|()| packed.finish());
     packed.map_err(|error| CliError::io("packing the engine", &error))
 }
 
-/// The texts of the files that the scenario names. They are listed, because the page may be published.
+/// The texts of the files that the scenario names. They are listed, because the page may be
+/// published.
 fn inputs(source: &Source) -> BTreeMap<String, String> {
     let text = |(name, file): (String, SourceFile)| {
         let problem = match file.read_up_to(INPUT_BYTES) {
@@ -85,7 +102,10 @@ fn inputs(source: &Source) -> BTreeMap<String, String> {
             Ok(None) => format!("it exceeds {} MiB", INPUT_BYTES >> 20),
             Err(reason) => reason,
         };
-        print_message(&format!("warning: the page does not contain {}: {problem}", escape(&name)));
+        print_message(&format!(
+            "warning: the page does not contain {}: {problem}",
+            escape(&name)
+        ));
         None
     };
     source.named_files().into_iter().filter_map(text).collect()

@@ -29,8 +29,8 @@ const SCRIPTS: [&str; 12] = [
     include_str!("main.js"),
 ];
 
-/// The page. It starts with the given scenario, `{"name": …, "text": …, "inputs": …}`, or with an example if it is null.
-/// `inputs` are the texts of the files that the scenario names.
+/// The page. It starts with the given scenario, `{"name": …, "text": …, "inputs": …}`, or with an
+/// example if it is null. `inputs` are the texts of the files that the scenario names.
 pub(super) fn page(start: &Value, engine: Engine) -> String {
     let scripts = [&world_script(), COMMON_SCRIPTS, &SCRIPTS.concat()].concat();
     let script = format!("\"use strict\";\n(() => {{\n{scripts}}})();\n");

@@ -1,4 +1,5 @@
-//! Serves the page to browsers on this machine, and answers its requests with the engine of this program.
+//! Serves the page to browsers on this machine, and answers its requests with the engine of this
+//! program.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -35,7 +36,11 @@ const MEMORY_BYTES: u64 = 4 << 30;
 const STACK_BYTES: usize = 8 << 20;
 
 /// Serves the first page and the playground until a signal arrives.
-pub(super) fn serve(address: SocketAddr, hosts: Hosts, pages: [String; 2]) -> Result<ExitCode, CliError> {
+pub(super) fn serve(
+    address: SocketAddr,
+    hosts: Hosts,
+    pages: [String; 2],
+) -> Result<ExitCode, CliError> {
     let signals = Signals::listen()?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .max_blocking_threads(ENGINES)
@@ -45,12 +50,19 @@ pub(super) fn serve(address: SocketAddr, hosts: Hosts, pages: [String; 2]) -> Re
     let runtime = runtime.map_err(|error| CliError::io("starting the server", &error))?;
     let served = runtime.block_on(async {
         let listener = TcpListener::bind(address).await;
-        let listener = listener.map_err(|error| CliError::io(format!("listening on {address}"), &error))?;
+        let listener =
+            listener.map_err(|error| CliError::io(format!("listening on {address}"), &error))?;
         if !address.ip().is_loopback() {
             print_message("note: other machines can open this page and run simulations here");
         }
-        print_document(&format!("open http://{}\n", listener.local_addr().unwrap_or(address)))?;
-        let served = Served { pages: pages.map(Bytes::from), hosts };
+        print_document(&format!(
+            "open http://{}\n",
+            listener.local_addr().unwrap_or(address)
+        ))?;
+        let served = Served {
+            pages: pages.map(Bytes::from),
+            hosts,
+        };
         tokio::spawn(accept(listener, Arc::new(served)));
         loop {
             match signals.exit_code() {
@@ -83,7 +95,9 @@ async fn accept(listener: TcpListener, served: Arc<Served>) {
 async fn serve_connection(stream: TcpStream, served: Arc<Served>) {
     let service = service_fn(async |request| Ok::<_, Infallible>(answer(request, &served).await));
     let mut server = http1::Builder::new();
-    server.timer(TokioTimer::new()).header_read_timeout(HEAD_TIMEOUT);
+    server
+        .timer(TokioTimer::new())
+        .header_read_timeout(HEAD_TIMEOUT);
     // A connection that ends with an error has no client to report it to.
     let _ = server.serve_connection(TokioIo::new(stream), service).await;
 }
@@ -91,29 +105,55 @@ async fn serve_connection(stream: TcpStream, served: Arc<Served>) {
 /// The pages at `/` and `/playground`, and answers of the engine at `/answer`.
 async fn answer(request: Request<Incoming>, served: &Served) -> Response<Full<Bytes>> {
     // Browsers let pages of other sites send requests, but not with this type.
-    let is_json = request.headers().get(CONTENT_TYPE).is_some_and(|kind| kind == "application/json");
+    let is_json = request
+        .headers()
+        .get(CONTENT_TYPE)
+        .is_some_and(|kind| kind == "application/json");
     let header = |name: &str| request.headers().get(name).map(HeaderValue::as_bytes);
-    let page = ["/", "/playground"].iter().position(|path| *path == request.uri().path());
+    let page = ["/", "/playground"]
+        .iter()
+        .position(|path| *path == request.uri().path());
     let allowed = served.hosts.check(header, page.is_some());
     let (status, kind, body) = match (request.method(), request.uri().path()) {
         _ if let Err(refusal) = allowed => (StatusCode::FORBIDDEN, "text/plain", refusal.into()),
-        (&Method::GET, _) if let Some(page) = page => {
-            (StatusCode::OK, "text/html; charset=utf-8", served.pages[page].clone())
+        (&Method::GET, _) if let Some(page) = page => (
+            StatusCode::OK,
+            "text/html; charset=utf-8",
+            served.pages[page].clone(),
+        ),
+        (&Method::POST, "/answer") if is_json => {
+            match Limited::new(request, REQUEST_BYTES).collect().await {
+                Ok(request) => (
+                    StatusCode::OK,
+                    "application/json",
+                    ask(request.to_bytes()).await,
+                ),
+                Err(_) => (
+                    StatusCode::PAYLOAD_TOO_LARGE,
+                    "text/plain",
+                    Bytes::from_static(b"too large\n"),
+                ),
+            }
         }
-        (&Method::POST, "/answer") if is_json => match Limited::new(request, REQUEST_BYTES).collect().await {
-            Ok(request) => (StatusCode::OK, "application/json", ask(request.to_bytes()).await),
-            Err(_) => (StatusCode::PAYLOAD_TOO_LARGE, "text/plain", Bytes::from_static(b"too large\n")),
-        },
-        _ => (StatusCode::NOT_FOUND, "text/plain", Bytes::from_static(b"not found\n")),
+        _ => (
+            StatusCode::NOT_FOUND,
+            "text/plain",
+            Bytes::from_static(b"not found\n"),
+        ),
     };
     let mut response = Response::new(Full::new(body));
     *response.status_mut() = status;
-    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(kind));
-    response.headers_mut().insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    response
+        .headers_mut()
+        .insert(CONTENT_TYPE, HeaderValue::from_static(kind));
+    response
+        .headers_mut()
+        .insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     response
 }
 
-/// The answer of the engine. If the page no longer waits for it, this future is dropped, which stops the run.
+/// The answer of the engine. If the page no longer waits for it, this future is dropped, which
+/// stops the run.
 async fn ask(request: Bytes) -> Bytes {
     struct Wanted(Arc<AtomicBool>);
     impl Drop for Wanted {
@@ -129,9 +169,15 @@ async fn ask(request: Bytes) -> Bytes {
             is_too_large.fetch_or(allocated() as u64 > MEMORY_BYTES, Ordering::Relaxed);
             is_wanted.load(Ordering::Relaxed) && !is_too_large.load(Ordering::Relaxed)
         });
-        let failure = br#"{"failure":"the run needs too much memory for the playground; use `edgelag run`"}"#;
-        if is_too_large.into_inner() { failure.to_vec() } else { answer }
+        let failure =
+            br#"{"failure":"the run needs too much memory for the playground; use `edgelag run`"}"#;
+        if is_too_large.into_inner() {
+            failure.to_vec()
+        } else {
+            answer
+        }
     });
-    let failure = || br#"{"failure":"bug in edgelag: the engine has stopped; see the terminal"}"#.to_vec();
+    let failure =
+        || br#"{"failure":"bug in edgelag: the engine has stopped; see the terminal"}"#.to_vec();
     engine.await.unwrap_or_else(|_| failure()).into()
 }

@@ -27,6 +27,8 @@ pub struct CalibrateArgs {
 }
 
 pub(super) fn place(text: &str) -> Result<(String, String), String> {
-    let (name, location) = text.split_once('=').ok_or("write NAME=LOCATION, such as 10.1.2.3=FRA")?;
+    let (name, location) = text
+        .split_once('=')
+        .ok_or("write NAME=LOCATION, such as 10.1.2.3=FRA")?;
     Ok((name.to_owned(), location.to_owned()))
 }

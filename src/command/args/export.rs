@@ -10,10 +10,11 @@ use super::ScenarioArgs;
 pub enum ExportCommand {
     /// Write every operation of one trial, for a consistency checker
     ///
-    /// Columns of CSV: client; op (read, write, delete; an update appears as a read and a write of the same client); key;
-    /// value (empty for "not found" and for the initial value); start_ns; end_ns; ok (ok, fail, info); version
-    /// (position in the key's write order). A client is population/location/user. Without sessions, each operation is
-    /// a client of its own. Includes the operations of the warm-up, but no probes.
+    /// Columns of CSV: client; op (read, write, delete; an update appears as a read and a write of
+    /// the same client); key; value (empty for "not found" and for the initial value); start_ns;
+    /// end_ns; ok (ok, fail, info); version (position in the key's write order). A client is
+    /// population/location/user. Without sessions, each operation is a client of its own. Includes
+    /// the operations of the warm-up, but no probes.
     History(HistoryArgs),
 }
 
@@ -29,10 +30,12 @@ pub struct HistoryArgs {
     /// File to write [default: standard output]
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) out: Option<PathBuf>,
-    /// Meaning of end_ns for writes: use `commit` to check staleness, `return` to check sessions and linearizability
+    /// Meaning of end_ns for writes: use `commit` to check staleness, `return` to check sessions
+    /// and linearizability
     #[arg(long, value_enum, default_value_t = WriteEndArg::Return, value_name = "WHICH")]
     pub(crate) write_end: WriteEndArg,
-    /// Add the columns behind, overdue_ns and broken (violated session guarantees), as computed by edgelag
+    /// Add the columns behind, overdue_ns and broken (violated session guarantees), as computed by
+    /// edgelag
     #[arg(long)]
     pub(crate) judged: bool,
 }

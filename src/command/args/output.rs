@@ -45,7 +45,9 @@ impl OutputArgs {
     pub(crate) fn open(&self, folder: &Path) -> Result<ResultsFolder, CliError> {
         if self.png && !HAS_PNG {
             let help = "cargo install --path . --profile dist --features png";
-            return Err(CliError::user(format!("this edgelag draws no PNG charts\n  = help: {help}")));
+            return Err(CliError::user(format!(
+                "this edgelag draws no PNG charts\n  = help: {help}"
+            )));
         }
         ResultsFolder::open(folder, self.force)
     }
@@ -54,8 +56,9 @@ impl OutputArgs {
 /// The option `--until`.
 #[derive(Debug, ClapArgs)]
 pub struct UntilArg {
-    /// Double the trials, up to 16 times their number, until the main figures are known within ± 2% of their value, or
-    /// one metric, written as in gates, within a half-width: 'stale_rate{op="read"} ± 0.2%'
+    /// Double the trials, up to 16 times their number, until the main figures are known within ± 2%
+    /// of their value, or one metric, written as in gates, within a half-width:
+    /// 'stale_rate{op="read"} ± 0.2%'
     #[arg(long, value_name = "PRECISION")]
     pub(crate) until: Option<String>,
 }

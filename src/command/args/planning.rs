@@ -32,9 +32,9 @@ Exit codes: 0 found, 1 no point meets all gates, 3 inconclusive: more trials or 
 pub struct SweepArgs {
     #[command(flatten)]
     pub(crate) scenario: ScenarioArgs,
-    /// Run only shard I of N (from 1), to be combined by `edgelag merge`. `auto/N` takes I from Slurm, Kubernetes, AWS
-    /// Batch or HyperQueue, and writes into a subfolder of --out; with Slurm, `auto` also takes N
-    /// [default folder: results/SCENARIO-shards/I-of-N]
+    /// Run only shard I of N (from 1), to be combined by `edgelag merge`. `auto/N` takes I from
+    /// Slurm, Kubernetes, AWS Batch or HyperQueue, and writes into a subfolder of --out; with
+    /// Slurm, `auto` also takes N [default folder: results/SCENARIO-shards/I-of-N]
     #[arg(long, value_name = "I/N", conflicts_with = "until")]
     pub(crate) shard: Option<Shard>,
     #[command(flatten)]
@@ -80,8 +80,8 @@ pub struct Shard {
     pub(crate) is_automatic: bool,
 }
 
-/// The variables with the index of a task, and with the number of tasks, in HyperQueue, Slurm, AWS Batch and Kubernetes.
-/// Each scheduler can run inside a later one, whose variables it inherits.
+/// The variables with the index of a task, and with the number of tasks, in HyperQueue, Slurm, AWS
+/// Batch and Kubernetes. Each scheduler can run inside a later one, whose variables it inherits.
 const SCHEDULERS: [(&str, Option<&str>); 4] = [
     ("HQ_TASK_ID", None),
     ("SLURM_ARRAY_TASK_ID", Some("SLURM_ARRAY_TASK_COUNT")),
@@ -90,25 +90,40 @@ const SCHEDULERS: [(&str, Option<&str>); 4] = [
 ];
 
 impl Shard {
-    /// The shard of this task. Task 0 runs the last shard, so it does not matter whether tasks count from 0 or from 1.
+    /// The shard of this task. Task 0 runs the last shard, so it does not matter whether tasks
+    /// count from 0 or from 1.
     #[allow(clippy::disallowed_methods)] // The merged results do not depend on the shards.
     fn of_scheduler(of: Option<&str>) -> Result<Shard, String> {
         let read = |name: &str| std::env::var(name).ok();
-        let task = SCHEDULERS.iter().find_map(|&(name, count)| Some((name, read(name)?, count)));
+        let task = SCHEDULERS
+            .iter()
+            .find_map(|&(name, count)| Some((name, read(name)?, count)));
         let names = SCHEDULERS.map(|(name, _)| name).join(", ");
-        let (name, index, count) =
-            task.ok_or(format!("this is no task of a job array: none of {names} is set"))?;
+        let (name, index, count) = task.ok_or(format!(
+            "this is no task of a job array: none of {names} is set"
+        ))?;
         let of = of.map(str::to_owned).or_else(|| read(count?));
-        let of = of.ok_or("the scheduler does not give the number of tasks; add it, e.g. auto/20")?;
+        let of =
+            of.ok_or("the scheduler does not give the number of tasks; add it, e.g. auto/20")?;
         let shard = Shard::numbered(if index == "0" { &of } else { &index }, &of);
-        let wrong =
-            || format!("{name} is {index:?}; expected a number from 0 to the number of shards, {of:?}");
-        shard.map(|shard| Shard { is_automatic: true, ..shard }).ok_or_else(wrong)
+        let wrong = || {
+            format!("{name} is {index:?}; expected a number from 0 to the number of shards, {of:?}")
+        };
+        shard
+            .map(|shard| Shard {
+                is_automatic: true,
+                ..shard
+            })
+            .ok_or_else(wrong)
     }
 
     fn numbered(number: &str, of: &str) -> Option<Shard> {
         let (number, of) = (number.parse().ok()?, of.parse().ok()?);
-        (of <= MAX_SHARDS && (1..=of).contains(&number)).then_some(Shard { number, of, is_automatic: false })
+        (of <= MAX_SHARDS && (1..=of).contains(&number)).then_some(Shard {
+            number,
+            of,
+            is_automatic: false,
+        })
     }
 }
 

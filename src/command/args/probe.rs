@@ -20,7 +20,8 @@ pub struct ProbeArgs {
     /// Command that writes {value} to {key}
     #[arg(long, value_name = "[LOCATION=]COMMAND", value_parser = put)]
     pub(crate) put: StoreCommand,
-    /// Command that prints the value of {key}, perhaps among other text; repeatable for several locations
+    /// Command that prints the value of {key}, perhaps among other text; repeatable for several
+    /// locations
     #[arg(long, required = true, value_name = "[LOCATION=]COMMAND", value_parser = get)]
     pub(crate) get: Vec<StoreCommand>,
     /// Number of writes, at random times
@@ -50,5 +51,9 @@ fn get(text: &str) -> Result<StoreCommand, String> {
 
 fn interval(text: &str) -> Result<Duration, String> {
     let interval = Duration::from_nanos(crate::time(text)?.as_nanos());
-    if interval < Duration::from_millis(1) { Err("it must be at least 1ms".to_owned()) } else { Ok(interval) }
+    if interval < Duration::from_millis(1) {
+        Err("it must be at least 1ms".to_owned())
+    } else {
+        Ok(interval)
+    }
 }

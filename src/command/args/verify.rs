@@ -11,7 +11,8 @@ pub struct VerifyArgs {
     /// A scenario file, `preset:NAME`, or `-` for standard input
     #[arg(required_unless_present = "history", value_hint = ValueHint::FilePath)]
     pub(crate) scenario: Option<PathBuf>,
-    /// Check this file instead: CSV with the columns client, op, key, value, start_ns, end_ns, ok and optionally version
+    /// Check this file instead: CSV with the columns client, op, key, value, start_ns, end_ns, ok
+    /// and optionally version
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath,
         conflicts_with_all = ["scenario", "OverrideArgs", "TrialArgs"])]
     pub(crate) history: Option<PathBuf>,

@@ -32,9 +32,17 @@ pub struct PlainFile {
 impl Directory {
     /// Opens a folder.
     pub fn open(path: &Path) -> Result<Directory> {
-        let open_path = if path.as_os_str().is_empty() { Path::new(".") } else { path };
+        let open_path = if path.as_os_str().is_empty() {
+            Path::new(".")
+        } else {
+            path
+        };
         let handle = Dir::open_ambient_dir(open_path, cap_std::ambient_authority())?;
-        Ok(Directory { path: path.to_owned(), handle: Arc::new(handle), disk: Disk::of_this_thread() })
+        Ok(Directory {
+            path: path.to_owned(),
+            handle: Arc::new(handle),
+            disk: Disk::of_this_thread(),
+        })
     }
 
     /// Opens a folder and creates it, with its parents, if it is missing.
@@ -64,7 +72,11 @@ impl Directory {
             if self.kind(&name)?.is_some_and(|kind| kind.is_dir()) {
                 let handle = self.handle.open_dir_nofollow(&name)?;
                 let path = self.path.join(&name);
-                folders.push(Directory { path, handle: Arc::new(handle), disk: self.disk.clone() });
+                folders.push(Directory {
+                    path,
+                    handle: Arc::new(handle),
+                    disk: self.disk.clone(),
+                });
             }
         }
         Ok(folders)
@@ -73,7 +85,10 @@ impl Directory {
     /// The type of an entry; `None` if it does not exist.
     fn kind(&self, name: &str) -> Result<Option<FileType>> {
         if !is_plain(name) {
-            return Err(Error::new(ErrorKind::InvalidInput, "it is not a plain file name"));
+            return Err(Error::new(
+                ErrorKind::InvalidInput,
+                "it is not a plain file name",
+            ));
         }
         match self.handle.symlink_metadata(name) {
             Ok(metadata) => Ok(Some(metadata.file_type())),
@@ -99,11 +114,20 @@ impl Directory {
         self.disk.step(Step::Open)?;
         let file = self
             .handle
-            .open_with(name, options.read(true).follow(FollowSymlinks::No).nonblock(true))?
+            .open_with(
+                name,
+                options.read(true).follow(FollowSymlinks::No).nonblock(true),
+            )?
             .into_std();
         match file.metadata()?.is_file() {
-            true => Ok(PlainFile { file, disk: self.disk.clone() }),
-            false => Err(Error::new(ErrorKind::InvalidInput, "it is not a regular file")),
+            true => Ok(PlainFile {
+                file,
+                disk: self.disk.clone(),
+            }),
+            false => Err(Error::new(
+                ErrorKind::InvalidInput,
+                "it is not a regular file",
+            )),
         }
     }
 
@@ -116,20 +140,29 @@ impl Directory {
     /// Reads a whole file.
     pub fn read(&self, name: &str) -> Result<Vec<u8>> {
         let mut bytes = Vec::new();
-        self.file(name)?.file.take(MAX_BYTES + 1).read_to_end(&mut bytes)?;
+        self.file(name)?
+            .file
+            .take(MAX_BYTES + 1)
+            .read_to_end(&mut bytes)?;
         match bytes.len() as u64 > MAX_BYTES {
-            true => Err(Error::other(format!("it is larger than the limit of {} MiB", MAX_BYTES >> 20))),
+            true => Err(Error::other(format!(
+                "it is larger than the limit of {} MiB",
+                MAX_BYTES >> 20
+            ))),
             false => Ok(bytes),
         }
     }
 
-    /// Opens a file for reading and writing in place. Files with other hard links are rejected: they could belong to
-    /// another folder.
+    /// Opens a file for reading and writing in place. Files with other hard links are rejected:
+    /// they could belong to another folder.
     pub(crate) fn file_in_place(&self, name: &str, create: bool) -> Result<PlainFile> {
         self.has_file(name)?;
         let file = self.open_file(name, OpenOptions::new().write(true).create(create))?;
         match file.links()? > 1 {
-            true => Err(Error::new(ErrorKind::InvalidInput, "it has another hard link")),
+            true => Err(Error::new(
+                ErrorKind::InvalidInput,
+                "it has another hard link",
+            )),
             false => Ok(file),
         }
     }
@@ -150,7 +183,9 @@ impl Directory {
     pub(super) fn rename_if_exists(&self, name: &str, to: &str) -> Result<bool> {
         match self.kind(name)? {
             None => Ok(false),
-            Some(kind) if kind.is_dir() => Err(Error::new(ErrorKind::IsADirectory, "it is a directory")),
+            Some(kind) if kind.is_dir() => {
+                Err(Error::new(ErrorKind::IsADirectory, "it is a directory"))
+            }
             Some(_) => self.rename(name, to).map(|()| true),
         }
     }

@@ -1,17 +1,18 @@
 //! Folders that edgelag writes and reads: results, and saved trials of a sweep.
 //!
-//! A folder may come from an untrusted source, so its content is never trusted. All access goes through
-//! [`Directory`], which enforces these rules:
+//! A folder may come from an untrusted source, so its content is never trusted. All access goes
+//! through [`Directory`], which enforces these rules:
 //!
 //! 1. Files are opened by plain name within the open folder. No path leads out of it.
 //! 2. Links are not followed; pipes, devices and sockets are not opened.
 //! 3. The size of files to read is limited.
-//! 4. A file is replaced by renaming a complete new file. Only the lock file and the saved trials are written in
-//!    place, and only if they have no other hard link.
-//! 5. File names in a manifest or a lock file are ignored unless edgelag writes files with these names.
+//! 4. A file is replaced by renaming a complete new file. Only the lock file and the saved trials
+//!    are written in place, and only if they have no other hard link.
+//! 5. File names in a manifest or a lock file are ignored unless edgelag writes files with these
+//!    names.
 //!
-//! The path of the folder itself comes from the user, so links in it are followed. This also holds for the path of
-//! [`write_named`].
+//! The path of the folder itself comes from the user, so links in it are followed. This also holds
+//! for the path of [`write_named`].
 
 mod directory;
 mod fault_injection;

@@ -1,4 +1,5 @@
-//! Replaces several files of a folder atomically: afterwards either all new files or all old files are in place.
+//! Replaces several files of a folder atomically: afterwards either all new files or all old files
+//! are in place.
 
 use std::io::{Result, Write};
 
@@ -17,7 +18,11 @@ pub(super) struct Replacement<'d> {
 impl Replacement<'_> {
     /// Starts without files.
     pub(super) fn new(directory: &Directory) -> Replacement<'_> {
-        Replacement { directory, staged: Vec::new(), renamed: Vec::new() }
+        Replacement {
+            directory,
+            staged: Vec::new(),
+            renamed: Vec::new(),
+        }
     }
 
     /// Writes a new file under a temporary name.
@@ -49,8 +54,12 @@ impl Replacement<'_> {
 
     /// Deletes the old files.
     pub(super) fn finish(self) -> Result<()> {
-        let old = self.renamed.iter().filter(|(name, to)| *to == replaced_name(name));
-        old.map(|(_, to)| self.directory.remove(to)).fold(Ok(()), Result::and)
+        let old = self
+            .renamed
+            .iter()
+            .filter(|(name, to)| *to == replaced_name(name));
+        old.map(|(_, to)| self.directory.remove(to))
+            .fold(Ok(()), Result::and)
     }
 
     /// Restores the old files. Errors are ignored.

@@ -36,8 +36,8 @@ const SWEEP_FILES: [&str; 2] = [JOURNAL, UNFINISHED_JOURNAL];
 /// The manifest; a folder that contains it is a results folder.
 pub const MANIFEST: &str = "run.json";
 
-/// The default results folder, `results/SCENARIO`. The name may come from an untrusted shard or from a file such as
-/// `...toml`, and must not lead out of `results`.
+/// The default results folder, `results/SCENARIO`. The name may come from an untrusted shard or
+/// from a file such as `...toml`, and must not lead out of `results`.
 pub fn default_folder(scenario: &str) -> Result<PathBuf, CliError> {
     match is_plain(scenario) {
         true => Ok(Path::new("results").join(scenario)),
@@ -49,15 +49,21 @@ pub fn default_folder(scenario: &str) -> Result<PathBuf, CliError> {
 }
 
 impl ResultsFolder {
-    /// Creates and locks the folder before the simulation starts. A folder with other files is rejected unless
-    /// `force` is set.
+    /// Creates and locks the folder before the simulation starts. A folder with other files is
+    /// rejected unless `force` is set.
     pub fn open(path: &Path, force: bool) -> Result<ResultsFolder, CliError> {
         let open_error = &CliError::on_path("opening", path);
         let directory = Directory::create(path).map_err(open_error)?;
-        let lock =
-            directory.file_in_place(LOCK, true).map_err(CliError::on_path("opening", path.join(LOCK)))?;
+        let lock = directory
+            .file_in_place(LOCK, true)
+            .map_err(CliError::on_path("opening", path.join(LOCK)))?;
         acquire_lock(&lock).map_err(open_error)?;
-        let mut folder = ResultsFolder { directory, lock, manifest: None, earlier_files: Vec::new() };
+        let mut folder = ResultsFolder {
+            directory,
+            lock,
+            manifest: None,
+            earlier_files: Vec::new(),
+        };
         // Read after locking: another run could be replacing the manifest.
         folder.read_earlier_run()?;
         if !force && folder.has_foreign_files().map_err(open_error)? {
@@ -80,17 +86,33 @@ impl ResultsFolder {
         self.manifest.as_ref()
     }
 
-    /// Reads the manifest and the list of files of earlier runs: those in the manifest, and those that an interrupted
-    /// run listed in the lock file. Both may be forged, so only names that edgelag writes are accepted.
+    /// Reads the manifest and the list of files of earlier runs: those in the manifest, and those
+    /// that an interrupted run listed in the lock file. Both may be forged, so only names that
+    /// edgelag writes are accepted.
     fn read_earlier_run(&mut self) -> Result<(), CliError> {
-        let read_error = |name: &str| CliError::on_path("reading", self.directory.path().join(name));
+        let read_error =
+            |name: &str| CliError::on_path("reading", self.directory.path().join(name));
         let mut lock_text = String::new();
-        self.lock.as_file().take(MAX_LOCK_BYTES).read_to_string(&mut lock_text).map_err(read_error(LOCK))?;
+        self.lock
+            .as_file()
+            .take(MAX_LOCK_BYTES)
+            .read_to_string(&mut lock_text)
+            .map_err(read_error(LOCK))?;
         self.manifest = manifest_of(&self.directory).map_err(read_error(MANIFEST))?;
-        let listed = self.manifest.iter().flat_map(|manifest| manifest["files"].as_array()).flatten();
-        let names = listed.filter_map(Value::as_str).chain(lock_text.lines()).filter(|name| is_result(name));
-        let manifest =
-            self.manifest.iter().map(|_| MANIFEST).chain(lock_text.lines().filter(|name| *name == MANIFEST));
+        let listed = self
+            .manifest
+            .iter()
+            .flat_map(|manifest| manifest["files"].as_array())
+            .flatten();
+        let names = listed
+            .filter_map(Value::as_str)
+            .chain(lock_text.lines())
+            .filter(|name| is_result(name));
+        let manifest = self
+            .manifest
+            .iter()
+            .map(|_| MANIFEST)
+            .chain(lock_text.lines().filter(|name| *name == MANIFEST));
         let names: BTreeSet<&str> = names.chain(manifest).collect();
         self.earlier_files = names.into_iter().map(str::to_owned).collect();
         Ok(())
@@ -103,8 +125,9 @@ impl ResultsFolder {
         }
         let names = self.directory.names()?;
         let is_ours = |name: &String| {
-            let is_earlier_file =
-                |known: &String| [known.clone(), unfinished_name(known), replaced_name(known)].contains(name);
+            let is_earlier_file = |known: &String| {
+                [known.clone(), unfinished_name(known), replaced_name(known)].contains(name)
+            };
             name == LOCK
                 || SWEEP_FILES.contains(&name.as_str())
                 || self.earlier_files.iter().any(is_earlier_file)
@@ -117,8 +140,8 @@ impl ResultsFolder {
         self.put(files, |_| true, manifest)
     }
 
-    /// Replaces the files of earlier runs for which `is_replaced` is true, adds the new files and replaces the
-    /// manifest. If this fails, the previous state is restored.
+    /// Replaces the files of earlier runs for which `is_replaced` is true, adds the new files and
+    /// replaces the manifest. If this fails, the previous state is restored.
     pub(crate) fn put(
         &mut self,
         files: &[ResultFile],
@@ -128,23 +151,30 @@ impl ResultsFolder {
         self.record_names(files)?;
         let manifest = (MANIFEST.to_owned(), manifest.to_vec());
         let new: Vec<&ResultFile> = files.iter().chain([&manifest]).collect();
-        let is_obsolete = |name: &&String| is_replaced(name) && new.iter().all(|(other, _)| other != *name);
-        let write_error = |name: &str| CliError::on_path("writing", self.directory.path().join(name));
+        let is_obsolete =
+            |name: &&String| is_replaced(name) && new.iter().all(|(other, _)| other != *name);
+        let write_error =
+            |name: &str| CliError::on_path("writing", self.directory.path().join(name));
         let mut replacement = Replacement::new(&self.directory);
         let replace = |replacement: &mut Replacement| {
-            new.iter().try_for_each(|file| replacement.stage(file).map_err(write_error(&file.0)))?;
-            // The manifest is removed first and added last, so a folder with a manifest is complete even after a
-            // crash.
-            replacement.displace(MANIFEST).map_err(write_error(MANIFEST))?;
+            new.iter()
+                .try_for_each(|file| replacement.stage(file).map_err(write_error(&file.0)))?;
+            // The manifest is removed first and added last, so a folder with a manifest is complete
+            // even after a crash.
+            replacement
+                .displace(MANIFEST)
+                .map_err(write_error(MANIFEST))?;
             for name in self.earlier_files.iter().filter(is_obsolete) {
                 replacement.displace(name).map_err(write_error(name))?;
             }
-            new.iter().try_for_each(|(name, _)| replacement.install(name).map_err(write_error(name)))
+            new.iter()
+                .try_for_each(|(name, _)| replacement.install(name).map_err(write_error(name)))
         };
         match replace(&mut replacement) {
-            Ok(()) => {
-                replacement.finish().and_then(|()| self.remove_leftovers()).map_err(write_error(MANIFEST))
-            }
+            Ok(()) => replacement
+                .finish()
+                .and_then(|()| self.remove_leftovers())
+                .map_err(write_error(MANIFEST)),
             Err(failure) => {
                 replacement.undo();
                 Err(failure)
@@ -154,19 +184,40 @@ impl ResultsFolder {
 
     /// Deletes the temporary files of interrupted runs.
     fn remove_leftovers(&self) -> IoResult<()> {
-        let names = self.earlier_files.iter().flat_map(|name| [unfinished_name(name), replaced_name(name)]);
-        names.map(|name| self.directory.remove(&name)).fold(Ok(()), IoResult::and)
+        let names = self
+            .earlier_files
+            .iter()
+            .flat_map(|name| [unfinished_name(name), replaced_name(name)]);
+        names
+            .map(|name| self.directory.remove(&name))
+            .fold(Ok(()), IoResult::and)
     }
 
     /// Lists all files in the lock file, so that a later run can delete them after a crash.
     fn record_names(&mut self, files: &[ResultFile]) -> Result<(), CliError> {
-        let new = files.iter().map(|(name, _)| name.as_str()).chain([MANIFEST]);
-        let names: BTreeSet<&str> = self.earlier_files.iter().map(String::as_str).chain(new).collect();
+        let new = files
+            .iter()
+            .map(|(name, _)| name.as_str())
+            .chain([MANIFEST]);
+        let names: BTreeSet<&str> = self
+            .earlier_files
+            .iter()
+            .map(String::as_str)
+            .chain(new)
+            .collect();
         let text = names.into_iter().collect::<Vec<_>>().join("\n");
-        let emptied = self.lock.as_file().rewind().and_then(|()| self.lock.as_file().set_len(0));
-        let written =
-            emptied.and_then(|()| self.lock.write_all(text.as_bytes())).and_then(|()| self.lock.sync());
-        written.map_err(CliError::on_path("writing", self.directory.path().join(LOCK)))
+        let emptied = self
+            .lock
+            .as_file()
+            .rewind()
+            .and_then(|()| self.lock.as_file().set_len(0));
+        let written = emptied
+            .and_then(|()| self.lock.write_all(text.as_bytes()))
+            .and_then(|()| self.lock.sync());
+        written.map_err(CliError::on_path(
+            "writing",
+            self.directory.path().join(LOCK),
+        ))
     }
 }
 
@@ -182,7 +233,12 @@ const MAX_LOCK_BYTES: u64 = 1 << 20;
 
 /// Locks the file. Another run may hold the lock, or may just have deleted the file.
 fn acquire_lock(lock: &PlainFile) -> IoResult<()> {
-    let busy = || Error::new(ErrorKind::ResourceBusy, "another run is writing to this folder");
+    let busy = || {
+        Error::new(
+            ErrorKind::ResourceBusy,
+            "another run is writing to this folder",
+        )
+    };
     match lock.as_file().try_lock() {
         Ok(()) if lock.links()? == 0 => Err(busy()),
         Ok(()) => Ok(()),

@@ -7,11 +7,13 @@ use std::path::Path;
 use super::Directory;
 use super::replacement::unfinished_name;
 
-/// Writes a file, and creates its folder if that is missing. A regular file is replaced after the new one is complete; a
-/// link, a pipe or a device is written to directly.
+/// Writes a file, and creates its folder if that is missing. A regular file is replaced after the
+/// new one is complete; a link, a pipe or a device is written to directly.
 pub fn write_named(path: &Path, write: impl Fn(&mut dyn Write) -> Result<()>) -> Result<()> {
     match symlink_metadata(path) {
-        Ok(metadata) if !metadata.is_file() => return write_buffered(File::create(path)?, &write).map(drop),
+        Ok(metadata) if !metadata.is_file() => {
+            return write_buffered(File::create(path)?, &write).map(drop);
+        }
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
         _ => {}
     }
@@ -21,10 +23,12 @@ pub fn write_named(path: &Path, write: impl Fn(&mut dyn Write) -> Result<()>) ->
     let temporary = unfinished_name(&name.to_string_lossy());
     let file = folder.new_file(&temporary)?;
     let result = write_buffered(file, &write).and_then(|file| file.sync());
-    result.and_then(|()| folder.rename(&temporary, name)).inspect_err(|_| {
-        // The file is incomplete; a failure to remove it has no consequences.
-        let _ = folder.remove(&temporary);
-    })
+    result
+        .and_then(|()| folder.rename(&temporary, name))
+        .inspect_err(|_| {
+            // The file is incomplete; a failure to remove it has no consequences.
+            let _ = folder.remove(&temporary);
+        })
 }
 
 fn write_buffered<W: Write>(file: W, write: &impl Fn(&mut dyn Write) -> Result<()>) -> Result<W> {

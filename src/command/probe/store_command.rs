@@ -19,31 +19,52 @@ pub(crate) struct StoreCommand {
 }
 
 impl StoreCommand {
-    /// A command with these placeholders. The text can begin with the location, as in `SIN=curl …`; otherwise it is
-    /// `location`.
-    pub(crate) fn parse(location: &str, placeholders: &[&str], text: &str) -> Result<StoreCommand, String> {
-        let is_name =
-            |name: &str| !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || "-_".contains(c));
-        let (location, text) =
-            text.split_once('=').filter(|(name, _)| is_name(name)).unwrap_or((location, text));
+    /// A command with these placeholders. The text can begin with the location, as in `SIN=curl …`;
+    /// otherwise it is `location`.
+    pub(crate) fn parse(
+        location: &str,
+        placeholders: &[&str],
+        text: &str,
+    ) -> Result<StoreCommand, String> {
+        let is_name = |name: &str| {
+            !name.is_empty()
+                && name
+                    .chars()
+                    .all(|c| c.is_alphanumeric() || "-_".contains(c))
+        };
+        let (location, text) = text
+            .split_once('=')
+            .filter(|(name, _)| is_name(name))
+            .unwrap_or((location, text));
         let words = shlex::split(text).ok_or("a quotation mark is not closed")?;
         let is_missing = |name: &&&str| !words.iter().skip(1).any(|word| word.contains(**name));
         match placeholders.iter().find(is_missing) {
             Some(missing) => Err(format!("its arguments must contain {missing}")),
-            None => Ok(StoreCommand { location: location.to_owned(), words }),
+            None => Ok(StoreCommand {
+                location: location.to_owned(),
+                words,
+            }),
         }
     }
 
-    /// Runs the command. Returns when its output ended, and the output, unless it fails or takes too long.
+    /// Runs the command. Returns when its output ended, and the output, unless it fails or takes
+    /// too long.
     pub(super) fn run(
         &self,
         (key, value): (&str, &str),
         limit: Duration,
         errors: Stdio,
     ) -> io::Result<(Instant, Option<String>)> {
-        let mut words = self.words.iter().map(|word| word.replace("{key}", key).replace("{value}", value));
+        let mut words = self
+            .words
+            .iter()
+            .map(|word| word.replace("{key}", key).replace("{value}", value));
         let mut command = Command::new(words.next().unwrap_or_default());
-        command.args(words).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(errors);
+        command
+            .args(words)
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(errors);
         let started = Instant::now();
         let mut child = command.spawn()?;
         let stdout = child.stdout.take().expect("it is a pipe");

@@ -1,10 +1,12 @@
-//! Trials on other machines. With `--executor`, a sweep asks its caller for trials, and the caller has them run by
-//! `edgelag worker`. The Python module is such a caller; the protocol is not a public interface.
+//! Trials on other machines. With `--executor`, a sweep asks its caller for trials, and the caller
+//! has them run by `edgelag worker`. The Python module is such a caller; the protocol is not a
+//! public interface.
 //!
-//! Requests go to standard output. Each is a line that starts with a control character, which results never contain:
-//! once `plan LENGTH` followed by the header of the journal, then `trials CASE:TRIAL …` for each round. A worker reads a
-//! line of trials and the header, and writes entries of the journal. The caller passes each output of a worker to
-//! standard input, after a line with its length. The length 0 ends the round.
+//! Requests go to standard output. Each is a line that starts with a control character, which
+//! results never contain: once `plan LENGTH` followed by the header of the journal, then
+//! `trials CASE:TRIAL …` for each round. A worker reads a line of trials and the header, and writes
+//! entries of the journal. The caller passes each output of a worker to standard input, after a
+//! line with its length. The length 0 ends the round.
 
 use std::collections::BTreeSet;
 use std::io::{self, BufRead, Error, Read, Write, stdin, stdout};
@@ -24,11 +26,17 @@ pub(super) fn send(bytes: &[u8]) -> io::Result<()> {
 
 /// Sends what workers need: the scenario with its files.
 pub(super) fn send_plan(header: &JournalHeader, files: &[InputFile]) -> Result<(), CliError> {
-    let files = files.iter().map(InputFile::for_shard).collect::<Result<_, _>>()?;
-    postcard::to_stdvec(&JournalHeader { files, ..header.clone() })
-        .map_err(Error::other)
-        .and_then(|plan| send(&[format!("{REQUEST}plan {}\n", plan.len()).as_bytes(), &plan].concat()))
-        .map_err(|error| CliError::io("sending the plan to the executor", &error))
+    let files = files
+        .iter()
+        .map(InputFile::for_shard)
+        .collect::<Result<_, _>>()?;
+    postcard::to_stdvec(&JournalHeader {
+        files,
+        ..header.clone()
+    })
+    .map_err(Error::other)
+    .and_then(|plan| send(&[format!("{REQUEST}plan {}\n", plan.len()).as_bytes(), &plan].concat()))
+    .map_err(|error| CliError::io("sending the plan to the executor", &error))
 }
 
 /// Asks for trials until each has been passed to `save` once, or `proceed` returns `false`.
@@ -42,10 +50,16 @@ pub(super) fn request(
     let mut missing: BTreeSet<TrialId> = jobs.iter().copied().collect();
     while !missing.is_empty() {
         let requested = missing.len();
-        let list: String = missing.iter().map(|job| format!(" {}:{}", job.case, job.trial)).collect();
+        let list: String = missing
+            .iter()
+            .map(|job| format!(" {}:{}", job.case, job.trial))
+            .collect();
         send(format!("{REQUEST}trials{list}\n").as_bytes())?;
         while let Some(answer) = read_answer()? {
-            for (job, entry) in trials_in(header, &answer)?.iter().filter(|(job, _)| missing.remove(job)) {
+            for (job, entry) in trials_in(header, &answer)?
+                .iter()
+                .filter(|(job, _)| missing.remove(job))
+            {
                 save(*job, entry);
                 proceed(1.0);
             }
@@ -57,7 +71,9 @@ pub(super) fn request(
             break;
         }
         if missing.len() == requested {
-            return Err(Error::other("the workers returned none of the requested trials"));
+            return Err(Error::other(
+                "the workers returned none of the requested trials",
+            ));
         }
     }
     Ok(())
@@ -67,6 +83,8 @@ pub(super) fn request(
 fn read_answer() -> io::Result<Option<Vec<u8>>> {
     let (mut line, mut answer) = (String::new(), Vec::new());
     stdin().lock().take(32).read_line(&mut line)?;
-    stdin().take(line.trim().parse().unwrap_or(0)).read_to_end(&mut answer)?;
+    stdin()
+        .take(line.trim().parse().unwrap_or(0))
+        .read_to_end(&mut answer)?;
     Ok(Some(answer).filter(|answer| !answer.is_empty()))
 }

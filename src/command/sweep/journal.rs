@@ -1,5 +1,6 @@
-//! The file in which a sweep saves its finished trials. It is append-only, so a crash loses only the trials that were
-//! running. Each entry has a marker, its length and a checksum; damaged entries are skipped.
+//! The file in which a sweep saves its finished trials. It is append-only, so a crash loses only
+//! the trials that were running. Each entry has a marker, its length and a checksum; damaged
+//! entries are skipped.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Cursor, Error, Result, Seek, SeekFrom, Write};
@@ -47,20 +48,34 @@ impl Journal {
         let entry = entry(&postcard::to_stdvec(&header).map_err(Error::other)?);
         let mut file = folder.new_file(UNFINISHED_JOURNAL)?;
         let result = file.write_all(&entry).and_then(|()| file.sync());
-        result.and_then(|()| folder.rename(UNFINISHED_JOURNAL, JOURNAL)).inspect_err(|_| {
-            // The file is incomplete; a failure to remove it has no consequences.
-            let _ = folder.remove(UNFINISHED_JOURNAL);
-        })?;
+        result
+            .and_then(|()| folder.rename(UNFINISHED_JOURNAL, JOURNAL))
+            .inspect_err(|_| {
+                // The file is incomplete; a failure to remove it has no consequences.
+                let _ = folder.remove(UNFINISHED_JOURNAL);
+            })?;
         let end = entry.len() as u64;
-        Ok(Journal { folder: folder.clone(), file, header, offsets: BTreeMap::new(), end })
+        Ok(Journal {
+            folder: folder.clone(),
+            file,
+            header,
+            offsets: BTreeMap::new(),
+            end,
+        })
     }
 
     /// Opens an existing file, for writing if `for_writing`.
     pub(crate) fn open(folder: &Directory, for_writing: bool) -> Result<OpenedJournal> {
         let path = folder.path().join(JOURNAL);
-        let opened = if for_writing { folder.file_in_place(JOURNAL, false) } else { folder.file(JOURNAL) };
+        let opened = if for_writing {
+            folder.file_in_place(JOURNAL, false)
+        } else {
+            folder.file(JOURNAL)
+        };
         let plain_file = match opened {
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(OpenedJournal::Nothing),
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
+                return Ok(OpenedJournal::Nothing);
+            }
             file => file?,
         };
         let file = plain_file.as_file();
@@ -68,10 +83,20 @@ impl Journal {
         if length == 0 {
             return Ok(OpenedJournal::Nothing);
         }
-        let mut entries = Entries { length, file: BufReader::new(file), at: 0 };
-        let Some((0, bytes)) = entries.next()? else { return Ok(OpenedJournal::Invalid(path)) };
-        let header = postcard::from_bytes::<JournalHeader>(&bytes).ok().filter(JournalHeader::is_valid);
-        let Some(header) = header else { return Ok(OpenedJournal::Invalid(path)) };
+        let mut entries = Entries {
+            length,
+            file: BufReader::new(file),
+            at: 0,
+        };
+        let Some((0, bytes)) = entries.next()? else {
+            return Ok(OpenedJournal::Invalid(path));
+        };
+        let header = postcard::from_bytes::<JournalHeader>(&bytes)
+            .ok()
+            .filter(JournalHeader::is_valid);
+        let Some(header) = header else {
+            return Ok(OpenedJournal::Invalid(path));
+        };
         let mut offsets = BTreeMap::new();
         let mut end = entries.at;
         while let Some((at, bytes)) = entries.next()? {
@@ -81,7 +106,13 @@ impl Journal {
             }
         }
         drop(entries);
-        let journal = Journal { folder: folder.clone(), file: plain_file, header, offsets, end };
+        let journal = Journal {
+            folder: folder.clone(),
+            file: plain_file,
+            header,
+            offsets,
+            end,
+        };
         Ok(OpenedJournal::Trials(Box::new(journal)))
     }
 
@@ -128,25 +159,43 @@ impl Journal {
 
     /// Reads a saved trial.
     pub(crate) fn read(&self, job: TrialId) -> Result<Option<Observations>> {
-        Ok(self.bytes(job)?.and_then(|bytes| decode(&bytes)).map(|(_, _, observations)| observations))
+        Ok(self
+            .bytes(job)?
+            .and_then(|bytes| decode(&bytes))
+            .map(|(_, _, observations)| observations))
     }
 
     /// Reads the encoded trial.
     pub(crate) fn bytes(&self, job: TrialId) -> Result<Option<Vec<u8>>> {
-        let Some(&at) = self.offsets.get(&job) else { return Ok(None) };
+        let Some(&at) = self.offsets.get(&job) else {
+            return Ok(None);
+        };
         let file = self.file.as_file();
-        Entries { file: BufReader::new(file), length: file.metadata()?.len(), at }.entry_at(at)
+        Entries {
+            file: BufReader::new(file),
+            length: file.metadata()?.len(),
+            at,
+        }
+        .entry_at(at)
     }
 }
 
 /// Encodes a trial as an entry.
-pub(crate) fn encode_entry(header: &JournalHeader, job: TrialId, observations: &Observations) -> Vec<u8> {
+pub(crate) fn encode_entry(
+    header: &JournalHeader,
+    job: TrialId,
+    observations: &Observations,
+) -> Vec<u8> {
     entry(&encode(header.cases[job.case].0, job.trial, observations))
 }
 
 /// The complete entries among these bytes that are trials of the sweep.
 pub(super) fn trials_in(header: &JournalHeader, bytes: &[u8]) -> Result<Vec<(TrialId, Vec<u8>)>> {
-    let mut entries = Entries { file: Cursor::new(bytes), length: bytes.len() as u64, at: 0 };
+    let mut entries = Entries {
+        file: Cursor::new(bytes),
+        length: bytes.len() as u64,
+        at: 0,
+    };
     let mut trials = Vec::new();
     while let Some((_, bytes)) = entries.next()? {
         trials.extend(find_trial(header, &bytes).map(|job| (job, entry(&bytes))));
@@ -158,7 +207,12 @@ pub(super) fn trials_in(header: &JournalHeader, bytes: &[u8]) -> Result<Vec<(Tri
 fn find_trial(header: &JournalHeader, record: &[u8]) -> Option<TrialId> {
     let (case, trial, _) = decode(record)?;
     let is_case = |&(id, trials): &(CaseId, u32)| id == case && trial < trials;
-    header.cases.iter().position(is_case).map(|case| TrialId { case, trial }).filter(|&job| header.has(job))
+    header
+        .cases
+        .iter()
+        .position(is_case)
+        .map(|case| TrialId { case, trial })
+        .filter(|&job| header.has(job))
 }
 
 fn entry(bytes: &[u8]) -> Vec<u8> {
@@ -167,7 +221,11 @@ fn entry(bytes: &[u8]) -> Vec<u8> {
 }
 
 fn checksum(length: &[u8], bytes: &[u8]) -> [u8; 16] {
-    let hash: [u8; 32] = Sha256::new().chain_update(length).chain_update(bytes).finalize().into();
+    let hash: [u8; 32] = Sha256::new()
+        .chain_update(length)
+        .chain_update(bytes)
+        .finalize()
+        .into();
     std::array::from_fn(|at| hash[at])
 }
 

@@ -27,25 +27,45 @@ pub(crate) fn merge(args: &MergeArgs) -> Result<ExitCode, CliError> {
     let first = journals[0].header().clone();
     check_same_sweep(&journals)?;
     let loaded = load(&first, &display_path(&journals[0].path()))?;
-    let plan = Plan { cases: &loaded.scenario.cases, execution: Execution::Direct, until: None };
+    let plan = Plan {
+        cases: &loaded.scenario.cases,
+        execution: Execution::Direct,
+        until: None,
+    };
     if CaseId::of_plan(loaded.scenario.content, &plan) != first.cases {
-        let problem = "these trials are of an interrupted sweep with --until, so trials may be missing";
-        return Err(CliError::user(format!("{problem}\n  = help: resume it: {}", first.command)));
+        let problem =
+            "these trials are of an interrupted sweep with --until, so trials may be missing";
+        return Err(CliError::user(format!(
+            "{problem}\n  = help: resume it: {}",
+            first.command
+        )));
     }
-    let (jobs, missing): (Vec<_>, Vec<_>) =
-        plan.jobs().partition(|&job| journals.iter().any(|journal| journal.has(job)));
+    let (jobs, missing): (Vec<_>, Vec<_>) = plan
+        .jobs()
+        .partition(|&job| journals.iter().any(|journal| journal.has(job)));
     if jobs.is_empty() {
-        return Err(CliError::user(format!("no trial has finished\n{}", describe_missing(&first, &missing))));
+        return Err(CliError::user(format!(
+            "no trial has finished\n{}",
+            describe_missing(&first, &missing)
+        )));
     }
     let finished = jobs.len();
-    let mut writer =
-        ResultsWriter::open(&loaded, first.command.clone(), &args.results, args.results.out.clone())?;
-    let code = on_threads(cores(), || write_results(&journals, &plan, &jobs, None, &mut writer))??;
+    let mut writer = ResultsWriter::open(
+        &loaded,
+        first.command.clone(),
+        &args.results,
+        args.results.out.clone(),
+    )?;
+    let code = on_threads(cores(), || {
+        write_results(&journals, &plan, &jobs, None, &mut writer)
+    })??;
     if missing.is_empty() {
         return Ok(code);
     }
     let (all, shards) = (finished + missing.len(), describe_missing(&first, &missing));
-    print_message(&format!("warning: the results are partial: {finished} of {all} trials\n{shards}"));
+    print_message(&format!(
+        "warning: the results are partial: {finished} of {all} trials\n{shards}"
+    ));
     Ok(ExitCode::from(PARTIAL))
 }
 
@@ -69,7 +89,9 @@ fn journals(folders: &[PathBuf]) -> Result<Vec<Journal>, CliError> {
         let read_error = &CliError::on_path("reading", folder);
         let open = |folder: &Directory| match Journal::open(folder, false).map_err(read_error)? {
             OpenedJournal::Trials(journal) => Ok(Some(*journal)),
-            OpenedJournal::Invalid(path) => Err(invalid_journal(&path, " and run this shard again")),
+            OpenedJournal::Invalid(path) => {
+                Err(invalid_journal(&path, " and run this shard again"))
+            }
             OpenedJournal::Nothing => Ok(None),
         };
         let directory = Directory::open(folder).map_err(read_error)?;
@@ -99,7 +121,10 @@ fn check_same_sweep(journals: &[Journal]) -> Result<(), CliError> {
     for journal in &journals[1..] {
         let (a, b) = (first.header(), journal.header());
         let difference = if a.version != b.version {
-            format!("they were written by versions {} and {} of edgelag", a.version, b.version)
+            format!(
+                "they were written by versions {} and {} of edgelag",
+                a.version, b.version
+            )
         } else if a.shard.1 != b.shard.1 {
             format!("one is of {} shards, the other of {}", a.shard.1, b.shard.1)
         } else if a.cases != b.cases || a.resolved != b.resolved || a.files != b.files {
@@ -110,12 +135,20 @@ fn check_same_sweep(journals: &[Journal]) -> Result<(), CliError> {
             continue;
         };
         let (a, b) = (display_path(&first.path()), display_path(&journal.path()));
-        return Err(CliError::user(format!("{a} and {b} are not shards of the same sweep: {difference}")));
+        return Err(CliError::user(format!(
+            "{a} and {b} are not shards of the same sweep: {difference}"
+        )));
     }
-    for pair in journals.windows(2).filter(|pair| pair[0].header().shard == pair[1].header().shard) {
+    for pair in journals
+        .windows(2)
+        .filter(|pair| pair[0].header().shard == pair[1].header().shard)
+    {
         let read_error = &CliError::on_path("reading", pair[1].path());
         for job in pair[0].jobs() {
-            let [a, b] = [pair[0].bytes(job).map_err(read_error)?, pair[1].bytes(job).map_err(read_error)?];
+            let [a, b] = [
+                pair[0].bytes(job).map_err(read_error)?,
+                pair[1].bytes(job).map_err(read_error)?,
+            ];
             if b.is_some() && a != b {
                 return Err(CliError::user(format!(
                     "{} and {} contain the same shard, but differ in trial {}",
@@ -131,17 +164,31 @@ fn check_same_sweep(journals: &[Journal]) -> Result<(), CliError> {
 
 /// Loads the scenario that is stored in a header. `origin` names the header in errors.
 pub(super) fn load(header: &JournalHeader, origin: &str) -> Result<Loaded, CliError> {
-    let files: Vec<InputFile> = header.files.iter().map(InputFile::of_shard).collect::<Result<_, _>>()?;
+    let files: Vec<InputFile> = header
+        .files
+        .iter()
+        .map(InputFile::of_shard)
+        .collect::<Result<_, _>>()?;
     let open_file = |name: &str| {
         let file = files.iter().find(|file| file.name == name);
-        file.map(|file| file.content.clone()).ok_or_else(|| "it is not stored with the shards".to_owned())
+        file.map(|file| file.content.clone())
+            .ok_or_else(|| "it is not stored with the shards".to_owned())
     };
-    let loaded = edgelag_scenario::load(&header.scenario, header.resolved.as_bytes(), &[], &open_file);
+    let loaded = edgelag_scenario::load(
+        &header.scenario,
+        header.resolved.as_bytes(),
+        &[],
+        &open_file,
+    );
     let mut loaded = Loaded::new(header.scenario.clone(), loaded, false)?;
     loaded.scenario.question.clone_from(&header.question);
     loaded.scenario.resolved.clone_from(&header.resolved);
     loaded.files = files;
-    let plan = Plan { cases: &loaded.scenario.cases, execution: Execution::Direct, until: None };
+    let plan = Plan {
+        cases: &loaded.scenario.cases,
+        execution: Execution::Direct,
+        until: None,
+    };
     // With `--until`, the header has more trials than the scenario.
     let ids = |cases: &[(CaseId, u32)]| cases.iter().map(|case| case.0).collect::<Vec<_>>();
     if ids(&CaseId::of_plan(loaded.scenario.content, &plan)) != ids(&header.cases) {

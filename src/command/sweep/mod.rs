@@ -1,4 +1,5 @@
-//! `edgelag sweep`, `edgelag merge` and `edgelag solve`: commands that save finished trials and can be resumed.
+//! `edgelag sweep`, `edgelag merge` and `edgelag solve`: commands that save finished trials and can
+//! be resumed.
 
 mod executor;
 mod journal;
@@ -31,9 +32,16 @@ pub(super) use worker::worker;
 pub(super) fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
     let loaded = read(args)?;
     let until = args.until.precision(&loaded.scenario)?;
-    let plan =
-        Plan { until: until.as_ref(), ..execution::plan(&args.runner.execution_args, &loaded.scenario) };
-    let command = rerun::command("sweep", &[&args.scenario.scenario], &args.scenario.edits, &loaded.scenario);
+    let plan = Plan {
+        until: until.as_ref(),
+        ..execution::plan(&args.runner.execution_args, &loaded.scenario)
+    };
+    let command = rerun::command(
+        "sweep",
+        &[&args.scenario.scenario],
+        &args.scenario.edits,
+        &loaded.scenario,
+    );
     let (out, output) = (results_path(args, &loaded.name)?, &args.runner.results);
     let writer = ResultsWriter::open(&loaded, args.until.add_to(command), output, out)?;
     let mut runner = Runner::start(writer, &plan, args.shard, &args.runner)?;
@@ -41,11 +49,15 @@ pub(super) fn sweep(args: &SweepArgs) -> Result<ExitCode, CliError> {
     if let Some(code) = runner.interruption()? {
         return Ok(code);
     }
-    let Some(Shard { number, of, .. }) = args.shard else { return runner.finish(&jobs, None) };
+    let Some(Shard { number, of, .. }) = args.shard else {
+        return runner.finish(&jobs, None);
+    };
     if !output.quiet {
         let trials = pluralize(runner.journal.jobs().count(), "trial");
         let out = display_path(runner.writer.folder.directory().path());
-        print(&format!("shard {number} of {of} is complete: {trials} in {out}\n"))?;
+        print(&format!(
+            "shard {number} of {of} is complete: {trials} in {out}\n"
+        ))?;
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -77,7 +89,11 @@ fn read(args: &SweepArgs) -> Result<Loaded, CliError> {
 fn results_path(args: &SweepArgs, name: &str) -> Result<Option<PathBuf>, CliError> {
     let out = args.runner.results.out.clone();
     match args.shard {
-        Some(Shard { number, of, is_automatic }) if is_automatic || out.is_none() => {
+        Some(Shard {
+            number,
+            of,
+            is_automatic,
+        }) if is_automatic || out.is_none() => {
             let parent = out.map_or_else(|| default_folder(&format!("{name}-shards")), Ok)?;
             Ok(Some(parent.join(format!("{number}-of-{of}"))))
         }
@@ -86,7 +102,11 @@ fn results_path(args: &SweepArgs, name: &str) -> Result<Option<PathBuf>, CliErro
 }
 
 /// Opens the saved trials of the same run, or creates an empty file.
-fn open_journal(folder: &Directory, force: bool, header: JournalHeader) -> Result<Journal, CliError> {
+fn open_journal(
+    folder: &Directory,
+    force: bool,
+    header: JournalHeader,
+) -> Result<Journal, CliError> {
     let open_error = &CliError::on_path("opening", folder.path().join(JOURNAL));
     let journal = match Journal::open(folder, true).map_err(open_error)? {
         OpenedJournal::Trials(journal) => *journal,

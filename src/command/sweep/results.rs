@@ -9,7 +9,9 @@ use crate::output::display_path;
 use crate::writer::ResultsWriter;
 use edgelag_core::case::Case;
 use edgelag_core::observe::Observations;
-use edgelag_experiment::{CaseTrials, FailureMetrics, Plan, Results, SearchResult, TrialId, matches_case};
+use edgelag_experiment::{
+    CaseTrials, FailureMetrics, Plan, Results, SearchResult, TrialId, matches_case,
+};
 use edgelag_report::Bundle;
 
 /// Reads saved trials of one case.
@@ -19,15 +21,29 @@ pub(super) fn case_trials<'p>(
     jobs: &[TrialId],
 ) -> Result<CaseTrials<'p>, CliError> {
     let case = &plan.cases[jobs[0].case];
-    let trials = jobs.iter().map(|&job| read(saved, job, case)).collect::<Result<_, _>>()?;
+    let trials = jobs
+        .iter()
+        .map(|&job| read(saved, job, case))
+        .collect::<Result<_, _>>()?;
     let numbers = jobs.iter().map(|job| job.trial).collect();
-    Ok(CaseTrials { case, execution: plan.execution, trials, numbers, analyses: plan.analyses() })
+    Ok(CaseTrials {
+        case,
+        execution: plan.execution,
+        trials,
+        numbers,
+        analyses: plan.analyses(),
+    })
 }
 
 fn read(saved: &[Journal], job: TrialId, case: &Case) -> Result<Observations, CliError> {
-    let journal = saved.iter().find(|journal| journal.has(job)).unwrap_or(&saved[0]);
+    let journal = saved
+        .iter()
+        .find(|journal| journal.has(job))
+        .unwrap_or(&saved[0]);
     let missing = || Error::other("a saved trial is missing or damaged");
-    let trial = journal.read(job).and_then(|trial| trial.ok_or_else(missing));
+    let trial = journal
+        .read(job)
+        .and_then(|trial| trial.ok_or_else(missing));
     let trial = trial.map_err(CliError::on_path("reading", journal.path()))?;
     // Its checksum is valid, so this is no damage.
     if !matches_case(&trial, case) {
@@ -41,7 +57,8 @@ fn read(saved: &[Journal], job: TrialId, case: &Case) -> Result<Observations, Cl
     Ok(trial)
 }
 
-/// Writes the results of the trials `jobs`, which are ordered by case, and returns the exit code of the gates.
+/// Writes the results of the trials `jobs`, which are ordered by case, and returns the exit code of
+/// the gates.
 pub(super) fn write_results(
     saved: &[Journal],
     plan: &Plan,
@@ -64,11 +81,24 @@ pub(super) fn write_results(
     }
     if let Some(solved) = solved {
         // These verdicts account for the interim analyses.
-        results.gates = solved.points.iter().flat_map(|point| point.gates.clone()).collect();
+        results.gates = solved
+            .points
+            .iter()
+            .flat_map(|point| point.gates.clone())
+            .collect();
     }
     let scenario = &writer.loaded.scenario;
     // A case finds its values on the axes by its position, so all cases are needed.
-    let axes = if results.case_runs.len() == plan.cases.len() { &scenario.axes[..] } else { &[] };
+    let axes = if results.case_runs.len() == plan.cases.len() {
+        &scenario.axes[..]
+    } else {
+        &[]
+    };
     let partial = solved.is_none() && jobs.len() < plan.jobs().count();
-    writer.write(Bundle { axes, solved, partial, ..Bundle::new(scenario, &results) })
+    writer.write(Bundle {
+        axes,
+        solved,
+        partial,
+        ..Bundle::new(scenario, &results)
+    })
 }

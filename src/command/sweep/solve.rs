@@ -19,10 +19,19 @@ use edgelag_scenario::why_no_rows;
 pub(crate) fn solve(args: &SolveArgs) -> Result<ExitCode, CliError> {
     let loaded = source::scenario(&args.scenario)?;
     let objective = objective(&loaded, &args.scenario.scenario)?;
-    let command = rerun::command("solve", &[&args.scenario.scenario], &args.scenario.edits, &loaded.scenario);
+    let command = rerun::command(
+        "solve",
+        &[&args.scenario.scenario],
+        &args.scenario.edits,
+        &loaded.scenario,
+    );
     let plan = execution::plan(&args.runner.execution_args, &loaded.scenario);
-    let writer =
-        ResultsWriter::open(&loaded, command, &args.runner.results, args.runner.results.out.clone())?;
+    let writer = ResultsWriter::open(
+        &loaded,
+        command,
+        &args.runner.results,
+        args.runner.results.out.clone(),
+    )?;
     let mut runner = Runner::start(writer, &plan, None, &args.runner)?;
     let mut search = Search::new(&plan, objective);
     // Each round runs the missing trials, then analyses one point at a time.
@@ -35,9 +44,13 @@ pub(crate) fn solve(args: &SolveArgs) -> Result<ExitCode, CliError> {
         return Ok(code);
     }
     let solved = search.finish();
-    let point_trials = |(case, trials): (usize, u32)| (0..trials).map(move |trial| TrialId { case, trial });
+    let point_trials =
+        |(case, trials): (usize, u32)| (0..trials).map(move |trial| TrialId { case, trial });
     let trials = solved.points.iter().map(|point| point.trials).enumerate();
-    runner.finish(&trials.flat_map(point_trials).collect::<Vec<_>>(), Some(&solved))?;
+    runner.finish(
+        &trials.flat_map(point_trials).collect::<Vec<_>>(),
+        Some(&solved),
+    )?;
     Ok(match solved.answer {
         Solution::Best(_) => ExitCode::SUCCESS,
         Solution::Infeasible(_) => ExitCode::from(1),
@@ -61,7 +74,10 @@ fn objective<'l>(loaded: &'l Loaded, path: &Path) -> Result<&'l Objective, CliEr
              'latency{{op=\"read\"}}.p99'"
         )));
     };
-    let reasons = scenario.cases.iter().map(|case| why_no_rows(case, &objective.rows));
+    let reasons = scenario
+        .cases
+        .iter()
+        .map(|case| why_no_rows(case, &objective.rows));
     match reasons.collect::<Option<Vec<_>>>() {
         Some(reasons) => Err(CliError::user(format!(
             "the objective `{}` in {file} is not reported for any point: {}",

@@ -19,7 +19,9 @@ use crate::signals::Signals;
 use crate::writer::ResultsWriter;
 use crate::{execution, source, until};
 use edgelag_core::observe::Observations;
-use edgelag_experiment::{CaseId, JournalHeader, Plan, SearchResult, TrialId, each_trial, is_precise};
+use edgelag_experiment::{
+    CaseId, JournalHeader, Plan, SearchResult, TrialId, each_trial, is_precise,
+};
 
 /// The time between disk flushes: work that a power failure can lose.
 const SYNC_EVERY: Duration = Duration::from_secs(2);
@@ -64,7 +66,11 @@ impl<'r> Runner<'r> {
         args: &'r RunnerArgs,
     ) -> Result<Self, CliError> {
         let (loaded, output) = (writer.loaded, &args.results);
-        let files = loaded.files.iter().filter(|_| shard.is_some()).map(InputFile::for_shard);
+        let files = loaded
+            .files
+            .iter()
+            .filter(|_| shard.is_some())
+            .map(InputFile::for_shard);
         let header = JournalHeader {
             version: env!("CARGO_PKG_VERSION").to_owned(),
             scenario: loaded.name.clone(),
@@ -81,25 +87,42 @@ impl<'r> Runner<'r> {
             executor::send_plan(journal.header(), &loaded.files)?;
         }
         if journal.jobs().next().is_some() && !output.quiet {
-            print_message(&format!("resuming: {} already finished", saved_count(plan, &journal)));
+            print_message(&format!(
+                "resuming: {} already finished",
+                saved_count(plan, &journal)
+            ));
         }
         let planned = (0..plan.analyses().count()).flat_map(|analysis| plan.jobs_for(analysis));
         let missing = planned.filter(|&job| journal.lacks(job)).count();
         let progress = Progress::new(missing as u64, output.no_progress, output.quiet);
-        Ok(Runner { plan, args, journal, writer, signals, progress })
+        Ok(Runner {
+            plan,
+            args,
+            journal,
+            writer,
+            signals,
+            progress,
+        })
     }
 
-    /// Runs all missing trials; with a requested precision, case by case until it is reached. Returns the trials that
-    /// count, ordered by case.
+    /// Runs all missing trials; with a requested precision, case by case until it is reached.
+    /// Returns the trials that count, ordered by case.
     pub(super) fn run_missing(&mut self) -> Result<Vec<TrialId>, CliError> {
         let (plan, mut jobs) = (self.plan, Vec::new());
         let mut imprecise = vec![true; plan.cases.len()];
         for analysis in 0..plan.analyses().count() {
-            jobs.extend(plan.jobs_for(analysis).into_iter().filter(|job| imprecise[job.case]));
+            jobs.extend(
+                plan.jobs_for(analysis)
+                    .into_iter()
+                    .filter(|job| imprecise[job.case]),
+            );
             jobs.sort_unstable();
-            let (true, Some(until)) = (self.run(&jobs)?, plan.until) else { return Ok(jobs) };
+            let (true, Some(until)) = (self.run(&jobs)?, plan.until) else {
+                return Ok(jobs);
+            };
             for jobs in jobs.chunk_by(|a, b| a.case == b.case) {
-                let (imprecise, saved) = (&mut imprecise[jobs[0].case], slice::from_ref(&self.journal));
+                let (imprecise, saved) =
+                    (&mut imprecise[jobs[0].case], slice::from_ref(&self.journal));
                 *imprecise = *imprecise && !is_precise(until, &case_trials(saved, plan, jobs)?);
             }
             if !imprecise.contains(&true) {
@@ -108,16 +131,35 @@ impl<'r> Runner<'r> {
         }
         self.progress.finish();
         let imprecise = imprecise.iter().filter(|&&imprecise| imprecise).count();
-        until::report(jobs.len(), (imprecise, plan.cases.len()), self.args.results.quiet);
+        until::report(
+            jobs.len(),
+            (imprecise, plan.cases.len()),
+            self.args.results.quiet,
+        );
         Ok(jobs)
     }
 
     /// Runs and saves those of the trials that are missing. Returns whether the run can continue.
     pub(super) fn run(&mut self, jobs: &[TrialId]) -> Result<bool, CliError> {
-        let Runner { plan, args, journal, signals, progress, .. } = self;
-        let jobs: Vec<TrialId> = jobs.iter().copied().filter(|&job| journal.lacks(job)).collect();
+        let Runner {
+            plan,
+            args,
+            journal,
+            signals,
+            progress,
+            ..
+        } = self;
+        let jobs: Vec<TrialId> = jobs
+            .iter()
+            .copied()
+            .filter(|&job| journal.lacks(job))
+            .collect();
         let header = journal.header().clone();
-        let writer = Mutex::new(TrialWriter { journal, last_sync: Instant::now(), result: Ok(()) });
+        let writer = Mutex::new(TrialWriter {
+            journal,
+            last_sync: Instant::now(),
+            result: Ok(()),
+        });
         let lock = || writer.lock().unwrap_or_else(PoisonError::into_inner);
         let on_progress = |fraction| {
             progress.add(fraction);
@@ -125,13 +167,20 @@ impl<'r> Runner<'r> {
         };
         let save = |job, entry: &[u8]| lock().save(job, entry);
         match args.executor {
-            false => {
-                simulate(plan, &header, &jobs, execution::threads(&args.execution_args), &on_progress, &save)?
-            }
+            false => simulate(
+                plan,
+                &header,
+                &jobs,
+                execution::threads(&args.execution_args),
+                &on_progress,
+                &save,
+            )?,
             true => executor::request(&header, &jobs, &on_progress, &save)
                 .map_err(|error| CliError::io("running trials on the executor", &error))?,
         }
-        let TrialWriter { journal, result, .. } = writer.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let TrialWriter {
+            journal, result, ..
+        } = writer.into_inner().unwrap_or_else(PoisonError::into_inner);
         result.and_then(|()| journal.sync()).map_err(|error| {
             let (path, saved) = (display_path(&journal.path()), saved_count(plan, journal));
             CliError::io(format!("writing {path} ({saved} saved)"), &error)
@@ -144,29 +193,49 @@ impl<'r> Runner<'r> {
     pub(super) fn interruption(&self) -> Result<Option<ExitCode>, CliError> {
         self.progress.finish();
         source::check_traces(&self.writer.loaded.scenario)?;
-        let Some(code) = self.signals.exit_code() else { return Ok(None) };
-        let (count, path) = (saved_count(self.plan, &self.journal), display_path(&self.journal.path()));
-        print_message(&format!("interrupted: {count} saved in {path}; rerun the command to resume"));
+        let Some(code) = self.signals.exit_code() else {
+            return Ok(None);
+        };
+        let (count, path) = (
+            saved_count(self.plan, &self.journal),
+            display_path(&self.journal.path()),
+        );
+        print_message(&format!(
+            "interrupted: {count} saved in {path}; rerun the command to resume"
+        ));
         Ok(Some(ExitCode::from(code)))
     }
 
-    /// Writes the results of the given trials, deletes the saved trials, and returns the exit code of the gates.
+    /// Writes the results of the given trials, deletes the saved trials, and returns the exit code
+    /// of the gates.
     pub(super) fn finish(
         mut self,
         jobs: &[TrialId],
         solved: Option<&SearchResult>,
     ) -> Result<ExitCode, CliError> {
-        let write =
-            || write_results(slice::from_ref(&self.journal), self.plan, jobs, solved, &mut self.writer);
+        let write = || {
+            write_results(
+                slice::from_ref(&self.journal),
+                self.plan,
+                jobs,
+                solved,
+                &mut self.writer,
+            )
+        };
         let code = execution::on_threads(execution::threads(&self.args.execution_args), write)??;
-        self.journal.remove().map_err(CliError::on_path("removing", self.journal.path()))?;
+        self.journal
+            .remove()
+            .map_err(CliError::on_path("removing", self.journal.path()))?;
         Ok(code)
     }
 }
 
 /// How many trials are saved: `3 of 10 trials`.
 fn saved_count(plan: &Plan, journal: &Journal) -> String {
-    let (saved, all) = (journal.jobs().count(), plan.jobs().filter(|&job| journal.header().has(job)).count());
+    let (saved, all) = (
+        journal.jobs().count(),
+        plan.jobs().filter(|&job| journal.header().has(job)).count(),
+    );
     match plan.until {
         Some(_) => pluralize(saved, "trial"),
         None => format!("{saved} of {}", pluralize(all, "trial")),
@@ -184,7 +253,10 @@ pub(super) fn simulate(
 ) -> Result<(), CliError> {
     let save_trial = |job: TrialId, observations: Observations| {
         // The results of a trace that has changed belong to another case.
-        let mut traces = plan.cases[job.case].populations.iter().filter_map(|clients| clients.trace.as_ref());
+        let mut traces = plan.cases[job.case]
+            .populations
+            .iter()
+            .filter_map(|clients| clients.trace.as_ref());
         if traces.all(|trace| trace.broken().is_none()) {
             save(job, &encode_entry(header, job, &observations));
         }

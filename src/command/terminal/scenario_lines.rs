@@ -14,7 +14,10 @@ pub(crate) fn wrap_scenario(text: &str, width: usize) -> String {
         true => wrap_toml_line(line, width),
         false => line.to_owned(),
     };
-    text.split('\n').map(wrap_if_wide).collect::<Vec<_>>().join("\n")
+    text.split('\n')
+        .map(wrap_if_wide)
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 fn wrap_toml_line(line: &str, width: usize) -> String {
@@ -27,7 +30,11 @@ fn wrap_toml_line(line: &str, width: usize) -> String {
     }
     let mut lines: Vec<String> = Vec::new();
     lines.extend((!comment.is_empty()).then(|| wrap_comment(comment, width)));
-    lines.push(if visible_width(code) > width { wrap_list(code, width) } else { code.to_owned() });
+    lines.push(if visible_width(code) > width {
+        wrap_list(code, width)
+    } else {
+        code.to_owned()
+    });
     lines.join("\n")
 }
 
@@ -35,10 +42,15 @@ fn wrap_toml_line(line: &str, width: usize) -> String {
 fn wrap_comment(comment: &str, width: usize) -> String {
     let text = comment.trim_start_matches('#');
     let wrapped = wrap_line(text, width - 1);
-    wrapped.split('\n').map(|line| format!("#{line}")).collect::<Vec<_>>().join("\n")
+    wrapped
+        .split('\n')
+        .map(|line| format!("#{line}"))
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
-/// Writes the items of a list over several lines. A table within the list stays on one line, as TOML requires.
+/// Writes the items of a list over several lines. A table within the list stays on one line, as
+/// TOML requires.
 fn wrap_list(code: &str, width: usize) -> String {
     let (mut wrapped, mut column, mut item_start) = (String::new(), 0, 0);
     for end in item_ends(code).into_iter().chain([code.len()]) {
@@ -72,8 +84,13 @@ fn item_ends(code: &str) -> Vec<usize> {
 }
 
 fn split_comment(line: &str) -> Line<'_> {
-    let comment_start = outside_strings(line).find(|(_, c)| *c == '#').map_or(line.len(), |(at, _)| at);
-    Line { code: line[..comment_start].trim_end(), comment: &line[comment_start..] }
+    let comment_start = outside_strings(line)
+        .find(|(_, c)| *c == '#')
+        .map_or(line.len(), |(at, _)| at);
+    Line {
+        code: line[..comment_start].trim_end(),
+        comment: &line[comment_start..],
+    }
 }
 
 /// The characters of a line that are not in a string, with their positions.
@@ -96,7 +113,8 @@ fn outside_strings(line: &str) -> impl Iterator<Item = (usize, char)> {
 mod tests {
     use super::*;
 
-    /// Every preset remains the same scenario. Only tables, strings and addresses of websites may be wider.
+    /// Every preset remains the same scenario. Only tables, strings and addresses of websites may
+    /// be wider.
     #[test]
     fn wrapped_presets_remain_the_same() {
         for preset in edgelag_scenario::presets() {
@@ -105,7 +123,11 @@ mod tests {
             assert_eq!(parse(&wrapped), parse(preset.text), "{}", preset.name);
             for line in wrapped.lines().filter(|line| visible_width(line) > 80) {
                 let is_comment = line.starts_with('#');
-                let cannot_break = if is_comment { line.contains('/') } else { line.contains(['{', '"']) };
+                let cannot_break = if is_comment {
+                    line.contains('/')
+                } else {
+                    line.contains(['{', '"'])
+                };
                 assert!(cannot_break, "{}: {line}", preset.name);
             }
         }
@@ -118,17 +140,29 @@ mod tests {
             wrapped("a = 1                  # 34567890123456"),
             "a = 1                  # 34567890123456"
         );
-        assert_eq!(wrapped("a = 1                          # file, line 7"), "a = 1  # file, line 7");
+        assert_eq!(
+            wrapped("a = 1                          # file, line 7"),
+            "a = 1  # file, line 7"
+        );
         let long = "name = 'a # in a string'     # somewhere/file.toml, line 7";
-        assert_eq!(wrapped(long), "# somewhere/file.toml, line 7\nname = 'a # in a string'");
+        assert_eq!(
+            wrapped(long),
+            "# somewhere/file.toml, line 7\nname = 'a # in a string'"
+        );
         let sentence = "# Question:  one two three four five six seven";
-        assert_eq!(wrapped(sentence), "# Question:  one two three four five six\n#            seven");
+        assert_eq!(
+            wrapped(sentence),
+            "# Question:  one two three four five six\n#            seven"
+        );
     }
 
     #[test]
     fn lists_are_broken_between_their_items() {
         let list = "at = [\"one, two\", \"three\", \"four\", \"five\"]";
-        assert_eq!(wrap_scenario(list, 40), "at = [\"one, two\", \"three\", \"four\",\n    \"five\"]");
+        assert_eq!(
+            wrap_scenario(list, 40),
+            "at = [\"one, two\", \"three\", \"four\",\n    \"five\"]"
+        );
         let table = "on = [{ a = \"123456789\", b = 2 }, { a = \"123456789\", b = 3 }]";
         assert_eq!(
             wrap_scenario(table, 40),

@@ -31,8 +31,8 @@ pub(crate) struct Destination {
 const OTHER_FOLDER: &str = "choose another folder with --out";
 
 impl Destination {
-    /// Opens the folder. Before any trial runs, it checks that the folder belongs to this scenario (unless `--force`
-    /// is given) and that its page can be created.
+    /// Opens the folder. Before any trial runs, it checks that the folder belongs to this scenario
+    /// (unless `--force` is given) and that its page can be created.
     pub(crate) fn open(args: &WhyArgs, input: &ExplainInput) -> Result<Destination, CliError> {
         let path = match (&args.out, &input.results) {
             (Some(out), _) => out.clone(),
@@ -40,13 +40,19 @@ impl Destination {
             (None, None) => default_folder(&input.loaded.name)?,
         };
         let is_missing = |folder: &&Path| !folder.as_os_str().is_empty() && !folder.exists();
-        let created = path.ancestors().take_while(is_missing).map(Path::to_owned).collect();
+        let created = path
+            .ancestors()
+            .take_while(is_missing)
+            .map(Path::to_owned)
+            .collect();
         let folder = ResultsFolder::open(&path, args.force).map_err(|failure| match failure {
             CliError::Io(message) => CliError::Io(format!("{message}  = help: {OTHER_FOLDER}\n")),
             user_error @ CliError::User(_) => user_error,
         })?;
         let manifest = folder.manifest().cloned();
-        let is_other_scenario = manifest.as_ref().is_some_and(|manifest| !matches_scenario(manifest, input));
+        let is_other_scenario = manifest
+            .as_ref()
+            .is_some_and(|manifest| !matches_scenario(manifest, input));
         if is_other_scenario && !args.force {
             return Err(CliError::user(format!(
                 "{} contains results of another scenario or of other settings\n  = help: {OTHER_FOLDER}, or \
@@ -54,18 +60,26 @@ impl Destination {
                 display_path(&path)
             )));
         }
-        let destination =
-            Destination { path, folder, manifest: manifest.filter(|_| !is_other_scenario), created };
+        let destination = Destination {
+            path,
+            folder,
+            manifest: manifest.filter(|_| !is_other_scenario),
+            created,
+        };
         destination.check_page()?;
         Ok(destination)
     }
 
     /// Checks that the page can be created from the existing manifest.
     fn check_page(&self) -> Result<(), CliError> {
-        let Some(manifest) = &self.manifest else { return Ok(()) };
+        let Some(manifest) = &self.manifest else {
+            return Ok(());
+        };
         let page = create_page(self.folder.directory(), manifest.to_string().as_bytes());
         page.map(drop).map_err(|failure| match failure {
-            CliError::User(message) => CliError::User(format!("{}, or {OTHER_FOLDER}\n", message.trim_end())),
+            CliError::User(message) => {
+                CliError::User(format!("{}, or {OTHER_FOLDER}\n", message.trim_end()))
+            }
             io @ CliError::Io(_) => io,
         })
     }
@@ -83,7 +97,8 @@ impl Destination {
         &self.path
     }
 
-    /// Replaces the files of an earlier explanation, recreates the page and returns the number of files.
+    /// Replaces the files of an earlier explanation, recreates the page and returns the number of
+    /// files.
     pub(crate) fn write(
         &mut self,
         (files, parts): (Vec<ResultFile>, Vec<Part>),
@@ -99,8 +114,13 @@ impl Destination {
         let manifest = match self.manifest.clone() {
             Some(mut manifest) => {
                 manifest["files"] = all_names.into();
-                let run_parts = manifest["parts"].as_array().cloned().unwrap_or_default().into_iter();
-                let run_parts = run_parts.filter(|part| !part["picture"].as_str().is_some_and(is_ours));
+                let run_parts = manifest["parts"]
+                    .as_array()
+                    .cloned()
+                    .unwrap_or_default()
+                    .into_iter();
+                let run_parts =
+                    run_parts.filter(|part| !part["picture"].as_str().is_some_and(is_ours));
                 let new_parts = parts.iter().map(|part| serde_json::json!(part));
                 manifest["parts"] = run_parts.chain(new_parts).collect();
                 manifest_json(manifest, &files)
@@ -108,14 +128,20 @@ impl Destination {
             // The folder has no finished run.
             None => {
                 let (loaded, results) = (&input.loaded, Results::default());
-                let (name, command, inputs) = (&loaded.name, &command(input, args), &loaded.stored_inputs()?);
+                let (name, command, inputs) = (
+                    &loaded.name,
+                    &command(input, args),
+                    &loaded.stored_inputs()?,
+                );
                 let bundle = Bundle::new(&loaded.scenario, &results);
-                Bundle { name, command, inputs, partial: true, ..bundle }.manifest(
-                    &[],
-                    &parts,
-                    &all_names,
-                    &files,
-                )
+                Bundle {
+                    name,
+                    command,
+                    inputs,
+                    partial: true,
+                    ..bundle
+                }
+                .manifest(&[], &parts, &all_names, &files)
             }
         };
         let page = create_page(self.folder.directory(), &manifest)?;
@@ -126,34 +152,54 @@ impl Destination {
 
     /// The files of the run itself, without those of an explanation.
     fn run_files(&self) -> Vec<String> {
-        let listed = self.manifest.as_ref().and_then(|manifest| manifest["files"].as_array());
+        let listed = self
+            .manifest
+            .as_ref()
+            .and_then(|manifest| manifest["files"].as_array());
         let names = listed.into_iter().flatten().filter_map(Value::as_str);
-        names.filter(|name| !is_ours(name)).map(str::to_owned).collect()
+        names
+            .filter(|name| !is_ours(name))
+            .map(str::to_owned)
+            .collect()
     }
 }
 
 /// Whether a manifest belongs to the explained scenario.
 fn matches_scenario(manifest: &Value, input: &ExplainInput) -> bool {
     let scenario = &input.loaded.scenario;
-    let variants = manifest["variants"].as_array().map_or(&[][..], Vec::as_slice);
+    let variants = manifest["variants"]
+        .as_array()
+        .map_or(&[][..], Vec::as_slice);
     let resolved = |variant: &Value| variant["resolved"].as_str().map(str::to_owned);
     manifest["resolved"].as_str().unwrap_or_default() == scenario.resolved
-        && variants
+        && variants.iter().map(resolved).eq(scenario
+            .variants
             .iter()
-            .map(resolved)
-            .eq(scenario.variants.iter().map(|variant| Some(variant.resolved.clone())))
+            .map(|variant| Some(variant.resolved.clone())))
 }
 
 /// The command line that explains the same reads.
 fn command(input: &ExplainInput, args: &WhyArgs) -> String {
     let scenario = &input.loaded.scenario;
-    let mut words = vec![rerun::command("why", &[&args.source], &args.edits, scenario)];
+    let mut words = vec![rerun::command(
+        "why",
+        &[&args.source],
+        &args.edits,
+        scenario,
+    )];
     let in_seconds = |at: Span| {
-        let nanos = format!("{}.{:09}", at.as_nanos() / 1_000_000_000, at.as_nanos() % 1_000_000_000);
+        let nanos = format!(
+            "{}.{:09}",
+            at.as_nanos() / 1_000_000_000,
+            at.as_nanos() % 1_000_000_000
+        );
         format!("{}s", nanos.trim_end_matches('0').trim_end_matches('.'))
     };
     // Times as written in a trace stay as they are.
-    let at = args.at.as_ref().map(|at| time(at).map_or_else(|_| at.clone(), in_seconds));
+    let at = args
+        .at
+        .as_ref()
+        .map(|at| time(at).map_or_else(|_| at.clone(), in_seconds));
     let values = [
         ("--case", args.case.clone()),
         ("--trial", (args.trial > 0).then(|| args.trial.to_string())),
@@ -162,7 +208,9 @@ fn command(input: &ExplainInput, args: &WhyArgs) -> String {
         ("--key", args.key.clone()),
         ("--at", at),
     ];
-    let options = values.into_iter().filter_map(|(name, value)| Some((name, value?)));
+    let options = values
+        .into_iter()
+        .filter_map(|(name, value)| Some((name, value?)));
     words.extend(options.map(|(name, value)| format!("{name} {}", rerun::quote(&value))));
     words.extend(args.each_cause.then(|| "--each-cause".to_owned()));
     words.join(" ")

@@ -30,25 +30,37 @@ impl ExplainInput {
             return of_results(path, edits);
         }
         let source = Source::read(path)?;
-        Ok(ExplainInput { loaded: source.load(edits)?, sources: vec![source], results: None })
+        Ok(ExplainInput {
+            loaded: source.load(edits)?,
+            sources: vec![source],
+            results: None,
+        })
     }
 
     /// Opens a file that a case names.
     pub(crate) fn open_file(&self, case: usize, name: &str) -> Result<SourceFile, String> {
-        let source = if self.sources.len() > 1 { &self.sources[case] } else { &self.sources[0] };
+        let source = if self.sources.len() > 1 {
+            &self.sources[case]
+        } else {
+            &self.sources[0]
+        };
         source.open_file(name)
     }
 
-    /// Warns if the repeated trial differs from the one in the folder. This is only detected for cases with a single
-    /// trial: the manifest has one fingerprint for all trials of a case.
+    /// Warns if the repeated trial differs from the one in the folder. This is only detected for
+    /// cases with a single trial: the manifest has one fingerprint for all trials of a case.
     pub(crate) fn check_fingerprint(&self, case: &Case, args: &WhyArgs, fingerprint: u64) {
-        let Some((_, manifest)) = &self.results else { return };
+        let Some((_, manifest)) = &self.results else {
+            return;
+        };
         let edits = &args.edits;
         if !edits.set.is_empty() || edits.seed.is_some() || edits.trials.is_some() {
             return;
         }
         let cases = manifest["cases"].as_array().map_or(&[][..], Vec::as_slice);
-        let case_run = cases.iter().find(|run| run["case"] == case.label && run["trials"] == 1);
+        let case_run = cases
+            .iter()
+            .find(|run| run["case"] == case.label && run["trials"] == 1);
         let recorded = case_run.and_then(|run| run["fingerprint"].as_str());
         if recorded.is_some_and(|recorded| recorded != format!("{fingerprint:016x}")) {
             print_message(
@@ -69,24 +81,27 @@ fn of_results(folder: &Path, edits: &OverrideArgs) -> Result<ExplainInput, CliEr
         ))
     };
     let path = folder.join(MANIFEST);
-    let bytes =
-        Directory::open(folder).and_then(|folder| folder.read(MANIFEST)).map_err(|error| {
-            match error.kind() {
-                std::io::ErrorKind::NotFound => not_results_folder(&"run.json is missing"),
-                _ => CliError::io(format!("reading {}", display_path(&path)), &error),
-            }
+    let bytes = Directory::open(folder)
+        .and_then(|folder| folder.read(MANIFEST))
+        .map_err(|error| match error.kind() {
+            std::io::ErrorKind::NotFound => not_results_folder(&"run.json is missing"),
+            _ => CliError::io(format!("reading {}", display_path(&path)), &error),
         })?;
-    let manifest: Value =
-        serde_json::from_slice(&bytes).map_err(|error| not_results_folder(&format!("run.json: {error}")))?;
-    let version =
-        manifest["edgelag"].as_str().ok_or_else(|| not_results_folder(&"run.json contains no version"))?;
+    let manifest: Value = serde_json::from_slice(&bytes)
+        .map_err(|error| not_results_folder(&format!("run.json: {error}")))?;
+    let version = manifest["edgelag"]
+        .as_str()
+        .ok_or_else(|| not_results_folder(&"run.json contains no version"))?;
     if version != env!("CARGO_PKG_VERSION") {
         print_message(&format!(
             "warning: the results were written by edgelag {version}, this is {}; trials may differ",
             env!("CARGO_PKG_VERSION")
         ));
     }
-    let name = manifest["scenario"].as_str().unwrap_or("results").to_owned();
+    let name = manifest["scenario"]
+        .as_str()
+        .unwrap_or("results")
+        .to_owned();
     let inputs: Vec<ScenarioInput> = match manifest.get("inputs") {
         Some(inputs) => Vec::deserialize(inputs)
             .map_err(|error| not_results_folder(&format!("run.json: inputs: {error}")))?,
@@ -94,23 +109,49 @@ fn of_results(folder: &Path, edits: &OverrideArgs) -> Result<ExplainInput, CliEr
     };
     if let Some(resolved) = manifest["resolved"].as_str() {
         let source = Source::of_results(&name, resolved, folder, inputs);
-        let loaded = Loaded { name, ..source.load(edits)? };
+        let loaded = Loaded {
+            name,
+            ..source.load(edits)?
+        };
         let results = Some((folder.to_owned(), manifest));
-        return Ok(ExplainInput { loaded, sources: vec![source], results });
+        return Ok(ExplainInput {
+            loaded,
+            sources: vec![source],
+            results,
+        });
     }
-    let variants = manifest["variants"].as_array().map_or(&[][..], Vec::as_slice);
+    let variants = manifest["variants"]
+        .as_array()
+        .map_or(&[][..], Vec::as_slice);
     let variants = variants
         .iter()
         .filter_map(|variant| Some((variant["name"].as_str()?, variant["resolved"].as_str()?)));
     let sources = variants.map(|(name, text)| {
         // Systems that are compared under one workload share its files.
-        let is_own = |input: &&ScenarioInput| input.variant.as_deref().is_none_or(|variant| variant == name);
-        Source::of_results(name, text, folder, inputs.iter().filter(is_own).cloned().collect())
+        let is_own = |input: &&ScenarioInput| {
+            input
+                .variant
+                .as_deref()
+                .is_none_or(|variant| variant == name)
+        };
+        Source::of_results(
+            name,
+            text,
+            folder,
+            inputs.iter().filter(is_own).cloned().collect(),
+        )
     });
     let sources: Vec<Source> = sources.collect();
     if sources.is_empty() {
         return Err(not_results_folder(&"run.json contains no scenario"));
     }
-    let loaded = Loaded { name, ..load_variants(&sources, edits, Workloads::Any)? };
-    Ok(ExplainInput { loaded, sources, results: Some((folder.to_owned(), manifest)) })
+    let loaded = Loaded {
+        name,
+        ..load_variants(&sources, edits, Workloads::Any)?
+    };
+    Ok(ExplainInput {
+        loaded,
+        sources,
+        results: Some((folder.to_owned(), manifest)),
+    })
 }

@@ -17,16 +17,33 @@ use edgelag_world::{History, Record};
 /// The explained scenario and trial.
 pub(crate) fn trial_description(trial_context: &TrialContext, title: &str) -> String {
     let TrialContext { case, trial, .. } = trial_context;
-    let title = if title.is_empty() { String::new() } else { format!("{}\n", escape(title)) };
-    let label = if case.label.is_empty() { String::new() } else { format!(" of {}", escape(&case.label)) };
-    format!("{title}seed {} · trial {trial}{label}\n{}", case.seed, start_of_trace(case))
+    let title = if title.is_empty() {
+        String::new()
+    } else {
+        format!("{}\n", escape(title))
+    };
+    let label = if case.label.is_empty() {
+        String::new()
+    } else {
+        format!(" of {}", escape(&case.label))
+    };
+    format!(
+        "{title}seed {} · trial {trial}{label}\n{}",
+        case.seed,
+        start_of_trace(case)
+    )
 }
 
 /// The time in the trace at which trials start; empty without a trace, or if its times begin at 0.
 fn start_of_trace(case: &Case) -> String {
-    let mut traces = case.populations.iter().filter_map(|clients| clients.trace.as_ref());
+    let mut traces = case
+        .populations
+        .iter()
+        .filter_map(|clients| clients.trace.as_ref());
     let start = traces.find_map(|trace| Some((trace.start()?, escape(&trace.file))));
-    start.map_or_else(String::new, |(start, file)| format!("0 s is {start} in {file}\n"))
+    start.map_or_else(String::new, |(start, file)| {
+        format!("0 s is {start} in {file}\n")
+    })
 }
 
 /// The explanation of one read: the verdict, what happened, and the tested changes.
@@ -35,7 +52,9 @@ pub(crate) fn explanation(number: usize, lines: &[Line]) -> String {
     for (at, line) in lines.iter().enumerate() {
         let line_text = escape(&line.text);
         let heading = match line.kind {
-            LineKind::Counterfactual => Some("   Changes tested, each with the same random numbers:\n"),
+            LineKind::Counterfactual => {
+                Some("   Changes tested, each with the same random numbers:\n")
+            }
             LineKind::Advice => Some("   What you can do:\n"),
             _ => None,
         };
@@ -45,7 +64,11 @@ pub(crate) fn explanation(number: usize, lines: &[Line]) -> String {
             }
             text += &format!("   - {line_text}\n");
         } else {
-            let start = if at == 0 { format!("{number}. ") } else { "   ".to_owned() };
+            let start = if at == 0 {
+                format!("{number}. ")
+            } else {
+                "   ".to_owned()
+            };
             text += &format!("{start}{line_text}\n");
         }
     }
@@ -54,12 +77,20 @@ pub(crate) fn explanation(number: usize, lines: &[Line]) -> String {
 
 /// The settings that select the explained case; empty if the scenario has only one.
 pub(crate) fn settings_of_case(single_case: &SingleCase) -> String {
-    let settings = single_case.settings.iter().map(|setting| format!(" --set '{}'", escape(setting)));
+    let settings = single_case
+        .settings
+        .iter()
+        .map(|setting| format!(" --set '{}'", escape(setting)));
     let all: String = settings.collect();
-    if all.is_empty() { all } else { format!("To run this case alone, use{all}\n") }
+    if all.is_empty() {
+        all
+    } else {
+        format!("To run this case alone, use{all}\n")
+    }
 }
 
-/// The message for a selected read that is fresh. It names an earlier read that had already returned a newer version.
+/// The message for a selected read that is fresh. It names an earlier read that had already
+/// returned a newer version.
 pub(crate) fn fresh(case: &Case, record: &Record, history: &History) -> String {
     let location = |record: &Record| escape(&case.locations[record.location.index()].name);
     let seconds = |time: Time| time.since(Time::ZERO).as_secs_f64();
@@ -77,7 +108,11 @@ pub(crate) fn fresh(case: &Case, record: &Record, history: &History) -> String {
             && other.ended <= record.begun
             && other.version > record.version
     };
-    let ahead = history.records.iter().filter(is_ahead).max_by_key(|other| other.ended);
+    let ahead = history
+        .records
+        .iter()
+        .filter(is_ahead)
+        .max_by_key(|other| other.ended);
     let ahead = ahead.filter(|_| !case.namespaces[record.namespace.index()].conflicts.merges());
     let ahead = ahead.map(|other| {
         format!(
@@ -91,13 +126,26 @@ pub(crate) fn fresh(case: &Case, record: &Record, history: &History) -> String {
     text + &ahead.unwrap_or_default()
 }
 
-/// Explains the failed read that began nearest to the requested time, or one in the middle of all, and says whether it began
-/// at that time; `None` if no read failed.
+/// Explains the failed read that began nearest to the requested time, or one in the middle of all,
+/// and says whether it began at that time; `None` if no read failed.
 pub(crate) fn failed(recorded: &Recorded) -> Option<(bool, String)> {
-    let Recorded { case, history, selector, faults, .. } = recorded;
-    let reads = || history.records.iter().filter(|record| selector.covers(record));
+    let Recorded {
+        case,
+        history,
+        selector,
+        faults,
+        ..
+    } = recorded;
+    let reads = || {
+        history
+            .records
+            .iter()
+            .filter(|record| selector.covers(record))
+    };
     let failed: Vec<&Record> = reads().filter(|read| read.failure.is_some()).collect();
-    let at = selector.at.or_else(|| Some(failed.get(failed.len() / 2)?.begun))?;
+    let at = selector
+        .at
+        .or_else(|| Some(failed.get(failed.len() / 2)?.begun))?;
     let distance = |read: &Record| read.begun.since(at).max(at.since(read.begun));
     let read = *failed.iter().min_by_key(|read| distance(read))?;
     let seconds = |time: Time| format!("{:.3} s", time.since(Time::ZERO).as_secs_f64());
@@ -130,15 +178,21 @@ pub(crate) fn failed(recorded: &Recorded) -> Option<(bool, String)> {
         }
     }
     let key = |record: &Record| (record.namespace, record.key, record.location);
-    let later = reads()
-        .filter(|other| other.failure.is_none() && other.begun > read.begun && key(other) == key(read));
+    let later = reads().filter(|other| {
+        other.failure.is_none() && other.begun > read.begun && key(other) == key(read)
+    });
     text += &match later.map(|later| later.begun).min().map(seconds) {
         Some(begun) => {
-            format!("The next read of the key in {location} that was answered began at {begun}.\n\n")
+            format!(
+                "The next read of the key in {location} that was answered began at {begun}.\n\n"
+            )
         }
         None => format!("No later read of the key in {location} was answered.\n\n"),
     };
-    Some((selector.at.is_some() && distance(read) <= TIME_TOLERANCE, text))
+    Some((
+        selector.at.is_some() && distance(read) <= TIME_TOLERANCE,
+        text,
+    ))
 }
 
 /// The message if no matching read is stale.
@@ -149,9 +203,21 @@ pub(crate) fn nothing(
     read_count: usize,
 ) -> Result<String, CliError> {
     let mut criteria = Vec::new();
-    criteria.extend(args.namespace.as_ref().map(|name| format!(" of namespace {}", escape(name))));
-    criteria.extend(args.key.as_ref().map(|key| format!(" of key {}", escape(key))));
-    criteria.extend(args.location.as_ref().map(|name| format!(" in {}", escape(name))));
+    criteria.extend(
+        args.namespace
+            .as_ref()
+            .map(|name| format!(" of namespace {}", escape(name))),
+    );
+    criteria.extend(
+        args.key
+            .as_ref()
+            .map(|key| format!(" of key {}", escape(key))),
+    );
+    criteria.extend(
+        args.location
+            .as_ref()
+            .map(|name| format!(" in {}", escape(name))),
+    );
     let criteria = criteria.concat();
     if read_count == 0 && !criteria.is_empty() {
         return Err(CliError::user(format!(
@@ -166,7 +232,11 @@ pub(crate) fn nothing(
         }
         _ => String::new(),
     };
-    let label = if case.label.is_empty() { String::new() } else { format!(" of {}", escape(&case.label)) };
+    let label = if case.label.is_empty() {
+        String::new()
+    } else {
+        format!(" of {}", escape(&case.label))
+    };
     if read_count == 0 {
         return Ok(format!(
             "No reads to explain: no measured read in trial {}{label}{cases} was answered.\n",

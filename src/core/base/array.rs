@@ -1,4 +1,5 @@
-//! Serializes arrays of any length as lists, for `#[serde(with = "array")]`. Serde itself supports at most 32 elements.
+//! Serializes arrays of any length as lists, for `#[serde(with = "array")]`. Serde itself supports
+//! at most 32 elements.
 
 use serde::de::{Deserialize, Deserializer, Error};
 use serde::ser::{Serialize, Serializer};
@@ -22,6 +23,7 @@ pub fn deserialize<'de, D: Deserializer<'de>, T: Deserialize<'de>, const N: usiz
     deserializer: D,
 ) -> Result<[T; N], D::Error> {
     let list = Vec::<T>::deserialize(deserializer)?;
-    let wrong_length = |list: Vec<T>| Error::invalid_length(list.len(), &format!("{N} elements").as_str());
+    let wrong_length =
+        |list: Vec<T>| Error::invalid_length(list.len(), &format!("{N} elements").as_str());
     list.try_into().map_err(wrong_length)
 }

@@ -20,12 +20,19 @@ impl Coordinates {
     /// A value is outside its range or not a number.
     pub fn new(latitude_deg: f64, longitude_deg: f64) -> Result<Self, String> {
         if !(-90.0..=90.0).contains(&latitude_deg) {
-            return Err(format!("latitude {latitude_deg} is not between -90 and 90 degrees"));
+            return Err(format!(
+                "latitude {latitude_deg} is not between -90 and 90 degrees"
+            ));
         }
         if !(-180.0..=180.0).contains(&longitude_deg) {
-            return Err(format!("longitude {longitude_deg} is not between -180 and 180 degrees"));
+            return Err(format!(
+                "longitude {longitude_deg} is not between -180 and 180 degrees"
+            ));
         }
-        Ok(Self { latitude_deg, longitude_deg })
+        Ok(Self {
+            latitude_deg,
+            longitude_deg,
+        })
     }
 
     /// Degrees north of the equator, in [−90, 90].
@@ -43,8 +50,9 @@ impl Coordinates {
 
 /// Length of the shorter great-circle arc between two points, in kilometres: [0, 20 016].
 ///
-/// Uses the haversine formula: exact to a millimetre, except within a few kilometres of the antipode, where rounding
-/// costs up to a metre. The result differs from the ellipsoid by at most 0.6 %.
+/// Uses the haversine formula: exact to a millimetre, except within a few kilometres of the
+/// antipode, where rounding costs up to a metre. The result differs from the ellipsoid by at most
+/// 0.6 %.
 #[must_use]
 pub fn great_circle_km(a: Coordinates, b: Coordinates) -> f64 {
     let half_sin = |degrees: f64| sin((degrees / 2.0).to_radians());
@@ -57,8 +65,9 @@ pub fn great_circle_km(a: Coordinates, b: Coordinates) -> f64 {
 }
 
 crate::named! {
-    /// A part of the world inside which packets take direct paths. Cables define the areas, not continents: Europe includes
-    /// North Africa, the Caucasus and Central Asia; North America includes the Caribbean.
+    /// A part of the world inside which packets take direct paths. Cables define the areas, not
+    /// continents: Europe includes North Africa, the Caucasus and Central Asia; North America
+    /// includes the Caribbean.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum Area {
         /// `NA`: Greenland to Panama, with the Caribbean and Hawaii.
@@ -102,11 +111,14 @@ impl Area {
         }
     }
 
-    /// The area with this name, in upper or lower case, with spaces or hyphens: `Europe`, `north-america`.
+    /// The area with this name, in upper or lower case, with spaces or hyphens: `Europe`,
+    /// `north-america`.
     #[must_use]
     pub fn named(name: &str) -> Option<Self> {
         let name = name.replace('-', " ");
-        Self::ALL.into_iter().find(|area| area.name().eq_ignore_ascii_case(&name))
+        Self::ALL
+            .into_iter()
+            .find(|area| area.name().eq_ignore_ascii_case(&name))
     }
 
     /// The area with this code.
@@ -125,26 +137,57 @@ mod tests {
     }
 
     fn assert_close(actual: f64, expected: f64, tolerance: f64) {
-        assert!((actual - expected).abs() <= tolerance, "{actual} is not within {tolerance} of {expected}");
+        assert!(
+            (actual - expected).abs() <= tolerance,
+            "{actual} is not within {tolerance} of {expected}"
+        );
     }
 
-    /// A quarter and a half of the circumference, π/2 · R and π · R, and one degree, π/180 · R, with R = 6371.0088;
-    /// computed by hand.
+    /// A quarter and a half of the circumference, π/2 · R and π · R, and one degree, π/180 · R,
+    /// with R = 6371.0088; computed by hand.
     #[test]
     fn arcs_of_known_angles_have_known_lengths() {
-        assert_close(great_circle_km(at(0.0, 0.0), at(0.0, 90.0)), 10_007.557, 1e-3);
-        assert_close(great_circle_km(at(0.0, 10.0), at(90.0, -123.0)), 10_007.557, 1e-3);
-        assert_close(great_circle_km(at(0.0, 179.5), at(0.0, -179.5)), 111.195, 1e-3);
-        assert_close(great_circle_km(at(-90.0, 0.0), at(90.0, 77.0)), 20_015.115, 1e-3);
-        assert_close(great_circle_km(at(47.3, 8.5), at(-47.3, -171.5)), 20_015.115, 1e-3);
+        assert_close(
+            great_circle_km(at(0.0, 0.0), at(0.0, 90.0)),
+            10_007.557,
+            1e-3,
+        );
+        assert_close(
+            great_circle_km(at(0.0, 10.0), at(90.0, -123.0)),
+            10_007.557,
+            1e-3,
+        );
+        assert_close(
+            great_circle_km(at(0.0, 179.5), at(0.0, -179.5)),
+            111.195,
+            1e-3,
+        );
+        assert_close(
+            great_circle_km(at(-90.0, 0.0), at(90.0, 77.0)),
+            20_015.115,
+            1e-3,
+        );
+        assert_close(
+            great_circle_km(at(47.3, 8.5), at(-47.3, -171.5)),
+            20_015.115,
+            1e-3,
+        );
     }
 
     /// Ranges from the definition of latitude and longitude, both ends included.
     #[test]
     fn coordinates_out_of_range_are_rejected() {
         assert!(Coordinates::new(-90.0, 180.0).is_ok());
-        assert!(Coordinates::new(90.1, 0.0).unwrap_err().starts_with("latitude 90.1 "));
-        assert!(Coordinates::new(0.0, -180.5).unwrap_err().starts_with("longitude -180.5 "));
+        assert!(
+            Coordinates::new(90.1, 0.0)
+                .unwrap_err()
+                .starts_with("latitude 90.1 ")
+        );
+        assert!(
+            Coordinates::new(0.0, -180.5)
+                .unwrap_err()
+                .starts_with("longitude -180.5 ")
+        );
         assert!(Coordinates::new(f64::NAN, 0.0).is_err());
         assert!(Coordinates::new(0.0, f64::INFINITY).is_err());
     }

@@ -39,9 +39,9 @@ index!(
     KeyId(u32)
 );
 
-/// A version of a key: its number in the key's write order, and whether reading it returns "not found", because the
-/// write was a delete or because its value has expired. Versions of one key compare by this number; an expired one comes
-/// right after the same one with its value.
+/// A version of a key: its number in the key's write order, and whether reading it returns "not
+/// found", because the write was a delete or because its value has expired. Versions of one key
+/// compare by this number; an expired one comes right after the same one with its value.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Serialize, Deserialize)]
 pub struct Version(u32);
 

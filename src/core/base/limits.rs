@@ -1,17 +1,18 @@
-//! Limits of input sizes and scenario contents. Input beyond a limit is rejected before processing, with a message that
-//! names the limit.
+//! Limits of input sizes and scenario contents. Input beyond a limit is rejected before processing,
+//! with a message that names the limit.
 
 /// Maximum size of a scenario, in bytes.
 pub const SCENARIO_BYTES: usize = 1 << 20;
-/// Maximum size of a file that is read as a whole, in bytes; enough for the round-trip times between thousands of
-/// locations.
+/// Maximum size of a file that is read as a whole, in bytes; enough for the round-trip times
+/// between thousands of locations.
 pub const FILE_BYTES: u64 = 64 << 20;
 /// Maximum length of a line in a trace, in bytes.
 pub const TRACE_LINE_BYTES: usize = 1 << 16;
-/// Maximum number of rows of a trace that are kept in memory, at 16 bytes each. Each trial reads longer traces again.
+/// Maximum number of rows of a trace that are kept in memory, at 16 bytes each. Each trial reads
+/// longer traces again.
 pub const COMPACT_TRACE_ROWS: usize = 1 << 24;
-/// Maximum length of a packed trace's text, as a multiple of the file's size. Texts up to [`FILE_BYTES`] are always
-/// accepted.
+/// Maximum length of a packed trace's text, as a multiple of the file's size. Texts up to
+/// [`FILE_BYTES`] are always accepted.
 pub const TRACE_EXPANSION: u64 = 200;
 
 /// Maximum length of a chain of scenarios that extend each other.
@@ -33,7 +34,8 @@ pub const ENTRIES: usize = 5_000;
 /// Maximum number of scenario values, over all cases, per case that `limits.cases` allows.
 pub const VALUES_OF_A_CASE: usize = 1_000;
 
-/// Lists and tables of a scenario with their own limit, and the name of their contents; `*` matches any name.
+/// Lists and tables of a scenario with their own limit, and the name of their contents; `*` matches
+/// any name.
 pub const LIST_LIMITS: [(&str, usize, &str); 13] = [
     ("gates", 1_000, "gates"),
     ("namespace", 200, "namespaces"),

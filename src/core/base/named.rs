@@ -1,6 +1,7 @@
 //! Enums whose variants have a name in tables and messages.
 
-/// Declares an enum in which each variant is followed by `= "its name"`, with the list `ALL` and the method `name`.
+/// Declares an enum in which each variant is followed by `= "its name"`, with the list `ALL` and
+/// the method `name`.
 #[macro_export]
 macro_rules! named {
     ($(#[$about:meta])* $vis:vis enum $Name:ident { $($(#[$doc:meta])* $variant:ident = $name:literal,)* }) => {

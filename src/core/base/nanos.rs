@@ -1,5 +1,5 @@
-//! Serializes spans as whole nanoseconds, for `#[serde(with = "nanos")]`. Programs read this format; users read numbers
-//! with units.
+//! Serializes spans as whole nanoseconds, for `#[serde(with = "nanos")]`. Programs read this
+//! format; users read numbers with units.
 
 use serde::de::{Deserialize, Deserializer};
 use serde::ser::{Serialize, Serializer};

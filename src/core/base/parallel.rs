@@ -26,7 +26,8 @@ mod threads {
         /// The operating system refuses.
         pub fn new(threads: usize) -> Result<Pool, ThreadError> {
             let pool = rayon::ThreadPoolBuilder::new().num_threads(threads).build();
-            pool.map(Pool).map_err(|error| ThreadError(error.to_string()))
+            pool.map(Pool)
+                .map_err(|error| ThreadError(error.to_string()))
         }
 
         /// Runs work in which [`map`] uses the threads of this pool.

@@ -92,7 +92,11 @@ impl Bytes {
 /// Formats an amount of memory for the user, rounded.
 pub fn format_memory(bytes: f64) -> String {
     let mib = bytes / f64::from(1 << 20);
-    if mib < 1000.0 { format!("{mib:.0} MiB") } else { format!("{:.1} GiB", mib / 1024.0) }
+    if mib < 1000.0 {
+        format!("{mib:.0} MiB")
+    } else {
+        format!("{:.1} GiB", mib / 1024.0)
+    }
 }
 
 impl Quantity for Bytes {

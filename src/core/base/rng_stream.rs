@@ -1,14 +1,14 @@
-//! Seeds and random streams. Every random draw depends only on the seed of the scenario and the purpose of the draw,
-//! never on the order of execution.
+//! Seeds and random streams. Every random draw depends only on the seed of the scenario and the
+//! purpose of the draw, never on the order of execution.
 
 use std::convert::Infallible;
 
 use rand::TryRng;
 use rand::rand_core::utils;
 
-/// The random number generator: SplitMix64 (Steele, Lea, Flood: Fast splittable pseudorandom number generators, OOPSLA
-/// 2014). Most streams have only a few numbers, and this generator needs no preparation for the first one. Its results
-/// are the same on every machine.
+/// The random number generator: SplitMix64 (Steele, Lea, Flood: Fast splittable pseudorandom number
+/// generators, OOPSLA 2014). Most streams have only a few numbers, and this generator needs no
+/// preparation for the first one. Its results are the same on every machine.
 #[derive(Clone, Debug)]
 pub struct Rng(u64);
 
@@ -80,16 +80,21 @@ mod tests {
     use super::*;
     use rand::{Rng as _, RngExt};
 
-    /// The first numbers for the seed 1234567, as other implementations of SplitMix64 return them (Rosetta Code,
-    /// Pseudo-random numbers/Splitmix64).
+    /// The first numbers for the seed 1234567, as other implementations of SplitMix64 return them
+    /// (Rosetta Code, Pseudo-random numbers/Splitmix64).
     #[test]
     fn the_generator_is_splitmix64() {
         let mut rng = Rng(1_234_567);
-        let numbers = [6_457_827_717_110_365_317, 3_203_168_211_198_807_973, 9_817_491_932_198_370_423];
+        let numbers = [
+            6_457_827_717_110_365_317,
+            3_203_168_211_198_807_973,
+            9_817_491_932_198_370_423,
+        ];
         assert_eq!(numbers, std::array::from_fn(|_| rng.next_u64()));
     }
 
-    /// Fixed on 2026-12-20: an unintended change of the generator or of seeding would change every result.
+    /// Fixed on 2026-12-20: an unintended change of the generator or of seeding would change every
+    /// result.
     #[test]
     fn draws_of_a_fixed_seed_do_not_change() {
         let mut rng = RngStream::of_trial(7, 0).named("reader").substream(3).rng();

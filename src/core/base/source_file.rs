@@ -24,8 +24,13 @@ pub struct SourceFile {
 
 impl SourceFile {
     /// Creates a file from the function that opens it.
-    pub fn new(open: impl Fn() -> io::Result<Box<dyn Read + Send>> + Send + Sync + 'static) -> SourceFile {
-        SourceFile { open: Arc::new(open), sha256_as_read: Arc::default() }
+    pub fn new(
+        open: impl Fn() -> io::Result<Box<dyn Read + Send>> + Send + Sync + 'static,
+    ) -> SourceFile {
+        SourceFile {
+            open: Arc::new(open),
+            sha256_as_read: Arc::default(),
+        }
     }
 
     /// Opens the file at its beginning.
@@ -59,16 +64,19 @@ impl SourceFile {
     /// The file cannot be read.
     pub fn read_up_to(&self, limit: u64) -> Result<Option<Vec<u8>>, String> {
         let mut bytes = Vec::new();
-        let read = self.open().and_then(|file| file.take(limit + 1).read_to_end(&mut bytes));
+        let read = self
+            .open()
+            .and_then(|file| file.take(limit + 1).read_to_end(&mut bytes));
         read.map_err(|error| error.to_string())?;
         Ok((bytes.len() as u64 <= limit).then(|| {
-            self.sha256_as_read.get_or_init(|| Sha256::digest(&bytes).into());
+            self.sha256_as_read
+                .get_or_init(|| Sha256::digest(&bytes).into());
             bytes
         }))
     }
 
-    /// The SHA-256 of the content when it was first read as a whole; `None` if that has not happened. The file may have
-    /// changed since.
+    /// The SHA-256 of the content when it was first read as a whole; `None` if that has not
+    /// happened. The file may have changed since.
     pub fn sha256_as_read(&self) -> Option<[u8; 32]> {
         self.sha256_as_read.get().copied()
     }
@@ -84,7 +92,8 @@ impl SourceFile {
     /// The file cannot be read.
     pub fn sha256(&self) -> Result<[u8; 32], String> {
         let reason = |error: io::Error| error.to_string();
-        let (mut file, mut hash, mut chunk) = (self.open().map_err(reason)?, Sha256::new(), vec![0; CHUNK]);
+        let (mut file, mut hash, mut chunk) =
+            (self.open().map_err(reason)?, Sha256::new(), vec![0; CHUNK]);
         loop {
             match file.read(&mut chunk) {
                 Ok(0) => return Ok(hash.finalize().into()),

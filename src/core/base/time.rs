@@ -4,9 +4,11 @@ use std::ops::{Add, AddAssign, Sub};
 
 use serde::{Deserialize, Serialize};
 
-/// An instant of simulated time in nanoseconds. Times in a scenario count from [`Time::ZERO`]; earlier events warm up
-/// the caches and are not reported.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Hash, Serialize, Deserialize)]
+/// An instant of simulated time in nanoseconds. Times in a scenario count from [`Time::ZERO`];
+/// earlier events warm up the caches and are not reported.
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Hash, Serialize, Deserialize,
+)]
 pub struct Time(u64);
 
 /// A length of simulated time in nanoseconds, at most [`Span::MAX`].
@@ -20,8 +22,9 @@ impl Time {
     pub const MIN: Time = Time(0);
     /// Later than every event.
     pub const NEVER: Time = Time(u64::MAX);
-    /// [`Span::MAX`] after [`Time::ZERO`]. Operations with such long delays can still end later, but periodic activity,
-    /// such as contacts between replicas, stops here: later times saturate and no longer distinguish its steps.
+    /// [`Span::MAX`] after [`Time::ZERO`]. Operations with such long delays can still end later,
+    /// but periodic activity, such as contacts between replicas, stops here: later times saturate
+    /// and no longer distinguish its steps.
     pub const END: Time = Time(Time::ZERO.0 + Span::MAX.0);
 
     /// Nanoseconds since [`Time::ZERO`]; 0 for earlier instants.
@@ -54,11 +57,14 @@ impl Time {
         Time(ordinal)
     }
 
-    /// Divides time into periods that start at [`Time::ZERO`]. Returns the period of this instant and the time since
-    /// that period began.
+    /// Divides time into periods that start at [`Time::ZERO`]. Returns the period of this instant
+    /// and the time since that period began.
     pub const fn period(self, every: Span) -> (i64, Span) {
         let (nanos, every) = (self.signed_nanos(), every.0 as i64);
-        (nanos.div_euclid(every), Span(nanos.rem_euclid(every) as u64))
+        (
+            nanos.div_euclid(every),
+            Span(nanos.rem_euclid(every) as u64),
+        )
     }
 
     /// The first period that begins at or after this instant, and the time until it begins.
@@ -71,7 +77,11 @@ impl Time {
 
     /// The start of a period.
     pub const fn of_period(period: i64, every: Span) -> Time {
-        Time(Time::ZERO.0.wrapping_add_signed(period.saturating_mul(every.0 as i64)))
+        Time(
+            Time::ZERO
+                .0
+                .wrapping_add_signed(period.saturating_mul(every.0 as i64)),
+        )
     }
 
     /// The span from `earlier` to `self`; zero if `earlier` is the later instant.
@@ -93,15 +103,21 @@ impl Span {
 
     /// A span of whole nanoseconds, clamped to [`Span::MAX`].
     pub const fn from_nanos(nanos: u64) -> Span {
-        if nanos > Span::MAX.0 { Span::MAX } else { Span(nanos) }
+        if nanos > Span::MAX.0 {
+            Span::MAX
+        } else {
+            Span(nanos)
+        }
     }
 
-    /// A span of milliseconds. Negative values and NaN become zero; large values become [`Span::MAX`].
+    /// A span of milliseconds. Negative values and NaN become zero; large values become
+    /// [`Span::MAX`].
     pub fn from_millis_f64(millis: f64) -> Span {
         Span::from_nanos_f64(millis * 1e6)
     }
 
-    /// A span of nanoseconds, rounded. Negative values and NaN become zero; large values become [`Span::MAX`].
+    /// A span of nanoseconds, rounded. Negative values and NaN become zero; large values become
+    /// [`Span::MAX`].
     #[inline]
     pub fn from_nanos_f64(nanos: f64) -> Span {
         // Processors convert signed integers faster than unsigned ones.

@@ -25,12 +25,14 @@ pub struct ChangeStream {
 }
 
 impl ChangeStream {
-    /// When the change of a write is sent that commits at `committed`. `phase` determines when collected changes are
-    /// sent, and `lag` the delay of this one.
+    /// When the change of a write is sent that commits at `committed`. `phase` determines when
+    /// collected changes are sent, and `lag` the delay of this one.
     pub fn sent_at(&self, committed: Time, phase: RngStream, lag: RngStream) -> Time {
         let collected = match self.batch.as_nanos() {
             0 => 0,
-            batch => (phase.rng().random_range(0..batch) + batch - committed.ordinal() % batch) % batch,
+            batch => {
+                (phase.rng().random_range(0..batch) + batch - committed.ordinal() % batch) % batch
+            }
         };
         let lag = self.lag.as_ref().map(|delay| delay.first_of(lag));
         committed + Span::from_nanos(collected) + lag.unwrap_or_default()
@@ -39,10 +41,14 @@ impl ChangeStream {
 
 impl Case {
     /// The namespaces that receive the changes of another one.
-    pub fn fed_by(&self, source: NamespaceIx) -> impl Iterator<Item = (NamespaceIx, &ChangeStream)> {
+    pub fn fed_by(
+        &self,
+        source: NamespaceIx,
+    ) -> impl Iterator<Item = (NamespaceIx, &ChangeStream)> {
         let streams = self.namespaces.iter().enumerate();
-        let streams =
-            streams.filter_map(|(at, to)| Some((NamespaceIx::from_position(at), to.change_stream.as_ref()?)));
+        let streams = streams.filter_map(|(at, to)| {
+            Some((NamespaceIx::from_position(at), to.change_stream.as_ref()?))
+        });
         streams.filter(move |(_, stream)| stream.source == source)
     }
 }
@@ -54,12 +60,22 @@ impl Population {
         let writes = |stream: &Stream| {
             let per_second = stream.writes_per_second();
             let mix = changes(&stream.mix);
-            Stream { process: ArrivalProcess::Replayed(per_second), per_second, mix, ..stream.clone() }
+            Stream {
+                process: ArrivalProcess::Replayed(per_second),
+                per_second,
+                mix,
+                ..stream.clone()
+            }
         };
         (self.writes_per_second() > 0.0).then(|| Population {
             name: format!("changes of {}", self.name),
             namespace,
-            streams: self.streams.iter().map(writes).filter(|stream| stream.per_second > 0.0).collect(),
+            streams: self
+                .streams
+                .iter()
+                .map(writes)
+                .filter(|stream| stream.per_second > 0.0)
+                .collect(),
             mix: changes(&self.mix),
             trace: None,
             keys_per_read: 1,

@@ -9,9 +9,11 @@ use crate::model::workload::{HomeKeys, OpKind, Popularity};
 pub struct OwnKeys {
     /// How its operations are distributed over the keys.
     pub popularity: Popularity,
-    /// The random stream of the order in which the keys are popular. `None`: by number, as in the namespace.
+    /// The random stream of the order in which the keys are popular. `None`: by number, as in the
+    /// namespace.
     pub order: Option<&'static str>,
-    /// The keys of each location, if operations use mostly those. `popularity` then describes all keys approximately.
+    /// The keys of each location, if operations use mostly those. `popularity` then describes all
+    /// keys approximately.
     pub home: Option<HomeKeys>,
 }
 
@@ -26,7 +28,8 @@ impl Population {
     }
 }
 
-/// The popularities by which the clients of a namespace choose their keys, each with its share of the operations.
+/// The popularities by which the clients of a namespace choose their keys, each with its share of
+/// the operations.
 #[derive(Clone, Debug)]
 pub struct KeyMix<'a>(Vec<(&'a Popularity, f64)>);
 
@@ -40,30 +43,46 @@ impl<'a> KeyMix<'a> {
         let common = case.namespaces[at.index()].catalogue.popularity();
         let clients = case.clients(at);
         let (mut total, mut own) = (0.0, Vec::<(&Popularity, f64)>::new());
-        for (clients, &kind) in clients.flat_map(|clients| kinds.iter().map(move |kind| (clients, kind))) {
-            let rates = clients.streams.iter().map(|stream| stream.per_second * stream.mix.share(kind));
+        for (clients, &kind) in
+            clients.flat_map(|clients| kinds.iter().map(move |kind| (clients, kind)))
+        {
+            let rates = clients
+                .streams
+                .iter()
+                .map(|stream| stream.per_second * stream.mix.share(kind));
             let rate: f64 = rates.sum();
             total += rate;
-            let Some(OwnKeys { popularity, .. }) = clients.own_keys(kind).filter(|_| rate > 0.0) else {
+            let Some(OwnKeys { popularity, .. }) = clients.own_keys(kind).filter(|_| rate > 0.0)
+            else {
                 continue;
             };
-            match own.iter_mut().find(|(known, _)| std::ptr::eq(*known, popularity)) {
+            match own
+                .iter_mut()
+                .find(|(known, _)| std::ptr::eq(*known, popularity))
+            {
                 Some((_, sum)) => *sum += rate,
                 None => own.push((popularity, rate)),
             }
         }
         own.iter_mut().for_each(|(_, rate)| *rate /= total);
         let rest = 1.0 - own.iter().map(|(_, share)| share).sum::<f64>();
-        KeyMix(std::iter::once((common, rest)).chain(own).filter(|(_, share)| *share > 1e-9).collect())
+        KeyMix(
+            std::iter::once((common, rest))
+                .chain(own)
+                .filter(|(_, share)| *share > 1e-9)
+                .collect(),
+        )
     }
 
-    /// The expected number of distinct keys among this many operations, if all begin within `within`. If the clients use
-    /// different keys, it is an upper bound.
+    /// The expected number of distinct keys among this many operations, if all begin within
+    /// `within`. If the clients use different keys, it is an upper bound.
     pub fn distinct(&self, operations: f64, within: Span) -> f64 {
         match self.0[..] {
             [(popularity, _)] => popularity.distinct(operations, within),
             ref several => {
-                let distinct = several.iter().map(|(keys, share)| keys.distinct(operations * share, within));
+                let distinct = several
+                    .iter()
+                    .map(|(keys, share)| keys.distinct(operations * share, within));
                 distinct.sum::<f64>().min(f64::from(several[0].0.count()))
             }
         }

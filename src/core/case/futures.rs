@@ -24,7 +24,11 @@ impl Futures {
     /// The assignments `key.path=value` that give a trial its future.
     pub fn settings(&self, trial: u32) -> impl Iterator<Item = String> {
         let assignment = move |input: &UncertainInput| {
-            Some(format!("{}={}", input.path, input.texts.get(trial as usize)?))
+            Some(format!(
+                "{}={}",
+                input.path,
+                input.texts.get(trial as usize)?
+            ))
         };
         self.inputs.iter().filter_map(assignment)
     }

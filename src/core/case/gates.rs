@@ -36,7 +36,9 @@ pub struct Selection {
 impl Selection {
     /// The location, if a single one is selected.
     pub fn single_location(&self) -> Option<&str> {
-        self.location.as_deref().filter(|name| *name != EACH_LOCATION)
+        self.location
+            .as_deref()
+            .filter(|name| *name != EACH_LOCATION)
     }
 }
 
@@ -80,6 +82,10 @@ pub struct Objective {
 impl Objective {
     /// `minimise` or `maximise`.
     pub fn sense(&self) -> &'static str {
-        if self.minimise { "minimise" } else { "maximise" }
+        if self.minimise {
+            "minimise"
+        } else {
+            "maximise"
+        }
     }
 }

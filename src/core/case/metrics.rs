@@ -1,5 +1,6 @@
-//! The metrics of `summary.csv`: meaning, unit, statistics and range. Gates, confidence bounds, `edgelag metrics`, the
-//! page and the README use this table. `tests/it/metrics.rs` compares it with published results and the README.
+//! The metrics of `summary.csv`: meaning, unit, statistics and range. Gates, confidence bounds,
+//! `edgelag metrics`, the page and the README use this table. `tests/it/metrics.rs` compares it
+//! with published results and the README.
 
 pub mod key_metrics;
 pub mod table;
@@ -17,8 +18,9 @@ pub enum Better {
     Neither,
 }
 
-/// The independent events behind a share. One event often decides the outcome of many operations. So the upper bound of
-/// a share without any observed case depends on the number of the events, not of operations.
+/// The independent events behind a share. One event often decides the outcome of many operations.
+/// So the upper bound of a share without any observed case depends on the number of the events, not
+/// of operations.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Independent {
     /// Trials, as for every mean and percentile.
@@ -33,16 +35,16 @@ pub enum Independent {
     WritesOrOperations,
 }
 
-/// The failed operations that a metric ignores. A system that fails can look better in it than one that works, so
-/// comparisons then give no verdict.
+/// The failed operations that a metric ignores. A system that fails can look better in it than one
+/// that works, so comparisons then give no verdict.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum IgnoredFailures {
     /// None: the metric counts failures.
     None,
     /// Those of its own operation: latency covers only answered ones.
     SameOperation,
-    /// Those of any operation: reads are fresher if writes fail. Failures of other operations matter only if the variant
-    /// that fails has the better value.
+    /// Those of any operation: reads are fresher if writes fail. Failures of other operations
+    /// matter only if the variant that fails has the better value.
     AnyOperation,
     /// Those of a rare operation: they hardly change a share of all operations.
     RareOperation,
@@ -57,8 +59,8 @@ pub struct Metric {
     pub meaning: &'static str,
     /// Unit of its values: `s`, `1`, `1/s`, `B`, `B/s` or `USD`.
     pub unit: &'static str,
-    /// Statistics over all locations; empty if it exists only for single locations. The first one is the default in
-    /// gates.
+    /// Statistics over all locations; empty if it exists only for single locations. The first one
+    /// is the default in gates.
     pub stats: &'static [&'static str],
     /// Statistics for single locations; empty if it exists only for all locations together.
     pub at_locations: &'static [&'static str],
@@ -72,10 +74,12 @@ pub struct Metric {
     pub ignored_failures: IgnoredFailures,
 }
 
-/// The name of an operation, a metric and a statistic in tables, such as `read latency p99`. A rate, and what concerns
-/// all operations, need no word.
+/// The name of an operation, a metric and a statistic in tables, such as `read latency p99`. A
+/// rate, and what concerns all operations, need no word.
 pub fn name_in_tables(&[op, metric, stat]: &[&'static str; 3]) -> String {
-    let parts = [op, metric, stat].into_iter().filter(|part| !["*", "rate"].contains(part));
+    let parts = [op, metric, stat]
+        .into_iter()
+        .filter(|part| !["*", "rate"].contains(part));
     parts.collect::<Vec<_>>().join(" ")
 }
 
@@ -87,7 +91,11 @@ impl Metric {
 
     /// The statistics for a location, or for all. The first one is the default in gates.
     pub fn stats_at(&self, location: Option<&str>) -> &'static [&'static str] {
-        if location.is_some() || self.stats.is_empty() { self.at_locations } else { self.stats }
+        if location.is_some() || self.stats.is_empty() {
+            self.at_locations
+        } else {
+            self.stats
+        }
     }
 
     /// Whether a statistic is a share, from 0 to 1.

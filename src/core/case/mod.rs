@@ -34,7 +34,9 @@ pub use client_keys::OwnKeys;
 pub use futures::{Futures, UncertainInput};
 pub use gates::{Comparison, EACH_LOCATION, Gate, Objective, Precision, Selection};
 pub use metrics::key_metrics::{KEY_METRICS, KeyMetric, Quantity};
-pub use metrics::{Better, IgnoredFailures, Independent, METRICS, Metric, MetricName, name_in_tables};
+pub use metrics::{
+    Better, IgnoredFailures, Independent, METRICS, Metric, MetricName, name_in_tables,
+};
 pub use population::Population;
 pub use sessions::{ReadBack, Sessions};
 pub use sites::{LimitedCaches, ReplacedTable, Site};
@@ -47,7 +49,8 @@ pub use traffic::{FlashCrowd, Stream};
 /// One simulated case: a point of a sweep, a variant, or the whole scenario.
 #[derive(Clone, Debug)]
 pub struct Case {
-    /// The values of the swept keys, such as `r=1 w=2`, or the name of the variant; empty without either.
+    /// The values of the swept keys, such as `r=1 w=2`, or the name of the variant; empty without
+    /// either.
     pub label: String,
     /// Seed of all random draws.
     pub seed: u64,
@@ -71,7 +74,8 @@ pub struct Case {
     pub max_waiting: u64,
     /// Servers and links of each location; empty without `[site]` tables.
     pub sites: Vec<Option<Site>>,
-    /// Capacity of each cache at each location, `None` if unlimited; empty if no capacity is limited.
+    /// Capacity of each cache at each location, `None` if unlimited; empty if no capacity is
+    /// limited.
     pub capacities: Vec<Option<Capacity>>,
     /// The `[site]` tables without effect at a location.
     pub replaced_tables: Vec<ReplacedTable>,
@@ -79,7 +83,8 @@ pub struct Case {
     pub gates: Vec<Gate>,
     /// What `edgelag solve` optimises, if anything.
     pub objective: Option<Objective>,
-    /// The case of each trial, if numbers of the scenario are uncertain. The case itself has their middle values.
+    /// The case of each trial, if numbers of the scenario are uncertain. The case itself has their
+    /// middle values.
     pub futures: Futures,
 }
 
@@ -88,7 +93,8 @@ pub struct Case {
 pub struct Namespace {
     /// Its name.
     pub name: String,
-    /// When its clients start: before time zero, early enough for its caches to reach their long-run state.
+    /// When its clients start: before time zero, early enough for its caches to reach their
+    /// long-run state.
     pub begins: Time,
     /// Its keys.
     pub catalogue: Keys,
@@ -161,8 +167,8 @@ pub struct Visibility {
     pub from: Vec<LocationIx>,
     /// Share of the writes that are probed.
     pub probed_share: Probability,
-    /// Number of isolated writes per trial, each with one read. If there are any, `t_visibility` is estimated from them
-    /// alone.
+    /// Number of isolated writes per trial, each with one read. If there are any, `t_visibility` is
+    /// estimated from them alone.
     pub isolated_writes: u64,
     /// All locations that read. The spread of a followed write is observed there.
     pub readers: Vec<LocationIx>,
@@ -173,8 +179,8 @@ pub struct Visibility {
 }
 
 impl Case {
-    /// Starts the clients when those of a case with the same namespaces start. Otherwise a shorter TTL would omit the
-    /// first writes, and the others would get lower version numbers.
+    /// Starts the clients when those of a case with the same namespaces start. Otherwise a shorter
+    /// TTL would omit the first writes, and the others would get lower version numbers.
     #[must_use]
     pub fn starting_like(mut self, other: &Case) -> Case {
         for (namespace, other) in self.namespaces.iter_mut().zip(&other.namespaces) {
@@ -183,13 +189,17 @@ impl Case {
         self
     }
 
-    /// If writes are simulated before reads, a group of locations with more reads than this is simulated in order of
-    /// time, others key by key: keeping all reads would take too much memory.
+    /// If writes are simulated before reads, a group of locations with more reads than this is
+    /// simulated in order of time, others key by key: keeping all reads would take too much memory.
     pub const MAX_READS_BY_KEY: f64 = (1 << 23) as f64;
 
     /// Start time of the first clients.
     pub fn begins(&self) -> Time {
-        self.namespaces.iter().map(|namespace| namespace.begins).min().unwrap_or(Time::ZERO)
+        self.namespaces
+            .iter()
+            .map(|namespace| namespace.begins)
+            .min()
+            .unwrap_or(Time::ZERO)
     }
 
     /// How long clients start operations in a trial, including the unreported time before zero.
@@ -197,15 +207,21 @@ impl Case {
         self.horizon.since(self.begins())
     }
 
-    /// Locations where a namespace's edge caches store anything: where its clients read, or write through the cache.
+    /// Locations where a namespace's edge caches store anything: where its clients read, or write
+    /// through the cache.
     fn edge_caches(&self, namespace: NamespaceIx) -> Vec<LocationIx> {
-        let Some(edge) = &self.namespaces[namespace.index()].edge else { return Vec::new() };
+        let Some(edge) = &self.namespaces[namespace.index()].edge else {
+            return Vec::new();
+        };
         let fills = |population: &&Population| {
             let reads = population.mix.share(OpKind::Read) + population.mix.share(OpKind::Update);
-            population.namespace == namespace && (reads > 0.0 || edge.write_through != Probability::ZERO)
+            population.namespace == namespace
+                && (reads > 0.0 || edge.write_through != Probability::ZERO)
         };
         let filled = self.populations.iter().filter(fills);
-        let mut at: Vec<LocationIx> = filled.flat_map(|population| population.at.iter().copied()).collect();
+        let mut at: Vec<LocationIx> = filled
+            .flat_map(|population| population.at.iter().copied())
+            .collect();
         at.sort_unstable();
         at.dedup();
         at
@@ -216,7 +232,11 @@ impl Case {
         let Namespace { edge, upper, .. } = &self.namespaces[namespace.index()];
         let mut purged = Vec::new();
         if edge.as_ref().is_some_and(|rules| rules.purge.is_some()) {
-            purged.extend(self.edge_caches(namespace).into_iter().map(CacheGroup::Edge));
+            purged.extend(
+                self.edge_caches(namespace)
+                    .into_iter()
+                    .map(CacheGroup::Edge),
+            );
         }
         if let Some(upper) = upper.as_ref().filter(|upper| upper.rules.purge.is_some()) {
             purged.extend((0..upper.at.len() as u16).map(CacheGroup::Upper));
@@ -227,63 +247,91 @@ impl Case {
     /// Clients in closed loops: when they start the next operation depends on the last answer.
     pub fn closed_loop_clients(&self) -> impl Iterator<Item = &Population> {
         let is_closed = |stream: &Stream| matches!(stream.process, ArrivalProcess::Closed { .. });
-        self.populations.iter().filter(move |population| population.streams.iter().any(is_closed))
+        self.populations
+            .iter()
+            .filter(move |population| population.streams.iter().any(is_closed))
     }
 
     /// Clients that replay a trace.
     pub fn trace_clients(&self) -> impl Iterator<Item = &Population> {
-        self.populations.iter().filter(|population| population.trace.is_some())
+        self.populations
+            .iter()
+            .filter(|population| population.trace.is_some())
     }
 
-    /// Whether clients replay reads of a trace at several locations of a group. The trace then decides which of them comes
-    /// first at the same instant, so the reads have to be simulated in its order.
+    /// Whether clients replay reads of a trace at several locations of a group. The trace then
+    /// decides which of them comes first at the same instant, so the reads have to be simulated in
+    /// its order.
     pub fn replays_at_several(&self, group: &[LocationIx]) -> bool {
         let is_replayed = |stream: &Stream| {
             matches!(stream.process, ArrivalProcess::Replayed(_))
                 && stream.reads_per_second() > 0.0
                 && group.contains(&stream.location)
         };
-        group.len() > 1 && self.trace_clients().any(|clients| clients.streams.iter().any(is_replayed))
+        group.len() > 1
+            && self
+                .trace_clients()
+                .any(|clients| clients.streams.iter().any(is_replayed))
     }
 
-    /// The number of a namespace's hottest keys, which are the first ones; 0 if its keys are alike, or if traces or
-    /// clients determine their popularity.
+    /// The number of a namespace's hottest keys, which are the first ones; 0 if its keys are alike,
+    /// or if traces or clients determine their popularity.
     pub fn hot_keys(&self, namespace: NamespaceIx) -> u32 {
-        let has_others =
-            self.clients(namespace).any(|clients| clients.trace.is_some() || clients.read_keys.is_some());
-        if has_others { 0 } else { self.namespaces[namespace.index()].catalogue.hottest() }
+        let has_others = self
+            .clients(namespace)
+            .any(|clients| clients.trace.is_some() || clients.read_keys.is_some());
+        if has_others {
+            0
+        } else {
+            self.namespaces[namespace.index()].catalogue.hottest()
+        }
     }
 
     /// Whether committed writes may be lost, because faults destroy disks or backups are promoted.
     pub fn loses_writes(&self) -> bool {
         let promotes = |it: &Namespace| it.has_faults && it.capabilities.promotes();
-        self.faults.iter().any(|fault| fault.effect.loses_disk()) || self.namespaces.iter().any(promotes)
+        self.faults.iter().any(|fault| fault.effect.loses_disk())
+            || self.namespaces.iter().any(promotes)
     }
 
     /// Clients with sessions. Their operations are simulated in order of time across all locations.
     pub fn session_clients(&self) -> impl Iterator<Item = &Population> {
-        self.populations.iter().filter(|population| population.sessions.is_some())
+        self.populations
+            .iter()
+            .filter(|population| population.sessions.is_some())
     }
 
-    /// Expected number of operations of a trial, with isolated writes, but without the operations of closed loops, whose
-    /// number depends on latencies.
+    /// Expected number of operations of a trial, with isolated writes, but without the operations
+    /// of closed loops, whose number depends on latencies.
     pub fn operations(&self) -> f64 {
         let seconds = |population: &Population| {
-            self.horizon.since(self.namespaces[population.namespace.index()].begins).as_secs_f64()
+            self.horizon
+                .since(self.namespaces[population.namespace.index()].begins)
+                .as_secs_f64()
         };
         let operations = |population: &Population| {
             let open = population.streams.iter();
-            let open = open.filter(|stream| !matches!(stream.process, ArrivalProcess::Closed { .. }));
+            let open =
+                open.filter(|stream| !matches!(stream.process, ArrivalProcess::Closed { .. }));
             open.map(|stream| stream.per_second).sum::<f64>() * seconds(population)
         };
-        let isolated = self.namespaces.iter().map(|namespace| namespace.visibility.isolated_writes as f64);
+        let isolated = self
+            .namespaces
+            .iter()
+            .map(|namespace| namespace.visibility.isolated_writes as f64);
         self.populations.iter().map(operations).sum::<f64>() + isolated.sum::<f64>()
     }
 
     /// Mean reads per second that start at a location, over all populations.
     pub fn reads_at(&self, location: LocationIx) -> f64 {
-        let streams = self.populations.iter().flat_map(|population| &population.streams);
-        streams.filter(|stream| stream.location == location).map(Stream::reads_per_second).sum()
+        let streams = self
+            .populations
+            .iter()
+            .flat_map(|population| &population.streams);
+        streams
+            .filter(|stream| stream.location == location)
+            .map(Stream::reads_per_second)
+            .sum()
     }
 }
 
@@ -291,7 +339,9 @@ impl CacheGroup {
     /// Location and purge rules of the caches; `None` if writes do not purge them.
     pub fn purge(self, namespace: &Namespace) -> Option<(LocationIx, &PurgeSpec)> {
         match self {
-            CacheGroup::Edge(location) => Some((location, namespace.edge.as_ref()?.purge.as_ref()?)),
+            CacheGroup::Edge(location) => {
+                Some((location, namespace.edge.as_ref()?.purge.as_ref()?))
+            }
             CacheGroup::Upper(at) => {
                 let upper = namespace.upper.as_ref()?;
                 Some((upper.at[usize::from(at)], upper.rules.purge.as_ref()?))
@@ -303,9 +353,10 @@ impl CacheGroup {
     pub fn serves(self, namespace: &Namespace, location: LocationIx) -> bool {
         match self {
             CacheGroup::Edge(at) => at == location,
-            CacheGroup::Upper(at) => {
-                namespace.upper.as_ref().is_some_and(|upper| upper.serving[location.index()] == at)
-            }
+            CacheGroup::Upper(at) => namespace
+                .upper
+                .as_ref()
+                .is_some_and(|upper| upper.serving[location.index()] == at),
         }
     }
 }
@@ -323,7 +374,9 @@ impl Namespace {
 
     /// The rules of its edge tier and of its upper tier, if it has them.
     pub fn tiers(&self) -> impl Iterator<Item = &TierSpec> {
-        self.edge.iter().chain(self.upper.as_ref().map(|upper| &upper.rules))
+        self.edge
+            .iter()
+            .chain(self.upper.as_ref().map(|upper| &upper.rules))
     }
 }
 

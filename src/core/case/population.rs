@@ -55,7 +55,9 @@ pub struct Population {
 impl super::Case {
     /// The clients of a namespace.
     pub fn clients(&self, namespace: NamespaceIx) -> impl Iterator<Item = &Population> + Clone {
-        self.populations.iter().filter(move |clients| clients.namespace == namespace)
+        self.populations
+            .iter()
+            .filter(move |clients| clients.namespace == namespace)
     }
 }
 
@@ -65,7 +67,8 @@ impl Population {
         self.mix.share(OpKind::List) > 0.0
     }
 
-    /// Whether their requests can time out, at the client or at a replica that lacks what their token names.
+    /// Whether their requests can time out, at the client or at a replica that lacks what their
+    /// token names.
     pub fn can_time_out(&self) -> bool {
         self.timeout.is_some() || self.token.is_some_and(|token| token.timeout.is_some())
     }
@@ -76,8 +79,9 @@ impl Population {
         self.timeout.is_some() || self.hedge.is_some() || budget.is_some()
     }
 
-    /// Whether something happens because the answer to a read reaches its client: a timer stops, a session token
-    /// changes, another read of the same request or the next operation of a closed loop waits.
+    /// Whether something happens because the answer to a read reaches its client: a timer stops, a
+    /// session token changes, another read of the same request or the next operation of a closed
+    /// loop waits.
     pub fn acts_on_answers(&self) -> bool {
         let is_closed = |stream: &Stream| matches!(stream.process, ArrivalProcess::Closed { .. });
         self.depends_on_latency()
@@ -123,7 +127,11 @@ impl Population {
 
     /// Mean read-backs per second (reads of a user's own last write), over all locations.
     pub fn read_backs_per_second(&self) -> f64 {
-        match self.sessions.as_ref().and_then(|sessions| sessions.read_back.as_ref()) {
+        match self
+            .sessions
+            .as_ref()
+            .and_then(|sessions| sessions.read_back.as_ref())
+        {
             Some(_) => self.writes_per_second(),
             None => 0.0,
         }

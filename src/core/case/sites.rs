@@ -13,7 +13,8 @@ pub struct Site {
     pub station: Option<StationSpec>,
     /// The link for values sent to clients; `None` if its bandwidth is unlimited.
     pub bandwidth: Option<Bandwidth>,
-    /// Capacity of each cache, until it is moved to [`Case::capacities`](crate::case::Case::capacities).
+    /// Capacity of each cache, until it is moved to
+    /// [`Case::capacities`](crate::case::Case::capacities).
     pub cache: Option<Capacity>,
 }
 
@@ -54,21 +55,33 @@ impl Case {
     /// The namespaces with edge caches at a location, with their rules.
     pub fn edges_at(&self, location: LocationIx) -> Vec<(&Namespace, &TierSpec)> {
         let uses_location = |at: usize, namespace: &Namespace| {
-            let mut clients = self.populations.iter().filter(|population| population.namespace.index() == at);
+            let mut clients = self
+                .populations
+                .iter()
+                .filter(|population| population.namespace.index() == at);
             clients.any(|population| population.at.contains(&location))
                 || namespace.visibility.reads_at(location)
         };
-        let local =
-            self.namespaces.iter().enumerate().filter(|&(at, namespace)| uses_location(at, namespace));
-        local.filter_map(|(_, namespace)| Some((namespace, namespace.edge.as_ref()?))).collect()
+        let local = self
+            .namespaces
+            .iter()
+            .enumerate()
+            .filter(|&(at, namespace)| uses_location(at, namespace));
+        local
+            .filter_map(|(_, namespace)| Some((namespace, namespace.edge.as_ref()?)))
+            .collect()
     }
 
     /// The namespaces with upper caches at a location, with their rules.
     pub fn uppers_at(&self, location: LocationIx) -> Vec<(&Namespace, &TierSpec)> {
-        let with_upper =
-            self.namespaces.iter().filter_map(|namespace| Some((namespace, namespace.upper.as_ref()?)));
+        let with_upper = self
+            .namespaces
+            .iter()
+            .filter_map(|namespace| Some((namespace, namespace.upper.as_ref()?)));
         let local = with_upper.filter(|(_, upper)| upper.at.contains(&location));
-        local.map(|(namespace, upper)| (namespace, &upper.rules)).collect()
+        local
+            .map(|(namespace, upper)| (namespace, &upper.rules))
+            .collect()
     }
 
     /// Whether any location limits the capacity of its caches.
@@ -98,9 +111,15 @@ impl Case {
             Limit::Bytes(bytes) => Limit::Bytes(bytes / u64::from(count)),
             Limit::Entries(entries) => Limit::Entries(entries / u64::from(count)),
         };
-        let keys: f64 = cached.iter().map(|(namespace, _)| namespace.catalogue.count() as f64).sum();
+        let keys: f64 = cached
+            .iter()
+            .map(|(namespace, _)| namespace.catalogue.count() as f64)
+            .sum();
         let value_bytes = |catalogue: &Keys| catalogue.count() as f64 * catalogue.mean_size();
-        let bytes: f64 = cached.iter().map(|(namespace, _)| value_bytes(&namespace.catalogue)).sum();
+        let bytes: f64 = cached
+            .iter()
+            .map(|(namespace, _)| value_bytes(&namespace.catalogue))
+            .sum();
         let fitting_entries = match limit {
             Limit::Bytes(limit) => limit as f64 / (bytes / keys).max(1.0),
             Limit::Entries(limit) => limit as f64,
@@ -112,13 +131,16 @@ impl Case {
         })
     }
 
-    /// Whether several namespaces share limited caches and writes change these caches. Writes then have to be simulated
-    /// in order of time.
+    /// Whether several namespaces share limited caches and writes change these caches. Writes then
+    /// have to be simulated in order of time.
     pub fn writes_share_capacity(&self) -> bool {
         let changes_by_writes = |rules: &TierSpec| {
-            rules.write_through.as_f64() > 0.0 || rules.purge.as_ref().is_some_and(PurgeSpec::arrives)
+            rules.write_through.as_f64() > 0.0
+                || rules.purge.as_ref().is_some_and(PurgeSpec::arrives)
         };
         let writes_change_caches = |namespace: &Namespace| namespace.tiers().any(changes_by_writes);
-        self.limits_caches() && self.namespaces.len() > 1 && self.namespaces.iter().any(writes_change_caches)
+        self.limits_caches()
+            && self.namespaces.len() > 1
+            && self.namespaces.iter().any(writes_change_caches)
     }
 }

@@ -5,8 +5,9 @@ use serde::Deserialize;
 
 use crate::base::{Bytes, Rate, Span};
 
-/// Published limits of the system that stores a namespace. They do not change the simulation: edgelag warns if the
-/// scenario exceeds them, and comparisons do not rank the system. Limits that reject requests belong to `quota`.
+/// Published limits of the system that stores a namespace. They do not change the simulation:
+/// edgelag warns if the scenario exceeds them, and comparisons do not rank the system. Limits that
+/// reject requests belong to `quota`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SystemLimits {

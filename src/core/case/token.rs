@@ -5,8 +5,8 @@ use serde::Deserialize;
 
 use crate::base::Span;
 
-/// A session token: for each key the newest version that a user has seen or written. Caches without that version are
-/// bypassed; replicas without it follow `when_behind`.
+/// A session token: for each key the newest version that a user has seen or written. Caches without
+/// that version are bypassed; replicas without it follow `when_behind`.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Token {

@@ -65,13 +65,17 @@ pub struct TraceCounts {
 impl Case {
     /// The keys that the traces of a namespace name, if any.
     pub fn traced_keys(&self, namespace: NamespaceIx) -> Option<&TraceKeys> {
-        let mut clients = self.trace_clients().filter(|clients| clients.namespace == namespace);
+        let mut clients = self
+            .trace_clients()
+            .filter(|clients| clients.namespace == namespace);
         clients.next()?.trace.as_ref().map(|trace| &*trace.keys)
     }
 
     /// The name of a key: as in the traces of its namespace, otherwise its number.
     pub fn key_name(&self, namespace: NamespaceIx, key: KeyId) -> String {
-        let traced = self.traced_keys(namespace).and_then(|keys| keys.name_of(key));
+        let traced = self
+            .traced_keys(namespace)
+            .and_then(|keys| keys.name_of(key));
         traced.map_or_else(|| key.0.to_string(), Cow::into_owned)
     }
 }
@@ -90,7 +94,8 @@ impl TraceCounts {
         let at = at.as_nanos() ^ ttl.rotate_left(17) ^ expires.rotate_left(34);
         let operation_bits = u64::from(key) << 20 ^ location << 2 ^ row.kind as u64;
         let mixed = (self.fingerprint.rotate_left(5) ^ at).wrapping_mul(0x9E37_79B9_7F4A_7C15);
-        self.fingerprint = (mixed.rotate_left(29) ^ operation_bits).wrapping_mul(0xBF58_476D_1CE4_E5B9);
+        self.fingerprint =
+            (mixed.rotate_left(29) ^ operation_bits).wrapping_mul(0xBF58_476D_1CE4_E5B9);
     }
 }
 
@@ -109,24 +114,28 @@ pub enum TraceCoupling {
 }
 
 impl Trace {
-    /// Why its reads and writes have to be simulated together; `None` if they can be simulated one after the other.
+    /// Why its reads and writes have to be simulated together; `None` if they can be simulated one
+    /// after the other.
     pub fn coupling(&self) -> Option<TraceCoupling> {
         match &self.rows {
             None => Some(TraceCoupling::TooLong),
             _ if self.counts.with_ttl + self.counts.with_expiry > 0 => Some(TraceCoupling::Ttls),
-            Some(rows) => rows.has_reads_before_writes().then_some(TraceCoupling::ReadsBeforeWrites),
+            Some(rows) => rows
+                .has_reads_before_writes()
+                .then_some(TraceCoupling::ReadsBeforeWrites),
         }
     }
 
-    /// Its rows from the beginning. If the file cannot be opened any more, returns `None` and marks the trace as
-    /// broken.
+    /// Its rows from the beginning. If the file cannot be opened any more, returns `None` and marks
+    /// the trace as broken.
     pub fn open(&self) -> Option<Rows> {
         let rows = Rows::open(&self.beside, &self.reading);
-        rows.map_err(|reason| self.mark_broken(reason.replace("\nhelp: ", "; "))).ok()
+        rows.map_err(|reason| self.mark_broken(reason.replace("\nhelp: ", "; ")))
+            .ok()
     }
 
-    /// The time in the trial of a time as written in the file, if it is not before the start; and the period over which
-    /// rows with this time are spread.
+    /// The time in the trial of a time as written in the file, if it is not before the start; and
+    /// the period over which rows with this time are spread.
     pub fn time_in_trial(&self, text: &str) -> Option<(Time, Span)> {
         let at = self.reading.time_in_trial(text, self.start)?;
         Some((at, self.reading.resolution().unwrap_or(Span::ZERO)))

@@ -20,7 +20,13 @@ pub struct Stream {
 
 impl Stream {
     pub fn new(location: LocationIx, process: ArrivalProcess, mix: Mix, horizon: Time) -> Stream {
-        Stream { location, per_second: process.per_second(horizon), process, mix, crowd: None }
+        Stream {
+            location,
+            per_second: process.per_second(horizon),
+            process,
+            mix,
+            crowd: None,
+        }
     }
 
     /// The only key that they use; any key if `None`.

@@ -4,8 +4,9 @@ use std::f64::consts::SQRT_2;
 
 use crate::base::math::{erfc, exp, ln};
 
-/// A distribution through given percentiles. In between, and beyond the outermost ones, the logarithm of the value is
-/// linear in the normal score. So two percentiles define a log-normal distribution.
+/// A distribution through given percentiles. In between, and beyond the outermost ones, the
+/// logarithm of the value is linear in the normal score. So two percentiles define a log-normal
+/// distribution.
 #[derive(Clone, Debug)]
 pub struct Percentiles {
     /// Shares of samples, with the values that they do not exceed.
@@ -34,8 +35,9 @@ impl PercentileKey {
         if name == "mean" {
             return Some(PercentileKey::Mean);
         }
-        let digits =
-            name.strip_prefix('p').filter(|digits| digits.starts_with(|c: char| c.is_ascii_digit()))?;
+        let digits = name
+            .strip_prefix('p')
+            .filter(|digits| digits.starts_with(|c: char| c.is_ascii_digit()))?;
         let percent = match digits.strip_prefix("99") {
             // Many dashboards write `p999` for 99.9 %.
             Some(decimals) if !decimals.contains('.') => format!("99.{decimals}0").parse(),
@@ -43,29 +45,46 @@ impl PercentileKey {
         };
         let percent = percent.ok()?;
         // Beyond, the normal score would exceed `OUTERMOST`.
-        (0.0001..=99.9999).contains(&percent).then_some(PercentileKey::At(percent / 100.0))
+        (0.0001..=99.9999)
+            .contains(&percent)
+            .then_some(PercentileKey::At(percent / 100.0))
     }
 }
 
 impl Percentiles {
-    /// A distribution through `given` shares of samples and their values. If its `mean` is known, the value in the middle
-    /// of the widest gap follows from it, and otherwise the tail after the last percentile.
+    /// A distribution through `given` shares of samples and their values. If its `mean` is known,
+    /// the value in the middle of the widest gap follows from it, and otherwise the tail after the
+    /// last percentile.
     ///
     /// # Errors
-    /// There are fewer than two percentiles, a value is 0 or less than a lower one, or the mean is too low.
+    /// There are fewer than two percentiles, a value is 0 or less than a lower one, or the mean is
+    /// too low.
     pub fn new(mut given: Vec<(f64, f64)>, mean: Option<f64>) -> Result<Percentiles, String> {
         given.sort_by(|a, b| a.0.total_cmp(&b.0));
         if given.len() < 2 {
-            let other = if given.iter().any(|percentile| percentile.0 > 0.5) { "p50" } else { "p99" };
-            return Err(format!("one percentile is not enough\nhelp: add another, such as `{other}`"));
+            let other = if given.iter().any(|percentile| percentile.0 > 0.5) {
+                "p50"
+            } else {
+                "p99"
+            };
+            return Err(format!(
+                "one percentile is not enough\nhelp: add another, such as `{other}`"
+            ));
         }
         if given[0].1 <= 0.0 || !given.is_sorted_by(|a, b| a.0 < b.0 && a.1 <= b.1) {
-            return Err("percentiles must be greater than 0, and a higher one cannot be less".to_owned());
+            return Err(
+                "percentiles must be greater than 0, and a higher one cannot be less".to_owned(),
+            );
         }
-        let mut curve: Vec<(f64, f64)> =
-            given.iter().map(|&(at, value)| (normal_score(at), ln(value))).collect();
+        let mut curve: Vec<(f64, f64)> = given
+            .iter()
+            .map(|&(at, value)| (normal_score(at), ln(value)))
+            .collect();
         let last = curve.len() - 1;
-        let ends = [line(curve[0], curve[1], -OUTERMOST), line(curve[last - 1], curve[last], OUTERMOST)];
+        let ends = [
+            line(curve[0], curve[1], -OUTERMOST),
+            line(curve[last - 1], curve[last], OUTERMOST),
+        ];
         curve.insert(0, (-OUTERMOST, ends[0]));
         curve.push((OUTERMOST, ends[1]));
         let mut percentiles = Percentiles { given, curve };
@@ -86,8 +105,11 @@ impl Percentiles {
         }
         let last = self.curve.len() - 1;
         self.curve[gap + 2].1 = to;
-        let (free, from, to) =
-            if mean <= self.mean() { (gap + 2, from, to) } else { (last, self.curve[last].1, 100.0) };
+        let (free, from, to) = if mean <= self.mean() {
+            (gap + 2, from, to)
+        } else {
+            (last, self.curve[last].1, 100.0)
+        };
         self.curve[free].1 = solve(from, to, |value| {
             self.curve[free].1 = value;
             self.mean() < mean
@@ -104,22 +126,34 @@ impl Percentiles {
     pub fn mean(&self) -> f64 {
         let pieces = self.curve.windows(2).enumerate().map(|(index, ends)| {
             let slope = (ends[1].1 - ends[0].1) / (ends[1].0 - ends[0].0);
-            let from = if index == 0 { 0.0 } else { normal_share(ends[0].0 - slope) };
-            let to = if index + 2 == self.curve.len() { 1.0 } else { normal_share(ends[1].0 - slope) };
+            let from = if index == 0 {
+                0.0
+            } else {
+                normal_share(ends[0].0 - slope)
+            };
+            let to = if index + 2 == self.curve.len() {
+                1.0
+            } else {
+                normal_share(ends[1].0 - slope)
+            };
             exp(ends[0].1 - slope * ends[0].0 + slope * slope / 2.0) * (to - from)
         });
         pieces.sum()
     }
 
-    /// The lowest mean that the percentiles allow. There is no highest one, because nothing limits the values beyond the last
-    /// percentile.
+    /// The lowest mean that the percentiles allow. There is no highest one, because nothing limits
+    /// the values beyond the last percentile.
     pub fn least_mean(&self) -> f64 {
         let next = self.given.iter().skip(1).map(|next| next.0).chain([1.0]);
-        self.given.iter().zip(next).map(|((at, value), next)| (next - at) * value).sum()
+        self.given
+            .iter()
+            .zip(next)
+            .map(|((at, value), next)| (next - at) * value)
+            .sum()
     }
 
-    /// The percentile that would say most about the gap with the greatest influence on the mean, and the values between
-    /// which it lies.
+    /// The percentile that would say most about the gap with the greatest influence on the mean,
+    /// and the values between which it lies.
     pub fn most_useful(&self) -> (f64, (f64, f64)) {
         let gap = self.widest_gap();
         let [(low, from), (high, to)] = [self.given[gap], self.given[gap + 1]];
@@ -132,17 +166,26 @@ impl Percentiles {
 
     fn widest_gap(&self) -> usize {
         let width = |gap: usize| {
-            (self.given[gap + 1].0 - self.given[gap].0) * (self.given[gap + 1].1 - self.given[gap].1)
+            (self.given[gap + 1].0 - self.given[gap].0)
+                * (self.given[gap + 1].1 - self.given[gap].1)
         };
-        (0..self.given.len() - 1).max_by(|&a, &b| width(a).total_cmp(&width(b))).unwrap_or(0)
+        (0..self.given.len() - 1)
+            .max_by(|&a, &b| width(a).total_cmp(&width(b)))
+            .unwrap_or(0)
     }
 }
 
 /// The value at `x` of the straight lines through at least two points, in ascending order.
 pub fn interpolate(points: &[(f64, f64)], x: f64) -> f64 {
-    let upper = points.partition_point(|point| point.0 <= x).clamp(1, points.len() - 1);
+    let upper = points
+        .partition_point(|point| point.0 <= x)
+        .clamp(1, points.len() - 1);
     let (from, to) = (points[upper - 1], points[upper]);
-    if to.0 == from.0 { to.1 } else { line(from, to, x) }
+    if to.0 == from.0 {
+        to.1
+    } else {
+        line(from, to, x)
+    }
 }
 
 /// The value at `x` of the straight line through two points.
@@ -159,11 +202,16 @@ fn normal_score(share: f64) -> f64 {
     solve(-40.0, 40.0, |score| normal_share(score) < share)
 }
 
-/// The greatest number between `low` and `high` for which `is_below` holds, which is true up to there.
+/// The greatest number between `low` and `high` for which `is_below` holds, which is true up to
+/// there.
 fn solve(mut low: f64, mut high: f64, mut is_below: impl FnMut(f64) -> bool) -> f64 {
     for _ in 0..60 {
         let middle = (low + high) / 2.0;
-        *(if is_below(middle) { &mut low } else { &mut high }) = middle;
+        *(if is_below(middle) {
+            &mut low
+        } else {
+            &mut high
+        }) = middle;
     }
     low
 }

@@ -13,8 +13,8 @@ use super::percentiles::{PercentileKey, Percentiles};
 use super::sampler::Dist;
 use crate::base::{Probability, Quantity};
 
-/// A distribution of times or sizes. Each message, request or value draws its own sample. Percentiles can replace it:
-/// `{ p50 = …, p99 = … }`, with `mean` if it is known.
+/// A distribution of times or sizes. Each message, request or value draws its own sample.
+/// Percentiles can replace it: `{ p50 = …, p99 = … }`, with `mean` if it is known.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[serde(bound(deserialize = "Q: Quantity + Deserialize<'de>"))]
@@ -83,7 +83,10 @@ pub enum DistSpec<Q> {
 
 /// One part of a mixture.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, bound(deserialize = "Q: Quantity + Deserialize<'de>"))]
+#[serde(
+    deny_unknown_fields,
+    bound(deserialize = "Q: Quantity + Deserialize<'de>")
+)]
 pub struct WeightedSpec<Q> {
     /// Weight, 0.000001 to 1,000,000. Weights need not sum to 1.
     pub weight: f64,
@@ -115,21 +118,30 @@ impl<'de, Q: Quantity + Deserialize<'de>> Visitor<'de> for DistVisitor<Q> {
     }
 
     fn visit_i64<E: Error>(self, number: i64) -> Result<Dist<Q>, E> {
-        Ok(Dist::constant(Q::deserialize(serde::de::value::I64Deserializer::new(number))?))
+        Ok(Dist::constant(Q::deserialize(
+            serde::de::value::I64Deserializer::new(number),
+        )?))
     }
 
     fn visit_f64<E: Error>(self, number: f64) -> Result<Dist<Q>, E> {
-        Ok(Dist::constant(Q::deserialize(serde::de::value::F64Deserializer::new(number))?))
+        Ok(Dist::constant(Q::deserialize(
+            serde::de::value::F64Deserializer::new(number),
+        )?))
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Dist<Q>, A::Error> {
         // Scenarios return the same key until its value is read.
-        if map.next_key::<String>()?.is_some_and(|key| PercentileKey::parse(&key).is_some()) {
+        if map
+            .next_key::<String>()?
+            .is_some_and(|key| PercentileKey::parse(&key).is_some())
+        {
             return percentiles(map);
         }
         let spec = DistSpec::deserialize(MapAccessDeserializer::new(&mut map))?;
         if let Some(second) = map.next_key::<String>()? {
-            return Err(A::Error::custom(format!("more than one distribution: `{second}`")));
+            return Err(A::Error::custom(format!(
+                "more than one distribution: `{second}`"
+            )));
         }
         Dist::new(spec).map_err(A::Error::custom)
     }
@@ -144,7 +156,8 @@ where
     let (mut given, mut mean) = (Vec::new(), None);
     while let Some(key) = map.next_key::<String>()? {
         let Some(key) = PercentileKey::parse(&key) else {
-            let problem = format!("`{key}` is no percentile\nhelp: write `p50`, `\"p99.9\"` or `mean`");
+            let problem =
+                format!("`{key}` is no percentile\nhelp: write `p50`, `\"p99.9\"` or `mean`");
             return Err(A::Error::custom(problem));
         };
         let value = map.next_value::<Q>()?.to_base();
@@ -153,7 +166,9 @@ where
             PercentileKey::Mean => mean = Some(value),
         }
     }
-    Percentiles::new(given, mean).map(Dist::through).map_err(A::Error::custom)
+    Percentiles::new(given, mean)
+        .map(Dist::through)
+        .map_err(A::Error::custom)
 }
 
 impl<'de, Q: Quantity + Deserialize<'de>> Deserialize<'de> for Dist<Q> {

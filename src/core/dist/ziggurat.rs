@@ -1,8 +1,8 @@
-//! Exponential and normal random numbers by the ziggurat method (Marsaglia and Tsang: The ziggurat method for generating
-//! random variables, Journal of Statistical Software 5(8), 2000).
+//! Exponential and normal random numbers by the ziggurat method (Marsaglia and Tsang: The ziggurat
+//! method for generating random variables, Journal of Statistical Software 5(8), 2000).
 //!
-//! Horizontal layers of equal area cover the density. Most points of a layer are certainly below the density, so most
-//! samples need no function.
+//! Horizontal layers of equal area cover the density. Most points of a layer are certainly below
+//! the density, so most samples need no function.
 
 use rand::distr::Open01;
 use rand::{Rng as _, RngExt};
@@ -14,14 +14,15 @@ const LAYERS: usize = 256;
 
 /// The layers, the lowest first, for the density e^−x or e^(−x²/2).
 struct Layers {
-    /// The width of each layer. The lowest layer includes the tail, and its width is its area divided by its height.
+    /// The width of each layer. The lowest layer includes the tail, and its width is its area
+    /// divided by its height.
     widths: [f64; LAYERS + 1],
     /// The density at each width.
     densities: [f64; LAYERS + 1],
 }
 
-/// Where the tails begin, and the areas of a layer, from the paper. With them, the last layer ends at the maximum of the
-/// density.
+/// Where the tails begin, and the areas of a layer, from the paper. With them, the last layer ends
+/// at the maximum of the density.
 const EXPONENTIAL_TAIL: f64 = 7.697_117_470_131_05;
 const NORMAL_TAIL: f64 = 3.654_152_885_361_009;
 
@@ -39,13 +40,18 @@ impl Layers {
             densities[layer] = densities[layer - 1] + area / widths[layer - 1];
             let exponent = -ln(densities[layer]);
             // √(2 t) as a power, because the square root is not available at compile time.
-            widths[layer] = if is_normal { exp(ln(2.0 * exponent) / 2.0) } else { exponent };
+            widths[layer] = if is_normal {
+                exp(ln(2.0 * exponent) / 2.0)
+            } else {
+                exponent
+            };
             layer += 1;
         }
         Layers { widths, densities }
     }
 
-    /// Whether a point at a random height in this layer is below the density, which is `density` there.
+    /// Whether a point at a random height in this layer is below the density, which is `density`
+    /// there.
     #[inline]
     fn accepts(&self, layer: usize, density: f64, rng: &mut Rng) -> bool {
         let [lower, upper] = [self.densities[layer], self.densities[layer + 1]];
@@ -71,8 +77,8 @@ pub fn standard_exponential(rng: &mut Rng) -> f64 {
     }
 }
 
-/// Decides about a point at x that may be above the density, or in the tail. (Separate functions for rare cases keep
-/// the frequent one fast.)
+/// Decides about a point at x that may be above the density, or in the tail. (Separate functions
+/// for rare cases keep the frequent one fast.)
 #[cold]
 fn exponential_edge(layer: usize, x: f64, rng: &mut Rng) -> Option<f64> {
     if layer == 0 {
@@ -85,13 +91,16 @@ fn exponential_edge(layer: usize, x: f64, rng: &mut Rng) -> Option<f64> {
 #[inline]
 pub fn standard_normal(rng: &mut Rng) -> f64 {
     loop {
-        if let Some(x) = normal_point(rng).map_or_else(|(layer, x)| normal_edge(layer, x, rng), Some) {
+        if let Some(x) =
+            normal_point(rng).map_or_else(|(layer, x)| normal_edge(layer, x, rng), Some)
+        {
             return x;
         }
     }
 }
 
-/// Draws a point. In 99 % of the cases it is certainly below the normal density; otherwise the error has its layer.
+/// Draws a point. In 99 % of the cases it is certainly below the normal density; otherwise the
+/// error has its layer.
 #[inline]
 pub(super) fn normal_point(rng: &mut Rng) -> Result<f64, (usize, f64)> {
     let bits = rng.next_u64();
@@ -99,7 +108,11 @@ pub(super) fn normal_point(rng: &mut Rng) -> Result<f64, (usize, f64)> {
     // From −1 to 1.
     let uniform = f64::from_bits(bits >> 12 | 2f64.to_bits()) - 3.0;
     let x = uniform * NORMAL.widths[layer];
-    if x.abs() < NORMAL.widths[layer + 1] { Ok(x) } else { Err((layer, x)) }
+    if x.abs() < NORMAL.widths[layer + 1] {
+        Ok(x)
+    } else {
+        Err((layer, x))
+    }
 }
 
 #[cold]
@@ -110,8 +123,8 @@ fn normal_edge(layer: usize, x: f64, rng: &mut Rng) -> Option<f64> {
     NORMAL.accepts(layer, exp(-x * x / 2.0), rng).then_some(x)
 }
 
-/// Draws from the right tail of the normal distribution (Marsaglia: Generating a variable from the tail of the normal
-/// distribution, Technometrics 6(1), 1964).
+/// Draws from the right tail of the normal distribution (Marsaglia: Generating a variable from the
+/// tail of the normal distribution, Technometrics 6(1), 1964).
 fn normal_tail(rng: &mut Rng) -> f64 {
     loop {
         let beyond = -ln(rng.sample(Open01)) / NORMAL_TAIL;

@@ -11,7 +11,8 @@ pub struct Priority(pub u8);
 /// Numbers that order events by more than their insertion begin here.
 pub(super) const RANKED: u64 = 1 << 52;
 
-/// The priority uses the upper three bits of `order`, the slot in the sorted window the lower eight.
+/// The priority uses the upper three bits of `order`, the slot in the sorted window the lower
+/// eight.
 const PRIORITY_SHIFT: u32 = 61;
 const SLOT_BITS: u64 = 0xFF;
 
@@ -24,11 +25,17 @@ pub(super) struct Key {
 
 impl Key {
     /// After every event.
-    pub(super) const MAX: Key = Key { at: Time::NEVER, order: u64::MAX };
+    pub(super) const MAX: Key = Key {
+        at: Time::NEVER,
+        order: u64::MAX,
+    };
 
     pub(super) fn new(at: Time, priority: Priority, sequence: u64) -> Key {
         debug_assert!(priority.0 < 8 && sequence < 1 << 53);
-        Key { at, order: u64::from(priority.0) << PRIORITY_SHIFT | sequence << SLOT_BITS.count_ones() }
+        Key {
+            at,
+            order: u64::from(priority.0) << PRIORITY_SHIFT | sequence << SLOT_BITS.count_ones(),
+        }
     }
 
     pub(super) fn priority(self) -> Priority {
@@ -37,14 +44,18 @@ impl Key {
 
     /// The same key with a slot number in the bits that the order does not use.
     pub(super) fn in_slot(self, slot: u8) -> Key {
-        Key { order: self.order & !SLOT_BITS | u64::from(slot), ..self }
+        Key {
+            order: self.order & !SLOT_BITS | u64::from(slot),
+            ..self
+        }
     }
 
     pub(super) fn slot(self) -> usize {
         (self.order & SLOT_BITS) as usize
     }
 
-    /// Time and order in one number. Comparing it needs no branch, which would often be mispredicted.
+    /// Time and order in one number. Comparing it needs no branch, which would often be
+    /// mispredicted.
     const fn packed(self) -> u128 {
         (self.at.ordinal() as u128) << 64 | self.order as u128
     }

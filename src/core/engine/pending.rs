@@ -1,8 +1,8 @@
 //! Pending events, earliest first. Ties are ordered by priority, then by insertion.
 //!
-//! The next few events are sorted. All others lie in buckets that are sorted when their time comes. Events move
-//! through memory sequentially, while a binary heap accesses it at random. A push and a pop together take 30 ns with
-//! a few dozen events and 78 ns with ten million (benches/README.md).
+//! The next few events are sorted. All others lie in buckets that are sorted when their time comes.
+//! Events move through memory sequentially, while a binary heap accesses it at random. A push and a
+//! pop together take 30 ns with a few dozen events and 78 ns with ten million (benches/README.md).
 
 use crate::base::{Span, Time};
 
@@ -54,10 +54,15 @@ impl<E: Copy> Pending<E> {
         self.insert(at, priority, self.scheduled, event);
     }
 
-    /// Schedules `event` after all others of its priority at that instant. Several ranked events come in the order of `rank`
-    /// and `part`, whichever was inserted first.
+    /// Schedules `event` after all others of its priority at that instant. Several ranked events
+    /// come in the order of `rank` and `part`, whichever was inserted first.
     pub fn at_ranked(&mut self, at: Time, priority: Priority, (rank, part): (u32, u8), event: E) {
-        self.insert(at, priority, RANKED | u64::from(rank) << u8::BITS | u64::from(part), event);
+        self.insert(
+            at,
+            priority,
+            RANKED | u64::from(rank) << u8::BITS | u64::from(part),
+            event,
+        );
     }
 
     #[inline(always)]
@@ -80,8 +85,8 @@ impl<E: Copy> Pending<E> {
         if self.is_empty() {
             return None;
         }
-        // Events in the heap stay in their buckets until the first of them is removed: events inserted until then may
-        // still come before them.
+        // Events in the heap stay in their buckets until the first of them is removed: events
+        // inserted until then may still come before them.
         let key = self.window.next().or_else(|| self.heap.next())?;
         Some((key.at, key.priority()))
     }
@@ -112,8 +117,10 @@ impl<E: Copy> Pending<E> {
     #[cold]
     fn spill_window(&mut self) {
         let kept = WINDOW_CAPACITY / 2;
-        self.heap.lower_anchor(self.window.nth_key(kept - 1).in_slot(u8::MAX));
-        self.window.truncate(kept, |key, event| self.heap.push(key, event));
+        self.heap
+            .lower_anchor(self.window.nth_key(kept - 1).in_slot(u8::MAX));
+        self.window
+            .truncate(kept, |key, event| self.heap.push(key, event));
     }
 }
 
@@ -134,7 +141,8 @@ mod tests {
             pending.at(at, Priority(3), event);
         }
         assert_eq!(pending.pop(), Some(&0));
-        // More events than the window holds, so the anchor moves back beyond the last emptied bucket.
+        // More events than the window holds, so the anchor moves back beyond the last emptied
+        // bucket.
         for event in 1000..2000 {
             pending.after(Span::ZERO, Priority(1), event);
         }
@@ -148,12 +156,22 @@ mod tests {
         let mut pending = Pending::default();
         for round in 0..3 {
             for event in 0..500 {
-                pending.at(Time::ZERO + Span::from_nanos(event % 7 * 1_000_000), Priority(0), event + round);
+                pending.at(
+                    Time::ZERO + Span::from_nanos(event % 7 * 1_000_000),
+                    Priority(0),
+                    event + round,
+                );
             }
-            assert_eq!((pending.len, pending.next()), (500, Some((Time::ZERO, Priority(0)))));
+            assert_eq!(
+                (pending.len, pending.next()),
+                (500, Some((Time::ZERO, Priority(0))))
+            );
             while pending.pop().is_some() {}
             pending.restart();
-            assert_eq!((pending.len, pending.next(), pending.now()), (0, None, Time::MIN));
+            assert_eq!(
+                (pending.len, pending.next(), pending.now()),
+                (0, None, Time::MIN)
+            );
         }
     }
 
@@ -168,12 +186,16 @@ mod tests {
     impl Comparison {
         fn insert(&mut self, at: Time, priority: Priority) {
             self.inserted += 1;
-            self.sorted.insert((at.max(self.pending.now()), priority, self.inserted), ());
+            self.sorted
+                .insert((at.max(self.pending.now()), priority, self.inserted), ());
             self.pending.at(at, priority, self.inserted);
         }
 
         fn compare_next(&self) {
-            let next = self.sorted.first_key_value().map(|(&(at, priority, _), ())| (at, priority));
+            let next = self
+                .sorted
+                .first_key_value()
+                .map(|(&(at, priority, _), ())| (at, priority));
             assert_eq!(self.pending.next(), next);
             assert_eq!(self.pending.len, self.sorted.len());
         }
@@ -181,7 +203,10 @@ mod tests {
         fn pop(&mut self) {
             self.compare_next();
             let first = self.sorted.pop_first().map(|(key, ())| key);
-            assert_eq!(self.pending.pop().copied(), first.map(|(_, _, event)| event));
+            assert_eq!(
+                self.pending.pop().copied(),
+                first.map(|(_, _, event)| event)
+            );
             if let Some((at, ..)) = first {
                 assert_eq!(self.pending.now(), at);
             }
@@ -190,9 +215,17 @@ mod tests {
         /// Advances the clock to a random time up to the next event.
         fn advance(&mut self, rng: &mut Rng) {
             let now = self.pending.now();
-            let next = self.sorted.first_key_value().map_or(now, |(&(at, ..), ())| at);
-            let max_step = if next < Time::NEVER { next.since(now).as_nanos() } else { 0 };
-            self.pending.advance(now + Span::from_nanos(rng.random_range(0..=max_step)));
+            let next = self
+                .sorted
+                .first_key_value()
+                .map_or(now, |(&(at, ..), ())| at);
+            let max_step = if next < Time::NEVER {
+                next.since(now).as_nanos()
+            } else {
+                0
+            };
+            self.pending
+                .advance(now + Span::from_nanos(rng.random_range(0..=max_step)));
         }
     }
 
@@ -209,28 +242,36 @@ mod tests {
         now + Span::from_nanos(delay)
     }
 
-    /// Inserts and removes events at random, with up to about `max_pending` pending, then removes the rest. Compares
-    /// both sets at each step.
+    /// Inserts and removes events at random, with up to about `max_pending` pending, then removes
+    /// the rest. Compares both sets at each step.
     fn compare_random_operations(seed: u32, max_pending: usize, rounds: usize) {
         let mut rng = RngStream::of_trial(11, seed).rng();
         let mut comparison = Comparison::default();
         let priorities = if seed.is_multiple_of(2) { 1 } else { 8 };
         for _ in 0..rounds {
-            let pop_threshold =
-                if rng.random_range(0..max_pending) > comparison.sorted.len() { 4 } else { 8 };
-            let shared_time = rng.random_bool(0.1).then(|| random_time(comparison.pending.now(), &mut rng));
+            let pop_threshold = if rng.random_range(0..max_pending) > comparison.sorted.len() {
+                4
+            } else {
+                8
+            };
+            let shared_time = rng
+                .random_bool(0.1)
+                .then(|| random_time(comparison.pending.now(), &mut rng));
             for _ in 0..rng.random_range(1..200) {
                 match rng.random_range(0..10) {
                     0 => comparison.advance(&mut rng),
                     // The clock must stay below `Time::NEVER`, where all times are equal.
                     n if n <= pop_threshold
-                        && comparison.pending.next().is_some_and(|(at, _)| at < Time::NEVER) =>
+                        && comparison
+                            .pending
+                            .next()
+                            .is_some_and(|(at, _)| at < Time::NEVER) =>
                     {
                         comparison.pop()
                     }
                     _ => {
-                        let at =
-                            shared_time.unwrap_or_else(|| random_time(comparison.pending.now(), &mut rng));
+                        let at = shared_time
+                            .unwrap_or_else(|| random_time(comparison.pending.now(), &mut rng));
                         comparison.insert(at, Priority(rng.random_range(0..priorities)));
                     }
                 }

@@ -1,6 +1,6 @@
-//! Later events in coarse order: a radix heap with digits of six bits that hands over whole buckets instead of single
-//! events (R. K. Ahuja, K. Mehlhorn, J. B. Orlin, R. E. Tarjan: Faster algorithms for the shortest path problem,
-//! Journal of the ACM 37, 1990).
+//! Later events in coarse order: a radix heap with digits of six bits that hands over whole buckets
+//! instead of single events (R. K. Ahuja, K. Mehlhorn, J. B. Orlin, R. E. Tarjan: Faster algorithms
+//! for the shortest path problem, Journal of the ACM 37, 1990).
 
 use crate::base::Time;
 
@@ -17,9 +17,9 @@ const LEVELS: usize = 2 * ORDER_LEVELS as usize;
 const CHUNK: usize = 64;
 const NONE: u32 = u32::MAX;
 
-/// Events after `anchor`. The bucket of an event is the highest digit in which its key differs from the anchor, and
-/// the value of that digit. All events of a bucket come before those of the next one, and events move only to lower
-/// levels.
+/// Events after `anchor`. The bucket of an event is the highest digit in which its key differs from
+/// the anchor, and the value of that digit. All events of a bucket come before those of the next
+/// one, and events move only to lower levels.
 pub(super) struct RadixHeap<E> {
     anchor: Key,
     /// One bucket per level and digit.
@@ -39,9 +39,14 @@ struct Bucket {
     len: u32,
 }
 
-const EMPTY: Bucket = Bucket { earliest: Key::MAX, top: NONE, len: 0 };
+const EMPTY: Bucket = Bucket {
+    earliest: Key::MAX,
+    top: NONE,
+    len: 0,
+};
 
-/// Pool of fixed-size chunks that buckets borrow, so memory is shared instead of reserved per bucket.
+/// Pool of fixed-size chunks that buckets borrow, so memory is shared instead of reserved per
+/// bucket.
 struct Chunks<E> {
     entries: Vec<(Key, E)>,
     /// The next lower chunk in its bucket, or the next spare chunk.
@@ -56,7 +61,11 @@ impl<E> Default for RadixHeap<E> {
             buckets: vec![EMPTY; LEVELS * DIGITS],
             digits: [0; LEVELS],
             levels: 0,
-            chunks: Chunks { entries: Vec::new(), below: Vec::new(), spare: NONE },
+            chunks: Chunks {
+                entries: Vec::new(),
+                below: Vec::new(),
+                spare: NONE,
+            },
         }
     }
 }
@@ -77,7 +86,11 @@ impl<E: Copy> RadixHeap<E> {
         let bucket = &mut self.buckets[level as usize * DIGITS + digit];
         let used = bucket.len as usize % CHUNK;
         bucket.len += 1;
-        bucket.earliest = if key < bucket.earliest { key } else { bucket.earliest };
+        bucket.earliest = if key < bucket.earliest {
+            key
+        } else {
+            bucket.earliest
+        };
         if used == 0 {
             self.levels |= 1 << level;
             self.digits[level as usize] |= 1 << digit;
@@ -86,9 +99,9 @@ impl<E: Copy> RadixHeap<E> {
         self.chunks.entries[bucket.top as usize * CHUNK + used] = (key, event);
     }
 
-    /// Moves the anchor back to make room for events that leave the window. The anchor passes its earlier position only
-    /// if events with a lower priority number were inserted at the current instant; the buckets below that digit are
-    /// then merged.
+    /// Moves the anchor back to make room for events that leave the window. The anchor passes its
+    /// earlier position only if events with a lower priority number were inserted at the current
+    /// instant; the buckets below that digit are then merged.
     pub(super) fn lower_anchor(&mut self, anchor: Key) {
         let (level, _) = bucket_of(self.anchor, anchor);
         self.anchor = anchor;
@@ -97,8 +110,8 @@ impl<E: Copy> RadixHeap<E> {
         }
     }
 
-    /// Moves the next events to the empty window: one bucket that fits, then further buckets while the window is at
-    /// most half full. The rest of the window stays free for new events.
+    /// Moves the next events to the empty window: one bucket that fits, then further buckets while
+    /// the window is at most half full. The rest of the window stays free for new events.
     pub(super) fn refill(&mut self, window: &mut SortedWindow<E>) {
         let mut max_len = WINDOW_CAPACITY;
         while self.levels != 0 {
@@ -152,8 +165,8 @@ impl<E: Copy> RadixHeap<E> {
 }
 
 impl<E: Copy> Chunks<E> {
-    /// Takes a chunk and stacks it on `below`. Reuses the most recently returned chunk, which is still in the CPU
-    /// cache.
+    /// Takes a chunk and stacks it on `below`. Reuses the most recently returned chunk, which is
+    /// still in the CPU cache.
     fn acquire(&mut self, below: u32, filler: (Key, E)) -> u32 {
         let mut chunk = self.spare;
         if chunk == NONE {
@@ -172,7 +185,10 @@ impl<E: Copy> Chunks<E> {
 
     /// Returns a chunk to the pool and gives the next lower chunk of its stack.
     fn release(&mut self, chunk: u32) -> u32 {
-        std::mem::replace(&mut self.below[chunk as usize], std::mem::replace(&mut self.spare, chunk))
+        std::mem::replace(
+            &mut self.below[chunk as usize],
+            std::mem::replace(&mut self.spare, chunk),
+        )
     }
 }
 
@@ -183,14 +199,24 @@ fn bucket_of(key: Key, anchor: Key) -> (u32, usize) {
         differing => (ORDER_LEVELS, differing, key.at.ordinal()),
     };
     let level = (u64::BITS - 1 - (differing | 1).leading_zeros()) / DIGIT_BITS;
-    (first_level + level, (value >> (level * DIGIT_BITS)) as usize % DIGITS)
+    (
+        first_level + level,
+        (value >> (level * DIGIT_BITS)) as usize % DIGITS,
+    )
 }
 
 /// The last key that differs from `key` only in digits below `level`.
 fn last_of_bucket(key: Key, level: u32) -> Key {
     let ones = |level: u32| (1 << (level * DIGIT_BITS)) - 1;
     match level.checked_sub(ORDER_LEVELS) {
-        Some(level) => Key { at: Time::from_ordinal(key.at.ordinal() | ones(level)), order: u64::MAX },
-        None => Key { order: key.order | ones(level), ..key }.in_slot(u8::MAX),
+        Some(level) => Key {
+            at: Time::from_ordinal(key.at.ordinal() | ones(level)),
+            order: u64::MAX,
+        },
+        None => Key {
+            order: key.order | ones(level),
+            ..key
+        }
+        .in_slot(u8::MAX),
     }
 }

@@ -2,8 +2,8 @@
 
 use super::key::Key;
 
-/// Maximum number of events in the window. An insertion moves about half as many keys. Slots are numbered by a byte,
-/// including one extra slot in use before the window is truncated.
+/// Maximum number of events in the window. An insertion moves about half as many keys. Slots are
+/// numbered by a byte, including one extra slot in use before the window is truncated.
 pub(super) const WINDOW_CAPACITY: usize = 64;
 const _: () = assert!(WINDOW_CAPACITY < 1 << u8::BITS);
 
@@ -16,7 +16,11 @@ pub(super) struct SortedWindow<E> {
 
 impl<E> Default for SortedWindow<E> {
     fn default() -> SortedWindow<E> {
-        SortedWindow { keys: Vec::new(), slots: Vec::new(), free: Vec::new() }
+        SortedWindow {
+            keys: Vec::new(),
+            slots: Vec::new(),
+            free: Vec::new(),
+        }
     }
 }
 
@@ -35,8 +39,8 @@ impl<E: Copy> SortedWindow<E> {
         Some((key, &self.slots[key.slot()]))
     }
 
-    /// Inserts an event in order. Moves keys one by one: a binary search with one block move was twice as slow,
-    /// because reading a block that was just written elsewhere stalls.
+    /// Inserts an event in order. Moves keys one by one: a binary search with one block move was
+    /// twice as slow, because reading a block that was just written elsewhere stalls.
     pub(super) fn insert(&mut self, key: Key, event: E) {
         self.append(key, event);
         let keys = &mut self.keys[..];

@@ -4,7 +4,9 @@ mod built_in;
 mod metros;
 
 pub use built_in::{BuiltInLocation, LocationKind, all, edge_cities, find, names};
-pub use metros::{MetropolitanArea, locations_named, metropolitan_area, metropolitan_areas, names_of};
+pub use metros::{
+    MetropolitanArea, locations_named, metropolitan_area, metropolitan_areas, names_of,
+};
 
 use crate::base::geography::{Area, Coordinates};
 

@@ -12,7 +12,10 @@ pub struct AnswerTally {
     /// Stale reads among the reads of the hottest keys.
     pub hot_keys: Fraction,
 }
-merge_fields!(AnswerTally { not_found, hot_keys });
+merge_fields!(AnswerTally {
+    not_found,
+    hot_keys
+});
 
 /// The key and the answer of reads that are counted together.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

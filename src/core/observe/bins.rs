@@ -40,10 +40,12 @@ merge_fields!(AgeBins { bins });
 const BOUNDS: usize = 65;
 const PER_DECADE: f64 = 8.0;
 
-static AGES: LazyLock<Bounds> =
-    LazyLock::new(|| Bounds::new((0..BOUNDS).map(|at| (1e6 * pow(10.0, at as f64 / PER_DECADE)) as u64)));
+static AGES: LazyLock<Bounds> = LazyLock::new(|| {
+    Bounds::new((0..BOUNDS).map(|at| (1e6 * pow(10.0, at as f64 / PER_DECADE)) as u64))
+});
 
-/// Ascending upper bounds of bins, and a table for the search. No quarter of an octave contains more than one bound.
+/// Ascending upper bounds of bins, and a table for the search. No quarter of an octave contains
+/// more than one bound.
 struct Bounds {
     bounds: Vec<u64>,
     /// For each quarter of an octave, the number of bounds below it.
@@ -76,7 +78,9 @@ fn quarter(number: u64) -> usize {
 
 impl Default for AgeBins {
     fn default() -> AgeBins {
-        AgeBins { bins: [Fraction::default(); AgeBins::COUNT] }
+        AgeBins {
+            bins: [Fraction::default(); AgeBins::COUNT],
+        }
     }
 }
 
@@ -98,7 +102,10 @@ impl AgeBins {
 
     /// The bins, each with the geometric mean of its bounds in seconds.
     pub fn iter(&self) -> impl Iterator<Item = (f64, Fraction)> + '_ {
-        self.bins.iter().enumerate().map(move |(at, &fraction)| (middle(at as f64), fraction))
+        self.bins
+            .iter()
+            .enumerate()
+            .map(move |(at, &fraction)| (middle(at as f64), fraction))
     }
 
     /// The same at half the resolution: all bins but the first in pairs.
@@ -118,8 +125,8 @@ fn middle(bin: f64) -> f64 {
     1e-3 * pow(10.0, (bin - 0.5) / PER_DECADE)
 }
 
-/// A logarithmic histogram of durations, with five steps per decade from one microsecond on. Step 0 counts durations
-/// of about zero.
+/// A logarithmic histogram of durations, with five steps per decade from one microsecond on. Step 0
+/// counts durations of about zero.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct LogHistogram {
     /// Covers the steps up to the longest recorded duration.
@@ -127,11 +134,16 @@ pub struct LogHistogram {
 }
 merge_fields!(LogHistogram { counts });
 
-/// The longest duration of each step in nanoseconds, up to three years; the last step also counts all longer ones.
-/// The values are ends of buckets of [`Resolution::Fine`], so both histograms give the same counts.
+/// The longest duration of each step in nanoseconds, up to three years; the last step also counts
+/// all longer ones. The values are ends of buckets of [`Resolution::Fine`], so both histograms give
+/// the same counts.
 static STEPS: LazyLock<Bounds> = LazyLock::new(|| {
     let steps = (0..=70).map(|step| pow(10.0, f64::from(90 + 6 * step) / 30.0) as u64);
-    Bounds::new(std::iter::once(0).chain(steps).map(|step| Resolution::Fine.bucket_max(step)))
+    Bounds::new(
+        std::iter::once(0)
+            .chain(steps)
+            .map(|step| Resolution::Fine.bucket_max(step)),
+    )
 });
 
 impl LogHistogram {
@@ -161,13 +173,21 @@ impl LogHistogram {
 
     /// The steps with a count above zero, in ascending order.
     pub fn steps(&self) -> impl Iterator<Item = usize> + '_ {
-        self.counts.iter().enumerate().filter(|&(_, &count)| count > 0).map(|(step, _)| step)
+        self.counts
+            .iter()
+            .enumerate()
+            .filter(|&(_, &count)| count > 0)
+            .map(|(step, _)| step)
     }
 
-    /// The longest duration of a step. Returns zero for the first step, although it contains all durations below 512
-    /// ns.
+    /// The longest duration of a step. Returns zero for the first step, although it contains all
+    /// durations below 512 ns.
     pub fn at(step: usize) -> Span {
-        if step == 0 { Span::ZERO } else { Span::from_nanos(STEPS.bounds[step]) }
+        if step == 0 {
+            Span::ZERO
+        } else {
+            Span::from_nanos(STEPS.bounds[step])
+        }
     }
 }
 
@@ -179,19 +199,33 @@ mod tests {
     /// A fine distribution gives the same count at each step.
     #[test]
     fn the_logarithmic_histogram_agrees_with_a_fine_distribution() {
-        let (mut histogram, mut fine) = (LogHistogram::default(), Distribution::new(Resolution::Fine));
-        let values = (0..50).flat_map(|bits| [(1u64 << bits) - 1, 1 << bits, (1 << bits) + (1 << bits) / 3]);
+        let (mut histogram, mut fine) =
+            (LogHistogram::default(), Distribution::new(Resolution::Fine));
+        let values =
+            (0..50).flat_map(|bits| [(1u64 << bits) - 1, 1 << bits, (1 << bits) + (1 << bits) / 3]);
         for value in values.chain(STEPS.bounds[..60].iter().flat_map(|&step| [step, step + 1])) {
             histogram.record_times(Span::from_nanos(value), 1);
             fine.record(value);
         }
         assert_eq!(histogram.count(), fine.count());
         for step in 0..STEPS.bounds.len() {
-            assert_eq!(histogram.count_up_to(step), fine.count_up_to(STEPS.bounds[step]), "{step}");
+            assert_eq!(
+                histogram.count_up_to(step),
+                fine.count_up_to(STEPS.bounds[step]),
+                "{step}"
+            );
         }
         assert_eq!(
-            (LogHistogram::at(0), LogHistogram::at(1), LogHistogram::at(6)),
-            (Span::ZERO, Span::from_nanos(1_023), Span::from_nanos(10_239))
+            (
+                LogHistogram::at(0),
+                LogHistogram::at(1),
+                LogHistogram::at(6)
+            ),
+            (
+                Span::ZERO,
+                Span::from_nanos(1_023),
+                Span::from_nanos(10_239)
+            )
         );
     }
 
@@ -206,18 +240,26 @@ mod tests {
         let counts: Vec<(u64, u64)> = pairs.iter().map(|(_, pair)| (pair.hits, pair.of)).collect();
         assert_eq!(counts, [(0, 1), (1, 2), (1, 1)]);
         assert!((pairs[1].0 / 1e-3 - 10f64.powf(0.125)).abs() < 1e-9);
-        let all = |pairs: &mut dyn Iterator<Item = (f64, Fraction)>| pairs.map(|(_, f)| f.of).sum::<u64>();
+        let all = |pairs: &mut dyn Iterator<Item = (f64, Fraction)>| {
+            pairs.map(|(_, f)| f.of).sum::<u64>()
+        };
         assert_eq!(all(&mut bins.pairs()), all(&mut bins.iter()));
     }
 
-    /// Compares the fast lookup with a search over all bounds: at, before and after each bound, and at the ends of
-    /// the range.
+    /// Compares the fast lookup with a search over all bounds: at, before and after each bound, and
+    /// at the ends of the range.
     #[test]
     fn the_bin_lookup_agrees_with_a_search_over_all_bounds() {
         for table in [&*AGES, &*STEPS] {
             let around = |&bound: &u64| [bound - 1, bound, bound + 1];
             let powers = (0..63).map(|bits| 1 << bits);
-            for number in table.bounds.iter().flat_map(around).chain(powers).chain([0, 3, u64::MAX]) {
+            for number in table
+                .bounds
+                .iter()
+                .flat_map(around)
+                .chain(powers)
+                .chain([0, 3, u64::MAX])
+            {
                 let below = table.bounds.partition_point(|&bound| bound < number);
                 assert_eq!(table.below(number), below, "{number}");
             }

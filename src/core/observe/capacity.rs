@@ -18,7 +18,13 @@ pub struct BoundedCacheTally {
     /// Bytes of the values of the entries.
     pub bytes: u64,
 }
-merge_fields!(BoundedCacheTally { asked_bytes, hit_bytes, evictions, entries, bytes });
+merge_fields!(BoundedCacheTally {
+    asked_bytes,
+    hit_bytes,
+    evictions,
+    entries,
+    bytes
+});
 
 impl BoundedCacheTally {
     /// Counts a measured request for this many bytes.

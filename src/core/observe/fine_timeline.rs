@@ -65,9 +65,14 @@ impl FineTimeline {
     /// Short slices per slice of the timeline.
     pub const BUCKETS_PER_SLICE: usize = 10;
 
-    /// Creates an empty timeline. `long` is the length of a slice of the [`Timeline`](super::Timeline).
+    /// Creates an empty timeline. `long` is the length of a slice of the
+    /// [`Timeline`](super::Timeline).
     pub(super) fn new(long: Span) -> FineTimeline {
-        let short = Span::from_nanos(long.as_nanos().div_ceil(FineTimeline::BUCKETS_PER_SLICE as u64).max(1));
+        let short = Span::from_nanos(
+            long.as_nanos()
+                .div_ceil(FineTimeline::BUCKETS_PER_SLICE as u64)
+                .max(1),
+        );
         FineTimeline {
             long,
             short,
@@ -77,8 +82,12 @@ impl FineTimeline {
 
     /// The short slice that contains `time`.
     pub(super) fn at(&mut self, time: Time) -> &mut Bucket {
-        let (long, rest) = (time.as_nanos() / self.long.as_nanos(), time.as_nanos() % self.long.as_nanos());
-        let index = long as usize * FineTimeline::BUCKETS_PER_SLICE + (rest / self.short.as_nanos()) as usize;
+        let (long, rest) = (
+            time.as_nanos() / self.long.as_nanos(),
+            time.as_nanos() % self.long.as_nanos(),
+        );
+        let index = long as usize * FineTimeline::BUCKETS_PER_SLICE
+            + (rest / self.short.as_nanos()) as usize;
         let last = self.buckets.len() - 1;
         &mut self.buckets[index.min(last)]
     }
@@ -106,6 +115,7 @@ impl FineTimeline {
 
     /// Whether the slices match those of another trial.
     pub(super) fn fits(&self, other: &FineTimeline) -> bool {
-        (self.long, self.short, self.buckets.len()) == (other.long, other.short, other.buckets.len())
+        (self.long, self.short, self.buckets.len())
+            == (other.long, other.short, other.buckets.len())
     }
 }

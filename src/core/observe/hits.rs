@@ -35,7 +35,17 @@ impl<'a> HitTally<'a> {
     ) -> HitTally<'a> {
         let (slice, slice_ends, judged) = (0, Time::ZERO, Judged::default());
         let reads = Fraction::default();
-        HitTally { tally, location, warmup, slice, slice_ends, reads, judged, kind, bytes }
+        HitTally {
+            tally,
+            location,
+            warmup,
+            slice,
+            slice_ends,
+            reads,
+            judged,
+            kind,
+            bytes,
+        }
     }
 
     /// Counts a read that began at `invoked`, with its cause if it was stale.
@@ -55,11 +65,18 @@ impl<'a> HitTally<'a> {
         self.judged.count(verdict, invoked);
         if verdict.last_commit != Time::NEVER {
             let age = invoked.since(verdict.last_commit);
-            self.tally.location(self.location).by_age.count(age, cause.is_none());
+            self.tally
+                .location(self.location)
+                .by_age
+                .count(age, cause.is_none());
         }
         if let Some(cause) = cause {
-            self.tally.location(self.location).stale(verdict, cause, invoked);
-            self.tally.overdue.record(verdict.overdue(invoked).as_nanos());
+            self.tally
+                .location(self.location)
+                .stale(verdict, cause, invoked);
+            self.tally
+                .overdue
+                .record(verdict.overdue(invoked).as_nanos());
         }
     }
 
@@ -75,7 +92,10 @@ impl<'a> HitTally<'a> {
     pub fn finish(mut self) {
         self.flush();
         self.tally.answered_bytes += self.judged.reads * self.bytes;
-        let reads = Fraction { hits: self.judged.stale, of: self.judged.reads };
+        let reads = Fraction {
+            hits: self.judged.stale,
+            of: self.judged.reads,
+        };
         self.tally.answers.count(self.kind, reads);
         let tally = self.tally.location(self.location);
         tally.answered_immediately(OpKind::Read, self.judged.reads);

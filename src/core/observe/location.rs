@@ -32,7 +32,8 @@ pub struct LocationTally {
     pub sessions: SessionTally,
     /// Stale reads by cause, in the order of [`Cause::ALL`].
     pub causes: [u64; Cause::ALL.len()],
-    /// Stale reads by the number of missed versions. Index 0 is unused; the last one also counts all greater numbers.
+    /// Stale reads by the number of missed versions. Index 0 is unused; the last one also counts
+    /// all greater numbers.
     missed: Vec<u64>,
     /// Time by which stale reads were overdue.
     pub overdue: LogHistogram,
@@ -40,8 +41,8 @@ pub struct LocationTally {
     pub by_age: AgeBins,
     /// Fresh probes by delay, for writes made here and elsewhere. Empty without probes.
     pub probes: Vec<[Fraction; 2]>,
-    /// Time from the commit of each sampled write until this location serves it. For all locations see
-    /// [`NamespaceTally::propagation`](super::NamespaceTally).
+    /// Time from the commit of each sampled write until this location serves it. For all locations
+    /// see [`NamespaceTally::propagation`](super::NamespaceTally).
     pub propagation: LogHistogram,
     /// Reads over time, including the warm-up.
     #[serde(with = "array")]
@@ -54,7 +55,8 @@ const MAX_VERSIONS_BEHIND: usize = 100;
 /// Results of the operations of one kind.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct OpTally {
-    /// Time from the intended start to the answer in nanoseconds. Immediate answers are added at the end of a trial.
+    /// Time from the intended start to the answer in nanoseconds. Immediate answers are added at
+    /// the end of a trial.
     pub latency: Distribution,
     /// Answers without delay, mostly cache hits.
     at_once: u64,
@@ -82,7 +84,13 @@ pub struct Judged {
     /// Sum of the times overdue in nanoseconds.
     pub overdue: u128,
 }
-merge_fields!(Judged { reads, stale, ahead, behind, overdue });
+merge_fields!(Judged {
+    reads,
+    stale,
+    ahead,
+    behind,
+    overdue
+});
 
 /// Committed updates.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -94,10 +102,14 @@ pub struct UpdateTally {
     /// Updates overwritten by an update that had not read them.
     pub overwritten: u64,
 }
-merge_fields!(UpdateTally { committed, blind, overwritten });
+merge_fields!(UpdateTally {
+    committed,
+    blind,
+    overwritten
+});
 
-/// Keys of lists, compared with what a read at the same location would have returned. [`OpTally::judged`] counts all
-/// keys.
+/// Keys of lists, compared with what a read at the same location would have returned.
+/// [`OpTally::judged`] counts all keys.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ListTally {
     /// The list had a newer version.
@@ -117,7 +129,11 @@ pub struct TierTally {
     /// Requests coalesced with a fetch in progress.
     pub coalesced: u64,
 }
-merge_fields!(TierTally { requests, hits, coalesced });
+merge_fields!(TierTally {
+    requests,
+    hits,
+    coalesced
+});
 
 impl OpTally {
     /// Number of operations that started: answered and failed ones.
@@ -129,7 +145,10 @@ impl OpTally {
 impl LocationTally {
     /// Creates empty counts with latencies at this resolution.
     pub fn new(resolution: Resolution) -> LocationTally {
-        let op = OpTally { latency: Distribution::new(resolution), ..OpTally::default() };
+        let op = OpTally {
+            latency: Distribution::new(resolution),
+            ..OpTally::default()
+        };
         LocationTally {
             ops: std::array::from_fn(|_| op.clone()),
             local: TierTally::default(),
@@ -159,7 +178,9 @@ impl LocationTally {
 
     /// The number of reads that missed at most this many versions.
     pub fn behind_up_to(&self, versions: usize) -> u64 {
-        (0..=versions).map(|versions| self.behind_by(versions)).sum()
+        (0..=versions)
+            .map(|versions| self.behind_by(versions))
+            .sum()
     }
 
     /// The greatest number of versions that a read missed, up to `MAX_VERSIONS_BEHIND`.
@@ -197,7 +218,8 @@ impl LocationTally {
         self.overdue.record_times(verdict.overdue(invoked), 1);
     }
 
-    /// Counts a completed probe from this location. `delay` is the index of its delay after the commit.
+    /// Counts a completed probe from this location. `delay` is the index of its delay after the
+    /// commit.
     pub fn probed(&mut self, delay: usize, own: bool, fresh: bool) {
         if delay >= self.probes.len() {
             self.probes.resize(delay + 1, Default::default());
@@ -210,7 +232,8 @@ impl LocationTally {
         self.ops[kind as usize].failed[failure as usize] += 1;
     }
 
-    /// Adds immediate answers to the latencies, here and in the totals `all`. Call once at the end of a trial.
+    /// Adds immediate answers to the latencies, here and in the totals `all`. Call once at the end
+    /// of a trial.
     pub(super) fn finish(&mut self, all: &mut LocationTally) {
         for (op, all) in self.ops.iter_mut().zip(&mut all.ops) {
             let immediate = std::mem::take(&mut op.at_once);
@@ -237,8 +260,8 @@ impl LocationTally {
         self.ops[kind as usize].judged.merge(&judged);
     }
 
-    /// Adds the counts of another location, except latencies and propagation: the totals have a finer resolution for
-    /// these.
+    /// Adds the counts of another location, except latencies and propagation: the totals have a
+    /// finer resolution for these.
     pub fn add_counts(&mut self, other: &LocationTally) {
         for (own, other) in self.ops.iter_mut().zip(&other.ops) {
             own.judged.merge(&other.judged);
@@ -274,7 +297,10 @@ impl LocationTally {
 impl Merge for LocationTally {
     fn merge(&mut self, other: &LocationTally) {
         self.add_counts(other);
-        self.ops.iter_mut().zip(&other.ops).for_each(|(own, other)| own.latency.merge(&other.latency));
+        self.ops
+            .iter_mut()
+            .zip(&other.ops)
+            .for_each(|(own, other)| own.latency.merge(&other.latency));
         self.propagation.merge(&other.propagation);
     }
 }

@@ -8,7 +8,8 @@ pub trait Merge {
     fn merge(&mut self, other: &Self);
 }
 
-/// Implements [`Merge`] for a struct by merging these fields. Without `..`, a field that is missing is an error.
+/// Implements [`Merge`] for a struct by merging these fields. Without `..`, a field that is missing
+/// is an error.
 macro_rules! merge_fields {
     ($Type:ident { $($fields:tt)* }) => { merge_fields!(@ $Type [$($fields)*] $($fields)*); };
     (@ $Type:ident [$($pattern:tt)*] $($field:ident),* $(, ..)? $(,)?) => {
@@ -48,14 +49,18 @@ impl Merge for Distribution {
 
 impl<T: Merge, const N: usize> Merge for [T; N] {
     fn merge(&mut self, other: &[T; N]) {
-        self.iter_mut().zip(other).for_each(|(own, other)| own.merge(other));
+        self.iter_mut()
+            .zip(other)
+            .for_each(|(own, other)| own.merge(other));
     }
 }
 
 /// Missing elements count as empty.
 impl<T: Merge + Clone> Merge for Vec<T> {
     fn merge(&mut self, other: &Vec<T>) {
-        self.iter_mut().zip(other).for_each(|(own, other)| own.merge(other));
+        self.iter_mut()
+            .zip(other)
+            .for_each(|(own, other)| own.merge(other));
         self.extend_from_slice(other.get(self.len()..).unwrap_or_default());
     }
 }

@@ -1,4 +1,5 @@
-//! Measurements of one trial. All counts are integers, so sums do not depend on the order of additions.
+//! Measurements of one trial. All counts are integers, so sums do not depend on the order of
+//! additions.
 
 mod answers;
 mod bins;
@@ -40,8 +41,8 @@ pub struct Observations {
     pub namespaces: Vec<NamespaceTally>,
     /// Per location: servers and link. Empty if no location has any.
     pub sites: Vec<Option<Box<SiteTally>>>,
-    /// Sum of hashes of each operation's answer and completion time. Runs that differ in any of them differ here,
-    /// independent of the order of execution.
+    /// Sum of hashes of each operation's answer and completion time. Runs that differ in any of
+    /// them differ here, independent of the order of execution.
     pub fingerprint: u64,
     /// Started operations and received messages, including those of probes.
     pub events: u64,
@@ -50,7 +51,8 @@ pub struct Observations {
 }
 
 impl Observations {
-    /// The measurements in the format of `postcard`. Histograms have thousands of counts, so this belongs into an optimised package.
+    /// The measurements in the format of `postcard`. Histograms have thousands of counts, so this
+    /// belongs into an optimised package.
     pub fn to_bytes(&self) -> Vec<u8> {
         postcard::to_stdvec(self).expect("counts can be written into memory")
     }
@@ -60,13 +62,17 @@ impl Observations {
         postcard::from_bytes(bytes).ok()
     }
 
-    /// Whether the dimensions match those of another trial, so that both can be combined. Data read from a file may
-    /// be invalid.
+    /// Whether the dimensions match those of another trial, so that both can be combined. Data read
+    /// from a file may be invalid.
     pub fn fits(&self, other: &Observations, faults: usize) -> bool {
-        let sites = self.sites.iter().zip(&other.sites).all(|sites| match sites {
-            (Some(own), Some(other)) => own.fits(other),
-            (own, other) => own.is_none() && other.is_none(),
-        });
+        let sites = self
+            .sites
+            .iter()
+            .zip(&other.sites)
+            .all(|sites| match sites {
+                (Some(own), Some(other)) => own.fits(other),
+                (own, other) => own.is_none() && other.is_none(),
+            });
         let namespaces = self.namespaces.iter().zip(&other.namespaces);
         self.namespaces.len() == other.namespaces.len()
             && namespaces.into_iter().all(|(own, other)| own.fits(other))

@@ -11,8 +11,8 @@ use crate::truth::{Cause, Source, UpdateConflict, Verdict};
 
 use super::visibility::{Propagation, Thresholds};
 use super::{
-    AnswerTally, BoundedCacheTally, FineTimeline, Fraction, LocationTally, SessionTimes, SiblingTally,
-    SpreadSample, SpreadWrite, Timeline, merge_fields,
+    AnswerTally, BoundedCacheTally, FineTimeline, Fraction, LocationTally, SessionTimes,
+    SiblingTally, SpreadSample, SpreadWrite, Timeline, merge_fields,
 };
 
 /// All measurements of one namespace in one trial.
@@ -46,15 +46,19 @@ pub struct NamespaceTally {
     pub siblings: [SiblingTally; 2],
     /// Updates included in the newest values, and all committed updates, including the warm-up.
     pub updates_kept: (u64, u64),
-    /// Purges sent after the warm-up, including lost ones: to the edge caches and to the upper caches.
+    /// Purges sent after the warm-up, including lost ones: to the edge caches and to the upper
+    /// caches.
     pub purges: [u64; 2],
-    /// Counts of caches with limited capacity, for the edge and the upper tier, by location; empty if there are none.
+    /// Counts of caches with limited capacity, for the edge and the upper tier, by location; empty
+    /// if there are none.
     pub bounded_caches: [Vec<BoundedCacheTally>; 2],
-    /// Bytes of values in answers to reads and gets of updates after the warm-up. Counted only if they have a price.
+    /// Bytes of values in answers to reads and gets of updates after the warm-up. Counted only if
+    /// they have a price.
     pub answered_bytes: u64,
     /// Bytes of values in answered writes. Counted only if there are prices.
     pub written_bytes: u64,
-    /// Billed units beyond one for each request, because of large values: of origin requests, writes and deletes.
+    /// Billed units beyond one for each request, because of large values: of origin requests,
+    /// writes and deletes.
     pub further_units: [u64; 3],
     /// Bytes of all values at the start of the trial. Counted only if they have a price.
     pub stored_bytes: u64,
@@ -89,13 +93,22 @@ pub struct ReadOutcome {
 }
 
 impl NamespaceTally {
-    /// Creates empty counts for a trial up to `horizon`, with an entry for each of the locations `used`.
-    pub fn new(locations: usize, used: impl Iterator<Item = LocationIx>, horizon: Time) -> NamespaceTally {
+    /// Creates empty counts for a trial up to `horizon`, with an entry for each of the locations
+    /// `used`.
+    pub fn new(
+        locations: usize,
+        used: impl Iterator<Item = LocationIx>,
+        horizon: Time,
+    ) -> NamespaceTally {
         let mut locations = vec![None; locations];
         used.for_each(|location| {
             locations[location.index()] = Some(Box::new(LocationTally::new(Resolution::Coarse)))
         });
-        NamespaceTally { locations, timeline: Timeline::new(horizon), ..NamespaceTally::default() }
+        NamespaceTally {
+            locations,
+            timeline: Timeline::new(horizon),
+            ..NamespaceTally::default()
+        }
     }
 
     /// Also counts in short slices of time.
@@ -109,7 +122,8 @@ impl NamespaceTally {
         if now < Time::ZERO {
             return;
         }
-        // Retries and late operations continue after the horizon, which the last slice must not contain.
+        // Retries and late operations continue after the horizon, which the last slice must not
+        // contain.
         if now < self.timeline.ends() {
             self.timeline.at(now).origin += 1;
         }
@@ -137,7 +151,15 @@ impl NamespaceTally {
     /// Counts a completed read or the completed get of an update.
     #[inline]
     pub fn read(&mut self, location: LocationIx, outcome: &ReadOutcome) {
-        let &ReadOutcome { kind, invoked, verdict, edge, cause, latency, measured } = outcome;
+        let &ReadOutcome {
+            kind,
+            invoked,
+            verdict,
+            edge,
+            cause,
+            latency,
+            measured,
+        } = outcome;
         if invoked < Time::ZERO {
             return;
         }
@@ -145,7 +167,10 @@ impl NamespaceTally {
         let later = latency.filter(|&latency| latency != Span::ZERO);
         let index = self.timeline.index(invoked);
         if let Some(latency) = later {
-            self.timeline.slice_mut(index).latency.record(latency.as_nanos());
+            self.timeline
+                .slice_mut(index)
+                .latency
+                .record(latency.as_nanos());
         }
         if let Some(fine_timeline) = &mut self.fine_timeline {
             let bucket = fine_timeline.at(invoked);
@@ -182,7 +207,9 @@ impl NamespaceTally {
             return;
         }
         if verdict.last_commit != Time::NEVER {
-            tally.by_age.count(invoked.since(verdict.last_commit), !verdict.is_stale());
+            tally
+                .by_age
+                .count(invoked.since(verdict.last_commit), !verdict.is_stale());
         }
         if let Some(cause) = cause {
             tally.stale(verdict, cause, invoked);
@@ -195,9 +222,14 @@ impl NamespaceTally {
         self.siblings[usize::from(kind != OpKind::Read)].count(returned);
     }
 
-    /// Counts a key of a measured list. `read` compares the version that a read would have returned with the listed
-    /// version.
-    pub fn listed_key(&mut self, location: LocationIx, (verdict, invoked): (Verdict, Time), read: Ordering) {
+    /// Counts a key of a measured list. `read` compares the version that a read would have returned
+    /// with the listed version.
+    pub fn listed_key(
+        &mut self,
+        location: LocationIx,
+        (verdict, invoked): (Verdict, Time),
+        read: Ordering,
+    ) {
         let tally = self.location(location);
         tally.judged(OpKind::List, verdict, invoked);
         tally.lists.newer += u64::from(read == Ordering::Less);
@@ -215,7 +247,14 @@ impl NamespaceTally {
     }
 
     /// Counts a completed write or update.
-    pub fn written(&mut self, location: LocationIx, kind: OpKind, invoked: Time, now: Time, measured: bool) {
+    pub fn written(
+        &mut self,
+        location: LocationIx,
+        kind: OpKind,
+        invoked: Time,
+        now: Time,
+        measured: bool,
+    ) {
         if invoked < Time::ZERO {
             return;
         }
@@ -250,7 +289,11 @@ impl NamespaceTally {
 
     /// Counts a write that all `readers` serve. `write.since` has the same order as `readers`.
     pub fn spread(&mut self, readers: &[LocationIx], write: SpreadWrite) {
-        let delays: Vec<Span> = write.since.iter().map(|since| since.since(write.committed)).collect();
+        let delays: Vec<Span> = write
+            .since
+            .iter()
+            .map(|since| since.since(write.committed))
+            .collect();
         for (&reader, &delay) in readers.iter().zip(&delays) {
             self.location(reader).propagation.record_times(delay, 1);
         }
@@ -304,31 +347,47 @@ impl NamespaceTally {
     /// Whether the dimensions match those of another trial, so that both can be combined.
     pub(super) fn fits(&self, other: &NamespaceTally) -> bool {
         let locations = other.locations.len();
-        let Propagation { locations: location_times, shares, .. } = &self.propagation;
-        let mut fine = [&self.overdue, &self.thresholds.later, location_times].into_iter().chain(shares);
+        let Propagation {
+            locations: location_times,
+            shares,
+            ..
+        } = &self.propagation;
+        let mut fine = [&self.overdue, &self.thresholds.later, location_times]
+            .into_iter()
+            .chain(shares);
         let fine_timelines_fit = match (&self.fine_timeline, &other.fine_timeline) {
             (Some(own), Some(other)) => own.fits(other),
             (own, other) => own.is_none() && other.is_none(),
         };
         self.all.fits(Resolution::Fine)
             && self.locations.len() == locations
-            && self.locations.iter().flatten().all(|tally| tally.fits(Resolution::Coarse))
+            && self
+                .locations
+                .iter()
+                .flatten()
+                .all(|tally| tally.fits(Resolution::Coarse))
             && fine.all(|distribution| distribution.fits(Resolution::Fine))
             && self.session_times.fits()
             && self.spread.fits(locations)
             && self.timeline.fits(&other.timeline)
-            && self.bounded_caches.iter().all(|caches| caches.len() <= locations)
+            && self
+                .bounded_caches
+                .iter()
+                .all(|caches| caches.len() <= locations)
             && fine_timelines_fit
     }
 }
 
 #[inline]
-fn location_tally(locations: &mut [Option<Box<LocationTally>>], location: LocationIx) -> &mut LocationTally {
+fn location_tally(
+    locations: &mut [Option<Box<LocationTally>>],
+    location: LocationIx,
+) -> &mut LocationTally {
     locations[location.index()].get_or_insert_with(new_location_tally)
 }
 
-/// Creates the counts of a location that has no clients. (A separate function, because the counts pass through the
-/// stack, which frequent functions would otherwise reserve for them.)
+/// Creates the counts of a location that has no clients. (A separate function, because the counts
+/// pass through the stack, which frequent functions would otherwise reserve for them.)
 #[cold]
 #[inline(never)]
 fn new_location_tally() -> Box<LocationTally> {

@@ -12,12 +12,13 @@ use crate::stats::{Distribution, Resolution};
 pub struct SiteTally {
     /// Busy time between warm-up and horizon in nanoseconds, summed over the servers.
     pub busy: u128,
-    /// Queue length integrated over time between warm-up and horizon, in requests times nanoseconds.
+    /// Queue length integrated over time between warm-up and horizon, in requests times
+    /// nanoseconds.
     pub queued: u128,
     /// Maximum queue length between warm-up and horizon.
     pub most_queued: u64,
-    /// Waiting times in nanoseconds of requests that arrived between warm-up and horizon; 0 for requests served
-    /// immediately.
+    /// Waiting times in nanoseconds of requests that arrived between warm-up and horizon; 0 for
+    /// requests served immediately.
     pub waits: Distribution,
     /// Requests rejected in that time because the queue was full.
     pub refused: u64,
@@ -60,7 +61,8 @@ impl SiteTally {
 
     /// Whether the slices match those of another trial.
     pub(super) fn fits(&self, other: &SiteTally) -> bool {
-        (self.slice, self.slices.len(), self.measured) == (other.slice, other.slices.len(), other.measured)
+        (self.slice, self.slices.len(), self.measured)
+            == (other.slice, other.slices.len(), other.measured)
             && self.waits.fits(Resolution::Fine)
     }
 
@@ -77,10 +79,15 @@ impl SiteTally {
 
     /// The measured part of an interval in nanoseconds.
     fn measured_part(&self, from: Time, to: Time) -> u128 {
-        u128::from(to.min(self.measured.1).since(from.max(self.measured.0)).as_nanos())
+        u128::from(
+            to.min(self.measured.1)
+                .since(from.max(self.measured.0))
+                .as_nanos(),
+        )
     }
 
-    /// Calls `add` for each slice that overlaps the interval, with the length of the overlap in nanoseconds.
+    /// Calls `add` for each slice that overlaps the interval, with the length of the overlap in
+    /// nanoseconds.
     fn each_slice(&mut self, from: Time, to: Time, mut add: impl FnMut(&mut SiteSlice, u128)) {
         let width = self.slice;
         let to = to.min(self.measured.1).as_nanos();
@@ -111,7 +118,9 @@ impl SiteTally {
         if measured > 0 {
             self.most_queued = self.most_queued.max(requests);
         }
-        self.each_slice(from, to, |slice, time| slice.queued += u128::from(requests) * time);
+        self.each_slice(from, to, |slice, time| {
+            slice.queued += u128::from(requests) * time
+        });
     }
 
     /// Counts the waiting time of a request when its service starts.

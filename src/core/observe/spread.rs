@@ -7,7 +7,8 @@ use crate::base::{KeyId, LocationIx, Time, Version};
 /// A sampled write that all observed locations serve.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SpreadWrite {
-    /// Random number from the write's own stream. The writes with the lowest numbers form the sample.
+    /// Random number from the write's own stream. The writes with the lowest numbers form the
+    /// sample.
     pub order: u64,
     /// The key.
     pub key: KeyId,
@@ -15,8 +16,8 @@ pub struct SpreadWrite {
     pub version: Version,
     /// Location of the client.
     pub from: LocationIx,
-    /// Start of the operation, including the get of an update. If the client had already timed out, the time at which
-    /// the coordinator started it.
+    /// Start of the operation, including the get of an update. If the client had already timed out,
+    /// the time at which the coordinator started it.
     pub began: Time,
     /// Commit time.
     pub committed: Time,
@@ -37,7 +38,9 @@ impl SpreadSample {
     /// Adds a write if its number is among the lowest.
     pub(super) fn insert(&mut self, write: SpreadWrite) {
         let order_key = |write: &SpreadWrite| (write.order, write.key, write.version);
-        let index = self.writes.partition_point(|other| order_key(other) < order_key(&write));
+        let index = self
+            .writes
+            .partition_point(|other| order_key(other) < order_key(&write));
         if index < MAX_WRITES {
             self.writes.truncate(MAX_WRITES - 1);
             self.writes.insert(index, write);
@@ -46,19 +49,30 @@ impl SpreadSample {
 
     /// Whether all locations are valid for this number of locations.
     pub(super) fn fits(&self, locations: usize) -> bool {
-        self.writes.iter().all(|write| write.from.index() < locations)
+        self.writes
+            .iter()
+            .all(|write| write.from.index() < locations)
     }
 
     /// The writes sorted by the time from the commit until all locations served them.
     pub fn by_time_taken(&self) -> Vec<&SpreadWrite> {
         let mut writes: Vec<&SpreadWrite> = self.writes.iter().collect();
-        writes.sort_by_key(|write| write.since.iter().max().map(|last| last.since(write.committed)));
+        writes.sort_by_key(|write| {
+            write
+                .since
+                .iter()
+                .max()
+                .map(|last| last.since(write.committed))
+        });
         writes
     }
 }
 
 impl super::Merge for SpreadSample {
     fn merge(&mut self, other: &SpreadSample) {
-        other.writes.iter().for_each(|write| self.insert(write.clone()));
+        other
+            .writes
+            .iter()
+            .for_each(|write| self.insert(write.clone()));
     }
 }

@@ -29,7 +29,12 @@ pub struct Slice {
     /// Read requests sent to the replicas in this slice.
     pub origin: u64,
 }
-merge_fields!(Slice { latency, writes, failed, origin });
+merge_fields!(Slice {
+    latency,
+    writes,
+    failed,
+    origin
+});
 
 /// Reads that began in one slice of time at one location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -41,7 +46,11 @@ pub struct LocationSlice {
     /// Sum of the latencies of all reads in nanoseconds.
     pub waited: u128,
 }
-merge_fields!(LocationSlice { stale, edge, waited });
+merge_fields!(LocationSlice {
+    stale,
+    edge,
+    waited
+});
 
 /// Number of slices per trial.
 pub(super) const SLICES: usize = 60;
@@ -49,7 +58,10 @@ pub(super) const SLICES: usize = 60;
 impl LocationSlice {
     /// Counts reads that the edge cache answered immediately.
     pub(super) fn hits(&mut self, reads: Fraction) {
-        self.edge.merge(&Fraction { hits: reads.of, of: reads.of });
+        self.edge.merge(&Fraction {
+            hits: reads.of,
+            of: reads.of,
+        });
         self.stale.merge(&reads);
     }
 }
@@ -68,8 +80,9 @@ impl Timeline {
         (index.min(SLICES - 1), Time::ZERO + Span::from_nanos(end))
     }
 
-    /// Division by multiplication with the reciprocal. The float result is off by at most one, which two products
-    /// correct. The cast goes through `i64` because processors convert signed numbers faster.
+    /// Division by multiplication with the reciprocal. The float result is off by at most one,
+    /// which two products correct. The cast goes through `i64` because processors convert signed
+    /// numbers faster.
     #[inline]
     fn slice_index(&self, begun: Time) -> usize {
         let (begun, slice) = (begun.as_nanos(), self.slice.as_nanos());
@@ -78,19 +91,31 @@ impl Timeline {
         (index + u64::from((index + 1) * slice <= begun)) as usize
     }
 
-    /// Adds immediate answers to the latencies at the end of a trial: all `reads` that are not yet included.
+    /// Adds immediate answers to the latencies at the end of a trial: all `reads` that are not yet
+    /// included.
     pub(super) fn finish(&mut self, reads: &[LocationSlice; SLICES]) {
         for (slice, reads) in self.slices.iter_mut().zip(reads) {
-            slice.latency.record_times(0, reads.stale.of - slice.latency.count());
+            slice
+                .latency
+                .record_times(0, reads.stale.of - slice.latency.count());
         }
     }
 
     /// Creates an empty timeline up to `horizon`.
     pub fn new(horizon: Time) -> Timeline {
         let slice = Span::from_nanos(horizon.as_nanos().div_ceil(SLICES as u64).max(1));
-        let empty = Slice { latency: Distribution::new(Resolution::Coarse), writes: 0, failed: 0, origin: 0 };
+        let empty = Slice {
+            latency: Distribution::new(Resolution::Coarse),
+            writes: 0,
+            failed: 0,
+            origin: 0,
+        };
         let slices_per_nanosecond = 1.0 / slice.as_nanos() as f64;
-        Timeline { slice, slices_per_nanosecond, slices: vec![empty; SLICES] }
+        Timeline {
+            slice,
+            slices_per_nanosecond,
+            slices: vec![empty; SLICES],
+        }
     }
 
     /// Index of the slice that contains `begun`.
@@ -120,7 +145,10 @@ impl Timeline {
     pub(super) fn fits(&self, other: &Timeline) -> bool {
         self.slice == other.slice
             && self.slices.len() == other.slices.len()
-            && self.slices.iter().all(|slice| slice.latency.fits(Resolution::Coarse))
+            && self
+                .slices
+                .iter()
+                .all(|slice| slice.latency.fits(Resolution::Coarse))
     }
 
     /// The slices in order, each with its start and end in seconds.

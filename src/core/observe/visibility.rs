@@ -16,25 +16,37 @@ pub struct Thresholds {
     pub at_once: u64,
     /// The times of all other reads in nanoseconds.
     pub later: Distribution,
-    /// Other reads that are fresh within each configured delay. Counted separately because buckets are not exact
-    /// there.
+    /// Other reads that are fresh within each configured delay. Counted separately because buckets
+    /// are not exact there.
     pub(super) within: Vec<u64>,
 }
-merge_fields!(Thresholds { at_once, later, within });
+merge_fields!(Thresholds {
+    at_once,
+    later,
+    within
+});
 
 /// Time until locations serve the sampled writes.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Propagation {
-    /// Time from the commit until a location serves the write, in nanoseconds, over all writes and locations.
+    /// Time from the commit until a location serves the write, in nanoseconds, over all writes and
+    /// locations.
     pub locations: Distribution,
-    /// Time from the commit until a share of the locations serves the write, by [`PROPAGATION_SHARES`].
+    /// Time from the commit until a share of the locations serves the write, by
+    /// [`PROPAGATION_SHARES`].
     pub shares: [Distribution; 4],
     /// Sampled writes that reached all locations.
     pub writes: u64,
-    /// Sampled writes that had not reached all locations at the end of the trial. The distributions exclude them.
+    /// Sampled writes that had not reached all locations at the end of the trial. The distributions
+    /// exclude them.
     pub unfinished: u64,
 }
-merge_fields!(Propagation { locations, shares, writes, unfinished });
+merge_fields!(Propagation {
+    locations,
+    shares,
+    writes,
+    unfinished
+});
 
 impl Thresholds {
     /// Counts one random read. `delays` must be the same in each call.
@@ -50,7 +62,8 @@ impl Thresholds {
         }
     }
 
-    /// The number of reads that are not fresh immediately but within a configured delay, given by its index.
+    /// The number of reads that are not fresh immediately but within a configured delay, given by
+    /// its index.
     pub fn later_within(&self, delay: usize) -> u64 {
         self.within.get(delay).copied().unwrap_or(0)
     }
@@ -67,7 +80,9 @@ impl Propagation {
     /// Counts a write that reached all locations, with the time from the commit to each location.
     pub(super) fn spread(&mut self, mut until: Vec<Span>) {
         until.sort_unstable();
-        until.iter().for_each(|span| self.locations.record(span.as_nanos()));
+        until
+            .iter()
+            .for_each(|span| self.locations.record(span.as_nanos()));
         for (share, distribution) in PROPAGATION_SHARES.iter().zip(&mut self.shares) {
             let rank = (share * until.len() as f64).ceil() as usize;
             distribution.record(until[rank.max(1) - 1].as_nanos());

@@ -17,8 +17,8 @@ const UNIT_BITS: u32 = 9;
 /// Upper limit of a plausible count per bucket; no trial has more events.
 const MAX_COUNTED: u64 = 1 << 40;
 
-/// Buckets of an HDR histogram (Tene, HdrHistogram): each octave has the same number of buckets. Below the first
-/// octave, buckets are as wide as in it.
+/// Buckets of an HDR histogram (Tene, HdrHistogram): each octave has the same number of buckets.
+/// Below the first octave, buckets are as wide as in it.
 impl Resolution {
     const fn per_octave_bits(self) -> u32 {
         match self {
@@ -68,7 +68,10 @@ pub(super) struct Buckets {
 
 impl Buckets {
     pub(super) fn new(resolution: Resolution) -> Buckets {
-        Buckets { resolution, counts: Vec::new() }
+        Buckets {
+            resolution,
+            counts: Vec::new(),
+        }
     }
 
     #[inline]
@@ -92,7 +95,8 @@ impl Buckets {
         self.counts.resize((bucket + 1).next_multiple_of(octave), 0);
     }
 
-    /// Whether these counts have this resolution and plausible values. Data read from a file may be invalid.
+    /// Whether these counts have this resolution and plausible values. Data read from a file may be
+    /// invalid.
     pub(super) fn fits(&self, resolution: Resolution, highest: u64) -> bool {
         let octave = 1 << resolution.per_octave_bits();
         let max_len = (resolution.bucket(highest) + 1).next_multiple_of(octave);
@@ -106,7 +110,10 @@ impl Buckets {
         if other.counts.len() > self.counts.len() {
             self.counts.resize(other.counts.len(), 0);
         }
-        self.counts.iter_mut().zip(&other.counts).for_each(|(count, other_count)| *count += other_count);
+        self.counts
+            .iter_mut()
+            .zip(&other.counts)
+            .for_each(|(count, other_count)| *count += other_count);
     }
 
     pub(super) fn count(&self) -> u64 {
@@ -132,12 +139,20 @@ impl Buckets {
         values.iter().map(up_to).collect()
     }
 
-    /// The bucket that contains the value of this rank, counted from 1. The search begins at the bucket `from`, before which
-    /// there are `below` values, and moves both to the result.
-    pub(super) fn advance_to_rank(&self, rank: u64, from: &mut usize, below: &mut u64) -> Option<Bucket> {
+    /// The bucket that contains the value of this rank, counted from 1. The search begins at the
+    /// bucket `from`, before which there are `below` values, and moves both to the result.
+    pub(super) fn advance_to_rank(
+        &self,
+        rank: u64,
+        from: &mut usize,
+        below: &mut u64,
+    ) -> Option<Bucket> {
         // Sums of many buckets use vector instructions.
         for step in [32, 1] {
-            for sum in self.counts[*from..].chunks_exact(step).map(|counts| counts.iter().sum::<u64>()) {
+            for sum in self.counts[*from..]
+                .chunks_exact(step)
+                .map(|counts| counts.iter().sum::<u64>())
+            {
                 if *below + sum >= rank.max(1) {
                     break;
                 }
@@ -149,12 +164,20 @@ impl Buckets {
 
     /// The non-empty buckets in ascending order.
     pub(super) fn non_empty(&self) -> impl Iterator<Item = Bucket> + '_ {
-        self.counts.iter().enumerate().filter(|&(_, &count)| count > 0).map(|(index, _)| self.bucket(index))
+        self.counts
+            .iter()
+            .enumerate()
+            .filter(|&(_, &count)| count > 0)
+            .map(|(index, _)| self.bucket(index))
     }
 
     fn bucket(&self, index: usize) -> Bucket {
         let (begin, end) = (self.resolution.begin(index), self.resolution.end(index));
-        Bucket { begin, last: end - 1, count: self.counts[index] }
+        Bucket {
+            begin,
+            last: end - 1,
+            count: self.counts[index],
+        }
     }
 }
 

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::buckets::{Bucket, Buckets, Resolution};
 
-/// A histogram of nanoseconds or other integers, with exact count, sum, minimum and maximum. Values below 512 share a
-/// bucket.
+/// A histogram of nanoseconds or other integers, with exact count, sum, minimum and maximum. Values
+/// below 512 share a bucket.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Distribution {
     buckets: Buckets,
@@ -26,7 +26,12 @@ const HIGHEST: u64 = 1 << 62;
 impl Distribution {
     /// An empty distribution.
     pub fn new(resolution: Resolution) -> Distribution {
-        Distribution { buckets: Buckets::new(resolution), sum: 0, min: u64::MAX, max: 0 }
+        Distribution {
+            buckets: Buckets::new(resolution),
+            sum: 0,
+            min: u64::MAX,
+            max: 0,
+        }
     }
 
     /// Counts `value` once.
@@ -38,7 +43,8 @@ impl Distribution {
         self.update_extremes(value);
     }
 
-    /// Updates the extremes. Branches are faster than unconditional writes, because new extremes are rare.
+    /// Updates the extremes. Branches are faster than unconditional writes, because new extremes
+    /// are rare.
     #[inline]
     fn update_extremes(&mut self, value: u64) {
         if value < self.min {
@@ -68,7 +74,8 @@ impl Distribution {
         self.max = self.max.max(other.max);
     }
 
-    /// Whether it can be merged with others of this resolution. Data read from a file may be invalid.
+    /// Whether it can be merged with others of this resolution. Data read from a file may be
+    /// invalid.
     pub fn fits(&self, resolution: Resolution) -> bool {
         self.buckets.fits(resolution, HIGHEST) && (self.min <= self.max || self.count() == 0)
     }
@@ -93,11 +100,13 @@ impl Distribution {
         (self.min <= self.max).then_some(self.min)
     }
 
-    /// The least value that at least `share` of the values do not exceed. Returns the middle of its bucket, within
-    /// the exact extremes; `None` if empty.
+    /// The least value that at least `share` of the values do not exceed. Returns the middle of its
+    /// bucket, within the exact extremes; `None` if empty.
     pub fn quantile(&self, share: f64) -> Option<u64> {
         let rank = (share * self.count() as f64).ceil() as u64;
-        self.buckets.advance_to_rank(rank, &mut 0, &mut 0).map(|bucket| self.middle(bucket))
+        self.buckets
+            .advance_to_rank(rank, &mut 0, &mut 0)
+            .map(|bucket| self.middle(bucket))
     }
 
     /// The middle of a bucket. For the first bucket it is the minimum, usually 0.
@@ -109,24 +118,33 @@ impl Distribution {
         middle.clamp(self.min, self.max)
     }
 
-    /// Quantiles at ascending shares, interpolated within buckets. They change with every value, while
-    /// [`Distribution::quantile`] changes in steps of a bucket. Returns nothing if the distribution is empty.
+    /// Quantiles at ascending shares, interpolated within buckets. They change with every value,
+    /// while [`Distribution::quantile`] changes in steps of a bucket. Returns nothing if the
+    /// distribution is empty.
     pub fn smooth_quantiles(&self, shares: &[f64]) -> Vec<f64> {
         debug_assert!(shares.is_sorted());
         let count = self.count() as f64;
         let (mut from, mut below) = (0, 0);
         let quantile = |share: &f64| {
             let rank = share * count;
-            let Some(bucket) = self.buckets.advance_to_rank(rank.ceil() as u64, &mut from, &mut below) else {
+            let Some(bucket) =
+                self.buckets
+                    .advance_to_rank(rank.ceil() as u64, &mut from, &mut below)
+            else {
                 return self.max as f64;
             };
             let (low, high, in_bucket) = self.range(bucket);
             low + (high - low) * (rank - below as f64) / in_bucket
         };
-        shares.iter().filter(|_| count > 0.0).map(quantile).collect()
+        shares
+            .iter()
+            .filter(|_| count > 0.0)
+            .map(quantile)
+            .collect()
     }
 
-    /// The number of values at or below each of the ascending `values`, interpolated within buckets.
+    /// The number of values at or below each of the ascending `values`, interpolated within
+    /// buckets.
     pub fn smooth_counts(&self, values: &[f64]) -> Vec<f64> {
         debug_assert!(values.is_sorted());
         let mut remaining = values.iter().copied().peekable();
@@ -134,7 +152,11 @@ impl Distribution {
         let mut below = 0.0;
         for (low, high, in_bucket) in self.buckets.non_empty().map(|bucket| self.range(bucket)) {
             while let Some(value) = remaining.next_if(|&value| value < high) {
-                let fraction = if value < low { 0.0 } else { (value - low) / (high - low) };
+                let fraction = if value < low {
+                    0.0
+                } else {
+                    (value - low) / (high - low)
+                };
                 counts.push(below + fraction * in_bucket);
             }
             below += in_bucket;
@@ -143,8 +165,8 @@ impl Distribution {
         counts
     }
 
-    /// The ends of a bucket within the exact extremes, and its count. All values of the first bucket are treated as its minimum,
-    /// usually 0.
+    /// The ends of a bucket within the exact extremes, and its count. All values of the first
+    /// bucket are treated as its minimum, usually 0.
     fn range(&self, Bucket { begin, last, count }: Bucket) -> (f64, f64, f64) {
         let (low, high) = match begin {
             0 => (self.min, self.min),
@@ -153,8 +175,8 @@ impl Distribution {
         (low as f64, high as f64, count as f64)
     }
 
-    /// The number of values in buckets up to that of `value`. This is exact if `value` is the last one of its bucket;
-    /// see [`Resolution::bucket_max`].
+    /// The number of values in buckets up to that of `value`. This is exact if `value` is the last
+    /// one of its bucket; see [`Resolution::bucket_max`].
     pub fn count_up_to(&self, value: u64) -> u64 {
         self.buckets.cumulative_count(value)
     }
@@ -166,7 +188,9 @@ impl Distribution {
 
     /// The non-empty buckets in ascending order, as pairs of middle value and count.
     pub fn buckets(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
-        self.buckets.non_empty().map(|bucket| (self.middle(bucket), bucket.count))
+        self.buckets
+            .non_empty()
+            .map(|bucket| (self.middle(bucket), bucket.count))
     }
 }
 
@@ -183,7 +207,10 @@ mod tests {
             for share in [0.001, 0.5, 0.9, 0.99, 0.999, 1.0] {
                 let expected = (share * 100_000.0f64).ceil() * 1_000.0;
                 let actual = distribution.quantile(share).unwrap() as f64;
-                assert!((actual / expected - 1.0).abs() <= error, "{share}: {actual} for {expected}");
+                assert!(
+                    (actual / expected - 1.0).abs() <= error,
+                    "{share}: {actual} for {expected}"
+                );
             }
         }
     }
@@ -195,7 +222,10 @@ mod tests {
         (0..1000u64).for_each(|v| distribution.record(v * 1_000_000));
         let quantiles = distribution.smooth_quantiles(&[0.25, 0.5, 0.99]);
         for (actual, expected) in quantiles.iter().zip([250e6, 500e6, 990e6]) {
-            assert!((actual / expected - 1.0).abs() < 0.005, "{actual} for {expected}");
+            assert!(
+                (actual / expected - 1.0).abs() < 0.005,
+                "{actual} for {expected}"
+            );
         }
         let counts = distribution.smooth_counts(&quantiles);
         for (actual, expected) in counts.iter().zip([250.0, 500.0, 990.0f64]) {
@@ -209,7 +239,10 @@ mod tests {
         let mut distribution = Distribution::new(Resolution::Fine);
         (0..1000u64).for_each(|v| distribution.record(v * v * 1_000));
         let values = [0, 1, 511, 512, 5_000, 70_000_000, 70_000_001, 1 << 40];
-        let expected: Vec<u64> = values.iter().map(|&value| distribution.count_up_to(value)).collect();
+        let expected: Vec<u64> = values
+            .iter()
+            .map(|&value| distribution.count_up_to(value))
+            .collect();
         assert_eq!(distribution.counts_up_to(&values), expected);
     }
 

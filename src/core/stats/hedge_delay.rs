@@ -26,18 +26,25 @@ pub enum HedgeAfter {
 #[derive(Clone, Copy, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 enum MeasuredSpec {
-    /// Quantile of the read latencies measured so far in the trial; above 0 and below 1. Clients measure those of their
-    /// population at their location, coordinators those of a quorum's reads. Hedging starts after 100 reads. Dean and
-    /// Barroso (The tail at scale, CACM 56(2), 2013) use 0.95, which adds about 5 % load.
+    /// Quantile of the read latencies measured so far in the trial; above 0 and below 1. Clients
+    /// measure those of their population at their location, coordinators those of a quorum's reads.
+    /// Hedging starts after 100 reads. Dean and Barroso (The tail at scale, CACM 56(2), 2013) use
+    /// 0.95, which adds about 5 % load.
     Quantile(Probability),
 }
 
 impl HedgeAfter {
     /// The error in the setting, if any.
     pub fn problem(self) -> Option<String> {
-        let HedgeAfter::Quantile(share) = self else { return None };
-        (share == Probability::ZERO || share == Probability::ONE)
-            .then(|| format!("`quantile` is {}; it must be greater than 0 and less than 1", share.as_f64()))
+        let HedgeAfter::Quantile(share) = self else {
+            return None;
+        };
+        (share == Probability::ZERO || share == Probability::ONE).then(|| {
+            format!(
+                "`quantile` is {}; it must be greater than 0 and less than 1",
+                share.as_f64()
+            )
+        })
     }
 }
 
@@ -57,7 +64,10 @@ impl<By> Default for LatencyQuantiles<By> {
 impl<By: Eq + Hash> LatencyQuantiles<By> {
     /// Adds the latency of a read.
     pub fn record(&mut self, by: By, latency: Span) {
-        let latencies = self.0.entry(by).or_insert_with(|| Distribution::new(Resolution::Coarse));
+        let latencies = self
+            .0
+            .entry(by)
+            .or_insert_with(|| Distribution::new(Resolution::Coarse));
         latencies.record(latency.as_nanos());
     }
 
@@ -66,7 +76,10 @@ impl<By: Eq + Hash> LatencyQuantiles<By> {
         match after {
             HedgeAfter::Time(span) => Some(span),
             HedgeAfter::Quantile(quantile) => {
-                let latencies = self.0.get(&by).filter(|latencies| latencies.count() >= MIN_READS)?;
+                let latencies = self
+                    .0
+                    .get(&by)
+                    .filter(|latencies| latencies.count() >= MIN_READS)?;
                 latencies.quantile(quantile.as_f64()).map(Span::from_nanos)
             }
         }
@@ -95,7 +108,8 @@ impl<'de> Visitor<'de> for AfterVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<HedgeAfter, A::Error> {
-        let MeasuredSpec::Quantile(share) = MeasuredSpec::deserialize(MapAccessDeserializer::new(map))?;
+        let MeasuredSpec::Quantile(share) =
+            MeasuredSpec::deserialize(MapAccessDeserializer::new(map))?;
         Ok(HedgeAfter::Quantile(share))
     }
 }

@@ -3,7 +3,8 @@
 use super::SampledEstimate;
 use super::estimate::CONFIDENCE;
 
-/// The number of interim analyses of an estimate, each with more trials, until the verdict is final.
+/// The number of interim analyses of an estimate, each with more trials, until the verdict is
+/// final.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct InterimAnalyses {
     /// Those after the first one.
@@ -16,7 +17,9 @@ impl InterimAnalyses {
 
     /// Creates a plan with `count` analyses, at least one.
     pub fn new(count: u32) -> InterimAnalyses {
-        InterimAnalyses { further: count.saturating_sub(1) }
+        InterimAnalyses {
+            further: count.saturating_sub(1),
+        }
     }
 
     /// The number of analyses.
@@ -24,9 +27,10 @@ impl InterimAnalyses {
         self.further + 1
     }
 
-    /// The confidence of each interval, so that all intervals together contain the truth with at least 95 %. The
-    /// allowed error is divided evenly (Bonferroni's inequality; Jennison and Turnbull, Group Sequential Methods,
-    /// 2000, §2). This holds for any dependence between the analyses.
+    /// The confidence of each interval, so that all intervals together contain the truth with at
+    /// least 95 %. The allowed error is divided evenly (Bonferroni's inequality; Jennison and
+    /// Turnbull, Group Sequential Methods, 2000, §2). This holds for any dependence between the
+    /// analyses.
     pub fn adjusted_confidence(self) -> f64 {
         self.adjust(CONFIDENCE)
     }
@@ -37,7 +41,8 @@ impl InterimAnalyses {
 }
 
 impl SampledEstimate {
-    /// The same estimate in one of several analyses. Its interval and those of differences are wider.
+    /// The same estimate in one of several analyses. Its interval and those of differences are
+    /// wider.
     #[must_use]
     pub fn with_interim_interval(mut self, analyses: InterimAnalyses) -> SampledEstimate {
         if analyses != InterimAnalyses::ONE {

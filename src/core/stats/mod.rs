@@ -16,8 +16,8 @@ pub use buckets::Resolution;
 pub use censored::{CensoredDuration, CensoredQuantile, sampled_censored};
 pub use distribution::Distribution;
 pub use estimate::{
-    Estimate, SampledEstimate, TrialVariation, pooled_quantiles, quantiles, ratio, sampled_quantiles,
-    sampled_ratio, sampled_share, share,
+    Estimate, SampledEstimate, TrialVariation, pooled_quantiles, quantiles, ratio,
+    sampled_quantiles, sampled_ratio, sampled_share, share,
 };
 pub use hedge_delay::{HedgeAfter, LatencyQuantiles};
 pub use interim::InterimAnalyses;

@@ -2,12 +2,12 @@
 
 use super::estimate::{CONFIDENCE, student_t};
 
-/// The share of the variance of `deviations` that each input explains, the largest first. Inputs without a significant
-/// share are left out.
+/// The share of the variance of `deviations` that each input explains, the largest first. Inputs
+/// without a significant share are left out.
 ///
-/// By forward selection (Draper and Smith, Applied Regression Analysis, 3rd ed., §15.2) among the inputs and their
-/// squares, so effects may be curved. Each addition must be significant at 95 %, with Bonferroni's correction for the
-/// choice. Joint effects of several inputs are not included.
+/// By forward selection (Draper and Smith, Applied Regression Analysis, 3rd ed., §15.2) among the
+/// inputs and their squares, so effects may be curved. Each addition must be significant at 95 %,
+/// with Bonferroni's correction for the choice. Joint effects of several inputs are not included.
 pub fn explained_shares(deviations: &[f64], inputs: &[Vec<f64>]) -> Vec<(usize, f64)> {
     let mut residual = centred(deviations.iter().copied());
     let total = dot(&residual, &residual);
@@ -23,11 +23,17 @@ pub fn explained_shares(deviations: &[f64], inputs: &[Vec<f64>]) -> Vec<(usize, 
         let left = dot(&residual, &residual);
         let explained = |term: &[f64]| {
             let size = dot(term, term);
-            if size > 0.0 { dot(term, &residual) * dot(term, &residual) / size } else { 0.0 }
+            if size > 0.0 {
+                dot(term, &residual) * dot(term, &residual) / size
+            } else {
+                0.0
+            }
         };
-        let best =
-            (0..terms.len()).max_by(|&a, &b| explained(&terms[a].1).total_cmp(&explained(&terms[b].1)));
-        let Some((input, term)) = best.map(|best| terms.swap_remove(best)) else { break };
+        let best = (0..terms.len())
+            .max_by(|&a, &b| explained(&terms[a].1).total_cmp(&explained(&terms[b].1)));
+        let Some((input, term)) = best.map(|best| terms.swap_remove(best)) else {
+            break;
+        };
         let (gain, free) = (explained(&term), deviations.len() - used);
         let is_significant = student_t(free + 1, confidence)
             .is_some_and(|t| gain > 0.0 && gain * free as f64 > t * t * (left - gain));
@@ -36,10 +42,15 @@ pub fn explained_shares(deviations: &[f64], inputs: &[Vec<f64>]) -> Vec<(usize, 
         }
         shares[input] += gain / total;
         subtract(&mut residual, &term);
-        terms.iter_mut().for_each(|(_, other)| subtract(other, &term));
+        terms
+            .iter_mut()
+            .for_each(|(_, other)| subtract(other, &term));
     }
-    let mut shares: Vec<(usize, f64)> =
-        shares.into_iter().enumerate().filter(|(_, share)| *share > 0.0).collect();
+    let mut shares: Vec<(usize, f64)> = shares
+        .into_iter()
+        .enumerate()
+        .filter(|(_, share)| *share > 0.0)
+        .collect();
     shares.sort_by(|a, b| b.1.total_cmp(&a.1));
     shares
 }
@@ -56,5 +67,8 @@ fn dot(a: &[f64], b: &[f64]) -> f64 {
 /// Removes the part of `values` that is proportional to `term`.
 fn subtract(values: &mut [f64], term: &[f64]) {
     let factor = dot(values, term) / dot(term, term);
-    values.iter_mut().zip(term).for_each(|(value, term)| *value -= factor * term);
+    values
+        .iter_mut()
+        .zip(term)
+        .for_each(|(value, term)| *value -= factor * term);
 }

@@ -5,9 +5,14 @@ use super::estimate::{CONFIDENCE, Estimate, standard_error, student_t};
 use super::interval::zero_event_bound;
 use crate::base::math::hypot;
 
-/// About how many more trials are needed until the interval of an estimate excludes `bound`. Assumes that the
-/// estimate and the variation between trials persist. `None` if no number of trials is known to suffice.
-pub fn additional_trials_needed(estimate: &Estimate, variation: &TrialVariation, bound: f64) -> Option<u64> {
+/// About how many more trials are needed until the interval of an estimate excludes `bound`.
+/// Assumes that the estimate and the variation between trials persist. `None` if no number of
+/// trials is known to suffice.
+pub fn additional_trials_needed(
+    estimate: &Estimate,
+    variation: &TrialVariation,
+    bound: f64,
+) -> Option<u64> {
     let confidence = variation.analyses.adjust(CONFIDENCE);
     if let Some(quantile) = &variation.censored {
         let excludes_bound = |trials| {
@@ -17,8 +22,11 @@ pub fn additional_trials_needed(estimate: &Estimate, variation: &TrialVariation,
         return additional_trials_until(f64::from(estimate.trials), excludes_bound);
     }
     let distance = (estimate.value - bound).abs();
-    let zero_event_chances =
-        if [0.0, 1.0].contains(&estimate.value) { variation.independent_chances } else { None };
+    let zero_event_chances = if [0.0, 1.0].contains(&estimate.value) {
+        variation.independent_chances
+    } else {
+        None
+    };
     additional_trials(
         distance,
         estimate.trials,
@@ -28,8 +36,8 @@ pub fn additional_trials_needed(estimate: &Estimate, variation: &TrialVariation,
     )
 }
 
-/// The number of additional trials at which the half-width of a mean, t(N) · s / √N, combined with the bounds of
-/// events that never occurred, falls below `distance`.
+/// The number of additional trials at which the half-width of a mean, t(N) · s / √N, combined with
+/// the bounds of events that never occurred, falls below `distance`.
 pub(super) fn additional_trials(
     distance: f64,
     trials: u32,
@@ -44,8 +52,11 @@ pub(super) fn additional_trials(
     if zero_event_chances.is_empty() {
         return additional_trials_of_a_mean(distance, deviations, confidence);
     }
-    let standard_deviation =
-        if deviations.len() < 2 { 0.0 } else { standard_error(deviations) * trials.sqrt() };
+    let standard_deviation = if deviations.len() < 2 {
+        0.0
+    } else {
+        standard_error(deviations) * trials.sqrt()
+    };
     additional_trials_until(trials, |needed| {
         let half = if standard_deviation == 0.0 {
             0.0
@@ -64,13 +75,16 @@ fn additional_trials_of_a_mean(distance: f64, deviations: &[f64], confidence: f6
     }
     let trials = deviations.len() as f64;
     let relative_deviation = standard_error(deviations) * trials.sqrt() / distance;
-    // t decreases slowly with N, so the iteration converges in a few steps, alternating around the result.
+    // t decreases slowly with N, so the iteration converges in a few steps, alternating around the
+    // result.
     let mut needed = trials;
     for _ in 0..8 {
         let ratio = t_quantile(needed, confidence) * relative_deviation;
         needed = (ratio * ratio).ceil();
     }
-    needed.is_finite().then(|| (needed - trials).max(1.0) as u64)
+    needed
+        .is_finite()
+        .then(|| (needed - trials).max(1.0) as u64)
 }
 
 /// Student's t for a number of trials.
@@ -80,7 +94,8 @@ fn t_quantile(trials: f64, confidence: f64) -> f64 {
     student_t(trials.clamp(2.0, MANY) as usize, confidence).unwrap_or(f64::INFINITY)
 }
 
-/// The minimum number of additional trials until `is_sufficient` holds; `None` if a billion trials are not enough.
+/// The minimum number of additional trials until `is_sufficient` holds; `None` if a billion trials
+/// are not enough.
 fn additional_trials_until(trials: f64, is_sufficient: impl Fn(f64) -> bool) -> Option<u64> {
     const MAX_TRIALS: f64 = 1e9;
     let (mut too_few, mut sufficient) = (trials, 2.0 * trials);
@@ -92,7 +107,11 @@ fn additional_trials_until(trials: f64, is_sufficient: impl Fn(f64) -> bool) -> 
     }
     while sufficient - too_few > 1.0 {
         let middle = ((too_few + sufficient) / 2.0).floor();
-        *(if is_sufficient(middle) { &mut sufficient } else { &mut too_few }) = middle;
+        *(if is_sufficient(middle) {
+            &mut sufficient
+        } else {
+            &mut too_few
+        }) = middle;
     }
     Some((sufficient - trials) as u64)
 }
@@ -102,32 +121,45 @@ mod tests {
     use super::*;
     use crate::stats::{CensoredDuration, sampled_censored, sampled_ratio, sampled_share};
 
-    /// By hand: the values 1, −1, 2, −1, 0.5 have a mean of 0.3, for which the test in `paired` needs 70 more trials.
+    /// By hand: the values 1, −1, 2, −1, 0.5 have a mean of 0.3, for which the test in `paired`
+    /// needs 70 more trials.
     #[test]
     fn a_mean_needs_as_many_trials_as_an_equal_difference() {
         let values = [1.0, -1.0, 2.0, -1.0, 0.5].map(|value| (value + 10.0, 1));
         let sampled = sampled_ratio(&values).unwrap();
-        assert_eq!(additional_trials_needed(&sampled.estimate, &sampled.variation, 10.0), Some(70));
+        assert_eq!(
+            additional_trials_needed(&sampled.estimate, &sampled.variation, 10.0),
+            Some(70)
+        );
     }
 
-    /// By hand: no event in 20 chances over two trials. A bound below 1 % needs ln 0.05 / ln 0.99 = 298.07 chances,
-    /// or 29.8 trials.
+    /// By hand: no event in 20 chances over two trials. A bound below 1 % needs ln 0.05 / ln 0.99 =
+    /// 298.07 chances, or 29.8 trials.
     #[test]
     fn an_event_that_never_occurred_needs_more_chances() {
         let sampled = sampled_share(&[(0, 10), (0, 10)], 20).unwrap();
-        assert_eq!(additional_trials_needed(&sampled.estimate, &sampled.variation, 0.01), Some(28));
-        assert_eq!(additional_trials_needed(&sampled.estimate, &sampled.variation, 0.0), None);
+        assert_eq!(
+            additional_trials_needed(&sampled.estimate, &sampled.variation, 0.01),
+            Some(28)
+        );
+        assert_eq!(
+            additional_trials_needed(&sampled.estimate, &sampled.variation, 0.0),
+            None
+        );
     }
 
-    /// By hand: the median of durations that never end exceeds the observed time with confidence 1 − 2 · 0.5^N, which
-    /// is above 95 % from N = 6 on. No number of trials shows whether it exceeds more than that.
+    /// By hand: the median of durations that never end exceeds the observed time with confidence 1
+    /// − 2 · 0.5^N, which is above 95 % from N = 6 on. No number of trials shows whether it exceeds
+    /// more than that.
     #[test]
     fn a_censored_median_needs_six_trials() {
         let never = sampled_censored(
-            &[const { vec![] }; 4].map(|_: Vec<CensoredDuration>| vec![CensoredDuration::Censored(50.0)]),
+            &[const { vec![] }; 4]
+                .map(|_: Vec<CensoredDuration>| vec![CensoredDuration::Censored(50.0)]),
             &[0.5],
         );
-        let needed = |bound| additional_trials_needed(&never[0].estimate, &never[0].variation, bound);
+        let needed =
+            |bound| additional_trials_needed(&never[0].estimate, &never[0].variation, bound);
         assert_eq!([10.0, 60.0].map(needed), [Some(2), None]);
     }
 }

@@ -4,8 +4,8 @@ use std::f64::consts::{PI, SQRT_2, TAU};
 
 use crate::base::math::{erfc, exp, ln, ln_1p, ln_gamma};
 
-/// P(X ≤ x) for a beta distribution with these parameters, both above 0. Uses the continued fraction 8.17.22 of the
-/// Digital Library of Mathematical Functions.
+/// P(X ≤ x) for a beta distribution with these parameters, both above 0. Uses the continued
+/// fraction 8.17.22 of the Digital Library of Mathematical Functions.
 pub(super) fn beta_cdf(a: f64, b: f64, x: f64) -> f64 {
     if x <= 0.0 || x >= 1.0 {
         return if x <= 0.0 { 0.0 } else { 1.0 };
@@ -41,7 +41,8 @@ fn beta_fraction(a: f64, b: f64, x: f64) -> f64 {
     fraction
 }
 
-/// The t with P(−t < T < t) = `confidence`, for Student's distribution with this many degrees of freedom.
+/// The t with P(−t < T < t) = `confidence`, for Student's distribution with this many degrees of
+/// freedom.
 pub(super) fn student_t_quantile(degrees: f64, confidence: f64) -> f64 {
     let half = degrees / 2.0;
     let ln_factor = ln_gamma(half + 0.5) - ln_gamma(half) - ln(degrees * PI) / 2.0;
@@ -54,11 +55,13 @@ pub(super) fn student_t_quantile(degrees: f64, confidence: f64) -> f64 {
 
 /// The z with P(Z < z) = `share`, for the normal distribution with mean 0 and standard deviation 1.
 pub(super) fn normal_quantile(share: f64) -> f64 {
-    newton(share, |z| (erfc(-z / SQRT_2) / 2.0, exp(-z * z / 2.0) / TAU.sqrt()))
+    newton(share, |z| {
+        (erfc(-z / SQRT_2) / 2.0, exp(-z * z / 2.0) / TAU.sqrt())
+    })
 }
 
-/// Solves value(x) = `target` by Newton's method from 0 on. `function` returns value and slope. The slope decreases with
-/// the distance from 0, so no step goes beyond the solution.
+/// Solves value(x) = `target` by Newton's method from 0 on. `function` returns value and slope. The
+/// slope decreases with the distance from 0, so no step goes beyond the solution.
 fn newton(target: f64, function: impl Fn(f64) -> (f64, f64)) -> f64 {
     const MAX_STEPS: u32 = 100;
     let mut x = 0.0;
@@ -79,12 +82,15 @@ mod tests {
     use super::*;
 
     fn assert_close(actual: f64, expected: f64) {
-        assert!((actual / expected - 1.0).abs() < 1e-9, "{actual} for {expected}");
+        assert!(
+            (actual / expected - 1.0).abs() < 1e-9,
+            "{actual} for {expected}"
+        );
     }
 
-    /// P(X ≤ x) is x^a for b = 1 and 1 − (1 − x)^b for a = 1. For whole numbers it is a binomial tail: 11/16 of the
-    /// results of four fair coins have at least two heads. The last value is the tail from 3,000 on of 10,000 trials with
-    /// probability 0.3, summed with 40 digits.
+    /// P(X ≤ x) is x^a for b = 1 and 1 − (1 − x)^b for a = 1. For whole numbers it is a binomial
+    /// tail: 11/16 of the results of four fair coins have at least two heads. The last value is the
+    /// tail from 3,000 on of 10,000 trials with probability 0.3, summed with 40 digits.
     #[test]
     fn the_beta_distribution_matches_closed_forms() {
         assert_close(beta_cdf(2.5, 1.0, 0.3), 0.3f64.powf(2.5));
@@ -108,7 +114,8 @@ mod tests {
         assert_close(student_t_quantile(99_999.0, 0.95), 1.959_987_707_771_844_4);
     }
 
-    /// 1.959964 and 3.090232 of any table, here with the digits of mpmath 1.3, `sqrt(2) * erfinv(2 * p - 1)`.
+    /// 1.959964 and 3.090232 of any table, here with the digits of mpmath 1.3,
+    /// `sqrt(2) * erfinv(2 * p - 1)`.
     #[test]
     fn normal_quantiles_match_their_table() {
         assert_close(normal_quantile(0.975), 1.959_963_984_540_053_8);

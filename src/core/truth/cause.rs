@@ -16,7 +16,8 @@ pub enum Source {
     Fetched,
     /// From an expired cache entry, because the fetch failed.
     StaleIfError,
-    /// From an entry of a local cache. If the value was already stale when it was stored there, this is the cause.
+    /// From an entry of a local cache. If the value was already stale when it was stored there,
+    /// this is the cause.
     Local(Option<Cause>),
 }
 
@@ -44,7 +45,8 @@ crate::named! {
         LocalCache = "local_cache",
         /// No replica had the write any more, because a fault had destroyed the disk with it.
         LostWrite = "lost_write",
-        /// The stream of changes had not yet brought the write from the namespace in which it was committed.
+        /// The stream of changes had not yet brought the write from the namespace in which it was
+        /// committed.
         ChangeStream = "change_stream",
     }
 }
@@ -67,10 +69,10 @@ impl Cause {
     }
 }
 
-/// The cause of a stale read whose first missed commit was at `missed`: the place that held the value at that time, or
-/// the edge cache if a purge has removed the value from the upper cache since.
-/// `source` is how the request was answered where it entered the system. Replicas count as behind, even if the write is
-/// lost.
+/// The cause of a stale read whose first missed commit was at `missed`: the place that held the
+/// value at that time, or the edge cache if a purge has removed the value from the upper cache
+/// since. `source` is how the request was answered where it entered the system. Replicas count as
+/// behind, even if the write is lost.
 pub fn cause(source: Source, snapshot: Snapshot, missed: Time) -> Cause {
     if missed <= snapshot.read_at {
         return Cause::ReplicaBehind;

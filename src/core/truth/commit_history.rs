@@ -35,12 +35,18 @@ impl From<&Ledger> for CommitHistory {
     fn from(ledger: &Ledger) -> CommitHistory {
         let written = KeySet::new(ledger.keys(), |key| !ledger.commits(key).is_empty());
         let (starts, commits) = (vec![0], Vec::new());
-        let mut commit_history = CommitHistory { written: Arc::new(written), starts, commits };
+        let mut commit_history = CommitHistory {
+            written: Arc::new(written),
+            starts,
+            commits,
+        };
         for key in 0..ledger.keys() as u32 {
             let commits = ledger.commits(KeyId(key));
             if !commits.is_empty() {
                 commit_history.commits.extend(commits);
-                commit_history.starts.push(commit_history.commits.len() as u32);
+                commit_history
+                    .starts
+                    .push(commit_history.commits.len() as u32);
             }
         }
         commit_history
@@ -57,43 +63,75 @@ impl CommitHistory {
 impl CommitReader {
     /// Starts at the beginning of the history.
     pub fn new(commit_history: Arc<CommitHistory>) -> CommitReader {
-        let key_ranges =
-            commit_history.starts.iter().map(|&start| KeyRange { start, search_hint: 0 }).collect();
-        CommitReader { commit_history, key_ranges }
+        let key_ranges = commit_history
+            .starts
+            .iter()
+            .map(|&start| KeyRange {
+                start,
+                search_hint: 0,
+            })
+            .collect();
+        CommitReader {
+            commit_history,
+            key_ranges,
+        }
     }
 
     /// Resets the search positions to the beginning.
     pub fn restart(&mut self) {
-        self.key_ranges.iter_mut().for_each(|range| range.search_hint = 0);
+        self.key_ranges
+            .iter_mut()
+            .for_each(|range| range.search_hint = 0);
     }
 
     /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`.
     #[inline]
     pub fn judge(&mut self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
-        let Some(rank) = self.commit_history.written.rank(key) else { return UNWRITTEN };
+        let Some(rank) = self.commit_history.written.rank(key) else {
+            return UNWRITTEN;
+        };
         let KeyRange { start, search_hint } = self.key_ranges[rank];
-        let commits = &self.commit_history.commits[start as usize..self.key_ranges[rank + 1].start as usize];
+        let commits =
+            &self.commit_history.commits[start as usize..self.key_ranges[rank + 1].start as usize];
         let mut search_hint = search_hint as usize;
-        let verdict = history::judge(commits, &mut search_hint, version.number() as usize, invoked, now);
+        let verdict = history::judge(
+            commits,
+            &mut search_hint,
+            version.number() as usize,
+            invoked,
+            now,
+        );
         self.key_ranges[rank].search_hint = search_hint as u32;
         verdict
     }
 
-    /// Judges a series of reads of `key` from `from` on, in order of time, that return `version` immediately.
+    /// Judges a series of reads of `key` from `from` on, in order of time, that return `version`
+    /// immediately.
     #[inline]
     pub fn hits(&self, key: KeyId, version: Version, from: Time) -> Hits<'_> {
-        let Some(rank) = self.commit_history.written.rank(key) else { return Hits::new(&[], 0, 0, from) };
+        let Some(rank) = self.commit_history.written.rank(key) else {
+            return Hits::new(&[], 0, 0, from);
+        };
         let KeyRange { start, search_hint } = self.key_ranges[rank];
-        let commits = &self.commit_history.commits[start as usize..self.key_ranges[rank + 1].start as usize];
-        Hits::new(commits, search_hint as usize, version.number() as usize, from)
+        let commits =
+            &self.commit_history.commits[start as usize..self.key_ranges[rank + 1].start as usize];
+        Hits::new(
+            commits,
+            search_hint as usize,
+            version.number() as usize,
+            from,
+        )
     }
 
-    /// Prefetches the data for judging a key. No branch depends on the loaded value, so the processor can load the
-    /// data of many keys in parallel.
+    /// Prefetches the data for judging a key. No branch depends on the loaded value, so the
+    /// processor can load the data of many keys in parallel.
     pub fn prefetch(&self, key: KeyId) -> u64 {
-        let KeyRange { start, search_hint } = self.key_ranges[self.commit_history.written.rank_or_zero(key)];
+        let KeyRange { start, search_hint } =
+            self.key_ranges[self.commit_history.written.rank_or_zero(key)];
         let commits = &self.commit_history.commits;
         let at = (start + search_hint) as usize;
-        commits.get(at.min(commits.len().wrapping_sub(1))).map_or(0, Commit::prefetch)
+        commits
+            .get(at.min(commits.len().wrapping_sub(1)))
+            .map_or(0, Commit::prefetch)
     }
 }

@@ -33,7 +33,9 @@ impl ViolatedGuarantees {
 impl FromIterator<Guarantee> for ViolatedGuarantees {
     fn from_iter<I: IntoIterator<Item = Guarantee>>(guarantees: I) -> ViolatedGuarantees {
         let mut violated = ViolatedGuarantees::default();
-        guarantees.into_iter().for_each(|guarantee| violated.add(guarantee));
+        guarantees
+            .into_iter()
+            .for_each(|guarantee| violated.add(guarantee));
         violated
     }
 }

@@ -29,7 +29,9 @@ impl KeyHistory {
     fn count_up_to(&self, version: Version) -> usize {
         match self.stamps.is_empty() {
             true => version.number() as usize,
-            false => self.stamps.partition_point(|&stamp| stamp <= version.number()),
+            false => self
+                .stamps
+                .partition_point(|&stamp| stamp <= version.number()),
         }
     }
 
@@ -40,10 +42,21 @@ impl KeyHistory {
         while self.stamps.get(index) == Some(&stamp) {
             (index, stamp) = (index + 1, stamp + 1);
         }
-        let suffix_min = self.commits.get(index).map_or(Time::NEVER, |next| next.suffix_min);
+        let suffix_min = self
+            .commits
+            .get(index)
+            .map_or(Time::NEVER, |next| next.suffix_min);
         self.stamps.insert(index, stamp);
-        self.commits.insert(index, Commit { suffix_min, ..PENDING });
-        self.commits[index..].iter_mut().for_each(|commit| commit.prefix_max = Time::NEVER);
+        self.commits.insert(
+            index,
+            Commit {
+                suffix_min,
+                ..PENDING
+            },
+        );
+        self.commits[index..]
+            .iter_mut()
+            .for_each(|commit| commit.prefix_max = Time::NEVER);
         self.complete = self.complete.min(index);
         self.newest += usize::from(index < self.newest);
         stamp
@@ -53,7 +66,10 @@ impl KeyHistory {
     fn judge(&self, version: Version, invoked: Time, now: Time) -> Verdict {
         let version = self.count_up_to(version);
         if version == self.newest && version > 0 && self.last_commit <= invoked {
-            return Verdict { last_commit: self.last_commit, ..UNWRITTEN };
+            return Verdict {
+                last_commit: self.last_commit,
+                ..UNWRITTEN
+            };
         }
         history::judge(&self.commits, &mut { self.newest }, version, invoked, now)
     }
@@ -62,7 +78,10 @@ impl KeyHistory {
 impl Ledger {
     /// Creates a ledger without writes.
     pub fn new(keys: usize) -> Ledger {
-        Ledger { history_positions: vec![0; keys], histories: Vec::new() }
+        Ledger {
+            history_positions: vec![0; keys],
+            histories: Vec::new(),
+        }
     }
 
     /// Issues the next version of a key to a new write.
@@ -72,7 +91,8 @@ impl Ledger {
         Version::new(commits.len() as u32, absent)
     }
 
-    /// Issues a version ordered by timestamp. Among equal timestamps, the first one issued comes first.
+    /// Issues a version ordered by timestamp. Among equal timestamps, the first one issued comes
+    /// first.
     pub fn issue_stamped(&mut self, key: KeyId, stamp: u32, absent: bool) -> Version {
         Version::new(self.history(key).insert(stamp), absent)
     }
@@ -80,7 +100,9 @@ impl Ledger {
     /// Whether a version has committed. The initial version always has.
     #[inline]
     pub fn has_committed(&self, key: KeyId, version: Version) -> bool {
-        let Some(history) = self.written(key) else { return true };
+        let Some(history) = self.written(key) else {
+            return true;
+        };
         match history.count_up_to(version) {
             0 => true,
             count => count == history.newest || history.commits[count - 1].at != Time::NEVER,
@@ -89,7 +111,8 @@ impl Ledger {
 
     /// Whether a later version than `version` has already committed.
     pub fn is_outranked(&self, key: KeyId, version: Version) -> bool {
-        self.written(key).is_some_and(|history| history.newest > history.count_up_to(version))
+        self.written(key)
+            .is_some_and(|history| history.newest > history.count_up_to(version))
     }
 
     fn history(&mut self, key: KeyId) -> &mut KeyHistory {
@@ -119,17 +142,29 @@ impl Ledger {
         }
     }
 
-    /// The number of versions after the first and up to the second one that committed at `since` or later.
-    pub fn count_commits(&self, key: KeyId, (after, up_to): (Version, Version), since: Time) -> u64 {
-        let Some(history) = self.written(key) else { return 0 };
+    /// The number of versions after the first and up to the second one that committed at `since` or
+    /// later.
+    pub fn count_commits(
+        &self,
+        key: KeyId,
+        (after, up_to): (Version, Version),
+        since: Time,
+    ) -> u64 {
+        let Some(history) = self.written(key) else {
+            return 0;
+        };
         let versions = &history.commits[history.count_up_to(after)..history.count_up_to(up_to)];
-        versions.iter().filter(|commit| commit.at >= since && commit.at != Time::NEVER).count() as u64
+        versions
+            .iter()
+            .filter(|commit| commit.at >= since && commit.at != Time::NEVER)
+            .count() as u64
     }
 
-    /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`, which must not be later than
-    /// the latest commit.
+    /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`, which must
+    /// not be later than the latest commit.
     pub fn judge(&self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
-        self.written(key).map_or(UNWRITTEN, |history| history.judge(version, invoked, now))
+        self.written(key)
+            .map_or(UNWRITTEN, |history| history.judge(version, invoked, now))
     }
 
     /// The commits of a key in the order of versions; empty if it was never written.
@@ -154,8 +189,8 @@ mod tests {
         Time::ZERO + Span::from_nanos(nanos)
     }
 
-    /// Versions with timestamps 10, 30 and then 20 commit at 5, 6 and 7. A read of 10 misses one version at 6 and two
-    /// at 7, the first at 6. Version 20 is outranked from the beginning.
+    /// Versions with timestamps 10, 30 and then 20 commit at 5, 6 and 7. A read of 10 misses one
+    /// version at 6 and two at 7, the first at 6. Version 20 is outranked from the beginning.
     #[test]
     fn a_timestamp_may_lie_between_existing_versions() {
         let mut ledger = Ledger::new(1);

@@ -1,15 +1,19 @@
-//! Violations of the four session guarantees (D. Terry et al., Session guarantees for weakly consistent replicated
-//! data, PDIS 1994), found after all operations have completed.
+//! Violations of the four session guarantees (D. Terry et al., Session guarantees for weakly
+//! consistent replicated data, PDIS 1994), found after all operations have completed.
 //!
-//! Operation a of a client precedes its operation b if a had completed when b began. Versions of a key are ranked by
-//! their position in the order of writes. An operation on key k with a version of rank v violates:
+//! Operation a of a client precedes its operation b if a had completed when b began. Versions of a
+//! key are ranked by their position in the order of writes. An operation on key k with a version of
+//! rank v violates:
 //!
-//! - *read your writes*, if it is a read and the client had written a version of k with a higher rank;
+//! - *read your writes*, if it is a read and the client had written a version of k with a higher
+//!   rank;
 //! - *monotonic reads*, if it is a read and the client had read a version of k with a higher rank;
-//! - *monotonic writes*, if it is a write and the client had written a version of k with a higher rank. Also if it is a
-//!   read, the client had read a write of another client, and that client had earlier written k with a higher rank;
-//! - *writes follow reads*, if it is a write and the client had read a version of k with a higher rank. Also if it is a
-//!   read, the client had read a write of another client, and that client had earlier read k with a higher rank.
+//! - *monotonic writes*, if it is a write and the client had written a version of k with a higher
+//!   rank. Also if it is a read, the client had read a write of another client, and that client had
+//!   earlier written k with a higher rank;
+//! - *writes follow reads*, if it is a write and the client had read a version of k with a higher
+//!   rank. Also if it is a read, the client had read a write of another client, and that client had
+//!   earlier read k with a higher rank.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -19,7 +23,8 @@ use rustc_hash::FxHashMap;
 use super::guarantees::{Guarantee, ViolatedGuarantees};
 use crate::base::{KeyId, LocationIx, PopulationIx, Time};
 
-/// A client that performs operations in sequence: a user with a session, or a client with a single operation.
+/// A client that performs operations in sequence: a user with a session, or a client with a single
+/// operation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 pub struct Client {
     /// Its population.
@@ -39,7 +44,8 @@ pub struct SessionOp {
     pub writes: bool,
     /// The key within the namespace.
     pub key: KeyId,
-    /// Rank of the version that it returned or wrote, in the key's order of writes; 0 is the initial value.
+    /// Rank of the version that it returned or wrote, in the key's order of writes; 0 is the
+    /// initial value.
     pub rank: u32,
     /// Start time.
     pub begun: Time,
@@ -52,14 +58,18 @@ pub fn find_violations(steps: &[SessionOp]) -> Vec<ViolatedGuarantees> {
     find_violations_within(steps, usize::MAX).0
 }
 
-/// Like [`find_violations`], but stops comparing reads with the steps of other clients after about `limit` comparisons,
-/// whose number can be quadratic. Also returns whether the result is complete.
-pub fn find_violations_within(steps: &[SessionOp], mut limit: usize) -> (Vec<ViolatedGuarantees>, bool) {
+/// Like [`find_violations`], but stops comparing reads with the steps of other clients after about
+/// `limit` comparisons, whose number can be quadratic. Also returns whether the result is complete.
+pub fn find_violations_within(
+    steps: &[SessionOp],
+    mut limit: usize,
+) -> (Vec<ViolatedGuarantees>, bool) {
     let mut violations = vec![ViolatedGuarantees::default(); steps.len()];
     let (all, keys) = numbered(steps);
     // Only a step behind others can violate a guarantee.
     let mut histories = vec![KeyAccesses::default(); keys];
-    all.iter().for_each(|step| histories[step.key as usize].is_missed |= step.is_behind);
+    all.iter()
+        .for_each(|step| histories[step.key as usize].is_missed |= step.is_behind);
     if !histories.iter().any(|key| key.is_missed) {
         return (violations, true);
     }
@@ -78,13 +88,19 @@ pub fn find_violations_within(steps: &[SessionOp], mut limit: usize) -> (Vec<Vio
         for (position, read) in own.iter().enumerate().filter(|(_, step)| !step.writes) {
             while let Some(earlier) = pop_completed(&mut in_progress, read.begun) {
                 let write = writers.get(&(own[earlier].key, own[earlier].rank));
-                write.into_iter().filter(|write| write.session != session).for_each(|&write| seen.add(write));
+                write
+                    .into_iter()
+                    .filter(|write| write.session != session)
+                    .for_each(|&write| seen.add(write));
             }
             in_progress.push(Reverse((read.ended, position)));
             if read.is_behind && !seen.sessions.is_empty() {
                 let accesses = &histories[read.key as usize].accesses;
-                let compared = check_seen_writes(read, accesses, &seen, &mut violations[read.index as usize]);
-                let Some(rest) = limit.checked_sub(compared) else { return (violations, false) };
+                let compared =
+                    check_seen_writes(read, accesses, &seen, &mut violations[read.index as usize]);
+                let Some(rest) = limit.checked_sub(compared) else {
+                    return (violations, false);
+                };
                 limit = rest;
             }
         }
@@ -110,26 +126,51 @@ struct Step {
 /// The steps in order of their start, and the number of their keys.
 fn numbered(steps: &[SessionOp]) -> (Vec<Step>, usize) {
     let mut keys = FxHashMap::default();
-    let step = |(index, &SessionOp { writes, key, rank, begun, ended, .. })| {
+    let step = |(
+        index,
+        &SessionOp {
+            writes,
+            key,
+            rank,
+            begun,
+            ended,
+            ..
+        },
+    )| {
         let next = keys.len() as u32;
-        Step { begun, ended, index, key: *keys.entry(key).or_insert(next), rank, writes, is_behind: false }
+        Step {
+            begun,
+            ended,
+            index,
+            key: *keys.entry(key).or_insert(next),
+            rank,
+            writes,
+            is_behind: false,
+        }
     };
     let mut all: Vec<Step> = (0..).zip(steps).map(step).collect();
     all.sort_by_key(|step| (step.begun, step.ended));
     let mut newest = vec![0; keys.len()];
     for simultaneous in all.chunk_by_mut(|a, b| a.begun == b.begun) {
-        simultaneous.iter().for_each(|it| newest[it.key as usize] = it.rank.max(newest[it.key as usize]));
-        simultaneous.iter_mut().for_each(|it| it.is_behind = it.rank < newest[it.key as usize]);
+        simultaneous
+            .iter()
+            .for_each(|it| newest[it.key as usize] = it.rank.max(newest[it.key as usize]));
+        simultaneous
+            .iter_mut()
+            .for_each(|it| it.is_behind = it.rank < newest[it.key as usize]);
     }
     (all, keys.len())
 }
 
-/// Each client's steps in order. Omits clients with a single step: they cannot violate a guarantee or cause a violation.
+/// Each client's steps in order. Omits clients with a single step: they cannot violate a guarantee
+/// or cause a violation.
 fn sessions(steps: &[SessionOp], all: Vec<Step>) -> Vec<Vec<Step>> {
     let mut sessions: Vec<Vec<Step>> = Vec::new();
     let mut numbers = FxHashMap::default();
     for step in all {
-        let number = *numbers.entry(steps[step.index as usize].client).or_insert(sessions.len());
+        let number = *numbers
+            .entry(steps[step.index as usize].client)
+            .or_insert(sessions.len());
         match sessions.get_mut(number) {
             Some(own) => own.push(step),
             None => sessions.push(vec![step]),
@@ -168,7 +209,8 @@ struct Access {
     rank: u32,
     /// The highest rank of the key in any session until `ended`.
     newest: u32,
-    /// What a read violates if it misses this version although it has seen a later write of the session.
+    /// What a read violates if it misses this version although it has seen a later write of the
+    /// session.
     guarantee: Guarantee,
 }
 
@@ -192,7 +234,8 @@ fn sort(accesses: &mut [Access]) {
     }
 }
 
-/// Finds violations with regard to the client's own steps, and records these steps as accesses of their keys.
+/// Finds violations with regard to the client's own steps, and records these steps as accesses of
+/// their keys.
 fn check_own_steps(
     session: u32,
     own: &[Step],
@@ -202,27 +245,56 @@ fn check_own_steps(
     let mut in_progress = InProgress::new();
     for (position, step) in own.iter().enumerate() {
         while let Some(earlier) = pop_completed(&mut in_progress, step.begun) {
-            let Step { writes, key, rank, ended, .. } = own[earlier];
-            let KeyAccesses { accesses, highest, .. } = &mut keys[key as usize];
+            let Step {
+                writes,
+                key,
+                rank,
+                ended,
+                ..
+            } = own[earlier];
+            let KeyAccesses {
+                accesses, highest, ..
+            } = &mut keys[key as usize];
             if rank > highest[usize::from(writes)] {
                 highest[usize::from(writes)] = rank;
-                let guarantee =
-                    if writes { Guarantee::MonotonicWrites } else { Guarantee::WritesFollowReads };
-                accesses.push(Access { ended, session, before: position as u32, rank, newest: 0, guarantee });
+                let guarantee = if writes {
+                    Guarantee::MonotonicWrites
+                } else {
+                    Guarantee::WritesFollowReads
+                };
+                accesses.push(Access {
+                    ended,
+                    session,
+                    before: position as u32,
+                    rank,
+                    newest: 0,
+                    guarantee,
+                });
             }
         }
-        let KeyAccesses { is_missed: true, highest, .. } = keys[step.key as usize] else { continue };
+        let KeyAccesses {
+            is_missed: true,
+            highest,
+            ..
+        } = keys[step.key as usize]
+        else {
+            continue;
+        };
         let guarantees = match step.writes {
             false => [Guarantee::MonotonicReads, Guarantee::ReadYourWrites],
             true => [Guarantee::WritesFollowReads, Guarantee::MonotonicWrites],
         };
-        for (guarantee, _) in guarantees.into_iter().zip(highest).filter(|&(_, highest)| highest > step.rank)
+        for (guarantee, _) in guarantees
+            .into_iter()
+            .zip(highest)
+            .filter(|&(_, highest)| highest > step.rank)
         {
             violations[step.index as usize].add(guarantee);
         }
         in_progress.push(Reverse((step.ended, position)));
     }
-    own.iter().for_each(|step| keys[step.key as usize].highest = [0; 2]);
+    own.iter()
+        .for_each(|step| keys[step.key as usize].highest = [0; 2]);
 }
 
 /// The last write of each other session that a client has seen.
@@ -235,7 +307,10 @@ struct SeenWrites {
 
 impl SeenWrites {
     fn new(sessions: usize) -> SeenWrites {
-        SeenWrites { last_seen: vec![0; sessions], sessions: Vec::new() }
+        SeenWrites {
+            last_seen: vec![0; sessions],
+            sessions: Vec::new(),
+        }
     }
 
     fn add(&mut self, write: Write) {
@@ -252,12 +327,14 @@ impl SeenWrites {
     }
 
     fn clear(&mut self) {
-        self.sessions.drain(..).for_each(|session| self.last_seen[session as usize] = 0);
+        self.sessions
+            .drain(..)
+            .for_each(|session| self.last_seen[session as usize] = 0);
     }
 }
 
-/// Finds violations by a read with regard to earlier steps of the clients whose writes the reader has seen. Such steps
-/// had completed when the read began. Returns the number of comparisons.
+/// Finds violations by a read with regard to earlier steps of the clients whose writes the reader
+/// has seen. Such steps had completed when the read began. Returns the number of comparisons.
 fn check_seen_writes(
     read: &Step,
     accesses: &[Access],
@@ -265,11 +342,16 @@ fn check_seen_writes(
     violations: &mut ViolatedGuarantees,
 ) -> usize {
     let first = accesses.partition_point(|access| access.newest <= read.rank);
-    let newer = accesses[first..].iter().take_while(|access| access.ended <= read.begun);
+    let newer = accesses[first..]
+        .iter()
+        .take_while(|access| access.ended <= read.begun);
     let mut compared = 0;
     for access in newer {
         compared += 1;
-        if access.rank > read.rank && seen.last_seen(access.session).is_some_and(|last| last >= access.before)
+        if access.rank > read.rank
+            && seen
+                .last_seen(access.session)
+                .is_some_and(|last| last >= access.before)
         {
             violations.add(access.guarantee);
             if violations.contains(Guarantee::MonotonicWrites)

@@ -1,11 +1,12 @@
-//! Failures that forbid a verdict. A variant that answers fewer operations can look better in all metrics that ignore
-//! failures: reads of a system that accepts no writes are always fresh.
+//! Failures that forbid a verdict. A variant that answers fewer operations can look better in all
+//! metrics that ignore failures: reads of a system that accepts no writes are always fresh.
 
 use super::{Compared, DifferenceVerdict};
 use crate::{EVERY_NAMESPACE, EVERYWHERE};
 use edgelag_core::case::{Better, IgnoredFailures, Metric};
 
-/// If a variant answers a smaller share of its operations, metrics that ignore failures get no verdict.
+/// If a variant answers a smaller share of its operations, metrics that ignore failures get no
+/// verdict.
 pub const ENOUGH_ANSWERED: f64 = 0.99;
 
 /// Operations that a variant leaves unanswered: more than the other one, or too many.
@@ -30,8 +31,9 @@ pub enum FailingVariant {
     Both,
 }
 
-/// Marks the rows that failures distort, and withdraws their verdicts. `rows` are those of one variant, in the order of
-/// the summary: all locations of a namespace come before its single locations, and all namespaces together come last.
+/// Marks the rows that failures distort, and withdraws their verdicts. `rows` are those of one
+/// variant, in the order of the summary: all locations of a namespace come before its single
+/// locations, and all namespaces together come last.
 pub(super) fn mark(rows: &mut [Compared]) {
     let (mut in_namespace, mut in_all) = (Vec::new(), Vec::new());
     let place = |row: &Compared| (row.a.namespace.clone(), row.a.location.clone());
@@ -49,29 +51,42 @@ pub(super) fn mark(rows: &mut [Compared]) {
 }
 
 impl Compared {
-    /// Marks the row with the most frequent failures that distort it: those at its location, or those everywhere.
+    /// Marks the row with the most frequent failures that distort it: those at its location, or
+    /// those everywhere.
     fn mark(&mut self, here: &[Unanswered], everywhere: &[Unanswered]) {
-        let Some(metric) = Metric::named(self.a.metric) else { return };
+        let Some(metric) = Metric::named(self.a.metric) else {
+            return;
+        };
         let is_relevant = |it: &&Unanswered| {
             let is_by_better_variant = matches!(
                 (it.by, self.verdict),
-                (FailingVariant::A, DifferenceVerdict::A) | (FailingVariant::B, DifferenceVerdict::B)
+                (FailingVariant::A, DifferenceVerdict::A)
+                    | (FailingVariant::B, DifferenceVerdict::B)
             );
             match metric.ignored_failures {
                 _ if metric.better == Better::Neither => false,
-                _ if (it.by, self.verdict) == (FailingVariant::Both, DifferenceVerdict::Identical) => false,
+                _ if (it.by, self.verdict)
+                    == (FailingVariant::Both, DifferenceVerdict::Identical) =>
+                {
+                    false
+                }
                 IgnoredFailures::None => false,
                 IgnoredFailures::SameOperation => it.op == self.a.op,
-                // Failed writes make reads fresher. If the variant with more failures is staler all the same, the other one
-                // is better.
+                // Failed writes make reads fresher. If the variant with more failures is staler all
+                // the same, the other one is better.
                 IgnoredFailures::AnyOperation => it.op == self.a.op || is_by_better_variant,
                 IgnoredFailures::RareOperation => is_by_better_variant,
             }
         };
-        let failures =
-            if metric.ignored_failures == IgnoredFailures::AnyOperation { everywhere } else { here };
+        let failures = if metric.ignored_failures == IgnoredFailures::AnyOperation {
+            everywhere
+        } else {
+            here
+        };
         let relevant = failures.iter().filter(is_relevant);
-        self.unanswered = relevant.min_by(|x, y| x.answered.total_cmp(&y.answered)).copied();
+        self.unanswered = relevant
+            .min_by(|x, y| x.answered.total_cmp(&y.answered))
+            .copied();
         if self.unanswered.is_some() {
             self.withdraw_verdict();
         }
@@ -97,5 +112,9 @@ fn unanswered_in(row: &Compared) -> Option<Unanswered> {
         (_, true, true) => FailingVariant::Both,
         (_, false, false) => return None,
     };
-    Some(Unanswered { by, op: row.a.op, answered: a.min(b) })
+    Some(Unanswered {
+        by,
+        op: row.a.op,
+        answered: a.min(b),
+    })
 }

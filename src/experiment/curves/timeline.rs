@@ -2,7 +2,9 @@
 
 use super::TimelinePoint;
 use crate::effective_sample::EffectiveSample;
-use edgelag_core::observe::{Fraction, LocationSlice, LocationTally, Merge, NamespaceTally, Slice, Timeline};
+use edgelag_core::observe::{
+    Fraction, LocationSlice, LocationTally, Merge, NamespaceTally, Slice, Timeline,
+};
 use edgelag_core::stats::{Distribution, Estimate, quantiles, ratio};
 
 /// A metric, its unit and its value. Single locations have read metrics only.
@@ -12,29 +14,60 @@ type MetricEstimate = (&'static str, &'static str, Option<Estimate>);
 const SLICES_PER_INTERVAL: usize = 5;
 
 /// The timeline over all locations.
-pub(super) fn everywhere(tallies: &[&NamespaceTally], sample: &EffectiveSample) -> Vec<TimelinePoint> {
-    let slices: Vec<Vec<_>> = tallies.iter().map(|tally| tally.timeline.iter().collect()).collect();
-    let any_failed = slices.iter().flatten().any(|(_, _, slice)| slice.failed > 0);
+pub(super) fn everywhere(
+    tallies: &[&NamespaceTally],
+    sample: &EffectiveSample,
+) -> Vec<TimelinePoint> {
+    let slices: Vec<Vec<_>> = tallies
+        .iter()
+        .map(|tally| tally.timeline.iter().collect())
+        .collect();
+    let any_failed = slices
+        .iter()
+        .flatten()
+        .any(|(_, _, slice)| slice.failed > 0);
     let mut points = Vec::new();
     let slice_count = slices.first().map_or(0, Vec::len);
     let sample = sample.during(1.0 / slice_count as f64);
     for at in 0..slice_count {
         let (from, to, _) = slices[0][at];
-        let reads: Vec<LocationSlice> = tallies.iter().map(|tally| tally.all.timeline[at]).collect();
+        let reads: Vec<LocationSlice> =
+            tallies.iter().map(|tally| tally.all.timeline[at]).collect();
         let current: Vec<&Slice> = slices.iter().map(|trial| trial[at].2).collect();
         let rate = |counts: &mut dyn Iterator<Item = u64>| {
-            ratio(&counts.map(|count| (count as f64 / (to - from), 1)).collect::<Vec<_>>())
+            ratio(
+                &counts
+                    .map(|count| (count as f64 / (to - from), 1))
+                    .collect::<Vec<_>>(),
+            )
         };
         let origin: Vec<u64> = tallies
             .iter()
-            .filter_map(|tally| tally.fine_timeline.as_ref().map(|timeline| timeline.slice(at).origin))
+            .filter_map(|tally| {
+                tally
+                    .fine_timeline
+                    .as_ref()
+                    .map(|timeline| timeline.slice(at).origin)
+            })
             .collect();
-        let origin = (!origin.is_empty()).then(|| rate(&mut origin.into_iter())).flatten();
-        let failed = any_failed.then(|| rate(&mut current.iter().map(|slice| slice.failed))).flatten();
+        let origin = (!origin.is_empty())
+            .then(|| rate(&mut origin.into_iter()))
+            .flatten();
+        let failed = any_failed
+            .then(|| rate(&mut current.iter().map(|slice| slice.failed)))
+            .flatten();
         let metrics = read_metrics(&reads, &sample).into_iter().chain([
             ("read_latency_p99", "s", p99(&current)),
-            ("reads", "1/s", rate(&mut reads.iter().map(|slice| slice.stale.of))),
-            ("writes", "1/s", rate(&mut current.iter().map(|slice| slice.writes))),
+            (
+                "reads",
+                "1/s",
+                rate(&mut reads.iter().map(|slice| slice.stale.of)),
+            ),
+            (
+                "writes",
+                "1/s",
+                rate(&mut current.iter().map(|slice| slice.writes)),
+            ),
             ("failures", "1/s", failed),
             ("origin_requests", "1/s", origin),
         ]);
@@ -55,7 +88,11 @@ pub(super) fn of_location(
     for (at, bounds) in bounds.chunks(SLICES_PER_INTERVAL).enumerate() {
         let merged = |tally: &&LocationTally| {
             let mut sum = LocationSlice::default();
-            let slices = tally.timeline.iter().skip(at * SLICES_PER_INTERVAL).take(bounds.len());
+            let slices = tally
+                .timeline
+                .iter()
+                .skip(at * SLICES_PER_INTERVAL)
+                .take(bounds.len());
             slices.for_each(|slice| sum.merge(slice));
             sum
         };
@@ -76,18 +113,29 @@ fn timeline_points(
     metrics: impl Iterator<Item = MetricEstimate>,
 ) -> impl Iterator<Item = TimelinePoint> {
     metrics.filter_map(move |(metric, unit, estimate)| {
-        estimate.map(|estimate| TimelinePoint { from, to, metric, unit, estimate })
+        estimate.map(|estimate| TimelinePoint {
+            from,
+            to,
+            metric,
+            unit,
+            estimate,
+        })
     })
 }
 
 fn read_metrics(slices: &[LocationSlice], sample: &EffectiveSample) -> [MetricEstimate; 3] {
     let share = |metric, of: fn(&LocationSlice) -> Fraction| {
-        let counts: Vec<(u64, u64)> =
-            slices.iter().map(of).map(|fraction| (fraction.hits, fraction.of)).collect();
+        let counts: Vec<(u64, u64)> = slices
+            .iter()
+            .map(of)
+            .map(|fraction| (fraction.hits, fraction.of))
+            .collect();
         (metric, "1", sample.share(metric, &counts))
     };
-    let waited: Vec<(f64, u64)> =
-        slices.iter().map(|slice| (slice.waited as f64 / 1e9, slice.stale.of)).collect();
+    let waited: Vec<(f64, u64)> = slices
+        .iter()
+        .map(|slice| (slice.waited as f64 / 1e9, slice.stale.of))
+        .collect();
     [
         share("stale_rate", |slice| slice.stale),
         share("hit_ratio", |slice| slice.edge),
@@ -97,5 +145,7 @@ fn read_metrics(slices: &[LocationSlice], sample: &EffectiveSample) -> [MetricEs
 
 fn p99(slices: &[&Slice]) -> Option<Estimate> {
     let latencies: Vec<&Distribution> = slices.iter().map(|slice| &slice.latency).collect();
-    quantiles(&latencies, &[0.99]).first().map(|nanos| nanos.in_unit(1e9))
+    quantiles(&latencies, &[0.99])
+        .first()
+        .map(|nanos| nanos.in_unit(1e9))
 }

@@ -17,7 +17,10 @@ pub(super) fn everywhere(
     let all = per_trial(tallies, |tally| &tally.all);
     let mut points = thresholds(namespace, tallies, sample);
     points.extend(probes(namespace, &all, sample));
-    points.extend(by_age(&per_trial(&all, |tally| tally.by_age.iter().collect()), sample));
+    points.extend(by_age(
+        &per_trial(&all, |tally| tally.by_age.iter().collect()),
+        sample,
+    ));
     points
 }
 
@@ -28,7 +31,10 @@ pub(super) fn of_location(
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
     let mut points = probes(namespace, tallies, sample);
-    points.extend(by_age(&per_trial(tallies, |tally| tally.by_age.pairs().collect()), sample));
+    points.extend(by_age(
+        &per_trial(tallies, |tally| tally.by_age.pairs().collect()),
+        sample,
+    ));
     points
 }
 
@@ -40,13 +46,19 @@ fn probes(
     let mut points = Vec::new();
     for (index, from) in ["own", "elsewhere"].into_iter().enumerate() {
         for (at, delay) in namespace.visibility.delays.iter().enumerate() {
-            let probes = per_trial(tallies, |it| it.probes.get(at).map_or((0, 0), |of| counts(of[index])));
-            points.extend(sample.share("fresh_at_commit", &probes).map(|fresh| VisibilityPoint {
-                source: "probe",
-                from,
-                at: delay.as_secs_f64(),
-                fresh,
-            }));
+            let probes = per_trial(tallies, |it| {
+                it.probes.get(at).map_or((0, 0), |of| counts(of[index]))
+            });
+            points.extend(
+                sample
+                    .share("fresh_at_commit", &probes)
+                    .map(|fresh| VisibilityPoint {
+                        source: "probe",
+                        from,
+                        at: delay.as_secs_f64(),
+                        fresh,
+                    }),
+            );
         }
     }
     points
@@ -56,12 +68,16 @@ fn by_age(ages: &[Vec<(f64, Fraction)>], sample: &EffectiveSample) -> Vec<Visibi
     let mut points = Vec::new();
     for bin in 0..ages.first().map_or(0, Vec::len) {
         let reads: Vec<(u64, u64)> = ages.iter().map(|bins| counts(bins[bin].1)).collect();
-        points.extend(sample.share("fresh_at_commit", &reads).map(|fresh| VisibilityPoint {
-            source: "reads",
-            from: "*",
-            at: ages[0][bin].0,
-            fresh,
-        }));
+        points.extend(
+            sample
+                .share("fresh_at_commit", &reads)
+                .map(|fresh| VisibilityPoint {
+                    source: "reads",
+                    from: "*",
+                    at: ages[0][bin].0,
+                    fresh,
+                }),
+        );
     }
     points
 }
@@ -78,17 +94,30 @@ fn thresholds(
 ) -> Vec<VisibilityPoint> {
     let thresholds = per_trial(tallies, |tally| &tally.thresholds);
     let counts = |up_to: &dyn Fn(&Thresholds) -> u64| {
-        per_trial(&thresholds, |it| (it.at_once + up_to(it), it.at_once + it.later.count()))
+        per_trial(&thresholds, |it| {
+            (it.at_once + up_to(it), it.at_once + it.later.count())
+        })
     };
     let later = per_trial(&thresholds, |thresholds| &thresholds.later);
     let with_those_at_once = |(nanos, counts): (u64, Vec<(u64, u64)>)| {
         let at_once = tallies.iter().map(|tally| tally.thresholds.at_once);
-        (nanos, at_once.zip(counts).map(|(at_once, (up_to, all))| (at_once + up_to, at_once + all)).collect())
+        (
+            nanos,
+            at_once
+                .zip(counts)
+                .map(|(at_once, (up_to, all))| (at_once + up_to, at_once + all))
+                .collect(),
+        )
     };
-    let mut points: BTreeMap<u64, Vec<(u64, u64)>> =
-        counts_on_grid(&later).into_iter().map(with_those_at_once).collect();
+    let mut points: BTreeMap<u64, Vec<(u64, u64)>> = counts_on_grid(&later)
+        .into_iter()
+        .map(with_those_at_once)
+        .collect();
     for (index, delay) in namespace.visibility.delays.iter().enumerate() {
-        points.insert(delay.as_nanos(), counts(&|thresholds| thresholds.later_within(index)));
+        points.insert(
+            delay.as_nanos(),
+            counts(&|thresholds| thresholds.later_within(index)),
+        );
     }
     points.insert(0, counts(&|_| 0));
     let sample = match namespace.visibility.isolated_writes {
@@ -97,7 +126,12 @@ fn thresholds(
     };
     let point = |(nanos, counts): (u64, Vec<(u64, u64)>)| {
         let fresh = sample.share("fresh_at_commit", &counts)?;
-        Some(VisibilityPoint { source: "threshold", from: "*", at: nanos as f64 / 1e9, fresh })
+        Some(VisibilityPoint {
+            source: "threshold",
+            from: "*",
+            at: nanos as f64 / 1e9,
+            fresh,
+        })
     };
     points.into_iter().filter_map(point).collect()
 }

@@ -33,8 +33,13 @@ pub(super) fn faults(
     let namespace = &case.namespaces[index.index()];
     let affecting: Vec<(usize, &Fault)> = affecting_faults(case, index).collect();
     let recorded = periods.iter().filter_map(|period| {
-        let (_, fault) = affecting.iter().find(|(at, _)| *at == usize::from(period.fault))?;
-        let (from_ns, until_ns) = (i64::try_from(period.from).ok()?, i64::try_from(period.until).ok()?);
+        let (_, fault) = affecting
+            .iter()
+            .find(|(at, _)| *at == usize::from(period.fault))?;
+        let (from_ns, until_ns) = (
+            i64::try_from(period.from).ok()?,
+            i64::try_from(period.until).ok()?,
+        );
         (from_ns < until.signed_nanos() && until_ns > from.signed_nanos()).then(|| RecordedFault {
             label: fault_label(case, fault, namespace),
             is_outage: matches!(fault.effect, FaultEffect::Site { .. }),

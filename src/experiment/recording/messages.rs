@@ -65,16 +65,26 @@ impl RequestNumbers {
     }
 }
 
-/// The messages between different locations that arrive at `from` or later, and the numbers of all requests.
-pub(super) fn messages(steps: &[Step], history: &History, from: Time) -> (Vec<Message>, RequestNumbers) {
+/// The messages between different locations that arrive at `from` or later, and the numbers of all
+/// requests.
+pub(super) fn messages(
+    steps: &[Step],
+    history: &History,
+    from: Time,
+) -> (Vec<Message>, RequestNumbers) {
     let mut reader = MessageReader::of(steps);
     for step in steps {
         reader.read(step);
     }
     reader.return_writes(history);
-    let MessageReader { mut messages, requests, .. } = reader;
+    let MessageReader {
+        mut messages,
+        requests,
+        ..
+    } = reader;
     let last_seen = |message: &Message| message.arrives_ns.unwrap_or(message.sent_ns);
-    messages.retain(|message| message.from != message.to && last_seen(message) >= from.signed_nanos());
+    messages
+        .retain(|message| message.from != message.to && last_seen(message) >= from.signed_nanos());
     messages.sort_by_key(|message| message.sent_ns);
     (messages, requests)
 }
@@ -88,7 +98,8 @@ struct MessageReader {
     issued: BTreeMap<RequestTrace, Version>,
     /// The newest version that each read has found at replicas.
     found: BTreeMap<RequestTrace, Version>,
-    /// Operations on their way to another location than that of their client: the positions of their messages.
+    /// Operations on their way to another location than that of their client: the positions of
+    /// their messages.
     redirected: BTreeMap<RequestTrace, usize>,
     /// Where and when operations were served.
     served: BTreeMap<RequestTrace, (LocationIx, Time)>,
@@ -101,33 +112,64 @@ struct MessageReader {
 impl MessageReader {
     fn of(steps: &[Step]) -> MessageReader {
         let issued = steps.iter().filter_map(|step| match step.what {
-            StepKind::Issued { trace_id, version, .. } => Some((trace_id, version)),
+            StepKind::Issued {
+                trace_id, version, ..
+            } => Some((trace_id, version)),
             _ => None,
         });
-        MessageReader { issued: issued.collect(), ..MessageReader::default() }
+        MessageReader {
+            issued: issued.collect(),
+            ..MessageReader::default()
+        }
     }
 
     fn read(&mut self, step: &Step) {
         let sent = step.at;
         match step.what {
-            StepKind::Sent { trace_id, from, to, arrives, payload } => {
+            StepKind::Sent {
+                trace_id,
+                from,
+                to,
+                arrives,
+                payload,
+            } => {
                 if let Payload::Member(Exchanged::ReadReply { version, .. }) = payload {
                     let found = self.found.entry(trace_id).or_insert(version);
                     *found = version.max(*found);
                 }
                 let content = self.content(trace_id, payload);
                 self.add(trace_id, (from, to), (sent, arrives), content);
-                self.messages.last_mut().into_iter().for_each(|message| message.is_lost = arrives.is_none());
+                self.messages
+                    .last_mut()
+                    .into_iter()
+                    .for_each(|message| message.is_lost = arrives.is_none());
             }
             StepKind::Lost { trace_id, from, to } => {
-                self.add(trace_id, (from, to), (sent, None), (MessageKind::Unknown, None));
-                self.messages.last_mut().into_iter().for_each(|message| message.is_lost = true);
+                self.add(
+                    trace_id,
+                    (from, to),
+                    (sent, None),
+                    (MessageKind::Unknown, None),
+                );
+                self.messages
+                    .last_mut()
+                    .into_iter()
+                    .for_each(|message| message.is_lost = true);
             }
-            StepKind::Replied { trace_id, snapshot, .. } => {
+            StepKind::Replied {
+                trace_id, snapshot, ..
+            } => {
                 self.refused = snapshot.failure.map(|_| trace_id);
             }
-            StepKind::Redirected { trace_id, from, to, .. }
-            | StepKind::Hedged { copy: trace_id, from, to, .. } => {
+            StepKind::Redirected {
+                trace_id, from, to, ..
+            }
+            | StepKind::Hedged {
+                copy: trace_id,
+                from,
+                to,
+                ..
+            } => {
                 let content = self.forwarded(trace_id);
                 self.redirected.insert(trace_id, self.messages.len());
                 self.add(trace_id, (from, to), (sent, None), content);
@@ -139,7 +181,12 @@ impl MessageReader {
             }
             StepKind::Served { trace_id, at } => _ = self.served.insert(trace_id, (at, sent)),
             StepKind::HedgeWon { trace_id, copy } => _ = self.winners.insert(trace_id, copy),
-            StepKind::Answered { trace_id, location, snapshot, .. } => {
+            StepKind::Answered {
+                trace_id,
+                location,
+                snapshot,
+                ..
+            } => {
                 let request = self.winners.get(&trace_id).copied().unwrap_or(trace_id);
                 let content = (MessageKind::Answer, Some(snapshot.version));
                 self.return_answer(request, (location, step.at), content);
@@ -181,7 +228,9 @@ impl MessageReader {
         match payload {
             Payload::ToUpper => (MessageKind::Request, None),
             Payload::ToCoordinator => self.forwarded(request),
-            Payload::FromCoordinator(_) if self.refused == Some(request) => (MessageKind::Answer, None),
+            Payload::FromCoordinator(_) if self.refused == Some(request) => {
+                (MessageKind::Answer, None)
+            }
             Payload::FromCoordinator(version) if issued.is_some() => {
                 (MessageKind::Confirmation, Some(version))
             }
@@ -192,9 +241,10 @@ impl MessageReader {
             Payload::Member(message) => match message {
                 Exchanged::ReadReply { version, .. } => (MessageKind::Answer, Some(version)),
                 // A read can also store the newest version that it has found (read repair).
-                Exchanged::Store | Exchanged::Relay => {
-                    (MessageKind::Write, issued.or(self.found.get(&request).copied()))
-                }
+                Exchanged::Store | Exchanged::Relay => (
+                    MessageKind::Write,
+                    issued.or(self.found.get(&request).copied()),
+                ),
                 Exchanged::Spread => (MessageKind::Gossip, issued),
                 Exchanged::Revive(old) => (MessageKind::Gossip, Some(old)),
                 Exchanged::Read
@@ -225,16 +275,31 @@ impl MessageReader {
         }
     }
 
-    /// Adds the answers to writes that were served at another location. The trace has only those to reads.
+    /// Adds the answers to writes that were served at another location. The trace has only those to
+    /// reads.
     fn return_writes(&mut self, history: &History) {
-        let ended = history.records.iter().filter(|record| record.writes() && record.failure.is_none());
-        let ended: BTreeMap<Version, (LocationIx, Time)> =
-            ended.map(|record| (record.version, (record.location, record.ended))).collect();
-        let writes: Vec<(RequestTrace, Version)> =
-            self.issued.iter().map(|(&id, &version)| (id, version)).collect();
+        let ended = history
+            .records
+            .iter()
+            .filter(|record| record.writes() && record.failure.is_none());
+        let ended: BTreeMap<Version, (LocationIx, Time)> = ended
+            .map(|record| (record.version, (record.location, record.ended)))
+            .collect();
+        let writes: Vec<(RequestTrace, Version)> = self
+            .issued
+            .iter()
+            .map(|(&id, &version)| (id, version))
+            .collect();
         for (request, version) in writes {
-            if let Some(&(to, arrives)) = ended.get(&version).filter(|(_, arrives)| *arrives != Time::NEVER) {
-                self.return_answer(request, (to, arrives), (MessageKind::Confirmation, Some(version)));
+            if let Some(&(to, arrives)) = ended
+                .get(&version)
+                .filter(|(_, arrives)| *arrives != Time::NEVER)
+            {
+                self.return_answer(
+                    request,
+                    (to, arrives),
+                    (MessageKind::Confirmation, Some(version)),
+                );
             }
         }
     }

@@ -1,6 +1,8 @@
-//! Recordings: everything that happens to one key during a part of a trial, as data for an animation.
+//! Recordings: everything that happens to one key during a part of a trial, as data for an
+//! animation.
 //!
-//! All times are nanoseconds since the start of the trial, and locations are positions in [`Recording::locations`].
+//! All times are nanoseconds since the start of the trial, and locations are positions in
+//! [`Recording::locations`].
 
 mod faults;
 mod messages;
@@ -26,7 +28,8 @@ use edgelag_world::{
 };
 use story::Story;
 
-/// A recording has at most this many steps of the trace. If a part of a trial has more, the recording ends earlier.
+/// A recording has at most this many steps of the trace. If a part of a trial has more, the
+/// recording ends earlier.
 pub const MAX_STEPS: usize = 5_000;
 
 /// What happened to one key during a part of a trial.
@@ -54,8 +57,8 @@ pub struct Recording {
     pub messages: Vec<Message>,
     /// The operations of clients, in the order of their start.
     pub operations: Vec<Operation>,
-    /// The newest committed version and the time since which it is the newest. The first entry can be older than the
-    /// recording.
+    /// The newest committed version and the time since which it is the newest. The first entry can
+    /// be older than the recording.
     pub commits: Vec<(u32, i64)>,
     /// The faults that affect the namespace.
     pub faults: Vec<RecordedFault>,
@@ -84,7 +87,9 @@ pub enum RecordingError {
     #[error("no write committed after the warm-up, so there is nothing to show")]
     NoWrites,
     /// Replicas merge concurrent versions, so there is no newest version.
-    #[error("the replicas of namespace `{0}` merge concurrent versions, so no version is the newest one")]
+    #[error(
+        "the replicas of namespace `{0}` merge concurrent versions, so no version is the newest one"
+    )]
     Unordered(String),
 }
 
@@ -92,23 +97,44 @@ pub enum RecordingError {
 ///
 /// # Errors
 /// If the trial exceeds a limit, has no writes, or its versions have no order.
-pub fn record(case: &Case, trial: u32, selector: &RecordingSelector) -> Result<Recording, RecordingError> {
-    let merging = case.namespaces.iter().find(|namespace| namespace.conflicts.merges());
+pub fn record(
+    case: &Case,
+    trial: u32,
+    selector: &RecordingSelector,
+) -> Result<Recording, RecordingError> {
+    let merging = case
+        .namespaces
+        .iter()
+        .find(|namespace| namespace.conflicts.merges());
     if let Some(namespace) = merging {
         return Err(RecordingError::Unordered(namespace.name.clone()));
     }
     let story = match (selector.key, selector.period) {
-        (Some((namespace, key)), Some((from, until))) => Story { namespace, key, from, until, read: None },
+        (Some((namespace, key)), Some((from, until))) => Story {
+            namespace,
+            key,
+            from,
+            until,
+            read: None,
+        },
         (key, period) => {
             let history = history(case, trial, key)?;
             let story = selector.read.and_then(|read| match pick(&history, &read) {
-                Selection::Stale(reads) => story::around(&history, &history.records[reads[0].record]),
+                Selection::Stale(reads) => {
+                    story::around(&history, &history.records[reads[0].record])
+                }
                 Selection::Fresh(read) => story::around(&history, &history.records[read]),
                 Selection::Nothing(_) => None,
             });
-            let story = story.or_else(|| story::choose(&history)).ok_or(RecordingError::NoWrites)?;
+            let story = story
+                .or_else(|| story::choose(&history))
+                .ok_or(RecordingError::NoWrites)?;
             let (from, until) = period.unwrap_or((story.from, story.until));
-            Story { from, until, ..story }
+            Story {
+                from,
+                until,
+                ..story
+            }
         }
     };
     let traced = trace_key_until(case, trial, (story.namespace, story.key), story.until);
@@ -116,7 +142,11 @@ pub fn record(case: &Case, trial: u32, selector: &RecordingSelector) -> Result<R
 }
 
 /// The operations on one key, or on all keys.
-fn history(case: &Case, trial: u32, key: Option<(NamespaceIx, KeyId)>) -> Result<History, TrialError> {
+fn history(
+    case: &Case,
+    trial: u32,
+    key: Option<(NamespaceIx, KeyId)>,
+) -> Result<History, TrialError> {
     match key {
         Some((namespace, key)) => Ok(trace_key(case, trial, namespace, key)?.history),
         None => Ok(record_trial(case, trial)?.1),
@@ -156,9 +186,12 @@ impl Recording {
     }
 }
 
-/// The end of a recording, and whether it is earlier than requested because there are too many steps.
+/// The end of a recording, and whether it is earlier than requested because there are too many
+/// steps.
 fn end(case: &Case, story: &Story, steps: &[Step]) -> (Time, bool) {
-    let last = steps.last().map_or(Time::ZERO, |step| step.at + Span::from_nanos(1));
+    let last = steps
+        .last()
+        .map_or(Time::ZERO, |step| step.at + Span::from_nanos(1));
     let until = story.until.min(case.horizon.max(last));
     let first = steps.partition_point(|step| step.at < story.from);
     match steps.get(first + MAX_STEPS) {
@@ -171,8 +204,13 @@ fn end(case: &Case, story: &Story, steps: &[Step]) -> (Time, bool) {
 fn commits(steps: &[Step], from: Time) -> Vec<(u32, i64)> {
     let mut commits: Vec<(u32, i64)> = Vec::new();
     for step in steps {
-        let StepKind::Committed { version } = step.what else { continue };
-        if commits.last().is_some_and(|&(newest, _)| version.number() <= newest) {
+        let StepKind::Committed { version } = step.what else {
+            continue;
+        };
+        if commits
+            .last()
+            .is_some_and(|&(newest, _)| version.number() <= newest)
+        {
             continue;
         }
         if step.at <= from {

@@ -18,7 +18,8 @@ pub struct Operation {
     pub location: u16,
     /// When it starts.
     pub begun_ns: i64,
-    /// When the client receives the answer or stops waiting; `None` if that is after the end of the recording.
+    /// When the client receives the answer or stops waiting; `None` if that is after the end of the
+    /// recording.
     pub ended_ns: Option<i64>,
     /// The version that it returned or wrote, if known.
     pub version: Option<u32>,
@@ -56,10 +57,22 @@ pub(super) fn operations(
     let mut writes: BTreeMap<Version, RequestTrace> = BTreeMap::new();
     for step in steps {
         match step.what {
-            StepKind::Answered { trace_id, location, begun, snapshot, source, .. } => {
-                answers.insert((step.at, begun, location, snapshot.version), (trace_id, source));
+            StepKind::Answered {
+                trace_id,
+                location,
+                begun,
+                snapshot,
+                source,
+                ..
+            } => {
+                answers.insert(
+                    (step.at, begun, location, snapshot.version),
+                    (trace_id, source),
+                );
             }
-            StepKind::Issued { trace_id, version, .. } => _ = writes.insert(version, trace_id),
+            StepKind::Issued {
+                trace_id, version, ..
+            } => _ = writes.insert(version, trace_id),
             _ => {}
         }
     }
@@ -68,9 +81,14 @@ pub(super) fn operations(
     records.sort_by_key(|record| record.begun);
     let operation = |record: &Record| {
         let answer = answers.get(&(record.ended, record.begun, record.location, record.version));
-        let request =
-            if record.writes() { writes.get(&record.version) } else { answer.map(|(request, _)| request) };
-        let source = answer.map(|(_, source)| source_name(*source)).filter(|_| !record.writes());
+        let request = if record.writes() {
+            writes.get(&record.version)
+        } else {
+            answer.map(|(request, _)| request)
+        };
+        let source = answer
+            .map(|(_, source)| source_name(*source))
+            .filter(|_| !record.writes());
         Operation {
             request: request.and_then(|&request| requests.get(request)),
             source,
@@ -86,7 +104,10 @@ impl Operation {
         let known = |at: Time| (at < until).then_some(at.signed_nanos());
         let ended_ns = known(record.ended);
         let (behind, missed, committed) = match record.outcome {
-            Outcome::Read { behind, first_missed } => (behind, first_missed, Time::NEVER),
+            Outcome::Read {
+                behind,
+                first_missed,
+            } => (behind, first_missed, Time::NEVER),
             Outcome::Write { committed } => (0, Time::NEVER, committed),
         };
         let is_known = if record.writes() {
@@ -101,7 +122,10 @@ impl Operation {
             ended_ns,
             version: is_known.then_some(record.version.number()),
             is_absent: is_known && record.version.is_absent(),
-            failure: record.failure.filter(|_| ended_ns.is_some()).map(|failure| failure.name()),
+            failure: record
+                .failure
+                .filter(|_| ended_ns.is_some())
+                .map(|failure| failure.name()),
             committed_ns: known(committed),
             source: None,
             behind,

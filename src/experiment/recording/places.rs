@@ -26,29 +26,51 @@ pub(super) fn places(case: &Case, index: NamespaceIx) -> Vec<Place> {
     let namespace = &case.namespaces[index.index()];
     let leader = namespace.policy.leader(&namespace.placement);
     let primary = leader.map(|leader| namespace.placement.at[usize::from(leader)]);
-    let has_clients =
-        |location: LocationIx| case.clients(index).any(|clients| clients.at.contains(&location));
+    let has_clients = |location: LocationIx| {
+        case.clients(index)
+            .any(|clients| clients.at.contains(&location))
+    };
     let locations = case.locations.iter().enumerate();
     let place = locations.map(|(at, location)| {
         let at = LocationIx::from_position(at);
         let roles = [
             ("clients", has_clients(at)),
-            ("upper", namespace.upper.as_ref().is_some_and(|upper| upper.at.contains(&at))),
+            (
+                "upper",
+                namespace
+                    .upper
+                    .as_ref()
+                    .is_some_and(|upper| upper.at.contains(&at)),
+            ),
             ("primary", primary == Some(at)),
-            ("replica", primary != Some(at) && namespace.placement.at.contains(&at)),
+            (
+                "replica",
+                primary != Some(at) && namespace.placement.at.contains(&at),
+            ),
         ];
         Place {
             name: location.name.clone(),
             city: city(&location.name),
-            latitude: location.coordinates.map(|coordinates| coordinates.latitude_deg()),
-            longitude: location.coordinates.map(|coordinates| coordinates.longitude_deg()),
-            roles: roles.into_iter().filter(|(_, has_role)| *has_role).map(|(role, _)| role).collect(),
+            latitude: location
+                .coordinates
+                .map(|coordinates| coordinates.latitude_deg()),
+            longitude: location
+                .coordinates
+                .map(|coordinates| coordinates.longitude_deg()),
+            roles: roles
+                .into_iter()
+                .filter(|(_, has_role)| *has_role)
+                .map(|(role, _)| role)
+                .collect(),
         }
     });
     place.collect()
 }
 
-/// The city of a built-in location, or the city after which a location is named: `LHR` and `london` are London.
+/// The city of a built-in location, or the city after which a location is named: `LHR` and `london`
+/// are London.
 pub fn city(name: &str) -> Option<&'static str> {
-    find(name).or_else(|| edge_cities().find(|it| it.city.eq_ignore_ascii_case(name))).map(|it| it.city)
+    find(name)
+        .or_else(|| edge_cities().find(|it| it.city.eq_ignore_ascii_case(name)))
+        .map(|it| it.city)
 }

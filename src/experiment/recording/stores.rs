@@ -51,11 +51,20 @@ pub struct Held {
 }
 
 /// The stores with content between `from` and `until`.
-pub(super) fn stores(namespace: &Namespace, steps: &[Step], (from, until): (Time, Time)) -> Vec<Store> {
+pub(super) fn stores(
+    namespace: &Namespace,
+    steps: &[Step],
+    (from, until): (Time, Time),
+) -> Vec<Store> {
     let mut stores = Stores(BTreeMap::new());
     let begins = steps.first().map_or(from, |step| step.at.min(from));
     for (replica, &location) in (0..).zip(&namespace.placement.at) {
-        stores.hold((StoreKind::Replica, location, replica), begins, Version::new(0, false), None);
+        stores.hold(
+            (StoreKind::Replica, location, replica),
+            begins,
+            Version::new(0, false),
+            None,
+        );
     }
     for step in steps {
         stores.apply(namespace, step);
@@ -64,8 +73,11 @@ pub(super) fn stores(namespace: &Namespace, steps: &[Step], (from, until): (Time
     let mut stores: Vec<Store> = stores.0.into_values().collect();
     for store in &mut stores {
         let ends = store.held.iter_mut().map(|held| &mut held.until_ns);
-        ends.chain(store.outages.iter_mut().map(|(_, end)| end)).for_each(|end| *end = until.min(*end));
-        store.held.retain(|held| held.until_ns > from.max(held.from_ns));
+        ends.chain(store.outages.iter_mut().map(|(_, end)| end))
+            .for_each(|end| *end = until.min(*end));
+        store
+            .held
+            .retain(|held| held.until_ns > from.max(held.from_ns));
         store.outages.retain(|&(_, end)| end > from);
     }
     stores.retain(|store| store.kind == StoreKind::Replica || !store.held.is_empty());
@@ -92,25 +104,52 @@ impl Stores {
                 let store = self.0.get_mut(&replica_id(namespace, replica));
                 let outages = store.map(|store| &mut store.outages);
                 match (change, outages) {
-                    (ReplicaChange::Down, Some(outages)) => outages.push((now.signed_nanos(), i64::MAX)),
+                    (ReplicaChange::Down, Some(outages)) => {
+                        outages.push((now.signed_nanos(), i64::MAX))
+                    }
                     (ReplicaChange::Up, Some(outages)) => {
-                        outages.last_mut().into_iter().for_each(|(_, end)| *end = now.signed_nanos());
+                        outages
+                            .last_mut()
+                            .into_iter()
+                            .for_each(|(_, end)| *end = now.signed_nanos());
                     }
                     _ => {}
                 }
             }
-            StepKind::Filled { tier, at, sub, snapshot, expires: Some(expires), .. } => {
-                self.hold((kind_of(tier), at, sub), now, snapshot.version, Some(expires));
+            StepKind::Filled {
+                tier,
+                at,
+                sub,
+                snapshot,
+                expires: Some(expires),
+                ..
+            } => {
+                self.hold(
+                    (kind_of(tier), at, sub),
+                    now,
+                    snapshot.version,
+                    Some(expires),
+                );
             }
-            StepKind::StoredLocally { at, sub, version, expires, .. } => {
+            StepKind::StoredLocally {
+                at,
+                sub,
+                version,
+                expires,
+                ..
+            } => {
                 self.hold((StoreKind::Local, at, sub), now, version, Some(expires));
             }
-            StepKind::Evicted { tier, at, sub } => self.release(now, |id| id == (kind_of(tier), at, sub)),
+            StepKind::Evicted { tier, at, sub } => {
+                self.release(now, |id| id == (kind_of(tier), at, sub))
+            }
             StepKind::Dropped { tier, at } => {
                 self.release(now, |(kind, place, _)| (kind, place) == (kind_of(tier), at))
             }
             StepKind::Emptied { at } => {
-                self.release(now, |(kind, place, _)| kind != StoreKind::Replica && place == at);
+                self.release(now, |(kind, place, _)| {
+                    kind != StoreKind::Replica && place == at
+                });
             }
             _ => {}
         }
@@ -120,7 +159,13 @@ impl Stores {
     fn hold(&mut self, id: StoreId, now: Time, version: Version, expires: Option<Time>) {
         self.release(now, |other| other == id);
         let (kind, location, number) = id;
-        let empty = Store { kind, location: location.0, number, held: Vec::new(), outages: Vec::new() };
+        let empty = Store {
+            kind,
+            location: location.0,
+            number,
+            held: Vec::new(),
+            outages: Vec::new(),
+        };
         self.0.entry(id).or_insert(empty).held.push(Held {
             version: version.number(),
             from_ns: now.signed_nanos(),
@@ -140,7 +185,11 @@ impl Stores {
 }
 
 fn replica_id(namespace: &Namespace, replica: u16) -> StoreId {
-    (StoreKind::Replica, namespace.placement.at[usize::from(replica)], replica)
+    (
+        StoreKind::Replica,
+        namespace.placement.at[usize::from(replica)],
+        replica,
+    )
 }
 
 const fn kind_of(tier: Tier) -> StoreKind {

@@ -14,20 +14,27 @@ pub struct Regret {
     pub meets_gates: f64,
     /// The share of the futures in which it is the best point that meets all gates.
     pub is_best: f64,
-    /// How much worse it is than that point, in the unit of the objective: the mean over the futures in which it meets
-    /// all gates; 0 if there are none.
+    /// How much worse it is than that point, in the unit of the objective: the mean over the
+    /// futures in which it meets all gates; 0 if there are none.
     pub mean: f64,
 }
 
-/// The objective of a point in each future, lower is better; `None` if the point fails a gate there, or never gets a value.
+/// The objective of a point in each future, lower is better; `None` if the point fails a gate
+/// there, or never gets a value.
 pub(super) fn costs(outcome: &CaseTrials, objective: &Objective) -> Vec<Option<f64>> {
     let cost = |future: CaseTrials| {
         let rows = rows_for_gates(&future);
         let is_met = |result: &GateResult| {
-            result.row.as_ref().is_some_and(|row| holds(&result.gate, row.estimate.value))
+            result
+                .row
+                .as_ref()
+                .is_some_and(|row| holds(&result.gate, row.estimate.value))
         };
         let meets_gates = evaluate_gates(outcome.case, 1, &rows).iter().all(is_met);
-        let row = worst_first(objective, &rows).into_iter().next().filter(|_| meets_gates)?;
+        let row = worst_first(objective, &rows)
+            .into_iter()
+            .next()
+            .filter(|_| meets_gates)?;
         Some(minimised(row.estimate.value, objective)).filter(|cost| cost.is_finite())
     };
     each_future(outcome).map(cost).collect()
@@ -35,13 +42,24 @@ pub(super) fn costs(outcome: &CaseTrials, objective: &Objective) -> Vec<Option<f
 
 /// Sets the regret of each point; none without uncertain inputs.
 pub(super) fn set_regrets(points: &mut [Point]) {
-    let trials = points.iter().map(|point| point.costs.len()).max().unwrap_or(0);
-    let lowest =
-        |trial: usize| points.iter().filter_map(|point| *point.costs.get(trial)?).min_by(f64::total_cmp);
+    let trials = points
+        .iter()
+        .map(|point| point.costs.len())
+        .max()
+        .unwrap_or(0);
+    let lowest = |trial: usize| {
+        points
+            .iter()
+            .filter_map(|point| *point.costs.get(trial)?)
+            .min_by(f64::total_cmp)
+    };
     let lowest: Vec<Option<f64>> = (0..trials).map(lowest).collect();
     for point in points.iter_mut().filter(|point| !point.costs.is_empty()) {
-        let regrets =
-            point.costs.iter().zip(&lowest).filter_map(|(cost, lowest)| Some((*cost)? - (*lowest)?));
+        let regrets = point
+            .costs
+            .iter()
+            .zip(&lowest)
+            .filter_map(|(cost, lowest)| Some((*cost)? - (*lowest)?));
         let regrets: Vec<f64> = regrets.collect();
         let share = |count: usize| count as f64 / point.costs.len() as f64;
         point.regret = Some(Regret {

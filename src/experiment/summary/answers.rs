@@ -6,20 +6,27 @@ use edgelag_core::observe::NamespaceTally;
 use edgelag_core::stats::{SampledEstimate, sampled_ratio};
 
 impl Table<'_> {
-    /// Adds the share of reads that found nothing, and the stale rates of the hottest keys and of all others.
+    /// Adds the share of reads that found nothing, and the stale rates of the hottest keys and of
+    /// all others.
     pub(super) fn answers(&mut self, tallies: &[&NamespaceTally]) {
         let read = OpKind::Read;
         if tallies.iter().any(|tally| tally.answers.hot_keys.of > 0) {
-            let hot = per_trial(tallies, |tally| (tally.answers.hot_keys.hits, tally.answers.hot_keys.of));
+            let hot = per_trial(tallies, |tally| {
+                (tally.answers.hot_keys.hits, tally.answers.hot_keys.of)
+            });
             let others = per_trial(tallies, |tally| {
                 let (judged, hot) = (tally.all.op(read).judged, tally.answers.hot_keys);
-                (judged.stale.saturating_sub(hot.hits), judged.reads.saturating_sub(hot.of))
+                (
+                    judged.stale.saturating_sub(hot.hits),
+                    judged.reads.saturating_sub(hot.of),
+                )
             });
             self.share(read.name(), "hot_keys_stale_rate", &hot);
             self.share(read.name(), "other_keys_stale_rate", &others);
         }
-        let not_found =
-            per_trial(tallies, |tally| (tally.answers.not_found, tally.all.op(read).judged.reads));
+        let not_found = per_trial(tallies, |tally| {
+            (tally.answers.not_found, tally.all.op(read).judged.reads)
+        });
         self.share(read.name(), "not_found", &not_found);
     }
 
@@ -31,13 +38,29 @@ impl Table<'_> {
 
     /// Adds the requests to the replicas in the busiest slice of the timeline after the warm-up.
     pub(super) fn origin_peak(&mut self, tallies: &[&NamespaceTally]) {
-        let Some(width) = tallies.first().map(|tally| tally.timeline.width().as_secs_f64()) else { return };
+        let Some(width) = tallies
+            .first()
+            .map(|tally| tally.timeline.width().as_secs_f64())
+        else {
+            return;
+        };
         let peak = |tally: &&NamespaceTally| {
-            let slices = tally.timeline.iter().filter(|(from, ..)| *from >= self.warmup);
+            let slices = tally
+                .timeline
+                .iter()
+                .filter(|(from, ..)| *from >= self.warmup);
             slices.map(|(_, _, slice)| slice.origin).max()
         };
-        let Some(peaks) = tallies.iter().map(peak).collect::<Option<Vec<u64>>>() else { return };
-        self.add(OpKind::Read.name(), "origin_peak", "rate", "1/s", per_second(&peaks, width));
+        let Some(peaks) = tallies.iter().map(peak).collect::<Option<Vec<u64>>>() else {
+            return;
+        };
+        self.add(
+            OpKind::Read.name(),
+            "origin_peak",
+            "rate",
+            "1/s",
+            per_second(&peaks, width),
+        );
     }
 }
 

@@ -16,14 +16,22 @@ impl Table<'_> {
     pub(super) fn capacity(&mut self, tallies: &[&NamespaceTally], location: Option<usize>) {
         for tier in 0..2 {
             let caches = per_trial(tallies, |tally| match location {
-                Some(at) => tally.bounded_caches[tier].get(at).copied().unwrap_or_default(),
+                Some(at) => tally.bounded_caches[tier]
+                    .get(at)
+                    .copied()
+                    .unwrap_or_default(),
                 None => {
                     let mut sum = BoundedCacheTally::default();
-                    tally.bounded_caches[tier].iter().for_each(|cache| sum.merge(cache));
+                    tally.bounded_caches[tier]
+                        .iter()
+                        .for_each(|cache| sum.merge(cache));
                     sum
                 }
             });
-            if caches.iter().any(|cache| *cache != BoundedCacheTally::default()) {
+            if caches
+                .iter()
+                .any(|cache| *cache != BoundedCacheTally::default())
+            {
                 self.tier_capacity(tier, &caches);
             }
         }
@@ -33,9 +41,16 @@ impl Table<'_> {
         let hits = per_trial(caches, |cache| (cache.hit_bytes, cache.asked_bytes));
         self.share(OpKind::Read.name(), BYTE_HIT_RATIO[tier], &hits);
         let evictions = per_trial(caches, |cache| cache.evictions);
-        self.add(ANY, EVICTIONS[tier], "rate", "1/s", per_second(&evictions, self.seconds));
-        let mean =
-            |of: fn(&BoundedCacheTally) -> u64| sampled_ratio(&per_trial(caches, |it| (of(it) as f64, 1)));
+        self.add(
+            ANY,
+            EVICTIONS[tier],
+            "rate",
+            "1/s",
+            per_second(&evictions, self.seconds),
+        );
+        let mean = |of: fn(&BoundedCacheTally) -> u64| {
+            sampled_ratio(&per_trial(caches, |it| (of(it) as f64, 1)))
+        };
         self.add(ANY, ENTRIES[tier], "mean", "1", mean(|cache| cache.entries));
         self.add(ANY, BYTES[tier], "mean", "B", mean(|cache| cache.bytes));
     }

@@ -20,7 +20,11 @@ impl Table<'_> {
     /// Adds the cost of the namespace if it has prices.
     pub(super) fn cost(&mut self, outcome: &CaseTrials, index: usize) {
         let bill = |(case, trial): (&Case, &Observations)| {
-            bill(&case.namespaces[index], &trial.namespaces[index], self.seconds)
+            bill(
+                &case.namespaces[index],
+                &trial.namespaces[index],
+                self.seconds,
+            )
         };
         let bills: Vec<Bill> = outcome.by_trial().map(bill).collect();
         self.rows.extend(rows(self.key, &bills));
@@ -30,7 +34,10 @@ impl Table<'_> {
 /// The cost of all namespaces together, if at least two have prices.
 pub(super) fn of_all_namespaces(outcome: &CaseTrials) -> Vec<Row> {
     let case = outcome.case;
-    let priced = case.namespaces.iter().filter(|namespace| namespace.price.is_some());
+    let priced = case
+        .namespaces
+        .iter()
+        .filter(|namespace| namespace.price.is_some());
     if priced.count() < 2 {
         return Vec::new();
     }
@@ -44,13 +51,20 @@ pub(super) fn of_all_namespaces(outcome: &CaseTrials) -> Vec<Row> {
         }
         total
     });
-    let all = RowKey { case: &case.label, namespace: EVERY_NAMESPACE, location: EVERYWHERE };
+    let all = RowKey {
+        case: &case.label,
+        namespace: EVERY_NAMESPACE,
+        location: EVERYWHERE,
+    };
     rows(all, &bills.collect::<Vec<_>>())
 }
 
-/// Scales the counts of `seconds` to a month before applying prices, because free allowances are monthly.
+/// Scales the counts of `seconds` to a month before applying prices, because free allowances are
+/// monthly.
 fn bill(namespace: &Namespace, tally: &NamespaceTally, seconds: f64) -> Bill {
-    let Some(price) = &namespace.price else { return Bill::new() };
+    let Some(price) = &namespace.price else {
+        return Bill::new();
+    };
     let all = &tally.all;
     let answered = |kind| all.op(kind).latency.count();
     let [further_reads, further_writes, further_deletes] = tally.further_units;
@@ -74,7 +88,11 @@ fn bill(namespace: &Namespace, tally: &NamespaceTally, seconds: f64) -> Bill {
         _ => quantity(part) as f64 * (MONTH / seconds),
     };
     let cost = |(item, part): &(CostItem, Part)| {
-        let replicas = if part.each_replica { namespace.policy.copies(&namespace.placement) } else { 1 };
+        let replicas = if part.each_replica {
+            namespace.policy.copies(&namespace.placement)
+        } else {
+            1
+        };
         (*item, part.tariff.cost(in_month(*item)) * replicas as f64)
     };
     price.parts.iter().map(cost).collect()
@@ -89,16 +107,30 @@ fn other_locations(namespace: &Namespace) -> u64 {
 
 /// The rows of the total and of each part.
 fn rows(key: RowKey, bills: &[Bill]) -> Vec<Row> {
-    let Some(first) = bills.first().filter(|bill| !bill.is_empty()) else { return Vec::new() };
-    let total = (TOTAL, bills.iter().map(|bill| bill.values().sum()).collect::<Vec<f64>>());
-    let parts = first.keys().map(|part| (part.name(), bills.iter().map(|bill| bill[part]).collect()));
+    let Some(first) = bills.first().filter(|bill| !bill.is_empty()) else {
+        return Vec::new();
+    };
+    let total = (
+        TOTAL,
+        bills
+            .iter()
+            .map(|bill| bill.values().sum())
+            .collect::<Vec<f64>>(),
+    );
+    let parts = first
+        .keys()
+        .map(|part| (part.name(), bills.iter().map(|bill| bill[part]).collect()));
     let row = |(op, costs): (&'static str, Vec<f64>)| {
         sampled(&costs).map(|sampled| key.row(op, "cost", "per_month", "USD", sampled))
     };
-    std::iter::once(total).chain(parts).filter_map(row).collect()
+    std::iter::once(total)
+        .chain(parts)
+        .filter_map(row)
+        .collect()
 }
 
-/// The mean over trials. If all trials have the same cost, the result is exactly this cost, without rounding errors.
+/// The mean over trials. If all trials have the same cost, the result is exactly this cost, without
+/// rounding errors.
 fn sampled(costs: &[f64]) -> Option<SampledEstimate> {
     let trials: Vec<(f64, u64)> = costs.iter().map(|&cost| (cost, 1)).collect();
     let mut sampled = sampled_ratio(&trials)?;

@@ -8,7 +8,8 @@ use edgelag_core::case::Case;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, OpTally};
 
-/// The failure metrics of a namespace. They are the same in all cases, so that cases can be compared.
+/// The failure metrics of a namespace. They are the same in all cases, so that cases can be
+/// compared.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct NamespaceFailures {
     /// Whether operations failed or can fail in any case.
@@ -21,8 +22,8 @@ pub(super) struct NamespaceFailures {
     pub(super) is_hedged: bool,
 }
 
-/// The rows for gates and objectives. They contain all failure metrics, so a failure that never occurred has the
-/// value 0.
+/// The rows for gates and objectives. They contain all failure metrics, so a failure that never
+/// occurred has the value 0.
 pub(crate) fn rows_for_gates(outcome: &CaseTrials) -> Vec<Row> {
     summarise_case(outcome, &FailureMetrics::all_of(outcome.case))
 }
@@ -40,13 +41,20 @@ impl FailureMetrics {
             is_retried: true,
             is_hedged: true,
         };
-        FailureMetrics(case.namespaces.iter().map(|namespace| (namespace.name.clone(), all)).collect())
+        FailureMetrics(
+            case.namespaces
+                .iter()
+                .map(|namespace| (namespace.name.clone(), all))
+                .collect(),
+        )
     }
 
     /// The kinds of failures observed in several cases.
     pub fn of(outcomes: &[CaseTrials]) -> FailureMetrics {
         let mut failure_metrics = FailureMetrics::default();
-        outcomes.iter().for_each(|outcome| failure_metrics.add(outcome));
+        outcomes
+            .iter()
+            .for_each(|outcome| failure_metrics.add(outcome));
         failure_metrics
     }
 
@@ -55,11 +63,19 @@ impl FailureMetrics {
         for (at, namespace) in outcome.case.namespaces.iter().enumerate() {
             let failures = self.0.entry(namespace.name.clone()).or_default();
             failures.any |= namespace.may_fail;
-            for (trial, op) in outcome.trials.iter().flat_map(|trial| OpKind::ALL.map(|op| (trial, op))) {
+            for (trial, op) in outcome
+                .trials
+                .iter()
+                .flat_map(|trial| OpKind::ALL.map(|op| (trial, op)))
+            {
                 let op = trial.namespaces[at].all.op(op);
                 failures.is_retried |= op.retries > 0;
                 failures.is_hedged |= op.hedges > 0;
-                failures.kinds.iter_mut().zip(op.failed).for_each(|(kind, failed)| *kind |= failed > 0);
+                failures
+                    .kinds
+                    .iter_mut()
+                    .zip(op.failed)
+                    .for_each(|(kind, failed)| *kind |= failed > 0);
             }
             failures.any |= failures.kinds.contains(&true);
         }
@@ -77,7 +93,10 @@ impl Table<'_> {
         let counts = tallies.iter().map(|tally| {
             let ops = || OpKind::ALL.into_iter().map(|op| tally.op(op));
             let answered: u64 = ops().map(|op| op.latency.count()).sum();
-            (answered.saturating_sub(tally.op(OpKind::Read).judged.stale), ops().map(OpTally::started).sum())
+            (
+                answered.saturating_sub(tally.op(OpKind::Read).judged.stale),
+                ops().map(OpTally::started).sum(),
+            )
         });
         self.share(ANY, "useful", &counts.collect::<Vec<_>>());
     }
@@ -89,11 +108,21 @@ impl Table<'_> {
             return;
         }
         let counts = |count: &dyn Fn(&LocationTally) -> u64| -> Vec<(u64, u64)> {
-            tallies.iter().zip(&started).map(|(tally, &started)| (count(tally), started)).collect()
+            tallies
+                .iter()
+                .zip(&started)
+                .map(|(tally, &started)| (count(tally), started))
+                .collect()
         };
         if self.failure_metrics.is_hedged {
             let hedges = counts(&|tally| tally.op(op).hedges);
-            self.add(op.name(), "hedges", "mean", "1", self.sample.sampled_mean("hedges", &hedges));
+            self.add(
+                op.name(),
+                "hedges",
+                "mean",
+                "1",
+                self.sample.sampled_mean("hedges", &hedges),
+            );
         }
         if !self.failure_metrics.any {
             return;
@@ -102,10 +131,19 @@ impl Table<'_> {
         self.share(op.name(), "availability", &answered);
         if self.failure_metrics.is_retried {
             let retries = counts(&|tally| tally.op(op).retries);
-            self.add(op.name(), "retries", "mean", "1", self.sample.sampled_mean("retries", &retries));
+            self.add(
+                op.name(),
+                "retries",
+                "mean",
+                "1",
+                self.sample.sampled_mean("retries", &retries),
+            );
         }
         let reported = self.failure_metrics.kinds;
-        for failure in Failure::ALL.into_iter().filter(|&failure| reported[failure as usize]) {
+        for failure in Failure::ALL
+            .into_iter()
+            .filter(|&failure| reported[failure as usize])
+        {
             let failed = counts(&|tally| tally.op(op).failed[failure as usize]);
             self.share(op.name(), failure.name(), &failed);
         }

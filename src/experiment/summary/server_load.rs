@@ -13,9 +13,16 @@ pub(super) fn add_rows(outcome: &CaseTrials, rows: &mut Vec<Row>) {
     let seconds = case.horizon.since(case.warmup).as_secs_f64();
     for (at, site) in case.sites.iter().enumerate() {
         let Some(site) = site else { continue };
-        let tallies = outcome.trials.iter().filter_map(|trial| trial.sites.get(at)?.as_deref());
+        let tallies = outcome
+            .trials
+            .iter()
+            .filter_map(|trial| trial.sites.get(at)?.as_deref());
         let location = case.locations[at].name.as_str();
-        let key = RowKey { case: &case.label, namespace: EVERY_NAMESPACE, location };
+        let key = RowKey {
+            case: &case.label,
+            namespace: EVERY_NAMESPACE,
+            location,
+        };
         add_site(key, site, &tallies.collect::<Vec<_>>(), seconds, rows);
     }
 }
@@ -36,22 +43,41 @@ pub(crate) fn timelines(outcome: &CaseTrials) -> Vec<SiteTimeline> {
     let case = outcome.case;
     let mut timelines = Vec::new();
     for (at, site) in case.sites.iter().enumerate() {
-        let Some(station) = site.as_ref().and_then(|site| site.station.as_ref()) else { continue };
-        let tallies = outcome.trials.iter().filter_map(|trial| trial.sites.get(at)?.as_deref());
+        let Some(station) = site.as_ref().and_then(|site| site.station.as_ref()) else {
+            continue;
+        };
+        let tallies = outcome
+            .trials
+            .iter()
+            .filter_map(|trial| trial.sites.get(at)?.as_deref());
         let slices: Vec<Vec<_>> = tallies.map(|tally| tally.timeline().collect()).collect();
         let mut points = Vec::new();
         for slice in 0..slices.first().map_or(0, Vec::len) {
             let (from, to, _) = slices[0][slice];
             let point = |metric, of: &dyn Fn(SiteSlice) -> f64| {
-                let counts = slices.iter().map(|trial| (of(trial[slice].2) / (NANOS * (to - from)), 1));
+                let counts = slices
+                    .iter()
+                    .map(|trial| (of(trial[slice].2) / (NANOS * (to - from)), 1));
                 let estimate = ratio(&counts.collect::<Vec<_>>())?;
-                Some(TimelinePoint { from, to, metric, unit: "1", estimate })
+                Some(TimelinePoint {
+                    from,
+                    to,
+                    metric,
+                    unit: "1",
+                    estimate,
+                })
             };
-            points.extend(point("utilisation", &|slice| slice.busy as f64 / f64::from(station.servers)));
+            points.extend(point("utilisation", &|slice| {
+                slice.busy as f64 / f64::from(station.servers)
+            }));
             points.extend(point("queue_length", &|slice| slice.queued as f64));
         }
         let location = case.locations[at].name.clone();
-        timelines.push(SiteTimeline { case: case.label.clone(), location, points });
+        timelines.push(SiteTimeline {
+            case: case.label.clone(),
+            location,
+            points,
+        });
     }
     timelines
 }
@@ -63,24 +89,46 @@ fn add_site(key: RowKey, site: &Site, tallies: &[&SiteTally], seconds: f64, rows
     };
     if let Some(station) = &site.station {
         let per_time = |nanos: f64| (nanos / (seconds * NANOS), 1);
-        let busy = per_trial(tallies, |tally| per_time(tally.busy as f64 / f64::from(station.servers)));
+        let busy = per_trial(tallies, |tally| {
+            per_time(tally.busy as f64 / f64::from(station.servers))
+        });
         add("utilisation", "rate", "1", sampled_ratio(&busy));
         let waits = per_trial(tallies, |tally| &tally.waits);
         let sums = per_trial(&waits, |waits| (waits.sum() as f64 / NANOS, waits.count()));
         add("queue_wait", "mean", "s", sampled_ratio(&sums));
-        for (stat, quantile) in ["p50", "p99"].into_iter().zip(sampled_quantiles(&waits, &[0.5, 0.99])) {
+        for (stat, quantile) in ["p50", "p99"]
+            .into_iter()
+            .zip(sampled_quantiles(&waits, &[0.5, 0.99]))
+        {
             add("queue_wait", stat, "s", Some(quantile.in_unit(NANOS)));
         }
         let queued = per_trial(tallies, |tally| per_time(tally.queued as f64));
         add("queue_length", "mean", "1", sampled_ratio(&queued));
-        let longest = tallies.iter().map(|tally| tally.most_queued).max().unwrap_or(0);
-        let estimate = Estimate::without_interval(longest as f64, tallies.len(), tallies.len() as u64);
-        add("queue_length", "max", "1", Some(SampledEstimate::of_all(estimate)));
+        let longest = tallies
+            .iter()
+            .map(|tally| tally.most_queued)
+            .max()
+            .unwrap_or(0);
+        let estimate =
+            Estimate::without_interval(longest as f64, tallies.len(), tallies.len() as u64);
+        add(
+            "queue_length",
+            "max",
+            "1",
+            Some(SampledEstimate::of_all(estimate)),
+        );
         if station.queue.is_some() {
-            let refused = per_trial(tallies, |tally| (tally.refused, tally.refused + tally.waits.count()));
+            let refused = per_trial(tallies, |tally| {
+                (tally.refused, tally.refused + tally.waits.count())
+            });
             let refused = EffectiveSample::of_site(tallies).sampled_share("overloaded", &refused);
             add("overloaded", "rate", "1", refused);
         }
     }
-    add("egress", "rate", "B/s", per_second(&per_trial(tallies, |tally| tally.egress), seconds));
+    add(
+        "egress",
+        "rate",
+        "B/s",
+        per_second(&per_trial(tallies, |tally| tally.egress), seconds),
+    );
 }

@@ -6,15 +6,22 @@ use edgelag_core::observe::{GuaranteeTally, LocationTally, NamespaceTally, Sessi
 use edgelag_core::truth::Guarantee;
 
 impl Table<'_> {
-    /// Adds the share of stale read-backs, and the shares of reads and writes of sessions that violated each guarantee.
+    /// Adds the share of stale read-backs, and the shares of reads and writes of sessions that
+    /// violated each guarantee.
     pub(super) fn sessions(&mut self, tallies: &[&LocationTally]) {
-        let read_backs = per_trial(tallies, |it| (it.sessions.read_backs.hits, it.sessions.read_backs.of));
+        let read_backs = per_trial(tallies, |it| {
+            (it.sessions.read_backs.hits, it.sessions.read_backs.of)
+        });
         self.share(OpKind::Read.name(), "stale_read_backs", &read_backs);
-        let mut add = |op: OpKind, guarantee: Guarantee, of: &dyn Fn(&SessionTally) -> GuaranteeTally| {
-            let (counts, at) = (per_trial(tallies, |tally| of(&tally.sessions)), guarantee as usize);
-            let violated = per_trial(&counts, |counts| (counts.broken[at], counts.judged[at]));
-            self.share(op.name(), metric_name(guarantee), &violated);
-        };
+        let mut add =
+            |op: OpKind, guarantee: Guarantee, of: &dyn Fn(&SessionTally) -> GuaranteeTally| {
+                let (counts, at) = (
+                    per_trial(tallies, |tally| of(&tally.sessions)),
+                    guarantee as usize,
+                );
+                let violated = per_trial(&counts, |counts| (counts.broken[at], counts.judged[at]));
+                self.share(op.name(), metric_name(guarantee), &violated);
+            };
         for guarantee in Guarantee::ALL {
             add(OpKind::Read, guarantee, &|sessions| sessions.reads);
         }

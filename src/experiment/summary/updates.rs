@@ -6,11 +6,15 @@ use edgelag_core::observe::{LocationTally, NamespaceTally};
 use edgelag_core::stats::{Estimate, SampledEstimate, sampled_ratio};
 
 impl Table<'_> {
-    /// Adds lost and overwritten updates. If replicas merge, an update of an old value is not lost: its version is
-    /// kept as a sibling of those it had not seen.
+    /// Adds lost and overwritten updates. If replicas merge, an update of an old value is not lost:
+    /// its version is kept as a sibling of those it had not seen.
     pub(super) fn updates(&mut self, tallies: &[&LocationTally]) {
-        let blind = per_trial(tallies, |tally| (tally.updates.blind, tally.updates.committed));
-        let overwritten = per_trial(tallies, |tally| (tally.updates.overwritten, tally.updates.committed));
+        let blind = per_trial(tallies, |tally| {
+            (tally.updates.blind, tally.updates.committed)
+        });
+        let overwritten = per_trial(tallies, |tally| {
+            (tally.updates.overwritten, tally.updates.committed)
+        });
         let update = OpKind::Update.name();
         match self.merges {
             false => self.share(update, "lost_updates", &blind),
@@ -32,10 +36,21 @@ impl Table<'_> {
             }
             let returned = per_trial(&siblings, |it| (it.returned as f64, it.reads));
             self.add(op.name(), "siblings", "mean", "1", sampled_ratio(&returned));
-            self.share(op.name(), "siblings", &per_trial(&siblings, |it| (it.several, it.reads)));
+            self.share(
+                op.name(),
+                "siblings",
+                &per_trial(&siblings, |it| (it.several, it.reads)),
+            );
             let most = siblings.iter().map(|it| it.most).max();
-            let most = most.map(|most| Estimate::without_interval(f64::from(most), tallies.len(), n));
-            self.add(op.name(), "siblings", "max", "1", most.map(SampledEstimate::of_all));
+            let most =
+                most.map(|most| Estimate::without_interval(f64::from(most), tallies.len(), n));
+            self.add(
+                op.name(),
+                "siblings",
+                "max",
+                "1",
+                most.map(SampledEstimate::of_all),
+            );
         }
     }
 }

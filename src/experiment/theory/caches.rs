@@ -1,8 +1,8 @@
 //! Edge caches with a TTL in front of a single replica, with or without purges.
 //!
-//! The entry of a key goes through cycles: a read fetches it, it can be used until its TTL ends or a purge arrives, and
-//! the next read fetches it again. Reads are a Poisson process, so the share of reads in a state is the share of time
-//! in it (PASTA).
+//! The entry of a key goes through cycles: a read fetches it, it can be used until its TTL ends or
+//! a purge arrives, and the next read fetches it again. Reads are a Poisson process, so the share
+//! of reads in a state is the share of time in it (PASTA).
 
 use super::clients::{KeyClass, key_classes, poisson_clients, rate, rate_at};
 use super::{Expected, Formula};
@@ -16,20 +16,25 @@ use edgelag_core::model::workload::OpKind;
 
 /// Maximum number of keys times locations, so that formulas take no longer than the simulation.
 const MAX_CYCLES: usize = 1_000_000;
-const SYMBOLS: &str =
-    "for each key and location: λ reads and μ writes per second, T the TTL, D the duration of a fetch";
+const SYMBOLS: &str = "for each key and location: λ reads and μ writes per second, T the TTL, D the duration of a fetch";
 const HITS: Formula = Formula {
     expression: "λT / (1 + λ(D + T))",
     symbols: SYMBOLS,
     source: "J. Jung, A. Berger, H. Balakrishnan, Modeling TTL-based Internet caches, INFOCOM 2003",
 };
-const FETCHES: Formula = Formula { expression: "λ / (1 + λ(D + T))", ..HITS };
+const FETCHES: Formula = Formula {
+    expression: "λ / (1 + λ(D + T))",
+    ..HITS
+};
 const STALE: Formula = Formula {
     expression: "λ(T − (1 − e^(−μT)) / μ) / (1 + λ(D + T))",
     symbols: SYMBOLS,
     source: "integral over the renewal cycle of the hit ratio; T includes the way back of the fetch",
 };
-const BEHIND: Formula = Formula { expression: "λμT² / 2 / (1 + λ(D + T))", ..STALE };
+const BEHIND: Formula = Formula {
+    expression: "λμT² / 2 / (1 + λ(D + T))",
+    ..STALE
+};
 const MISSED_OWN: Formula = Formula {
     expression: "λ(T − d) / (1 + λ(D + T))",
     symbols: "for each key: λ reads per second where users read back, d seconds after their write; T the TTL, D the \
@@ -70,7 +75,8 @@ struct Purge {
 impl Cycle {
     /// Purges that arrive per second.
     fn purges(&self) -> f64 {
-        self.purge.map_or(0.0, |purge| self.writes * (1.0 - purge.loss))
+        self.purge
+            .map_or(0.0, |purge| self.writes * (1.0 - purge.loss))
     }
 
     /// The mean time in which an entry can be used.
@@ -83,13 +89,14 @@ impl Cycle {
         1.0 / self.reads + self.fetch[0] + self.fetch[1] + self.usable()
     }
 
-    /// The mean time per cycle in which reads are stale. It includes reads that wait for a fetch which has already read
-    /// the replica.
+    /// The mean time per cycle in which reads are stale. It includes reads that wait for a fetch
+    /// which has already read the replica.
     fn stale(&self) -> f64 {
         let (arriving, back) = (self.purges(), self.fetch[1]);
         let lost = self.writes - arriving;
         let joined = back - decay(self.writes, 0.0, back);
-        // Until then, a purge that is still under way belongs to a write after the replica was read.
+        // Until then, a purge that is still under way belongs to a write after the replica was
+        // read.
         let delay = self.purge.map_or(0.0, |purge| purge.delay);
         let first = (delay - back).clamp(0.0, self.ttl);
         let fresh = exp(-(arriving + lost) * back) * decay(2.0 * arriving + lost, 0.0, first)
@@ -127,21 +134,33 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
     }
     let value = |key, value, formula| Expected::of(case, at, key, value, formula);
     match cycles.read_back() {
-        // Reads that follow writes are no random sample, so the share of stale reads has another formula.
+        // Reads that follow writes are no random sample, so the share of stale reads has another
+        // formula.
         ReadBacks::Some(read_back) => {
             let missed = cycles.missed_own(read_back)?;
-            Some(vec![value(["read", "stale_read_backs", "rate"], missed, MISSED_OWN)])
+            Some(vec![value(
+                ["read", "stale_read_backs", "rate"],
+                missed,
+                MISSED_OWN,
+            )])
         }
         ReadBacks::Unsupported => None,
         ReadBacks::None => {
             let cycles = cycles.all();
             let sum = |time: fn(&Cycle) -> f64| -> f64 {
-                cycles.iter().map(|(cycle, count)| count * time(cycle) / cycle.length()).sum()
+                cycles
+                    .iter()
+                    .map(|(cycle, count)| count * time(cycle) / cycle.length())
+                    .sum()
             };
-            let reads: f64 = cycles.iter().map(|(cycle, count)| count * cycle.reads).sum();
+            let reads: f64 = cycles
+                .iter()
+                .map(|(cycle, count)| count * cycle.reads)
+                .sum();
             let mean = |time: fn(&Cycle) -> f64| -> f64 {
-                let weighted =
-                    cycles.iter().map(|(cycle, count)| count * cycle.reads * time(cycle) / cycle.length());
+                let weighted = cycles
+                    .iter()
+                    .map(|(cycle, count)| count * cycle.reads * time(cycle) / cycle.length());
                 weighted.sum::<f64>() / reads
             };
             let (hits, stale) = match rules.purge {
@@ -153,8 +172,16 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
                 value(["read", "stale_rate", "rate"], mean(Cycle::stale), stale),
             ];
             if rules.purge.is_none() {
-                values.push(value(["read", "behind", "mean"], mean(Cycle::behind), BEHIND));
-                values.push(value(["read", "origin_requests", "rate"], sum(|_| 1.0), FETCHES));
+                values.push(value(
+                    ["read", "behind", "mean"],
+                    mean(Cycle::behind),
+                    BEHIND,
+                ));
+                values.push(value(
+                    ["read", "origin_requests", "rate"],
+                    sum(|_| 1.0),
+                    FETCHES,
+                ));
             }
             Some(values)
         }
@@ -164,8 +191,8 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
 /// Longer delays of messages count as this, for their means.
 const MAX_DELAY: Span = Span::from_nanos(60_000_000_000);
 
-/// Whether entries live from their fill until their TTL ends or a purge of their key arrives. A purge must also keep
-/// fetches that are under way from storing an old value.
+/// Whether entries live from their fill until their TTL ends or a purge of their key arrives. A
+/// purge must also keep fetches that are under way from storing an old value.
 fn is_plain(rules: &TierSpec) -> bool {
     let is_simple = |purge: &edgelag_core::model::cache::PurgeSpec| {
         purge.by == PurgeBy::Key && purge.lease && purge.repeat_after.is_none()
@@ -198,26 +225,38 @@ pub(super) struct Cycles<'a> {
 }
 
 impl<'a> Cycles<'a> {
-    /// The edge caches in front of a single replica; `None` if more than reads, writes and purges influences them.
+    /// The edge caches in front of a single replica; `None` if more than reads, writes and purges
+    /// influences them.
     pub(super) fn of(case: &'a Case, at: NamespaceIx) -> Option<Cycles<'a>> {
         let namespace = &case.namespaces[at.index()];
         let rules = namespace.edge.as_ref().filter(|rules| is_plain(rules))?;
         let clients = poisson_clients(case, at)?;
-        let only_reads_and_writes =
-            [OpKind::Update, OpKind::Delete].iter().all(|&kind| rate(&clients, kind) == 0.0);
-        let is_alone =
-            namespace.placement.count() == 1 && namespace.local.is_none() && namespace.upper.is_none();
+        let only_reads_and_writes = [OpKind::Update, OpKind::Delete]
+            .iter()
+            .all(|&kind| rate(&clients, kind) == 0.0);
+        let is_alone = namespace.placement.count() == 1
+            && namespace.local.is_none()
+            && namespace.upper.is_none();
         if !(only_reads_and_writes && is_alone && case.sites.is_empty()) {
             return None;
         }
         let classes = key_classes(case, at);
         let is_small = classes.len() * case.locations.len() <= MAX_CYCLES;
         let network = MeanDelays::new(&case.network, MAX_DELAY);
-        is_small.then_some(Cycles { namespace, rules, clients, classes, network })
+        is_small.then_some(Cycles {
+            namespace,
+            rules,
+            clients,
+            classes,
+            network,
+        })
     }
 
     pub(super) fn read_back(&self) -> ReadBacks<'a> {
-        let read_backs = self.clients.iter().filter_map(|it| it.sessions.as_ref()?.read_back.as_ref());
+        let read_backs = self
+            .clients
+            .iter()
+            .filter_map(|it| it.sessions.as_ref()?.read_back.as_ref());
         match read_backs.collect::<Vec<_>>()[..] {
             [] => ReadBacks::None,
             [only] => ReadBacks::Some(only),
@@ -227,16 +266,24 @@ impl<'a> Cycles<'a> {
 
     /// The cycles of all keys in all caches, each with its number.
     fn all(&self) -> Vec<(Cycle, f64)> {
-        self.readers().into_iter().flat_map(|(at, reads)| self.at(at, reads)).collect()
+        self.readers()
+            .into_iter()
+            .flat_map(|(at, reads)| self.at(at, reads))
+            .collect()
     }
 
     /// The locations with readers, and their reads per second.
     pub(super) fn readers(&self) -> Vec<(LocationIx, f64)> {
-        let mut locations: Vec<LocationIx> =
-            self.clients.iter().flat_map(|clients| clients.at.iter().copied()).collect();
+        let mut locations: Vec<LocationIx> = self
+            .clients
+            .iter()
+            .flat_map(|clients| clients.at.iter().copied())
+            .collect();
         locations.sort_unstable();
         locations.dedup();
-        let with_reads = locations.into_iter().map(|at| (at, rate_at(&self.clients, OpKind::Read, at)));
+        let with_reads = locations
+            .into_iter()
+            .map(|at| (at, rate_at(&self.clients, OpKind::Read, at)));
         with_reads.filter(|&(_, reads)| reads > 0.0).collect()
     }
 
@@ -256,14 +303,21 @@ impl<'a> Cycles<'a> {
             fetch,
             purge,
         };
-        self.classes.iter().map(|class| (cycle(class), class.keys * sub_caches)).collect()
+        self.classes
+            .iter()
+            .map(|class| (cycle(class), class.keys * sub_caches))
+            .collect()
     }
 
     /// The mean time to the replica and back.
     fn fetch(&self, location: LocationIx) -> [f64; 2] {
-        let Namespace { policy, placement, .. } = self.namespace;
-        let (coordinator, replica) =
-            (policy.coordinator(ExchangeKind::Read, location, placement), placement.at[0]);
+        let Namespace {
+            policy, placement, ..
+        } = self.namespace;
+        let (coordinator, replica) = (
+            policy.coordinator(ExchangeKind::Read, location, placement),
+            placement.at[0],
+        );
         let inner = |leg| match policy.coordinator_stores() && coordinator == replica {
             true => 0.0,
             false => self.network.one_way(leg, coordinator, replica),
@@ -276,11 +330,15 @@ impl<'a> Cycles<'a> {
 
     /// The mean time of a message; zero within one location, which needs none.
     fn way(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> f64 {
-        if initiator == responder { 0.0 } else { self.network.one_way(leg, initiator, responder) }
+        if initiator == responder {
+            0.0
+        } else {
+            self.network.one_way(leg, initiator, responder)
+        }
     }
 
-    /// The share of read-backs that miss their user's write. The users must write where the replica is, so that the
-    /// answer to a write takes no time.
+    /// The share of read-backs that miss their user's write. The users must write where the replica
+    /// is, so that the answer to a write takes no time.
     fn missed_own(&self, read_back: &ReadBack) -> Option<f64> {
         let after = read_back.after.as_constant()?.as_secs_f64();
         let writes = rate(&self.clients, OpKind::Write);
@@ -293,6 +351,12 @@ impl<'a> Cycles<'a> {
         let missed = cycles
             .iter()
             .map(|(cycle, count)| count * cycle.writes * cycle.older_than(after) / cycle.length());
-        Some(missed.sum::<f64>() / cycles.iter().map(|(cycle, count)| count * cycle.writes).sum::<f64>())
+        Some(
+            missed.sum::<f64>()
+                / cycles
+                    .iter()
+                    .map(|(cycle, count)| count * cycle.writes)
+                    .sum::<f64>(),
+        )
     }
 }

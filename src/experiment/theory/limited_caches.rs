@@ -1,7 +1,7 @@
 //! Edge caches whose entries are evicted before their TTL ends: the approximation of Che.
 //!
-//! Each entry stays for the same time t after its last read (LRU) or after its fetch (FIFO). In a large cache, this time
-//! hardly varies. It follows from the number of entries that fit.
+//! Each entry stays for the same time t after its last read (LRU) or after its fetch (FIFO). In a
+//! large cache, this time hardly varies. It follows from the number of entries that fit.
 
 use super::caches::{Cycle, Cycles, ReadBacks};
 use super::{Expected, Formula};
@@ -43,8 +43,8 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
             EvictionSpec::Fifo => Rule::Fifo,
             _ => return None,
         };
-        let is_simple =
-            matches!(caches.capacity.limit, Limit::Entries(_)) && caches.capacity.admission.is_none();
+        let is_simple = matches!(caches.capacity.limit, Limit::Entries(_))
+            && caches.capacity.admission.is_none();
         if !is_simple || case.edges_at(location).len() != 1 || caches.entries < MIN_ENTRIES {
             return None;
         }
@@ -59,9 +59,18 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
         }
         formula = formula_here;
         reads += reads_here;
-        hits += keys.iter().map(|(key, count)| count * key.reads * rule.held(key, stay)[0]).sum::<f64>();
+        hits += keys
+            .iter()
+            .map(|(key, count)| count * key.reads * rule.held(key, stay)[0])
+            .sum::<f64>();
     }
-    Some(vec![Expected::of(case, at, ["read", "hit_ratio", "rate"], hits / reads, formula)])
+    Some(vec![Expected::of(
+        case,
+        at,
+        ["read", "hit_ratio", "rate"],
+        hits / reads,
+        formula,
+    )])
 }
 
 /// Which entry is evicted.
@@ -72,24 +81,31 @@ enum Rule {
 }
 
 impl Rule {
-    /// The share of time in which a key has an entry if entries stay for `stay` seconds, and its derivative.
+    /// The share of time in which a key has an entry if entries stay for `stay` seconds, and its
+    /// derivative.
     fn held(self, key: &Cycle, stay: f64) -> [f64; 2] {
         let (reads, during_fetch) = (key.reads, key.reads * (key.fetch[0] + key.fetch[1]));
         match self {
             Rule::Lru => {
                 let unread = exp(-reads * stay);
                 let cycle = 1.0 + during_fetch * unread;
-                [(1.0 - unread) / cycle, reads * unread * (1.0 + during_fetch) / (cycle * cycle)]
+                [
+                    (1.0 - unread) / cycle,
+                    reads * unread * (1.0 + during_fetch) / (cycle * cycle),
+                ]
             }
             Rule::Fifo => {
                 let cycle = 1.0 + during_fetch + reads * stay;
-                [reads * stay / cycle, reads * (1.0 + during_fetch) / (cycle * cycle)]
+                [
+                    reads * stay / cycle,
+                    reads * (1.0 + during_fetch) / (cycle * cycle),
+                ]
             }
         }
     }
 
-    /// The time for which entries stay if this number of them fits, in seconds, by Newton's method. `None` if all keys
-    /// fit.
+    /// The time for which entries stay if this number of them fits, in seconds, by Newton's method.
+    /// `None` if all keys fit.
     fn stay(self, keys: &[(Cycle, f64)], entries: f64) -> Option<f64> {
         if entries >= keys.iter().map(|(_, count)| count).sum::<f64>() {
             return None;

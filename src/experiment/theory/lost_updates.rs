@@ -25,7 +25,9 @@ const OVERWRITTEN: Formula = Formula {
 pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
     let namespace = &case.namespaces[at.index()];
     let clients = poisson_clients(case, at)?;
-    let only_updates = [OpKind::Write, OpKind::Delete].iter().all(|&kind| rate(&clients, kind) == 0.0);
+    let only_updates = [OpKind::Write, OpKind::Delete]
+        .iter()
+        .all(|&kind| rate(&clients, kind) == 0.0);
     let is_plain = matches!(namespace.policy, Policy::Single(_))
         && matches!(namespace.updates, UpdatesSpec::ReadThenWrite)
         && namespace.edge.is_none()
@@ -38,12 +40,20 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
     let duration = duration(case, &clients, namespace.placement.at[0])?.as_secs_f64();
     let classes = key_classes(case, at);
     let mean = |value: &dyn Fn(f64) -> f64| -> f64 {
-        classes.iter().map(|class| class.keys * class.share * value(updates * class.share * duration)).sum()
+        classes
+            .iter()
+            .map(|class| class.keys * class.share * value(updates * class.share * duration))
+            .sum()
     };
     let overwritten = mean(&|during| -exp_m1(-during));
-    let value = |metric, value, formula| Expected::of(case, at, ["update", metric, "rate"], value, formula);
+    let value =
+        |metric, value, formula| Expected::of(case, at, ["update", metric, "rate"], value, formula);
     Some(vec![
-        value("increments_kept", mean(&|during| 1.0 / (1.0 + during)), KEPT),
+        value(
+            "increments_kept",
+            mean(&|during| 1.0 / (1.0 + during)),
+            KEPT,
+        ),
         value("overwritten_updates", overwritten, OVERWRITTEN),
         value("lost_updates", overwritten, OVERWRITTEN),
     ])
@@ -52,7 +62,10 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
 /// The time from the read to the write at the replica, if it is the same for all updates.
 fn duration(case: &Case, clients: &[&Population], replica: LocationIx) -> Option<Span> {
     let of_clients = |clients: &&Population| -> Option<Vec<Span>> {
-        let think = clients.think.as_ref().map_or(Some(Span::ZERO), edgelag_core::dist::Dist::as_constant)?;
+        let think = clients
+            .think
+            .as_ref()
+            .map_or(Some(Span::ZERO), edgelag_core::dist::Dist::as_constant)?;
         let round_trip = |&location: &LocationIx| {
             let way = |leg| case.network.constant_delay(leg, location, replica);
             match location == replica {
@@ -62,6 +75,13 @@ fn duration(case: &Case, clients: &[&Population], replica: LocationIx) -> Option
         };
         clients.at.iter().map(round_trip).collect()
     };
-    let durations: Vec<Span> = clients.iter().map(of_clients).collect::<Option<Vec<_>>>()?.concat();
-    durations.iter().all(|duration| *duration == durations[0]).then(|| durations[0])
+    let durations: Vec<Span> = clients
+        .iter()
+        .map(of_clients)
+        .collect::<Option<Vec<_>>>()?
+        .concat();
+    durations
+        .iter()
+        .all(|duration| *duration == durations[0])
+        .then(|| durations[0])
 }

@@ -1,5 +1,5 @@
-//! Values that follow from formulas, beside the estimates of the simulation. Only scenarios with a shape that a formula
-//! describes have any.
+//! Values that follow from formulas, beside the estimates of the simulation. Only scenarios with a
+//! shape that a formula describes have any.
 
 mod caches;
 mod clients;
@@ -31,7 +31,8 @@ pub struct TheoryRow {
     pub simulated: Row,
     /// The value of the formula, in the same unit.
     pub theory: f64,
-    /// The estimate minus the value of the formula, in standard errors; `None` if the error is unknown.
+    /// The estimate minus the value of the formula, in standard errors; `None` if the error is
+    /// unknown.
     pub deviation: Option<f64>,
     /// The formula.
     pub formula: Formula,
@@ -51,10 +52,27 @@ struct Expected {
 
 impl Expected {
     /// A value of a namespace over all locations.
-    fn of(case: &Case, at: NamespaceIx, key: [&'static str; 3], value: f64, formula: Formula) -> Expected {
-        let (namespace, location) = (case.namespaces[at.index()].name.clone(), EVERYWHERE.to_owned());
+    fn of(
+        case: &Case,
+        at: NamespaceIx,
+        key: [&'static str; 3],
+        value: f64,
+        formula: Formula,
+    ) -> Expected {
+        let (namespace, location) = (
+            case.namespaces[at.index()].name.clone(),
+            EVERYWHERE.to_owned(),
+        );
         let [op, metric, stat] = key;
-        Expected { namespace, location, op, metric, stat, value, formula }
+        Expected {
+            namespace,
+            location,
+            op,
+            metric,
+            stat,
+            value,
+            formula,
+        }
     }
 }
 
@@ -75,7 +93,9 @@ pub fn beside_theory(case: &Case, rows: &[Row]) -> Vec<TheoryRow> {
         parts.into_iter().flatten().flatten()
     });
     let expected = expected.chain(queues::expected(case).into_iter().flatten());
-    expected.filter_map(|expected| beside(&expected, rows)).collect()
+    expected
+        .filter_map(|expected| beside(&expected, rows))
+        .collect()
 }
 
 fn beside(expected: &Expected, rows: &[Row]) -> Option<TheoryRow> {

@@ -16,7 +16,11 @@ impl RoundTrip {
     pub(super) fn arrived(self, time: f64) -> f64 {
         let [a, b] = self.0;
         // Equal means are the limit of different ones.
-        let b = if (a / b - 1.0).abs() < 1e-7 { b * (1.0 + 1e-7) } else { b };
+        let b = if (a / b - 1.0).abs() < 1e-7 {
+            b * (1.0 + 1e-7)
+        } else {
+            b
+        };
         1.0 - (a * exp(-time / a) - b * exp(-time / b)) / (a - b)
     }
 
@@ -28,8 +32,9 @@ impl RoundTrip {
     /// The probability that at least k of n answers have arrived.
     pub(super) fn have_arrived(self, k: u16, n: u16, time: f64) -> f64 {
         let arrived = self.arrived(time);
-        let exactly =
-            |count: u16| binomial(n, count) * power(arrived, count) * power(1.0 - arrived, n - count);
+        let exactly = |count: u16| {
+            binomial(n, count) * power(arrived, count) * power(1.0 - arrived, n - count)
+        };
         (k..=n).map(exactly).sum()
     }
 
@@ -43,7 +48,11 @@ impl RoundTrip {
         let (mut low, mut high) = (0.0, self.end());
         for _ in 0..60 {
             let middle = f64::midpoint(low, high);
-            if self.have_arrived(k, n, middle) < probability { low = middle } else { high = middle }
+            if self.have_arrived(k, n, middle) < probability {
+                low = middle
+            } else {
+                high = middle
+            }
         }
         high
     }
@@ -53,7 +62,11 @@ impl RoundTrip {
 pub(super) fn integral(end: f64, function: impl Fn(f64) -> f64) -> f64 {
     let step = end / f64::from(STEPS);
     let weighted = (0..=STEPS).map(|at| {
-        let weight = if at == 0 || at == STEPS { 1.0 } else { f64::from(2 + 2 * (at % 2)) };
+        let weight = if at == 0 || at == STEPS {
+            1.0
+        } else {
+            f64::from(2 + 2 * (at % 2))
+        };
         weight * function(f64::from(at) * step)
     });
     weighted.sum::<f64>() * step / 3.0
@@ -61,7 +74,9 @@ pub(super) fn integral(end: f64, function: impl Fn(f64) -> f64) -> f64 {
 
 /// The number of ways to choose `k` of `n`.
 pub(super) fn binomial(n: u16, k: u16) -> f64 {
-    (0..k).map(|at| f64::from(n - at) / f64::from(at + 1)).product()
+    (0..k)
+        .map(|at| f64::from(n - at) / f64::from(at + 1))
+        .product()
 }
 
 /// A power with a whole exponent.

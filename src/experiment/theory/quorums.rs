@@ -1,4 +1,5 @@
-//! Partial quorums with exponential delays, as in PBS: latency, and freshness of reads after a commit.
+//! Partial quorums with exponential delays, as in PBS: latency, and freshness of reads after a
+//! commit.
 
 use super::clients::{poisson_clients, rate};
 use super::order_statistics::{RoundTrip, binomial, integral, power};
@@ -29,8 +30,8 @@ const LATENCY: Formula = Formula {
     source: "order statistics: H. David, H. Nagaraja, Order Statistics, 3rd ed., 2003",
 };
 
-/// Delays of messages between the clients' location and all replicas, as means of exponential distributions in
-/// seconds.
+/// Delays of messages between the clients' location and all replicas, as means of exponential
+/// distributions in seconds.
 struct Delays {
     read: RoundTrip,
     write: RoundTrip,
@@ -39,7 +40,9 @@ struct Delays {
 /// The values of a namespace; `None` if the formulas do not describe it.
 pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
     let namespace = &case.namespaces[at.index()];
-    let Policy::Quorum(quorum) = &namespace.policy else { return None };
+    let Policy::Quorum(quorum) = &namespace.policy else {
+        return None;
+    };
     let quorum = quorum.classical()?;
     let clients = poisson_clients(case, at)?;
     let has_caches = namespace.edge.is_some() || namespace.local.is_some();
@@ -49,8 +52,9 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
     let delays = delays(case, &clients, &namespace.placement.at)?;
     let value = |key, value, formula| Expected::of(case, at, key, value, formula);
     let [n, r, w] = quorum;
-    let latencies =
-        [("read", delays.read, r), ("write", delays.write, w)].into_iter().flat_map(|(op, trip, k)| {
+    let latencies = [("read", delays.read, r), ("write", delays.write, w)]
+        .into_iter()
+        .flat_map(|(op, trip, k)| {
             [
                 value([op, "latency", "mean"], trip.mean(k, n), LATENCY),
                 value([op, "latency", "p50"], trip.quantile(k, n, 0.5), LATENCY),
@@ -61,7 +65,11 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
     // Client's writes may overlap; only isolated ones follow the formula.
     if namespace.visibility.isolated_writes > 0 {
         let stale = stale_at_commit(quorum, &delays);
-        values.push(value(["read", "fresh_at_commit", "rate"], 1.0 - stale, FRESH));
+        values.push(value(
+            ["read", "fresh_at_commit", "rate"],
+            1.0 - stale,
+            FRESH,
+        ));
         for (stat, share) in [("p50", 0.5), ("p99", 0.99), ("p99.9", 0.999)] {
             let until = (ln(stale / (1.0 - share)) * delays.write.0[0] / f64::from(r)).max(0.0);
             values.push(value(["read", "t_visibility", stat], until, VISIBLE));
@@ -78,9 +86,16 @@ fn delays(case: &Case, clients: &[&Population], replicas: &[LocationIx]) -> Opti
         return None;
     }
     let mean = |leg| {
-        let mean_to = |&replica| case.network.leg_delay(leg, location, replica)?.exponential_mean();
+        let mean_to = |&replica| {
+            case.network
+                .leg_delay(leg, location, replica)?
+                .exponential_mean()
+        };
         let means: Vec<f64> = replicas.iter().map(mean_to).collect::<Option<_>>()?;
-        means.iter().all(|mean| *mean == means[0] && *mean > 0.0).then_some(means[0] / 1e9)
+        means
+            .iter()
+            .all(|mean| *mean == means[0] && *mean > 0.0)
+            .then_some(means[0] / 1e9)
     };
     Some(Delays {
         read: RoundTrip([mean(Leg::ReadRequest)?, mean(Leg::ReadResponse)?]),
@@ -90,9 +105,9 @@ fn delays(case: &Case, clients: &[&Population], replicas: &[LocationIx]) -> Opti
 
 /// The probability that a read which starts at the commit of a write misses it.
 ///
-/// The R copies that answer must all lack the write when the read reaches them. So the W confirmations come from the
-/// other N − R copies. Given that they take a time c, a copy lacks the write at a time r after the commit with
-/// probability exp(−w(c + r)).
+/// The R copies that answer must all lack the write when the read reaches them. So the W
+/// confirmations come from the other N − R copies. Given that they take a time c, a copy lacks the
+/// write at a time r after the commit with probability exp(−w(c + r)).
 fn stale_at_commit([n, r, w]: [u16; 3], Delays { read, write }: &Delays) -> f64 {
     let others = n - r;
     if others < w {
@@ -105,21 +120,31 @@ fn stale_at_commit([n, r, w]: [u16; 3], Delays { read, write }: &Delays) -> f64 
     until_commit * missed_by_all(read, rate, n, r)
 }
 
-/// E[exp(−w Σ r)] over the times r until the R fastest of N copies receive a read. With G(t) = E[exp(−w r); answered by
-/// t] for one copy and F(t) the probability of an answer by t, it is C(N, R) ∫ (1 − F)^(N − R) d(G^R).
+/// E[exp(−w Σ r)] over the times r until the R fastest of N copies receive a read. With G(t) =
+/// E[exp(−w r); answered by t] for one copy and F(t) the probability of an answer by t, it is C(N,
+/// R) ∫ (1 − F)^(N − R) d(G^R).
 fn missed_by_all(read: &RoundTrip, rate: f64, n: u16, r: u16) -> f64 {
     let RoundTrip([request, response]) = *read;
     let (out, back) = (1.0 / request, 1.0 / response);
-    // The answer arrives after r + s. With x = w + out, G(t) = out · back ∫₀ᵗ ∫₀^(t−r) exp(−x r − back s) ds dr.
+    // The answer arrives after r + s. With x = w + out, G(t) = out · back ∫₀ᵗ ∫₀^(t−r) exp(−x r −
+    // back s) ds dr.
     let x = rate + out;
-    let x = if (x / back - 1.0).abs() < 1e-7 { back * (1.0 + 1e-7) } else { x };
+    let x = if (x / back - 1.0).abs() < 1e-7 {
+        back * (1.0 + 1e-7)
+    } else {
+        x
+    };
     let missed = |time: f64| {
-        let density = (1.0 - exp(-x * time)) / x - (exp(-back * time) - exp(-x * time)) / (x - back);
+        let density =
+            (1.0 - exp(-x * time)) / x - (exp(-back * time) - exp(-x * time)) / (x - back);
         out * density
     };
     let increase = |time: f64| out * back * (exp(-back * time) - exp(-x * time)) / (x - back);
     let density = |time: f64| {
-        f64::from(r) * power(missed(time), r - 1) * increase(time) * power(1.0 - read.arrived(time), n - r)
+        f64::from(r)
+            * power(missed(time), r - 1)
+            * increase(time)
+            * power(1.0 - read.arrived(time), n - r)
     };
     binomial(n, r) * integral(read.end(), density)
 }

@@ -7,7 +7,9 @@ use edgelag_core::base::{Probability, Span};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::cache::{PurgeSpec, TierSpec};
 use edgelag_core::model::faults::FaultEffect;
-use edgelag_core::model::replication::{Ack, BackupMode, ConsensusRead, FanOut, ReadFrom, ReplicationSpec};
+use edgelag_core::model::replication::{
+    Ack, BackupMode, ConsensusRead, FanOut, ReadFrom, ReplicationSpec,
+};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::Cause;
 use edgelag_scenario::quoted;
@@ -122,7 +124,8 @@ impl Change {
 }
 
 impl DurationSetting {
-    /// The changed part, if it is behind the edge caches. The TTL of the upper tier also limits that of edge caches.
+    /// The changed part, if it is behind the edge caches. The TTL of the upper tier also limits
+    /// that of edge caches.
     pub(super) const fn behind_edge(self) -> Option<BehindEdge> {
         match self {
             DurationSetting::Pull | DurationSetting::Snapshot | DurationSetting::Gossip => {
@@ -141,11 +144,16 @@ impl DurationSetting {
 #[derive(Clone, Debug)]
 pub(super) enum Candidate {
     Single(Change, Vec<String>),
-    Duration { setting: DurationSetting, path: String, current: Span },
+    Duration {
+        setting: DurationSetting,
+        path: String,
+        current: Span,
+    },
     OtherLocations,
 }
 
-/// The shortest TTL that a namespace may have, if it is a service with such a limit. Its customers can change nothing else.
+/// The shortest TTL that a namespace may have, if it is a service with such a limit. Its customers
+/// can change nothing else.
 pub fn min_ttl_of_service(namespace: &Namespace) -> Option<Span> {
     namespace.limits.as_ref()?.min_ttl
 }
@@ -162,19 +170,37 @@ pub(super) fn candidates(context: &TrialContext, facts: &ReadHistory) -> Vec<Can
     let replication = format!("{path}.replication");
     // Replicas have no influence on a value that a write left in a cache.
     let from_replicas = facts.value_path.origin.is_some();
-    if let Some(spec) = context.single_case.read::<ReplicationSpec>(&replication).filter(|_| from_replicas) {
+    if let Some(spec) = context
+        .single_case
+        .read::<ReplicationSpec>(&replication)
+        .filter(|_| from_replicas)
+    {
         all.extend(replication_changes(&spec, context, facts, &replication));
     }
     if min_ttl_of_service(namespace).is_some() {
-        all.retain(|it| matches!(it, Candidate::Duration { setting: DurationSetting::EdgeTtl, .. }));
+        all.retain(|it| {
+            matches!(
+                it,
+                Candidate::Duration {
+                    setting: DurationSetting::EdgeTtl,
+                    ..
+                }
+            )
+        });
     }
-    if namespace.visibility.readers.iter().any(|&reader| reader != facts.read.location) {
+    if namespace
+        .visibility
+        .readers
+        .iter()
+        .any(|&reader| reader != facts.read.location)
+    {
         all.push(Candidate::OtherLocations);
     }
     all
 }
 
-/// Changes that remove the causes of redirections, and the faults that can have the observed effect.
+/// Changes that remove the causes of redirections, and the faults that can have the observed
+/// effect.
 fn without_faults(context: &TrialContext, facts: &ReadHistory) -> Vec<Candidate> {
     let clients = &context.case.populations[facts.read.client.population.index()];
     let single = |change, setting: Option<String>| Some(Candidate::Single(change, vec![setting?]));
@@ -185,7 +211,9 @@ fn without_faults(context: &TrialContext, facts: &ReadHistory) -> Vec<Candidate>
     });
     let namespace = facts.read.namespace;
     let harms = |effect: &FaultEffect| match facts.cause {
-        Cause::ChangeStream => matches!(effect, FaultEffect::ChangeStreams(to, _) if to.contains(&namespace)),
+        Cause::ChangeStream => {
+            matches!(effect, FaultEffect::ChangeStreams(to, _) if to.contains(&namespace))
+        }
         Cause::StaleIfError => {
             effect.can_fail_operations() && effect.affects_namespace(namespace, false, false)
         }
@@ -198,7 +226,10 @@ fn without_faults(context: &TrialContext, facts: &ReadHistory) -> Vec<Candidate>
         harms(&fault.effect) || facts.served.detours.iter().any(redirects)
     });
     let faults = faults.map(|(index, fault)| {
-        single(Change::NoFault(index), context.single_case.without("fault", &fault.name))
+        single(
+            Change::NoFault(index),
+            context.single_case.without("fault", &fault.name),
+        )
     });
     hedge.into_iter().chain(faults).flatten().collect()
 }
@@ -206,22 +237,35 @@ fn without_faults(context: &TrialContext, facts: &ReadHistory) -> Vec<Candidate>
 /// Changes of the stream that brings the writes of another namespace.
 fn change_stream_changes(context: &TrialContext, path: &str) -> Vec<Candidate> {
     let batch = format!("{path}.batch");
-    let current = context.single_case.read::<Span>(&batch).filter(|&batch| batch > Span::ZERO);
+    let current = context
+        .single_case
+        .read::<Span>(&batch)
+        .filter(|&batch| batch > Span::ZERO);
     let shorter = current.map(|current| Candidate::Duration {
         setting: DurationSetting::ChangeBatch,
         path: batch,
         current,
     });
     let lag = context.single_case.at(&format!("{path}.lag")).is_some();
-    let at_once = lag
-        .then(|| Candidate::Single(Change::NoChangeLag, vec![format!("{path}.lag={{ constant = \"0s\" }}")]));
+    let at_once = lag.then(|| {
+        Candidate::Single(
+            Change::NoChangeLag,
+            vec![format!("{path}.lag={{ constant = \"0s\" }}")],
+        )
+    });
     shorter.into_iter().chain(at_once).collect()
 }
 
-/// Whether rows of a trace have TTLs. They replace those of the scenario, so a test of the latter would change nothing.
+/// Whether rows of a trace have TTLs. They replace those of the scenario, so a test of the latter
+/// would change nothing.
 fn reads_set_ttls(context: &TrialContext, facts: &ReadHistory) -> bool {
-    let clients = context.case.trace_clients().filter(|clients| clients.namespace == facts.read.namespace);
-    clients.filter_map(|clients| clients.trace.as_ref()).any(|trace| trace.counts.with_ttl > 0)
+    let clients = context
+        .case
+        .trace_clients()
+        .filter(|clients| clients.namespace == facts.read.namespace);
+    clients
+        .filter_map(|clients| clients.trace.as_ref())
+        .any(|trace| trace.counts.with_ttl > 0)
 }
 
 fn cache_changes(
@@ -244,12 +288,19 @@ fn cache_changes(
     }));
     for &(name, rules) in tiers.iter().filter(|_| !reads_set_ttls(context, facts)) {
         let (ttl, negative) = match name {
-            "edge" => (DurationSetting::EdgeTtl, Some(DurationSetting::EdgeNegativeTtl)),
+            "edge" => (
+                DurationSetting::EdgeTtl,
+                Some(DurationSetting::EdgeNegativeTtl),
+            ),
             _ => (DurationSetting::UpperTtl, None),
         };
         let mut add_duration = |setting, key: &str, current| {
             let path = format!("{cache}.{name}.{key}");
-            all.push(Candidate::Duration { setting, path, current });
+            all.push(Candidate::Duration {
+                setting,
+                path,
+                current,
+            });
         };
         if ttl == DurationSetting::EdgeTtl || facts.value_path.upper.is_some() {
             add_duration(ttl, "ttl", rules.ttl.mean);
@@ -261,7 +312,9 @@ fn cache_changes(
     }
     let set = |applies: &dyn Fn(&TierSpec) -> bool, setting: &str| -> Vec<String> {
         let matching = tiers.iter().filter(|(_, rules)| applies(rules));
-        matching.map(|(name, _)| format!("{cache}.{name}.{setting}")).collect()
+        matching
+            .map(|(name, _)| format!("{cache}.{name}.{setting}"))
+            .collect()
     };
     let is = |cause| facts.cause == cause;
     let mut add = |change, applies: bool, settings: Vec<String>| {
@@ -271,25 +324,73 @@ fn cache_changes(
     };
     let known_expiry = vec![format!("{cache}.serves_expired=false")];
     add(Change::KnownExpiry, facts.missed.is_expiry, known_expiry);
-    add(Change::NoNegative, is(Cause::NegativeEntry), set(&|rules| rules.negative, "negative=false"));
+    add(
+        Change::NoNegative,
+        is(Cause::NegativeEntry),
+        set(&|rules| rules.negative, "negative=false"),
+    );
     let revalidates = |rules: &TierSpec| rules.stale_while_revalidate > Span::ZERO;
     let without = set(&revalidates, "stale_while_revalidate=0s");
-    add(Change::NoStaleWhileRevalidate, is(Cause::Revalidating), without);
+    add(
+        Change::NoStaleWhileRevalidate,
+        is(Cause::Revalidating),
+        without,
+    );
     let serves_on_error = |rules: &TierSpec| rules.stale_if_error > Span::ZERO;
-    add(Change::NoStaleIfError, is(Cause::StaleIfError), set(&serves_on_error, "stale_if_error=0s"));
-    add(Change::NoCoalescing, is(Cause::Coalesced), set(&|rules| rules.coalesce, "coalesce=false"));
+    add(
+        Change::NoStaleIfError,
+        is(Cause::StaleIfError),
+        set(&serves_on_error, "stale_if_error=0s"),
+    );
+    add(
+        Change::NoCoalescing,
+        is(Cause::Coalesced),
+        set(&|rules| rules.coalesce, "coalesce=false"),
+    );
     let is_local = facts.missed.record.location == facts.read.location;
-    let fills_some = namespace.edge.as_ref().is_some_and(|edge| edge.write_through < Probability::ONE);
-    add(Change::WriteThrough, is_local && fills_some, vec![format!("{cache}.edge.write_through=1")]);
-    add(Change::Purge, true, set(&|rules| rules.purge.is_none(), "purge={ by = \"key\" }"));
-    let purges =
-        |applies: fn(&PurgeSpec) -> bool| move |rules: &TierSpec| rules.purge.as_ref().is_some_and(applies);
+    let fills_some = namespace
+        .edge
+        .as_ref()
+        .is_some_and(|edge| edge.write_through < Probability::ONE);
+    add(
+        Change::WriteThrough,
+        is_local && fills_some,
+        vec![format!("{cache}.edge.write_through=1")],
+    );
+    add(
+        Change::Purge,
+        true,
+        set(&|rules| rules.purge.is_none(), "purge={ by = \"key\" }"),
+    );
+    let purges = |applies: fn(&PurgeSpec) -> bool| {
+        move |rules: &TierSpec| rules.purge.as_ref().is_some_and(applies)
+    };
     let is_unreliable = purges(|purge| purge.delay.is_some() || purge.may_be_lost());
-    add(Change::ReliablePurge, true, set(&is_unreliable, "purge={ by = \"key\" }"));
-    add(Change::PurgeLease, true, set(&purges(|purge| !purge.lease), "purge.lease=true"));
-    add(Change::HardPurge, true, set(&purges(|purge| purge.soft), "purge.soft=false"));
-    let lower_tier = |name| Some(format!("{name} = {}", context.single_case.at(&format!("{cache}.{name}"))?));
-    let lower_tiers: Vec<String> = ["local", "edge"].into_iter().filter_map(lower_tier).collect();
+    add(
+        Change::ReliablePurge,
+        true,
+        set(&is_unreliable, "purge={ by = \"key\" }"),
+    );
+    add(
+        Change::PurgeLease,
+        true,
+        set(&purges(|purge| !purge.lease), "purge.lease=true"),
+    );
+    add(
+        Change::HardPurge,
+        true,
+        set(&purges(|purge| purge.soft), "purge.soft=false"),
+    );
+    let lower_tier = |name| {
+        Some(format!(
+            "{name} = {}",
+            context.single_case.at(&format!("{cache}.{name}"))?
+        ))
+    };
+    let lower_tiers: Vec<String> = ["local", "edge"]
+        .into_iter()
+        .filter_map(lower_tier)
+        .collect();
     let without = format!("{cache}={{ {} }}", lower_tiers.join(", "));
     add(Change::NoUpper, upper.is_some(), vec![without]);
     all
@@ -303,38 +404,66 @@ fn replication_changes(
 ) -> Vec<Candidate> {
     let namespace = &context.case.namespaces[facts.read.namespace.index()];
     let mut all = Vec::new();
-    let mut add =
-        |change, setting: String| all.push(Candidate::Single(change, vec![format!("{path}.{setting}")]));
+    let mut add = |change, setting: String| {
+        all.push(Candidate::Single(change, vec![format!("{path}.{setting}")]))
+    };
     for tombstones in ["gossip.tombstones", "quorum.anti_entropy.tombstones"] {
-        let expire = context.single_case.at(&format!("{path}.{tombstones}")).is_some();
+        let expire = context
+            .single_case
+            .at(&format!("{path}.{tombstones}"))
+            .is_some();
         if expire && facts.missed.record.kind == OpKind::Delete {
             let seconds = context.case.horizon.as_nanos().div_ceil(1_000_000_000);
-            add(Change::LastingTombstones, format!("{tombstones}={seconds}s"));
+            add(
+                Change::LastingTombstones,
+                format!("{tombstones}={seconds}s"),
+            );
         }
     }
     match spec {
         ReplicationSpec::Quorum(quorum) => {
-            let n = quorum.n.unwrap_or(namespace.placement.count()).min(namespace.placement.count());
+            let n = quorum
+                .n
+                .unwrap_or(namespace.placement.count())
+                .min(namespace.placement.count());
             (quorum.r + 1..=n).for_each(|r| add(Change::R(r), format!("quorum.r={r}")));
             (quorum.w + 1..=n).for_each(|w| add(Change::W(w), format!("quorum.w={w}")));
         }
         ReplicationSpec::PrimaryBackup(policy) => {
             if policy.read_from == ReadFrom::Nearest {
-                add(Change::ReadAtPrimary, "primary-backup.read_from=\"primary\"".to_owned());
+                add(
+                    Change::ReadAtPrimary,
+                    "primary-backup.read_from=\"primary\"".to_owned(),
+                );
             }
             if policy.mode != BackupMode::Synchronous {
-                add(Change::Synchronous, "primary-backup.mode=\"synchronous\"".to_owned());
+                add(
+                    Change::Synchronous,
+                    "primary-backup.mode=\"synchronous\"".to_owned(),
+                );
             }
             if policy.lag.is_some() {
-                add(Change::NoLag, "primary-backup.lag={ constant = \"0s\" }".to_owned());
+                add(
+                    Change::NoLag,
+                    "primary-backup.lag={ constant = \"0s\" }".to_owned(),
+                );
             }
-            all.extend(fan_out_change(policy.fan_out, &format!("{path}.primary-backup")));
+            all.extend(fan_out_change(
+                policy.fan_out,
+                &format!("{path}.primary-backup"),
+            ));
         }
         ReplicationSpec::MultiPrimary(policy) => {
             if policy.lag.is_some() {
-                add(Change::NoLag, "multi-primary.lag={ constant = \"0s\" }".to_owned());
+                add(
+                    Change::NoLag,
+                    "multi-primary.lag={ constant = \"0s\" }".to_owned(),
+                );
             }
-            all.extend(fan_out_change(policy.fan_out, &format!("{path}.multi-primary")));
+            all.extend(fan_out_change(
+                policy.fan_out,
+                &format!("{path}.multi-primary"),
+            ));
         }
         ReplicationSpec::Consensus(policy) => {
             if matches!(policy.reads, ConsensusRead::Local | ConsensusRead::Past(_)) {
@@ -366,5 +495,9 @@ fn fan_out_change(fan_out: FanOut, path: &str) -> Option<Candidate> {
         FanOut::Snapshot(current) => (DurationSetting::Snapshot, current, "snapshot"),
         FanOut::PerKey | FanOut::Log | FanOut::Tree(_) => return None,
     };
-    Some(Candidate::Duration { setting, path: format!("{path}.fan_out.{key}"), current })
+    Some(Candidate::Duration {
+        setting,
+        path: format!("{path}.fan_out.{key}"),
+        current,
+    })
 }

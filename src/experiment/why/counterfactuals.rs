@@ -1,6 +1,9 @@
-//! Repeats a trial with changes that might make a read fresh. All repetitions use the same random numbers.
+//! Repeats a trial with changes that might make a read fresh. All repetitions use the same random
+//! numbers.
 
-use super::changes::{BehindEdge, Candidate, Change, DurationSetting, candidates, min_ttl_of_service};
+use super::changes::{
+    BehindEdge, Candidate, Change, DurationSetting, candidates, min_ttl_of_service,
+};
 use super::facts::ReadHistory;
 use super::repeated_fetch::{Fetch, RepeatedFetch};
 use super::{FilesOfAny, TrialContext};
@@ -23,8 +26,8 @@ pub enum TestedChange {
 /// A change and the outcome of the read.
 #[derive(Clone, Debug)]
 pub struct ChangeResult {
-    /// The change as assignments for `--set`; for a variant, relative to the variant. Does not include the settings
-    /// that define a point of a sweep.
+    /// The change as assignments for `--set`; for a variant, relative to the variant. Does not
+    /// include the settings that define a point of a sweep.
     pub settings: Vec<String>,
     /// The outcome of the read.
     pub outcome: ReadOutcome,
@@ -49,14 +52,16 @@ pub enum ReadOutcome {
     Failed(Failure),
     /// The read got its value from an earlier fetch, usually by a cache. That fetch was repeated.
     Refetched(RepeatedFetch),
-    /// The client did not start the same read at this time, because its operations depend on earlier answers.
+    /// The client did not start the same read at this time, because its operations depend on
+    /// earlier answers.
     NotComparable,
 }
 
-/// Tested durations are multiples of a round step, of which the original duration has at most this many.
+/// Tested durations are multiples of a round step, of which the original duration has at most this
+/// many.
 const MAX_STEPS: u64 = 100;
-/// The tested fractions of the original duration, in sixtieths. Several are needed because the outcome can change
-/// more than once: a shorter TTL also shifts the times at which a cache fetches.
+/// The tested fractions of the original duration, in sixtieths. Several are needed because the
+/// outcome can change more than once: a shorter TTL also shifts the times at which a cache fetches.
 const SIXTIETHS: [u64; 8] = [1, 5, 10, 15, 20, 30, 40, 50];
 
 /// The changes to test for one read.
@@ -69,8 +74,8 @@ pub struct ChangePlan {
 }
 
 impl ChangePlan {
-    /// Lists the changes that might make a read fresh. If they need more than `max_trials` trials, those that need most
-    /// are omitted; at least one change remains.
+    /// Lists the changes that might make a read fresh. If they need more than `max_trials` trials,
+    /// those that need most are omitted; at least one change remains.
     pub fn new(context: &TrialContext, facts: &ReadHistory, max_trials: u64) -> ChangePlan {
         let mut candidates = candidates(context, facts);
         let trials = |candidates: &[Candidate]| candidates.iter().map(trials).sum::<u64>();
@@ -80,7 +85,11 @@ impl ChangePlan {
             let most = (0..candidates.len()).max_by_key(|&at| self::trials(&candidates[at]));
             candidates.remove(most.unwrap_or(0));
         }
-        ChangePlan { trials: trials(&candidates), omitted: all - candidates.len(), candidates }
+        ChangePlan {
+            trials: trials(&candidates),
+            omitted: all - candidates.len(),
+            candidates,
+        }
     }
 }
 
@@ -88,19 +97,25 @@ impl ChangePlan {
 fn trials(candidate: &Candidate) -> u64 {
     match candidate {
         Candidate::Single(..) | Candidate::OtherLocations => 1,
-        Candidate::Duration { setting, current, .. } => tested_durations(*setting, *current).len() as u64,
+        Candidate::Duration {
+            setting, current, ..
+        } => tested_durations(*setting, *current).len() as u64,
     }
 }
 
-/// Tests the planned changes of a read. Calls `on_progress` after each trial with 1; returns `None` if it returns
-/// false.
+/// Tests the planned changes of a read. Calls `on_progress` after each trial with 1; returns `None`
+/// if it returns false.
 pub fn test_changes(
     context: &TrialContext,
     facts: &ReadHistory,
     plan: &ChangePlan,
     on_progress: &OnProgress,
 ) -> Option<Vec<TestedChange>> {
-    let tester = ChangeTester { context, facts, on_progress };
+    let tester = ChangeTester {
+        context,
+        facts,
+        on_progress,
+    };
     let tested = parallel::map(&plan.candidates, |candidate| tester.test(candidate));
     on_progress(0.0).then(|| tested.into_iter().flatten().collect())
 }
@@ -120,7 +135,11 @@ impl ChangeTester<'_> {
                 let result = self.test_settings(settings, change.behind_edge());
                 result.map(|result| TestedChange::Single(*change, result))
             }
-            Candidate::Duration { setting, path, current } => {
+            Candidate::Duration {
+                setting,
+                path,
+                current,
+            } => {
                 let mut durations = tested_durations(*setting, *current);
                 let namespace = &self.context.case.namespaces[self.facts.read.namespace.index()];
                 durations.retain(|duration| Some(*duration) >= min_ttl_of_service(namespace));
@@ -131,11 +150,23 @@ impl ChangeTester<'_> {
         }
     }
 
-    fn test_settings(&self, settings: &[String], behind_edge: Option<BehindEdge>) -> Option<ChangeResult> {
-        let TrialContext { single_case, trial, files, .. } = *self.context;
+    fn test_settings(
+        &self,
+        settings: &[String],
+        behind_edge: Option<BehindEdge>,
+    ) -> Option<ChangeResult> {
+        let TrialContext {
+            single_case,
+            trial,
+            files,
+            ..
+        } = *self.context;
         let files: &FilesOfAny = files;
         let files: &Files = &|name: &str| files(name);
-        let case = single_case.with(settings, files).ok()?.starting_like(self.context.case);
+        let case = single_case
+            .with(settings, files)
+            .ok()?
+            .starting_like(self.context.case);
         if !(self.on_progress)(0.0) {
             return None;
         }
@@ -145,20 +176,31 @@ impl ChangeTester<'_> {
             None => self.repeat_read(&case, trial),
         };
         (self.on_progress)(1.0);
-        let settings = settings.iter().map(|setting| single_case.for_whole_scenario(setting)).collect();
+        let settings = settings
+            .iter()
+            .map(|setting| single_case.for_whole_scenario(setting))
+            .collect();
         Some(ChangeResult { settings, outcome })
     }
 
     fn repeat_read(&self, changed: &Case, trial: u32) -> ReadOutcome {
         let ReadHistory { read, trace_id, .. } = self.facts;
         match replay(changed, trial, read.namespace, read.key, *trace_id) {
-            Some(OperationEnd { result: Err(failure), .. }) => ReadOutcome::Failed(failure),
-            Some(OperationEnd { result: Ok(answer), .. }) if answer.begun == read.begun => {
-                match answer.verdict.behind {
-                    0 => ReadOutcome::Fresh { version: answer.version },
-                    behind => ReadOutcome::Stale { behind, overdue: answer.verdict.overdue(answer.begun) },
-                }
-            }
+            Some(OperationEnd {
+                result: Err(failure),
+                ..
+            }) => ReadOutcome::Failed(failure),
+            Some(OperationEnd {
+                result: Ok(answer), ..
+            }) if answer.begun == read.begun => match answer.verdict.behind {
+                0 => ReadOutcome::Fresh {
+                    version: answer.version,
+                },
+                behind => ReadOutcome::Stale {
+                    behind,
+                    overdue: answer.verdict.overdue(answer.begun),
+                },
+            },
             _ => ReadOutcome::NotComparable,
         }
     }
@@ -174,13 +216,21 @@ impl ChangeTester<'_> {
             let setting = format!("{path}={}", format_span(duration));
             Some((duration, self.test_settings(&[setting], behind_edge)?))
         };
-        parallel::map(durations, test).into_iter().flatten().collect()
+        parallel::map(durations, test)
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
     fn other_locations(&self) -> TestedChange {
         let ReadHistory { read, .. } = self.facts;
         let namespace = &self.context.case.namespaces[read.namespace.index()];
-        let others = namespace.visibility.readers.iter().copied().filter(|&reader| reader != read.location);
+        let others = namespace
+            .visibility
+            .readers
+            .iter()
+            .copied()
+            .filter(|&reader| reader != read.location);
         let question = Question {
             namespace: read.namespace,
             key: read.key,
@@ -206,9 +256,15 @@ fn tested_durations(setting: DurationSetting, current: Span) -> Vec<Span> {
             | DurationSetting::UpperTtl
     )
     .then_some(Span::ZERO);
-    let others = SIXTIETHS.into_iter().map(rounded).filter(|&duration| duration > Span::ZERO);
-    let mut durations: Vec<Span> =
-        zero.into_iter().chain(others).filter(|&duration| duration < current).collect();
+    let others = SIXTIETHS
+        .into_iter()
+        .map(rounded)
+        .filter(|&duration| duration > Span::ZERO);
+    let mut durations: Vec<Span> = zero
+        .into_iter()
+        .chain(others)
+        .filter(|&duration| duration < current)
+        .collect();
     durations.dedup();
     durations
 }
@@ -217,15 +273,25 @@ fn tested_durations(setting: DurationSetting, current: Span) -> Vec<Span> {
 fn step(span: Span) -> Span {
     let min_step = span.as_nanos().div_ceil(MAX_STEPS).max(1);
     let power = 10u64.pow(min_step.ilog10());
-    let factor = [1, 2, 5, 10].into_iter().find(|factor| factor * power >= min_step).unwrap_or(10);
+    let factor = [1, 2, 5, 10]
+        .into_iter()
+        .find(|factor| factor * power >= min_step)
+        .unwrap_or(10);
     Span::from_nanos(factor * power)
 }
 
 /// Formats a duration for a scenario.
 fn format_span(span: Span) -> String {
     let nanos = span.as_nanos();
-    let units = [(1_000_000_000, "s"), (1_000_000, "ms"), (1_000, "us"), (1, "ns")];
-    let exact = units.into_iter().find(|(size, _)| nanos.is_multiple_of(*size));
+    let units = [
+        (1_000_000_000, "s"),
+        (1_000_000, "ms"),
+        (1_000, "us"),
+        (1, "ns"),
+    ];
+    let exact = units
+        .into_iter()
+        .find(|(size, _)| nanos.is_multiple_of(*size));
     let (size, unit) = exact.unwrap_or((1, "ns"));
     format!("{}{unit}", nanos / size)
 }
@@ -244,8 +310,13 @@ mod tests {
         };
         let minute = ["0s", "1s", "5s", "10s", "15s", "20s", "30s", "40s", "50s"];
         assert_eq!(formatted(DurationSetting::EdgeTtl, 60_000_000_000), minute);
-        assert_eq!(formatted(DurationSetting::Pull, 60_000_000_000), minute[1..]);
-        let ten = ["200ms", "800ms", "1700ms", "2500ms", "3300ms", "5s", "6700ms", "8300ms"];
+        assert_eq!(
+            formatted(DurationSetting::Pull, 60_000_000_000),
+            minute[1..]
+        );
+        let ten = [
+            "200ms", "800ms", "1700ms", "2500ms", "3300ms", "5s", "6700ms", "8300ms",
+        ];
         assert_eq!(formatted(DurationSetting::Gossip, 10_000_000_000), ten);
         assert_eq!(formatted(DurationSetting::UpperTtl, 1), ["0s"]);
         assert!(formatted(DurationSetting::UpperTtl, 0).is_empty());

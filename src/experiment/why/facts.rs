@@ -1,4 +1,5 @@
-//! Reconstructs what happened to a stale read, from the trace of its key and the history of its trial.
+//! Reconstructs what happened to a stale read, from the trace of its key and the history of its
+//! trial.
 
 use super::local::read_at_edge;
 use super::missed_write::{MissedWrite, RequiredReplies, committed, find_missed_write, keep_first};
@@ -40,7 +41,8 @@ pub struct ReadHistory {
     pub holders: Vec<ReplicaReceipt>,
     /// The path of the value from the replicas to the read.
     pub value_path: ValuePath,
-    /// The first later read of the key at the same location that returned the missed write or a newer one.
+    /// The first later read of the key at the same location that returned the missed write or a
+    /// newer one.
     pub later_read: Option<Record>,
     /// The trace of the key.
     pub steps: Vec<Step>,
@@ -68,13 +70,15 @@ pub struct ValuePath {
     pub joined: Option<RequestTrace>,
     /// The entry of the upper-tier cache, if that answered the read or the fetch of the edge cache.
     pub upper: Option<CacheEntry>,
-    /// The request that read the value from the replicas; `None` if a write left it in the edge cache.
+    /// The request that read the value from the replicas; `None` if a write left it in the edge
+    /// cache.
     pub origin: Option<RequestTrace>,
     /// The coordinator of this request and the time of its answer.
     pub replied: Option<(LocationIx, Time)>,
     /// The upper tier served an expired entry after a failed fetch (stale-if-error).
     pub upper_failed: bool,
-    /// The replica answers that the coordinator had received, in order; empty if it holds the value itself.
+    /// The replica answers that the coordinator had received, in order; empty if it holds the value
+    /// itself.
     pub answers: Vec<ReplicaAnswer>,
 }
 
@@ -120,21 +124,37 @@ impl ReadHistory {
         let steps = &trace.steps;
         let (trace_id, sub, source, snapshot) = find_answer(read, steps);
         let (behind, first_missed) = match read.outcome {
-            Outcome::Read { behind, first_missed } => (behind, first_missed),
+            Outcome::Read {
+                behind,
+                first_missed,
+            } => (behind, first_missed),
             Outcome::Write { .. } => (0, Time::NEVER),
         };
         let namespace = &case.namespaces[read.namespace.index()];
         let served = ServingLocation::of(read, trace_id, steps);
         let (at_edge, (sub, edge_source)) = read_at_edge(&served, (sub, source), steps);
-        let mut value_path = find_value_path((namespace, &at_edge), (sub, edge_source, snapshot), steps);
-        keep_first(&mut value_path.answers, |answer| answer.replica, needed.answers);
-        let caches = [(Tier::Edge, value_path.edge), (Tier::Upper, value_path.upper)];
+        let mut value_path =
+            find_value_path((namespace, &at_edge), (sub, edge_source, snapshot), steps);
+        keep_first(
+            &mut value_path.answers,
+            |answer| answer.replica,
+            needed.answers,
+        );
+        let caches = [
+            (Tier::Edge, value_path.edge),
+            (Tier::Upper, value_path.upper),
+        ];
         let caches = caches.map(|(tier, entry)| (tier, entry.map(|entry| entry.at)));
         let missed = find_missed_write(history, read, first_missed, (steps, caches), needed);
-        let is_same_key = |record: &&Record| (record.namespace, record.key) == (read.namespace, read.key);
+        let is_same_key =
+            |record: &&Record| (record.namespace, record.key) == (read.namespace, read.key);
         let key_records = history.records.iter().filter(is_same_key);
         let had_committed = |record: &&Record| committed(record).is_some_and(|at| at <= read.begun);
-        let newest = key_records.clone().filter(had_committed).map(|record| record.version).max();
+        let newest = key_records
+            .clone()
+            .filter(had_committed)
+            .map(|record| record.version)
+            .max();
         let returns_missed = |record: &&Record| {
             !record.writes()
                 && record.failure.is_none()
@@ -143,23 +163,30 @@ impl ReadHistory {
                 && record.version >= missed.record.version
         };
         let mut stamps: Vec<u32> = match namespace.conflicts.by_clock() {
-            true => {
-                key_records.clone().filter(|record| record.writes()).map(|it| it.version.number()).collect()
-            }
+            true => key_records
+                .clone()
+                .filter(|record| record.writes())
+                .map(|it| it.version.number())
+                .collect(),
             false => Vec::new(),
         };
         // Writes that failed before a replica accepted them have no version.
         stamps.retain(|&stamp| stamp > 0);
         stamps.sort_unstable();
         stamps.dedup();
-        let later_read = key_records.filter(returns_missed).min_by_key(|record| record.begun).copied();
+        let later_read = key_records
+            .filter(returns_missed)
+            .min_by_key(|record| record.begun)
+            .copied();
         let placement = &namespace.placement;
         let stores_key = |&replica: &u16| namespace.policy.stores(replica, read.key, placement);
-        let holders = (0..placement.count()).filter(stores_key).map(|replica| ReplicaReceipt {
-            replica,
-            at: namespace.placement.at[usize::from(replica)],
-            since: held_since(steps, replica, missed.record.version),
-        });
+        let holders = (0..placement.count())
+            .filter(stores_key)
+            .map(|replica| ReplicaReceipt {
+                replica,
+                at: namespace.placement.at[usize::from(replica)],
+                since: held_since(steps, replica, missed.record.version),
+            });
         ReadHistory {
             key_name: case.key_name(read.namespace, read.key),
             trace_id,
@@ -169,7 +196,9 @@ impl ReadHistory {
             cause: read.cause.expect("the read is stale"),
             behind,
             overdue: overdue(read).expect("the read is stale"),
-            newest: newest.map_or(missed.record.version, |newest| newest.max(missed.record.version)),
+            newest: newest.map_or(missed.record.version, |newest| {
+                newest.max(missed.record.version)
+            }),
             holders: holders.collect(),
             value_path,
             later_read,
@@ -184,9 +213,16 @@ impl ReadHistory {
 /// Finds the answer of a read in its trace.
 fn find_answer(read: &Record, steps: &[Step]) -> (RequestTrace, u16, Source, Snapshot) {
     let end = steps.iter().find_map(|step| match step.what {
-        StepKind::Answered { trace_id, location, sub, begun, source, snapshot, .. }
-            if (step.at, begun, location) == (read.ended, read.begun, read.location)
-                && snapshot.version == read.version =>
+        StepKind::Answered {
+            trace_id,
+            location,
+            sub,
+            begun,
+            source,
+            snapshot,
+            ..
+        } if (step.at, begun, location) == (read.ended, read.begun, read.location)
+            && snapshot.version == read.version =>
         {
             Some((trace_id, sub, source, snapshot))
         }
@@ -197,7 +233,9 @@ fn find_answer(read: &Record, steps: &[Step]) -> (RequestTrace, u16, Source, Sna
 
 fn held_since(steps: &[Step], index: u16, version: Version) -> Option<Time> {
     steps.iter().find_map(|step| match step.what {
-        StepKind::Applied { replica, held } if replica == index && held.number() >= version.number() => {
+        StepKind::Applied { replica, held }
+            if replica == index && held.number() >= version.number() =>
+        {
             Some(step.at)
         }
         _ => None,
@@ -210,10 +248,14 @@ fn find_value_path(
     (sub, source, snapshot): (u16, Source, Snapshot),
     steps: &[Step],
 ) -> ValuePath {
-    let mut path = ValuePath { origin: Some(served.trace_id), ..ValuePath::default() };
+    let mut path = ValuePath {
+        origin: Some(served.trace_id),
+        ..ValuePath::default()
+    };
     match source {
         Source::Hit | Source::Revalidating | Source::StaleIfError => {
-            let is_this_cache = |tier, at, of: u16| (tier, at) == (Tier::Edge, served.at) && of == sub;
+            let is_this_cache =
+                |tier, at, of: u16| (tier, at) == (Tier::Edge, served.at) && of == sub;
             path.edge = find_entry(steps, snapshot, served.left, is_this_cache);
             path.origin = path.edge.and_then(|entry| entry.by);
         }
@@ -223,8 +265,14 @@ fn find_value_path(
         }
         Source::Fetched | Source::Local(_) => {}
     }
-    let Some(fetch) = path.origin else { return path };
-    if let Some(upper) = namespace.upper.as_ref().filter(|_| namespace.edge.is_some()) {
+    let Some(fetch) = path.origin else {
+        return path;
+    };
+    if let Some(upper) = namespace
+        .upper
+        .as_ref()
+        .filter(|_| namespace.edge.is_some())
+    {
         let at = upper.at[usize::from(upper.serving[served.at.index()])];
         if snapshot.relayed_at > snapshot.read_at {
             let is_this_cache = |tier, place, _| (tier, place) == (Tier::Upper, at);
@@ -232,9 +280,10 @@ fn find_value_path(
         }
         let joined = find_joined_fetch(steps, fetch, Tier::Upper);
         let served_on_error = |step: &Step| match step.what {
-            StepKind::StaleIfError { trace_id, tier: Tier::Upper } => {
-                [Some(fetch), joined].contains(&Some(trace_id))
-            }
+            StepKind::StaleIfError {
+                trace_id,
+                tier: Tier::Upper,
+            } => [Some(fetch), joined].contains(&Some(trace_id)),
             _ => false,
         };
         path.upper_failed = steps.iter().any(served_on_error);
@@ -242,7 +291,11 @@ fn find_value_path(
     }
     if let Some(origin) = path.origin {
         path.replied = find_reply(steps, origin, snapshot);
-        path.answers = find_answers(steps, origin, path.replied.map_or(served.left, |(_, at)| at));
+        path.answers = find_answers(
+            steps,
+            origin,
+            path.replied.map_or(served.left, |(_, at)| at),
+        );
     }
     path
 }
@@ -254,30 +307,57 @@ fn find_entry(
     until: Time,
     is_this_cache: impl Fn(Tier, LocationIx, u16) -> bool,
 ) -> Option<CacheEntry> {
-    steps.iter().rev().filter(|step| step.at <= until).find_map(|step| match step.what {
-        StepKind::Filled { trace_id: by, tier, at, sub, snapshot: stored, expires: Some(expires) }
-            if is_this_cache(tier, at, sub)
+    steps
+        .iter()
+        .rev()
+        .filter(|step| step.at <= until)
+        .find_map(|step| match step.what {
+            StepKind::Filled {
+                trace_id: by,
+                tier,
+                at,
+                sub,
+                snapshot: stored,
+                expires: Some(expires),
+            } if is_this_cache(tier, at, sub)
                 && (stored.version.number(), stored.read_at)
                     == (snapshot.version.number(), snapshot.read_at) =>
-        {
-            Some(CacheEntry { at, sub, version: stored.version, since: step.at, expires, by })
-        }
-        _ => None,
-    })
+            {
+                Some(CacheEntry {
+                    at,
+                    sub,
+                    version: stored.version,
+                    since: step.at,
+                    expires,
+                    by,
+                })
+            }
+            _ => None,
+        })
 }
 
 fn find_joined_fetch(steps: &[Step], request: RequestTrace, cache: Tier) -> Option<RequestTrace> {
     steps.iter().find_map(|step| match step.what {
-        StepKind::Joined { trace_id, fetch, tier } if (trace_id, tier) == (request, cache) => Some(fetch),
+        StepKind::Joined {
+            trace_id,
+            fetch,
+            tier,
+        } if (trace_id, tier) == (request, cache) => Some(fetch),
         _ => None,
     })
 }
 
-fn find_reply(steps: &[Step], origin: RequestTrace, snapshot: Snapshot) -> Option<(LocationIx, Time)> {
+fn find_reply(
+    steps: &[Step],
+    origin: RequestTrace,
+    snapshot: Snapshot,
+) -> Option<(LocationIx, Time)> {
     steps.iter().find_map(|step| match step.what {
-        StepKind::Replied { trace_id, at, snapshot: reply }
-            if trace_id == origin && reply.version.number() == snapshot.version.number() =>
-        {
+        StepKind::Replied {
+            trace_id,
+            at,
+            snapshot: reply,
+        } if trace_id == origin && reply.version.number() == snapshot.version.number() => {
             Some((at, step.at))
         }
         _ => None,
@@ -293,11 +373,20 @@ fn find_answers(steps: &[Step], origin: RequestTrace, by: Time) -> Vec<ReplicaAn
                 trace_id,
                 from: at,
                 arrives: Some(arrived),
-                payload: Payload::Member(Message::ReadReply { by: replica, version, read_at }),
+                payload:
+                    Payload::Member(Message::ReadReply {
+                        by: replica,
+                        version,
+                        read_at,
+                    }),
                 ..
-            } if trace_id == origin && arrived <= by => {
-                Some(ReplicaAnswer { replica, at, version, read_at, arrived })
-            }
+            } if trace_id == origin && arrived <= by => Some(ReplicaAnswer {
+                replica,
+                at,
+                version,
+                read_at,
+                arrived,
+            }),
             _ => None,
         })
         .collect();

@@ -28,26 +28,46 @@ pub fn local_entry(read: RequestTrace, steps: &[Step]) -> Option<LocalEntry> {
         _ => None,
     })?;
     earlier_steps.find_map(|step| match step.what {
-        StepKind::StoredLocally { trace_id: by, at, sub, edge_sub, source, expires, .. }
-            if (at, sub) == cache =>
-        {
-            Some(LocalEntry { at, since: step.at, expires, by, edge_answer: (edge_sub, source) })
-        }
+        StepKind::StoredLocally {
+            trace_id: by,
+            at,
+            sub,
+            edge_sub,
+            source,
+            expires,
+            ..
+        } if (at, sub) == cache => Some(LocalEntry {
+            at,
+            since: step.at,
+            expires,
+            by,
+            edge_answer: (edge_sub, source),
+        }),
         _ => None,
     })
 }
 
-/// The read by which a value came from the edge cache, and how the edge cache answered it: the read itself or, if a
-/// local cache answered it, the earlier read that had brought the value there.
+/// The read by which a value came from the edge cache, and how the edge cache answered it: the read
+/// itself or, if a local cache answered it, the earlier read that had brought the value there.
 pub(super) fn read_at_edge(
     served: &ServingLocation,
     answer: (u16, Source),
     steps: &[Step],
 ) -> (ServingLocation, (u16, Source)) {
     match local_entry(served.trace_id, steps) {
-        Some(LocalEntry { since, by, edge_answer, .. }) => {
-            (ServingLocation { trace_id: by, left: since, ..served.clone() }, edge_answer)
-        }
+        Some(LocalEntry {
+            since,
+            by,
+            edge_answer,
+            ..
+        }) => (
+            ServingLocation {
+                trace_id: by,
+                left: since,
+                ..served.clone()
+            },
+            edge_answer,
+        ),
         None => (served.clone(), answer),
     }
 }

@@ -19,13 +19,16 @@ pub struct MissedWrite {
     pub coordinator: LocationIx,
     /// The time of commit, or of the expiry.
     pub committed: Time,
-    /// The purges to the caches that answered the read: destination and time of arrival; `None` if dropped.
+    /// The purges to the caches that answered the read: destination and time of arrival; `None` if
+    /// dropped.
     pub purges: Vec<(LocationIx, Option<Time>)>,
-    /// The acknowledgements that the coordinator had received at the commit, with their times, in order.
+    /// The acknowledgements that the coordinator had received at the commit, with their times, in
+    /// order.
     pub acknowledged: Vec<(LocationIx, Time)>,
 }
 
-/// The number of replies that an operation waits for, if fixed. Further replies at the same instant do not count.
+/// The number of replies that an operation waits for, if fixed. Further replies at the same instant
+/// do not count.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct RequiredReplies {
     pub(super) answers: Option<u16>,
@@ -35,23 +38,28 @@ pub(super) struct RequiredReplies {
 impl RequiredReplies {
     pub(super) fn of(policy: &ReplicationSpec) -> RequiredReplies {
         match policy {
-            ReplicationSpec::Quorum(quorum) if quorum.scope == Scope::All => {
-                RequiredReplies { answers: Some(quorum.r), acknowledgements: Some(quorum.w) }
-            }
+            ReplicationSpec::Quorum(quorum) if quorum.scope == Scope::All => RequiredReplies {
+                answers: Some(quorum.r),
+                acknowledgements: Some(quorum.w),
+            },
             ReplicationSpec::Stores(stores) => {
                 let acknowledgements = match stores.ack {
                     Ack::First => Some(1),
                     Ack::K(some) => Some(some),
                     Ack::All => None,
                 };
-                RequiredReplies { answers: None, acknowledgements }
+                RequiredReplies {
+                    answers: None,
+                    acknowledgements,
+                }
             }
             _ => RequiredReplies::default(),
         }
     }
 }
 
-/// Keeps the first item of each replica, up to `needed` replicas. Simultaneous items are in the order of sending.
+/// Keeps the first item of each replica, up to `needed` replicas. Simultaneous items are in the
+/// order of sending.
 pub(super) fn keep_first<T>(items: &mut Vec<T>, replica: impl Fn(&T) -> u16, needed: Option<u16>) {
     let Some(needed) = needed else { return };
     let mut seen = BTreeSet::new();
@@ -67,8 +75,8 @@ pub(super) fn committed(record: &Record) -> Option<Time> {
     }
 }
 
-/// Finds the write whose commit, or the value whose expiry, was the first that a read missed. `caches` are the locations
-/// of the caches that answered the read.
+/// Finds the write whose commit, or the value whose expiry, was the first that a read missed.
+/// `caches` are the locations of the caches that answered the read.
 pub(super) fn find_missed_write(
     history: &History,
     read: &Record,
@@ -81,7 +89,11 @@ pub(super) fn find_missed_write(
             && committed(record) == Some(first_missed)
             && record.version.number() > read.version.number()
     };
-    let first = history.records.iter().filter(is_missed).min_by_key(|record| record.version.number());
+    let first = history
+        .records
+        .iter()
+        .filter(is_missed)
+        .min_by_key(|record| record.version.number());
     // Without such a write, the value that the read returned had expired.
     let is_expiry = first.is_none();
     let is_returned = |record: &&Record| {
@@ -90,12 +102,22 @@ pub(super) fn find_missed_write(
     };
     let expired = || {
         let write = history.records.iter().find(is_returned)?;
-        Some(Record { version: write.version.expired(), ..*write })
+        Some(Record {
+            version: write.version.expired(),
+            ..*write
+        })
     };
-    let record = first.copied().or_else(expired).expect("the missed write is in the history");
+    let record = first
+        .copied()
+        .or_else(expired)
+        .expect("the missed write is in the history");
     let number = record.version.number();
     let issued = steps.iter().find_map(|step| match step.what {
-        StepKind::Issued { trace_id, at, version } if version.number() == number => Some((trace_id, at)),
+        StepKind::Issued {
+            trace_id,
+            at,
+            version,
+        } if version.number() == number => Some((trace_id, at)),
         _ => None,
     });
     let (trace_id, coordinator) = issued.expect("a committed write was issued");
@@ -112,13 +134,18 @@ pub(super) fn find_missed_write(
     let mut acknowledged: Vec<(u16, LocationIx, Time)> = acknowledged.collect();
     acknowledged.sort_by_key(|&(_, _, arrived)| arrived);
     keep_first(&mut acknowledged, |&(by, ..)| by, needed.acknowledgements);
-    let acknowledged = acknowledged.into_iter().map(|(_, from, arrived)| (from, arrived)).collect();
+    let acknowledged = acknowledged
+        .into_iter()
+        .map(|(_, from, arrived)| (from, arrived))
+        .collect();
     let purges = steps.iter().filter_map(|step| match step.what {
-        StepKind::Sent { trace_id: id, to, arrives, payload: Payload::Purge(tier), .. }
-            if id == trace_id && caches.contains(&(tier, Some(to))) =>
-        {
-            Some((to, arrives))
-        }
+        StepKind::Sent {
+            trace_id: id,
+            to,
+            arrives,
+            payload: Payload::Purge(tier),
+            ..
+        } if id == trace_id && caches.contains(&(tier, Some(to))) => Some((to, arrives)),
         _ => None,
     });
     MissedWrite {

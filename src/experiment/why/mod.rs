@@ -1,5 +1,5 @@
-//! Explains stale reads: selects reads of one trial, reconstructs what happened to each, and repeats the trial with
-//! changes that might make the read fresh.
+//! Explains stale reads: selects reads of one trial, reconstructs what happened to each, and
+//! repeats the trial with changes that might make the read fresh.
 
 mod changes;
 mod counterfactuals;
@@ -75,7 +75,8 @@ fn reconstruct(
 ) -> ReadHistory {
     let record = &history.records[pick.record];
     let namespace = quoted(&case.namespaces[record.namespace.index()].name);
-    let policy: Option<ReplicationSpec> = single_case.read(&format!("namespace.{namespace}.replication"));
+    let policy: Option<ReplicationSpec> =
+        single_case.read(&format!("namespace.{namespace}.replication"));
     let needed = policy.as_ref().map(RequiredReplies::of).unwrap_or_default();
     ReadHistory::of((case, needed), history, record, trace)
 }

@@ -1,8 +1,9 @@
 //! Repeats the request that fetched the value of a stale read.
 //!
-//! In a changed trial, caches fetch a key at other times. A read that a cache answered can therefore be fresh by chance,
-//! because the cache happened to fetch the key after the write. So a change behind the cache is judged by the fetch: what
-//! would the replicas have returned at the time at which the cache asked them?
+//! In a changed trial, caches fetch a key at other times. A read that a cache answered can
+//! therefore be fresh by chance, because the cache happened to fetch the key after the write. So a
+//! change behind the cache is judged by the fetch: what would the replicas have returned at the
+//! time at which the cache asked them?
 
 use super::TrialContext;
 use super::changes::BehindEdge;
@@ -13,13 +14,15 @@ use edgelag_world::{Payload, Question, StepKind, ask};
 
 /// The number of repetitions. Each has network delays of its own.
 const REPETITIONS: u16 = 10;
-/// With this many fresh repetitions, a fetch is fresh more often than not (binomial test, p = 0.02).
+/// With this many fresh repetitions, a fetch is fresh more often than not (binomial test, p =
+/// 0.02).
 const MOSTLY: u16 = 9;
 
 /// The outcome of the repetitions of a fetch.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct RepeatedFetch {
-    /// The number of repetitions that returned the newest version that had committed when the read began.
+    /// The number of repetitions that returned the newest version that had committed when the read
+    /// began.
     pub fresh: u16,
 }
 
@@ -45,7 +48,8 @@ pub(super) struct Fetch {
 }
 
 impl Fetch {
-    /// The request that would have reached the changed part of the system; `None` if the read itself sent it.
+    /// The request that would have reached the changed part of the system; `None` if the read
+    /// itself sent it.
     pub(super) fn of_value(facts: &ReadHistory, changed: BehindEdge) -> Option<Fetch> {
         let request = match changed {
             BehindEdge::UpperTier => facts.value_path.edge?.by?,
@@ -55,9 +59,13 @@ impl Fetch {
             return None;
         }
         facts.steps.iter().find_map(|step| match step.what {
-            StepKind::Sent { trace_id, from, payload, .. }
-                if trace_id == request
-                    && (changed == BehindEdge::UpperTier || payload != Payload::ToUpper) =>
+            StepKind::Sent {
+                trace_id,
+                from,
+                payload,
+                ..
+            } if trace_id == request
+                && (changed == BehindEdge::UpperTier || payload != Payload::ToUpper) =>
             {
                 Some(Fetch { from, at: step.at })
             }
@@ -65,7 +73,8 @@ impl Fetch {
         })
     }
 
-    /// Repeats the request in a changed trial; `None` if the changed scenario does not have its location.
+    /// Repeats the request in a changed trial; `None` if the changed scenario does not have its
+    /// location.
     pub(super) fn repeat(
         self,
         context: &TrialContext,
@@ -73,7 +82,10 @@ impl Fetch {
         facts: &ReadHistory,
     ) -> Option<RepeatedFetch> {
         let name = &context.case.locations[self.from.index()].name;
-        let from = changed.locations.iter().position(|location| location.name == *name)?;
+        let from = changed
+            .locations
+            .iter()
+            .position(|location| location.name == *name)?;
         let question = Question {
             namespace: facts.read.namespace,
             key: facts.read.key,
@@ -82,9 +94,14 @@ impl Fetch {
             skips_caches: true,
         };
         let reads = ask(changed, context.trial, question);
-        let returned = reads.iter().filter_map(|read| read.result).map(|answer| answer.version.number());
+        let returned = reads
+            .iter()
+            .filter_map(|read| read.result)
+            .map(|answer| answer.version.number());
         Some(RepeatedFetch {
-            fresh: returned.filter(|&version| version >= facts.newest.number()).count() as u16,
+            fresh: returned
+                .filter(|&version| version >= facts.newest.number())
+                .count() as u16,
         })
     }
 }

@@ -58,8 +58,10 @@ impl ServingLocation {
             _ => None,
         });
         let served_id = copy.unwrap_or(read_id);
-        let mut detours: Vec<Redirection> =
-            steps.iter().filter_map(|step| redirection(served_id, step)).collect();
+        let mut detours: Vec<Redirection> = steps
+            .iter()
+            .filter_map(|step| redirection(served_id, step))
+            .collect();
         let direct = ServingLocation {
             trace_id: served_id,
             at: read.location,
@@ -82,7 +84,13 @@ impl ServingLocation {
         for next in 0..detours.len() {
             detours[next].arrived = detours.get(next + 1).map_or(arrived, |next| next.sent);
         }
-        ServingLocation { at, arrived, left: left.unwrap_or(direct.left), detours, ..direct }
+        ServingLocation {
+            at,
+            arrived,
+            left: left.unwrap_or(direct.left),
+            detours,
+            ..direct
+        }
     }
 }
 
@@ -90,16 +98,32 @@ impl ServingLocation {
 fn redirection(request: RequestTrace, step: &Step) -> Option<Redirection> {
     let sent = step.at;
     match step.what {
-        StepKind::Hedged { copy, nth, from, to, .. } if copy == request => Some(Redirection {
+        StepKind::Hedged {
+            copy,
+            nth,
+            from,
+            to,
+            ..
+        } if copy == request => Some(Redirection {
             from,
             to,
             sent,
             arrived: sent,
             why: RedirectionReason::Hedged { copies: nth + 1 },
         }),
-        StepKind::Redirected { trace_id, from, to, fault, since } if trace_id == request => {
-            Some(Redirection { from, to, sent, arrived: sent, why: RedirectionReason::Down { fault, since } })
-        }
+        StepKind::Redirected {
+            trace_id,
+            from,
+            to,
+            fault,
+            since,
+        } if trace_id == request => Some(Redirection {
+            from,
+            to,
+            sent,
+            arrived: sent,
+            why: RedirectionReason::Down { fault, since },
+        }),
         _ => None,
     }
 }

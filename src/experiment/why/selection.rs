@@ -15,9 +15,11 @@ pub struct ReadSelector {
     pub key: Option<KeyId>,
     /// The read that started at this time, or else the nearest stale read.
     pub at: Option<Time>,
-    /// Reads that started less than this later also match, because a trace may contain whole seconds only.
+    /// Reads that started less than this later also match, because a trace may contain whole
+    /// seconds only.
     pub resolution: Span,
-    /// One typical read for each cause, instead of the most overdue one, a typical one and one for each other cause.
+    /// One typical read for each cause, instead of the most overdue one, a typical one and one for
+    /// each other cause.
     pub each_cause: bool,
 }
 
@@ -79,8 +81,12 @@ impl ReadSelector {
         matches!(record.outcome, Outcome::Read { .. })
             && record.ended != Time::NEVER
             && record.measured
-            && self.namespace.is_none_or(|namespace| namespace == record.namespace)
-            && self.location.is_none_or(|location| location == record.location)
+            && self
+                .namespace
+                .is_none_or(|namespace| namespace == record.namespace)
+            && self
+                .location
+                .is_none_or(|location| location == record.location)
             && self.key.is_none_or(|key| key == record.key)
     }
 }
@@ -88,21 +94,35 @@ impl ReadSelector {
 /// The time between the commit of the first missed write and the start of a stale read.
 pub(super) fn overdue(record: &Record) -> Option<Span> {
     match record.outcome {
-        Outcome::Read { behind, first_missed } if behind > 0 => Some(record.begun.since(first_missed)),
+        Outcome::Read {
+            behind,
+            first_missed,
+        } if behind > 0 => Some(record.begun.since(first_missed)),
         _ => None,
     }
 }
 
 /// Selects the reads to explain from a history.
 pub fn pick(history: &History, selector: &ReadSelector) -> Selection {
-    let reads = || history.records.iter().enumerate().filter(|(_, record)| selector.matches(record));
-    let mut stale: Vec<(Span, usize)> =
-        reads().filter_map(|(index, record)| Some((overdue(record)?, index))).collect();
+    let reads = || {
+        history
+            .records
+            .iter()
+            .enumerate()
+            .filter(|(_, record)| selector.matches(record))
+    };
+    let mut stale: Vec<(Span, usize)> = reads()
+        .filter_map(|(index, record)| Some((overdue(record)?, index)))
+        .collect();
     stale.sort();
     if let Some(at) = selector.at {
         let distance = |record: &Record| {
             let later_by = record.begun.since(at);
-            let later_by = if later_by < selector.resolution { Span::ZERO } else { later_by };
+            let later_by = if later_by < selector.resolution {
+                Span::ZERO
+            } else {
+                later_by
+            };
             later_by.max(at.since(record.begun))
         };
         let with_distance = |index: usize| (distance(&history.records[index]), index);
@@ -113,7 +133,11 @@ pub fn pick(history: &History, selector: &ReadSelector) -> Selection {
             .filter(|&(distance, _)| distance <= TIME_TOLERANCE);
         return match (nearest, exact) {
             (Some((distance, record)), exact) if distance <= TIME_TOLERANCE || exact.is_none() => {
-                let reason = if distance <= TIME_TOLERANCE { Reason::Chosen } else { Reason::Nearest };
+                let reason = if distance <= TIME_TOLERANCE {
+                    Reason::Chosen
+                } else {
+                    Reason::Nearest
+                };
                 Selection::Stale(vec![SelectedRead {
                     record,
                     reason,
@@ -133,29 +157,55 @@ pub fn pick(history: &History, selector: &ReadSelector) -> Selection {
 
 /// Selects a typical stale read from the history of one key.
 pub(super) fn pick_typical(history: &History) -> Option<SelectedRead> {
-    let Selection::Stale(picks) = pick(history, &ReadSelector::default()) else { return None };
-    let typical = picks.iter().find(|pick| pick.reason == Reason::Typical).or(picks.first())?;
-    Some(SelectedRead { reason: Reason::TypicalOfKey, ..*typical })
+    let Selection::Stale(picks) = pick(history, &ReadSelector::default()) else {
+        return None;
+    };
+    let typical = picks
+        .iter()
+        .find(|pick| pick.reason == Reason::Typical)
+        .or(picks.first())?;
+    Some(SelectedRead {
+        reason: Reason::TypicalOfKey,
+        ..*typical
+    })
 }
 
 /// Selects from the stale reads, which are sorted by age of staleness.
-fn select_stale(history: &History, stale: &[(Span, usize)], selector: &ReadSelector) -> Vec<SelectedRead> {
+fn select_stale(
+    history: &History,
+    stale: &[(Span, usize)],
+    selector: &ReadSelector,
+) -> Vec<SelectedRead> {
     let is_part = selector.is_part();
     let typical = |reads: &[(Span, usize)]| reads[(reads.len() - 1) / 2].1;
     let mut picks = Vec::new();
     if !selector.each_cause {
         // The first of several equally overdue reads.
-        let worst = stale[stale.partition_point(|&(overdue, _)| overdue < stale[stale.len() - 1].0)].1;
-        picks.push(SelectedRead { record: worst, reason: Reason::Worst, among: stale.len(), is_part });
+        let worst =
+            stale[stale.partition_point(|&(overdue, _)| overdue < stale[stale.len() - 1].0)].1;
+        picks.push(SelectedRead {
+            record: worst,
+            reason: Reason::Worst,
+            among: stale.len(),
+            is_part,
+        });
         let record = typical(stale);
         if record != worst {
-            picks.push(SelectedRead { record, reason: Reason::Typical, among: stale.len(), is_part });
+            picks.push(SelectedRead {
+                record,
+                reason: Reason::Typical,
+                among: stale.len(),
+                is_part,
+            });
         }
     }
     for cause in Cause::ALL {
         let has_cause = |record: usize| history.records[record].cause == Some(cause);
-        let with_cause: Vec<(Span, usize)> =
-            stale.iter().filter(|&&(_, record)| has_cause(record)).copied().collect();
+        let with_cause: Vec<(Span, usize)> = stale
+            .iter()
+            .filter(|&&(_, record)| has_cause(record))
+            .copied()
+            .collect();
         if !with_cause.is_empty() && !picks.iter().any(|pick| has_cause(pick.record)) {
             let reason = Reason::OfCause(cause);
             picks.push(SelectedRead {
@@ -182,9 +232,17 @@ mod tests {
 
     fn read(begun: u64, overdue: u64, cause: Option<Cause>) -> Record {
         let (population, home) = (PopulationIx(0), LocationIx(0));
-        let first_missed = if overdue == 0 { Time::NEVER } else { at(begun - overdue) };
+        let first_missed = if overdue == 0 {
+            Time::NEVER
+        } else {
+            at(begun - overdue)
+        };
         Record {
-            client: Client { population, home, number: 0 },
+            client: Client {
+                population,
+                home,
+                number: 0,
+            },
             namespace: NamespaceIx(0),
             location: LocationIx(0),
             key: KeyId(0),
@@ -195,44 +253,80 @@ mod tests {
             failure: None,
             version: Version::new(1, false),
             cause,
-            outcome: Outcome::Read { behind: u32::from(overdue > 0), first_missed },
+            outcome: Outcome::Read {
+                behind: u32::from(overdue > 0),
+                first_missed,
+            },
         }
     }
 
     fn history() -> History {
         let (edge, behind) = (Some(Cause::EdgeCache), Some(Cause::ReplicaBehind));
-        let reads = [(100, 30, edge), (200, 50, edge), (300, 0, None), (400, 50, edge), (500, 5, behind)];
-        let records = reads.map(|(begun, overdue, cause)| read(begun, overdue, cause)).into();
-        History { records, unordered: Vec::new() }
+        let reads = [
+            (100, 30, edge),
+            (200, 50, edge),
+            (300, 0, None),
+            (400, 50, edge),
+            (500, 5, behind),
+        ];
+        let records = reads
+            .map(|(begun, overdue, cause)| read(begun, overdue, cause))
+            .into();
+        History {
+            records,
+            unordered: Vec::new(),
+        }
     }
 
     fn picked(selector: &ReadSelector) -> Vec<(usize, Reason)> {
         match pick(&history(), selector) {
-            Selection::Stale(picks) => picks.iter().map(|pick| (pick.record, pick.reason)).collect(),
+            Selection::Stale(picks) => picks
+                .iter()
+                .map(|pick| (pick.record, pick.reason))
+                .collect(),
             other => panic!("{other:?}"),
         }
     }
 
-    /// The reads are overdue by 5, 30, 50 and 50 ms. The worst is the first of the last two, and the lower median is
+    /// The reads are overdue by 5, 30, 50 and 50 ms. The worst is the first of the last two, and
+    /// the lower median is
     /// 30. The remaining cause is the lagging replica.
     #[test]
     fn picks_the_worst_read_a_typical_one_and_one_of_each_other_cause() {
         let replica = (4, Reason::OfCause(Cause::ReplicaBehind));
-        assert_eq!(picked(&ReadSelector::default()), [(1, Reason::Worst), (0, Reason::Typical), replica]);
-        let each = ReadSelector { each_cause: true, ..ReadSelector::default() };
-        assert_eq!(picked(&each), [(1, Reason::OfCause(Cause::EdgeCache)), replica]);
+        assert_eq!(
+            picked(&ReadSelector::default()),
+            [(1, Reason::Worst), (0, Reason::Typical), replica]
+        );
+        let each = ReadSelector {
+            each_cause: true,
+            ..ReadSelector::default()
+        };
+        assert_eq!(
+            picked(&each),
+            [(1, Reason::OfCause(Cause::EdgeCache)), replica]
+        );
     }
 
     #[test]
     fn a_time_selects_the_read_that_started_then_or_the_nearest_stale_read() {
-        let at_time = |millis| ReadSelector { at: Some(at(millis)), ..ReadSelector::default() };
+        let at_time = |millis| ReadSelector {
+            at: Some(at(millis)),
+            ..ReadSelector::default()
+        };
         assert_eq!(picked(&at_time(400)), [(3, Reason::Chosen)]);
         assert_eq!(picked(&at_time(460)), [(4, Reason::Nearest)]);
         assert_eq!(picked(&at_time(310)), [(3, Reason::Nearest)]);
         assert_eq!(pick(&history(), &at_time(300)), Selection::Fresh(2));
-        let in_period = ReadSelector { resolution: Span::from_nanos(60_000_000), ..at_time(250) };
+        let in_period = ReadSelector {
+            resolution: Span::from_nanos(60_000_000),
+            ..at_time(250)
+        };
         assert_eq!(pick(&history(), &in_period), Selection::Fresh(2));
-        let elsewhere = ReadSelector { location: Some(LocationIx(1)), ..at_time(300) };
+        let elsewhere = ReadSelector {
+            location: Some(LocationIx(1)),
+            ..at_time(300)
+        };
         assert_eq!(pick(&history(), &elsewhere), Selection::Nothing(0));
     }
 }

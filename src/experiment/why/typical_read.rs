@@ -1,5 +1,5 @@
-//! Explains one typical stale read for the report page of a run. It takes little time compared with the run: it tests no
-//! changes, and simulates one key until a write to it was visible everywhere.
+//! Explains one typical stale read for the report page of a run. It takes little time compared with
+//! the run: it tests no changes, and simulates one key until a write to it was visible everywhere.
 
 use super::facts::ReadHistory;
 use super::selection::pick_typical;
@@ -20,7 +20,8 @@ pub struct StaleKey {
     trial: u32,
     namespace: NamespaceIx,
     key: KeyId,
-    /// By this time, the reads that missed a write to the key usually have a successor that returned it.
+    /// By this time, the reads that missed a write to the key usually have a successor that
+    /// returned it.
     until: Time,
 }
 
@@ -45,19 +46,28 @@ const COST_OF_ONE_KEY: f64 = 0.3;
 const ENOUGH_READS: f64 = 10.0;
 
 impl StaleKey {
-    /// Selects the key of the first sampled write that probably caused enough stale reads, or else of the write
-    /// that caused most; `None` if no read is stale, or no write was followed until all locations served it.
+    /// Selects the key of the first sampled write that probably caused enough stale reads, or else
+    /// of the write that caused most; `None` if no read is stale, or no write was followed until
+    /// all locations served it.
     pub fn of(outcome: &CaseTrials) -> Option<StaleKey> {
         let (case, trial) = (outcome.case, outcome.trials.first()?);
         let namespaces = case.namespaces.iter().zip(&trial.namespaces).enumerate();
-        let stale = namespaces
-            .filter(|(_, (namespace, tally))| !namespace.conflicts.merges() && tally.overdue.count() > 0);
-        let writes = stale.flat_map(|(at, (_, tally))| {
-            tally.spread.by_time_taken().into_iter().map(move |write| (NamespaceIx::from_position(at), write))
+        let stale = namespaces.filter(|(_, (namespace, tally))| {
+            !namespace.conflicts.merges() && tally.overdue.count() > 0
         });
-        let writes: Vec<(f64, NamespaceIx, &SpreadWrite)> =
-            writes.map(|(index, write)| (stale_reads(case, index, write), index, write)).collect();
-        let enough = writes.iter().filter(|(expected, ..)| *expected >= ENOUGH_READS);
+        let writes = stale.flat_map(|(at, (_, tally))| {
+            tally
+                .spread
+                .by_time_taken()
+                .into_iter()
+                .map(move |write| (NamespaceIx::from_position(at), write))
+        });
+        let writes: Vec<(f64, NamespaceIx, &SpreadWrite)> = writes
+            .map(|(index, write)| (stale_reads(case, index, write), index, write))
+            .collect();
+        let enough = writes
+            .iter()
+            .filter(|(expected, ..)| *expected >= ENOUGH_READS);
         let first = enough.min_by_key(|(.., write)| complete_by(write));
         let &(_, namespace, write) = first.or(writes.iter().max_by(|a, b| a.0.total_cmp(&b.0)))?;
         let trial = *outcome.numbers.first()?;
@@ -70,10 +80,13 @@ impl StaleKey {
         })
     }
 
-    /// Explains a typical stale read of the key; `None` if it has none, or if this would take too long for a run with this
-    /// many operations.
+    /// Explains a typical stale read of the key; `None` if it has none, or if this would take too
+    /// long for a run with this many operations.
     pub fn explain(&self, scenario: &Scenario, operations: f64) -> Option<TypicalRead> {
-        let index = scenario.cases.iter().position(|case| case.label == self.case)?;
+        let index = scenario
+            .cases
+            .iter()
+            .position(|case| case.label == self.case)?;
         let case = scenario.cases[index].in_trial(self.trial);
         let explain_by = |until| {
             if !is_affordable(case, until, operations) {
@@ -82,22 +95,47 @@ impl StaleKey {
             let TracedKey { history, trace, .. } =
                 trace_key_until(case, self.trial, (self.namespace, self.key), until);
             let pick = pick_typical(&history)?;
-            let facts = reconstruct((case, &scenario.single_case(index, self.trial)), &history, pick, &trace);
-            Some(Explanation { pick, facts, tried: Vec::new() })
+            let facts = reconstruct(
+                (case, &scenario.single_case(index, self.trial)),
+                &history,
+                pick,
+                &trace,
+            );
+            Some(Explanation {
+                pick,
+                facts,
+                tried: Vec::new(),
+            })
         };
         let early = explain_by(self.until).filter(|early| is_complete(&early.facts));
         let explanation = early.or_else(|| explain_by(Time::NEVER))?;
-        Some(TypicalRead { case: index, trial: self.trial, explanation })
+        Some(TypicalRead {
+            case: index,
+            trial: self.trial,
+            explanation,
+        })
     }
 }
 
-/// The expected number of reads of the key between the commit of a write and the time at which their location serves
-/// it.
+/// The expected number of reads of the key between the commit of a write and the time at which
+/// their location serves it.
 fn stale_reads(case: &Case, namespace: NamespaceIx, write: &SpreadWrite) -> f64 {
     let spec = &case.namespaces[namespace.index()];
-    let delays = write.since.iter().map(|since| since.since(write.committed)).map(Span::as_secs_f64);
-    let reads = spec.visibility.readers.iter().zip(delays).map(|(&at, delay)| case.reads_at(at) * delay);
-    spec.catalogue.popularity().share(write.key, write.committed) * reads.sum::<f64>()
+    let delays = write
+        .since
+        .iter()
+        .map(|since| since.since(write.committed))
+        .map(Span::as_secs_f64);
+    let reads = spec
+        .visibility
+        .readers
+        .iter()
+        .zip(delays)
+        .map(|(&at, delay)| case.reads_at(at) * delay);
+    spec.catalogue
+        .popularity()
+        .share(write.key, write.committed)
+        * reads.sum::<f64>()
 }
 
 /// The time of a write's commit plus twice the time that it took until all locations served it.
@@ -106,16 +144,20 @@ fn complete_by(write: &SpreadWrite) -> Time {
     served + served.since(write.committed)
 }
 
-/// Whether all replicas and the location of the read have received the missed write. Otherwise the trace ended too
-/// early, or they never received it.
+/// Whether all replicas and the location of the read have received the missed write. Otherwise the
+/// trace ended too early, or they never received it.
 fn is_complete(facts: &ReadHistory) -> bool {
     facts.later_read.is_some() && facts.holders.iter().all(|holder| holder.since.is_some())
 }
 
-/// Whether an explanation takes little time compared with a run with this many operations. It simulates the trial until the
-/// given time.
+/// Whether an explanation takes little time compared with a run with this many operations. It
+/// simulates the trial until the given time.
 fn is_affordable(case: &Case, until: Time, operations: f64) -> bool {
-    let of_reads = if case.keys_are_independent() { COST_OF_ONE_KEY } else { 1.0 };
+    let of_reads = if case.keys_are_independent() {
+        COST_OF_ONE_KEY
+    } else {
+        1.0
+    };
     let of_time = until.since(case.begins()).as_secs_f64() / case.simulated().as_secs_f64();
     case.operations() * of_reads * of_time.min(1.0) <= (operations * MAX_SHARE).max(MIN_OPERATIONS)
 }

@@ -45,9 +45,17 @@ const FORMATS: &[(&str, Reader)] = &[
 
 /// Reads a file in any known format.
 pub(crate) fn read(input: &Input) -> Result<Measured, String> {
-    let found = FORMATS.iter().find_map(|(format, read)| Some(Measured { format, ..read(input)? }));
+    let found = FORMATS.iter().find_map(|(format, read)| {
+        Some(Measured {
+            format,
+            ..read(input)?
+        })
+    });
     found.ok_or_else(|| {
         let names: Vec<&str> = FORMATS.iter().map(|(name, _)| *name).collect();
-        format!("unknown format\n  = help: known formats are {}", names.join(", "))
+        format!(
+            "unknown format\n  = help: known formats are {}",
+            names.join(", ")
+        )
     })
 }

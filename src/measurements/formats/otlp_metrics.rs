@@ -10,10 +10,13 @@ pub(crate) fn read(input: &Input) -> Option<Measured> {
     for batch in input.json("resourceMetrics")? {
         let (mut own, mut is_cumulative) = (Histograms::default(), true);
         for resource in items(&batch, "resourceMetrics") {
-            for metric in items(resource, "scopeMetrics").flat_map(|scope| items(scope, "metrics")) {
+            for metric in items(resource, "scopeMetrics").flat_map(|scope| items(scope, "metrics"))
+            {
                 // Others are sizes or numbers, or times of other things.
-                let Some(unit) = nanos(&format!("1{}", metric["unit"].as_str().unwrap_or_default()), 1e9)
-                else {
+                let Some(unit) = nanos(
+                    &format!("1{}", metric["unit"].as_str().unwrap_or_default()),
+                    1e9,
+                ) else {
                     continue;
                 };
                 let points = || items(&metric["histogram"], "dataPoints");
@@ -24,16 +27,25 @@ pub(crate) fn read(input: &Input) -> Option<Measured> {
                 }
                 is_cumulative &= metric["histogram"]["aggregationTemporality"] != 1;
                 for point in points() {
-                    let word = attribute(point, &["http.request.method", "db.operation.name", "rpc.method"]);
-                    let histogram = own.0.entry((region(resource).to_owned(), operation(word))).or_default();
+                    let word = attribute(
+                        point,
+                        &["http.request.method", "db.operation.name", "rpc.method"],
+                    );
+                    let histogram = own
+                        .0
+                        .entry((region(resource).to_owned(), operation(word)))
+                        .or_default();
                     histogram.sum += point["sum"].as_f64().unwrap_or_default() * unit;
-                    let bounds =
-                        items(point, "explicitBounds").filter_map(Value::as_f64).chain([f64::INFINITY]);
+                    let bounds = items(point, "explicitBounds")
+                        .filter_map(Value::as_f64)
+                        .chain([f64::INFINITY]);
                     let counts = items(point, "bucketCounts").scan(0.0, |up_to, count| {
                         *up_to += integer(count);
                         Some(*up_to)
                     });
-                    bounds.zip(counts).for_each(|(bound, up_to)| histogram.add(bound * unit, up_to));
+                    bounds
+                        .zip(counts)
+                        .for_each(|(bound, up_to)| histogram.add(bound * unit, up_to));
                 }
             }
         }

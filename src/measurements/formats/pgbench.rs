@@ -1,13 +1,22 @@
-//! Logs of pgbench: <https://www.postgresql.org/docs/current/pgbench.html>, Per-Transaction and Aggregated Logging.
+//! Logs of pgbench: <https://www.postgresql.org/docs/current/pgbench.html>, Per-Transaction and
+//! Aggregated Logging.
 
 use crate::{Distribution, Input, Kind, Measured, Operation, Request, Requests, Traffic};
 
 pub(crate) fn read(input: &Input) -> Option<Measured> {
-    let numbers = |line: &str| line.split(' ').map(|field| field.parse().ok()).collect::<Option<Vec<f64>>>();
+    let numbers = |line: &str| {
+        line.split(' ')
+            .map(|field| field.parse().ok())
+            .collect::<Option<Vec<f64>>>()
+    };
     let columns = numbers(input.text.lines().next()?)?.len();
     // Others were skipped or failed, or the last row is truncated.
-    let rows: Vec<Vec<f64>> =
-        input.text.lines().filter_map(numbers).filter(|row| row.len() == columns).collect();
+    let rows: Vec<Vec<f64>> = input
+        .text
+        .lines()
+        .filter_map(numbers)
+        .filter(|row| row.len() == columns)
+        .collect();
     if columns < 6 {
         return None;
     }
@@ -28,17 +37,24 @@ pub(crate) fn read(input: &Input) -> Option<Measured> {
         });
     }
     let mut measured = requests.measured(Kind::Service);
-    measured.note("script 0 counts as reads, the others as writes; delays by `--rate` are not in the times");
+    measured.note(
+        "script 0 counts as reads, the others as writes; delays by `--rate` are not in the times",
+    );
     Some(measured)
 }
 
-/// Intervals with number, sum, sum of squares, least and greatest time, and with `--rate` the sum of the delays.
+/// Intervals with number, sum, sum of squares, least and greatest time, and with `--rate` the sum
+/// of the delays.
 fn aggregated(rows: &[Vec<f64>]) -> Measured {
     let delay = |row: &Vec<f64>| if row.len() >= 10 { row[6] } else { 0.0 };
     let count: f64 = rows.iter().map(|row| row[1]).sum();
     let sum: f64 = rows.iter().map(|row| row[2] - delay(row)).sum();
     let least = rows.iter().map(|row| row[4]).fold(f64::INFINITY, f64::min);
-    let interval = if rows.len() > 1 { rows[1][0] - rows[0][0] } else { 1.0 };
+    let interval = if rows.len() > 1 {
+        rows[1][0] - rows[0][0]
+    } else {
+        1.0
+    };
     let mut measured = Measured::default();
     let values = Distribution::of_summary(least * 1e3, sum / count * 1e3, count);
     measured.add_times(Kind::Service, Operation::Any, "", Some(values));

@@ -1,4 +1,5 @@
-//! `redis-benchmark --csv`: <https://redis.io/docs/latest/operate/oss_and_stack/management/optimization/benchmarks/>.
+//! `redis-benchmark --csv`:
+//! <https://redis.io/docs/latest/operate/oss_and_stack/management/optimization/benchmarks/>.
 
 use crate::{Distribution, Input, Kind, Measured, Operation, operation, table};
 
@@ -10,7 +11,12 @@ pub(crate) fn read(input: &Input) -> Option<Measured> {
     let mut measured = Measured::default();
     for row in rows.filter(|row| operation(&row[0]) != Operation::Any) {
         let (given, mean) = columns.percentiles(&row, Operation::Any);
-        measured.add_times(Kind::Client, operation(&row[0]), "", Distribution::of_percentiles(given, mean));
+        measured.add_times(
+            Kind::Client,
+            operation(&row[0]),
+            "",
+            Distribution::of_percentiles(given, mean),
+        );
     }
     measured.note(
         "a fixed number of clients ran one test after the other: there is no rate and no share of reads",

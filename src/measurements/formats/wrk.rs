@@ -5,8 +5,12 @@ use crate::{Input, Measured};
 pub(crate) fn read(input: &Input) -> Option<Measured> {
     (input.text.starts_with("Running ") && input.text.contains("Thread Stats")).then_some(())?;
     let quantile = |share: &str| {
-        let line = input.text.lines().find(|line| line.trim_start().starts_with(share));
-        line.and_then(|line| line.split_whitespace().nth(1)).unwrap_or("unknown")
+        let line = input
+            .text
+            .lines()
+            .find(|line| line.trim_start().starts_with(share));
+        line.and_then(|line| line.split_whitespace().nth(1))
+            .unwrap_or("unknown")
     };
     let mut measured = Measured::default();
     measured.note(format!(

@@ -11,9 +11,16 @@ pub(crate) fn read(input: &Input) -> Option<Measured> {
     let (mut measured, mut traffic) = (Measured::default(), Traffic::default());
     for line in input.text.lines() {
         let fields: Vec<&str> = line.split(',').map(str::trim).collect();
-        let [name, what, value] = fields[..] else { continue };
-        let (what, unit) = what.trim_end_matches(')').split_once('(').unwrap_or((what, ""));
-        let Some(value) = nanos(&format!("{value}{unit}"), 1.0) else { continue };
+        let [name, what, value] = fields[..] else {
+            continue;
+        };
+        let (what, unit) = what
+            .trim_end_matches(')')
+            .split_once('(')
+            .unwrap_or((what, ""));
+        let Some(value) = nanos(&format!("{value}{unit}"), 1.0) else {
+            continue;
+        };
         if what == "RunTime" {
             traffic.seconds = value / 1e9;
         }
@@ -34,14 +41,20 @@ pub(crate) fn read(input: &Input) -> Option<Measured> {
         }
     }
     for (operation, (percentiles, mean)) in by_operation {
-        measured.add_times(Kind::Client, operation, "", Distribution::of_percentiles(percentiles, mean));
+        measured.add_times(
+            Kind::Client,
+            operation,
+            "",
+            Distribution::of_percentiles(percentiles, mean),
+        );
     }
     measured.traffic.push(traffic);
     if !input.text.contains("-target") {
         measured.note("without `-target`, the rate is a result, not the users' demand");
     }
     if input.text.contains("[Intended-") {
-        measured.note("the times `Intended-…` contain the load generator's own queue and are left out");
+        measured
+            .note("the times `Intended-…` contain the load generator's own queue and are left out");
     }
     Some(measured)
 }

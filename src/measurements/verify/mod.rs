@@ -1,5 +1,5 @@
-//! Decides whether a history is linearizable and keeps the session guarantees, and finds few operations that prove a
-//! violation.
+//! Decides whether a history is linearizable and keeps the session guarantees, and finds few
+//! operations that prove a violation.
 
 mod linearizability;
 mod search;
@@ -16,11 +16,13 @@ use sources::Sources;
 pub struct Finding {
     /// The session guarantee; `None` for linearizability.
     pub guarantee: Option<Guarantee>,
-    /// The number of keys (linearizability) or of operations (session guarantees) that certainly violate it.
+    /// The number of keys (linearizability) or of operations (session guarantees) that certainly
+    /// violate it.
     pub violations: usize,
     /// Why there may be more violations; `None` if there are no more.
     pub undecided: Option<&'static str>,
-    /// Operations that violate it by themselves, in order of their start; empty if they were not found within the limits.
+    /// Operations that violate it by themselves, in order of their start; empty if they were not
+    /// found within the limits.
     pub witness: Vec<Record>,
     /// The operation of the witness that shows the violation, if a single one does.
     pub violator: Option<Record>,
@@ -33,7 +35,8 @@ impl Finding {
     }
 }
 
-/// The findings about linearizability and the four session guarantees. The work has limits that depend only on the history.
+/// The findings about linearizability and the four session guarantees. The work has limits that
+/// depend only on the history.
 pub fn verify(history: &History) -> Vec<Finding> {
     let operations: Vec<&Record> = history.effective().collect();
     let sources = Sources::new(&operations);
@@ -42,15 +45,21 @@ pub fn verify(history: &History) -> Vec<Finding> {
     let mut findings = vec![linearizability];
     findings.extend(sessions::check(&operations, &sources, is_linearizable));
     for finding in &mut findings {
-        finding.witness.sort_by_key(|operation| (operation.start, operation.line));
+        finding
+            .witness
+            .sort_by_key(|operation| (operation.start, operation.line));
         finding.witness.dedup();
     }
     findings
 }
 
-/// Removes halves, quarters and so on of the items while the rest still `violates` (A. Zeller, R. Hildebrandt, Simplifying
-/// and isolating failure-inducing input, TSE 28(2), 2002). `None` if too many parts must stay, or `violates` is undecided.
-fn reduce<T: Copy>(mut items: Vec<T>, mut violates: impl FnMut(&[T]) -> Option<bool>) -> Option<Vec<T>> {
+/// Removes halves, quarters and so on of the items while the rest still `violates` (A. Zeller, R.
+/// Hildebrandt, Simplifying and isolating failure-inducing input, TSE 28(2), 2002). `None` if too
+/// many parts must stay, or `violates` is undecided.
+fn reduce<T: Copy>(
+    mut items: Vec<T>,
+    mut violates: impl FnMut(&[T]) -> Option<bool>,
+) -> Option<Vec<T>> {
     const MAX_PARTS: usize = 32;
     let mut size = items.len();
     while size > 0 && items.len() <= MAX_PARTS * size {

@@ -17,7 +17,13 @@ pub(super) const HALF_DIGIT: f64 = 0.36;
 
 pub(super) fn panel_title(scene: &mut Scene, area: &Rect, title: &str) {
     let title = TITLE.fit(&clean(title), area.width());
-    scene.text(point(area.left, area.top + 11.0), Anchor::Start, TITLE, INK, &title);
+    scene.text(
+        point(area.left, area.top + 11.0),
+        Anchor::Start,
+        TITLE,
+        INK,
+        &title,
+    );
 }
 
 /// Draws the x axis title below the tick labels.
@@ -32,7 +38,12 @@ pub(super) fn x_axis_title(scene: &mut Scene, area: &Rect, frame: &Rect, title: 
 pub(super) fn y_grid(scene: &mut Scene, fitted: &FittedAxis, frame: &Rect) {
     for tick in y_ticks(fitted, frame.height()) {
         let y = frame.bottom - tick.at * frame.height();
-        scene.line(point(frame.left, y), point(frame.right, y), shade(&tick), 1.0);
+        scene.line(
+            point(frame.left, y),
+            point(frame.right, y),
+            shade(&tick),
+            1.0,
+        );
         let at = point(frame.left - 8.0, y + HALF_DIGIT * TICK.size);
         scene.text(at, Anchor::End, TICK, GREY, &tick.label);
     }
@@ -41,34 +52,60 @@ pub(super) fn y_grid(scene: &mut Scene, fitted: &FittedAxis, frame: &Rect) {
 /// The width of the labels of a y axis of this height.
 pub(super) fn y_label_width(fitted: &FittedAxis, height: f64) -> f64 {
     let ticks = y_ticks(fitted, height);
-    ticks.iter().map(|tick| TICK.width(&tick.label)).fold(0.0, f64::max) + 8.0
+    ticks
+        .iter()
+        .map(|tick| TICK.width(&tick.label))
+        .fold(0.0, f64::max)
+        + 8.0
 }
 
 fn y_ticks(fitted: &FittedAxis, height: f64) -> Vec<Tick> {
-    let space = LabelSpace { length: height, extent: &|_| 22.0, divisions: DIVISIONS };
+    let space = LabelSpace {
+        length: height,
+        extent: &|_| 22.0,
+        divisions: DIVISIONS,
+    };
     ticks::ticks(fitted, &space)
 }
 
 /// Draws the x axis line and grid lines, and the tick labels if `with_labels`.
 pub(super) fn x_grid(scene: &mut Scene, fitted: &FittedAxis, frame: &Rect, with_labels: bool) {
     let extent = |label: &str| TICK.width(label) + 18.0;
-    let space = LabelSpace { length: frame.width(), extent: &extent, divisions: 8.0 };
+    let space = LabelSpace {
+        length: frame.width(),
+        extent: &extent,
+        divisions: 8.0,
+    };
     let ticks = ticks::ticks(fitted, &space);
     let bottom = frame.bottom;
     for tick in &ticks {
         let x = frame.left + tick.at * frame.width();
         scene.line(point(x, frame.top), point(x, bottom), shade(tick), 1.0);
     }
-    scene.line(point(frame.left, bottom), point(frame.right, bottom), AXIS, 1.2);
+    scene.line(
+        point(frame.left, bottom),
+        point(frame.right, bottom),
+        AXIS,
+        1.2,
+    );
     if fitted.has_zero_tick {
         axis_break(scene, fitted, frame);
     }
-    for tick in ticks.iter().filter(|tick| with_labels && !tick.label.is_empty()) {
+    for tick in ticks
+        .iter()
+        .filter(|tick| with_labels && !tick.label.is_empty())
+    {
         let x = frame.left + tick.at * frame.width();
         scene.line(point(x, bottom), point(x, bottom + 4.0), AXIS, 1.0);
         // A long label at the right end stays on the page.
         let x = x.min(scene.width - TICK.width(&tick.label) / 2.0 - 2.0);
-        scene.text(point(x, bottom + LABEL_HEIGHT - 4.0), Anchor::Middle, TICK, GREY, &tick.label);
+        scene.text(
+            point(x, bottom + LABEL_HEIGHT - 4.0),
+            Anchor::Middle,
+            TICK,
+            GREY,
+            &tick.label,
+        );
     }
 }
 
@@ -84,7 +121,10 @@ fn axis_break(scene: &mut Scene, fitted: &FittedAxis, frame: &Rect) {
 }
 
 pub(super) fn no_data(scene: &mut Scene, frame: &Rect) {
-    let middle = point((frame.left + frame.right) / 2.0, (frame.top + frame.bottom) / 2.0);
+    let middle = point(
+        (frame.left + frame.right) / 2.0,
+        (frame.top + frame.bottom) / 2.0,
+    );
     scene.text(middle, Anchor::Middle, regular(15.0), GREY, "no data");
 }
 

@@ -39,7 +39,12 @@ impl<'a> DotsLayout<'a> {
         });
         let zero = dots.with_zero.then_some(0.0);
         let fitted = FittedAxis::fit(&dots.value, Ends::Round, values.chain(zero));
-        DotsLayout { dots, fitted, rows, omitted_rows }
+        DotsLayout {
+            dots,
+            fitted,
+            rows,
+            omitted_rows,
+        }
     }
 
     pub(super) fn label_width(&self) -> f64 {
@@ -62,14 +67,24 @@ impl<'a> DotsLayout<'a> {
         axes::panel_title(scene, area, &self.dots.value.label);
         let top = area.top + 24.0;
         let height = self.pitch() * self.rows.len().max(2) as f64;
-        let frame = Rect { left: area.left + left, top, right: area.right, bottom: top + height };
+        let frame = Rect {
+            left: area.left + left,
+            top,
+            right: area.right,
+            bottom: top + height,
+        };
         axes::x_grid(scene, &self.fitted, &frame, true);
         if self.dots.with_zero {
             let x = frame.left + self.fitted.fraction(0.0) * frame.width();
             scene.line(point(x, frame.top), point(x, frame.bottom), AXIS, 1.2);
         }
         for (index, row) in self.rows.iter().enumerate() {
-            self.draw_row(scene, row, frame.top + (index as f64 + 0.5) * self.pitch(), &frame);
+            self.draw_row(
+                scene,
+                row,
+                frame.top + (index as f64 + 0.5) * self.pitch(),
+                &frame,
+            );
         }
         if self.rows.is_empty() {
             axes::no_data(scene, &frame);
@@ -86,33 +101,57 @@ impl<'a> DotsLayout<'a> {
         for (group, dot) in &row.dots {
             let colour = palette::colour(dot.tint);
             let y = y + (*group as f64 - middle) * self.offset();
-            if let Some((low, high)) = dot.interval.filter(|&(a, b)| is_drawable(a) && is_drawable(b)) {
+            if let Some((low, high)) = dot
+                .interval
+                .filter(|&(a, b)| is_drawable(a) && is_drawable(b))
+            {
                 let clamped = |v: f64| x_of(v).clamp(frame.left, frame.right);
-                scene.line(point(clamped(low), y), point(clamped(high), y), colour.lighter(), 2.6);
+                scene.line(
+                    point(clamped(low), y),
+                    point(clamped(high), y),
+                    colour.lighter(),
+                    2.6,
+                );
             }
             let centre = point(x_of(dot.value), y);
             if frame.contains(centre) {
                 scene.symbol(centre, RADIUS, colour, false, palette::shape(*group));
                 let text = |value| format_rounded(self.dots.value.unit, value);
-                let interval = dot.interval.map(|(low, high)| format!(" ({} to {})", text(low), text(high)));
+                let interval = dot
+                    .interval
+                    .map(|(low, high)| format!(" ({} to {})", text(low), text(high)));
                 let group = &self.dots.groups[*group].name;
                 let interval = interval.unwrap_or_default();
-                scene.hint(centre, format!("{}, {group}: {}{interval}", row.label, text(dot.value)));
+                scene.hint(
+                    centre,
+                    format!("{}, {group}: {}{interval}", row.label, text(dot.value)),
+                );
             }
         }
     }
 }
 
-/// The entries of a legend for several groups. Their colour is that of their dots, if these have the same.
+/// The entries of a legend for several groups. Their colour is that of their dots, if these have
+/// the same.
 pub(super) fn legend(dots: &Dots) -> impl Iterator<Item = Entry> {
-    let groups =
-        dots.groups.iter().enumerate().filter(|(_, group)| dots.groups.len() > 1 && !group.rows.is_empty());
+    let groups = dots
+        .groups
+        .iter()
+        .enumerate()
+        .filter(|(_, group)| dots.groups.len() > 1 && !group.rows.is_empty());
     groups.map(|(index, group)| {
         let first = group.rows[0].tint;
         let is_common = group.rows.iter().all(|dot| dot.tint == first);
-        let swatch = Swatch::Dot { hollow: false, corners: palette::shape(index) };
+        let swatch = Swatch::Dot {
+            hollow: false,
+            corners: palette::shape(index),
+        };
         let colour = palette::colour(if is_common { first } else { Tint::Neutral });
-        Entry { name: clean(&group.name), colour, swatch }
+        Entry {
+            name: clean(&group.name),
+            colour,
+            swatch,
+        }
     })
 }
 
@@ -122,7 +161,10 @@ fn rows(dots: &Dots) -> Vec<Row<'_>> {
         for dot in members.rows.iter().filter(|dot| is_drawable(dot.value)) {
             match rows.iter_mut().find(|row| row.label == dot.label) {
                 Some(row) => row.dots.push((group, dot)),
-                None => rows.push(Row { label: &dot.label, dots: vec![(group, dot)] }),
+                None => rows.push(Row {
+                    label: &dot.label,
+                    dots: vec![(group, dot)],
+                }),
             }
         }
     }

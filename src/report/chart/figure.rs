@@ -31,7 +31,8 @@ pub enum Panel {
 /// The colour of a line or a dot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tint {
-    /// The colour of a system, below [`Tint::SYSTEMS`]. A system has the same one in all charts of a report.
+    /// The colour of a system, below [`Tint::SYSTEMS`]. A system has the same one in all charts of
+    /// a report.
     System(usize),
     /// Light grey, for systems without a colour of their own.
     Other,
@@ -53,8 +54,8 @@ pub struct Lines {
     pub y: Axis,
     /// The curves. Earlier ones are drawn over later ones.
     pub series: Vec<Series>,
-    /// Shaded periods behind the curves, ordered by start. Only the first of several panels with a shared x axis names
-    /// them.
+    /// Shaded periods behind the curves, ordered by start. Only the first of several panels with a
+    /// shared x axis names them.
     pub shaded_periods: Vec<ShadedPeriod>,
     /// Horizontal reference lines.
     pub reference_lines: Vec<ReferenceLine>,
@@ -122,10 +123,11 @@ pub struct Axis {
 pub enum Scale {
     /// Equal differences have equal distances.
     Linear,
-    /// Equal ratios have equal distances. Values of zero or less are drawn at the lower end, at a tick marked `0`.
+    /// Equal ratios have equal distances. Values of zero or less are drawn at the lower end, at a
+    /// tick marked `0`.
     Log,
-    /// −log10(1 − p) of a share p: 0 %, 90 %, 99 % and 99.9 % have equal distances. Values of one or more are drawn at
-    /// the upper end, at a tick marked `100 %`.
+    /// −log10(1 − p) of a share p: 0 %, 90 %, 99 % and 99.9 % have equal distances. Values of one
+    /// or more are drawn at the upper end, at a tick marked `100 %`.
     Nines,
 }
 
@@ -172,8 +174,8 @@ pub enum Shape {
     Rings,
 }
 
-/// A horizontal dot plot with one row per label. Rows beyond [`Dots::ROWS`] are omitted; the footnote gives their
-/// number.
+/// A horizontal dot plot with one row per label. Rows beyond [`Dots::ROWS`] are omitted; the
+/// footnote gives their number.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Dots {
     /// The horizontal axis.
@@ -242,7 +244,8 @@ pub struct Scatter {
 pub struct ScatterPoint {
     /// The name beside the point.
     pub name: String,
-    /// The name in the shared label of several points with y = 0, where it may include the value of x.
+    /// The name in the shared label of several points with y = 0, where it may include the value of
+    /// x.
     pub name_in_list: String,
     /// (x, y).
     pub at: (f64, f64),
@@ -270,7 +273,8 @@ pub enum PointRole {
 pub struct Heat {
     /// The meaning of the lightest and the darkest shade.
     pub scale: [String; 2],
-    /// The headings. Columns that do not fit are omitted, the last ones first; the footnote gives their number.
+    /// The headings. Columns that do not fit are omitted, the last ones first; the footnote gives
+    /// their number.
     pub columns: Vec<String>,
     /// The rows.
     pub rows: Vec<HeatRow>,

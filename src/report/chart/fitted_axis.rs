@@ -3,7 +3,8 @@
 use super::figure::{Axis, Scale, Unit};
 use edgelag_core::base::math::{ln_1p, log10, power_of_ten};
 
-/// The distance between the last regular value and the separate tick for zero (or 100 %), in decades.
+/// The distance between the last regular value and the separate tick for zero (or 100 %), in
+/// decades.
 pub(super) const GAP: f64 = 0.4;
 /// The number of divisions of a linear axis with round ends.
 pub(super) const DIVISIONS: f64 = 5.0;
@@ -40,7 +41,9 @@ pub(super) fn is_drawable(value: f64) -> bool {
 impl FittedAxis {
     pub(super) fn fit(axis: &Axis, ends: Ends, values: impl Iterator<Item = f64>) -> FittedAxis {
         let values: Vec<f64> = values.filter(|&v| is_drawable(v)).collect();
-        let range = axis.range.filter(|&(a, b)| is_drawable(a) && is_drawable(b) && a < b);
+        let range = axis
+            .range
+            .filter(|&(a, b)| is_drawable(a) && is_drawable(b) && a < b);
         let (low, high, has_zero_tick, has_one_tick) = match axis.scale {
             Scale::Linear => {
                 let (low, high) = range.unwrap_or_else(|| linear(axis.unit, ends, &values));
@@ -49,10 +52,18 @@ impl FittedAxis {
             Scale::Log => logarithmic(range, &values),
             Scale::Nines => nines(range, &values),
         };
-        FittedAxis { scale: axis.scale, unit: axis.unit, low, high, has_zero_tick, has_one_tick }
+        FittedAxis {
+            scale: axis.scale,
+            unit: axis.unit,
+            low,
+            high,
+            has_zero_tick,
+            has_one_tick,
+        }
     }
 
-    /// The position of a value: 0 at the lower end, 1 at the upper end; outside this range for values beyond the axis.
+    /// The position of a value: 0 at the lower end, 1 at the upper end; outside this range for
+    /// values beyond the axis.
     pub(super) fn fraction(&self, value: f64) -> f64 {
         (self.transformed(value) - self.low) / (self.high - self.low)
     }
@@ -67,10 +78,19 @@ impl FittedAxis {
         }
     }
 
-    /// The range of the regular values after the scale's transformation, without the separate ticks.
+    /// The range of the regular values after the scale's transformation, without the separate
+    /// ticks.
     pub(super) fn regular_range(&self) -> (f64, f64) {
-        let low = if self.has_zero_tick { self.low + GAP } else { self.low };
-        let high = if self.has_one_tick { self.high - GAP } else { self.high };
+        let low = if self.has_zero_tick {
+            self.low + GAP
+        } else {
+            self.low
+        };
+        let high = if self.has_one_tick {
+            self.high - GAP
+        } else {
+            self.high
+        };
         (low, high)
     }
 }
@@ -81,7 +101,9 @@ pub(super) fn nines_of(share: f64) -> f64 {
 }
 
 fn min_max(values: impl Iterator<Item = f64>) -> Option<(f64, f64)> {
-    values.map(|v| (v, v)).reduce(|(low, high), (v, _)| (v.min(low), v.max(high)))
+    values
+        .map(|v| (v, v))
+        .reduce(|(low, high), (v, _)| (v.min(low), v.max(high)))
 }
 
 fn linear(unit: Unit, ends: Ends, values: &[f64]) -> (f64, f64) {
@@ -126,10 +148,16 @@ fn logarithmic(range: Option<(f64, f64)>, values: &[f64]) -> (f64, f64, bool, bo
     } else {
         (mantissa_below(low), -mantissa_below(-high))
     };
-    (if has_zero_tick { low - GAP } else { low }, high, has_zero_tick, false)
+    (
+        if has_zero_tick { low - GAP } else { low },
+        high,
+        has_zero_tick,
+        false,
+    )
 }
 
-/// Rounds down to …, 1, 2, 5, 10, …, with argument and result in log10. Because 1/2 = 5/10, negating both rounds up.
+/// Rounds down to …, 1, 2, 5, 10, …, with argument and result in log10. Because 1/2 = 5/10,
+/// negating both rounds up.
 fn mantissa_below(log: f64) -> f64 {
     let decade = (log + 1e-9).floor();
     let rest = log + 1e-9 - decade;
@@ -141,15 +169,24 @@ fn nines(range: Option<(f64, f64)>, values: &[f64]) -> (f64, f64, bool, bool) {
     if let Some((low, high)) = range.filter(|&(low, high)| low < 1.0 && high > 0.0) {
         let low = nines_of(low);
         let has_one_tick = high >= 1.0;
-        let most = min_max(values.iter().copied().filter(|&v| v < 1.0)).map_or(0.0, |(_, v)| nines_of(v));
-        let high = if has_one_tick { most.max(low + 1.0) + GAP } else { nines_of(high) };
+        let most =
+            min_max(values.iter().copied().filter(|&v| v < 1.0)).map_or(0.0, |(_, v)| nines_of(v));
+        let high = if has_one_tick {
+            most.max(low + 1.0) + GAP
+        } else {
+            nines_of(high)
+        };
         return (low, high, false, has_one_tick);
     }
     let has_one_tick = values.iter().any(|&v| v >= 1.0);
     let Some((least, most)) = min_max(values.iter().copied().filter(|&v| v < 1.0)) else {
         return (0.0, 3.0 + GAP, false, has_one_tick);
     };
-    let low = if least >= 0.9 { (nines_of(least) + 1e-9).floor() } else { 0.0 };
+    let low = if least >= 0.9 {
+        (nines_of(least) + 1e-9).floor()
+    } else {
+        0.0
+    };
     let high = nines_of(most).max(low + 1.0);
     let high = if has_one_tick { high + GAP } else { high };
     (low, high, false, has_one_tick)
@@ -158,8 +195,8 @@ fn nines(range: Option<(f64, f64)>, values: &[f64]) -> (f64, f64, bool, bool) {
 /// The smallest round step of at least `least`.
 pub(super) fn linear_step(unit: Unit, least: f64) -> f64 {
     const ROUND: [f64; 18] = [
-        1.0, 2.0, 5.0, 10.0, 15.0, 30.0, 60.0, 120.0, 300.0, 600.0, 900.0, 1_800.0, 3_600.0, 7_200.0,
-        10_800.0, 21_600.0, 43_200.0, 86_400.0,
+        1.0, 2.0, 5.0, 10.0, 15.0, 30.0, 60.0, 120.0, 300.0, 600.0, 900.0, 1_800.0, 3_600.0,
+        7_200.0, 10_800.0, 21_600.0, 43_200.0, 86_400.0,
     ];
     let is_large_enough = |step: &f64| *step >= least * (1.0 - 1e-9);
     if unit == Unit::Seconds && least > 0.5 {
@@ -178,5 +215,8 @@ fn round_step(least: f64) -> f64 {
     let is_large_enough = |step: &f64| *step >= least * (1.0 - 1e-9);
     let decade = power_of_ten(log10(least.max(1e-300)).floor() as i32);
     let steps = [1.0, 2.0, 5.0, 10.0].map(|m| m * decade);
-    steps.into_iter().find(is_large_enough).unwrap_or(10.0 * decade)
+    steps
+        .into_iter()
+        .find(is_large_enough)
+        .unwrap_or(10.0 * decade)
 }

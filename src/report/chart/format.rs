@@ -5,8 +5,15 @@ use crate::format::{amount, percent, seconds};
 use edgelag_core::base::math::{log10, power_of_ten};
 use edgelag_core::base::words::trimmed;
 
-pub(super) const TIMES: [(f64, &str); 7] =
-    [(86_400.0, "d"), (3_600.0, "h"), (60.0, "min"), (1.0, "s"), (1e-3, "ms"), (1e-6, "µs"), (1e-9, "ns")];
+pub(super) const TIMES: [(f64, &str); 7] = [
+    (86_400.0, "d"),
+    (3_600.0, "h"),
+    (60.0, "min"),
+    (1.0, "s"),
+    (1e-3, "ms"),
+    (1e-6, "µs"),
+    (1e-9, "ns"),
+];
 
 /// The suffixes of plain numbers.
 pub(super) const SUFFIXES: [(f64, &str); 4] = [(1e9, "G"), (1e6, "M"), (1e3, "k"), (1.0, "")];
@@ -36,7 +43,11 @@ pub(super) fn format_value(unit: Unit, value: f64) -> String {
 pub(super) fn format_rounded_time(seconds: f64, digits: i32) -> String {
     let (size, name) = time_unit(seconds);
     let value = seconds / size;
-    let last_digit = if value > 0.0 { power_of_ten(log10(value).floor() as i32 + 1 - digits) } else { 1.0 };
+    let last_digit = if value > 0.0 {
+        power_of_ten(log10(value).floor() as i32 + 1 - digits)
+    } else {
+        1.0
+    };
     quantity((value / last_digit).round() * last_digit, name)
 }
 
@@ -64,7 +75,10 @@ pub(super) fn unit_of_step(step: f64, max: f64) -> usize {
         let tenths = step / size * 10.0;
         size <= max * (1.0 + 1e-9) && (tenths - tenths.round()).abs() < 1e-6 && tenths > 0.5
     };
-    TIMES.iter().position(is_suitable).unwrap_or(TIMES.len() - 1)
+    TIMES
+        .iter()
+        .position(is_suitable)
+        .unwrap_or(TIMES.len() - 1)
 }
 
 fn quantity(number: f64, unit: &str) -> String {
@@ -78,7 +92,8 @@ fn short(number: f64) -> String {
     }
 }
 
-/// Up to twelve significant digits without trailing zeros; very large and very small numbers have an exponent.
+/// Up to twelve significant digits without trailing zeros; very large and very small numbers have
+/// an exponent.
 fn digits(number: f64) -> String {
     if number == 0.0 {
         return "0".to_owned();

@@ -33,7 +33,10 @@ enum PanelLayout<'a> {
 }
 
 pub(super) fn compose(figure: &Figure) -> Scene {
-    let has_table = figure.panels.iter().any(|panel| matches!(panel, Panel::Heat(_)));
+    let has_table = figure
+        .panels
+        .iter()
+        .any(|panel| matches!(panel, Panel::Heat(_)));
     let mut scene = Scene::new(if has_table { TABLE_WIDTH } else { WIDTH }, HEIGHT);
     let full_width = scene.width - 2.0 * MARGIN;
     let layouts = layouts(figure, full_width);
@@ -44,7 +47,11 @@ pub(super) fn compose(figure: &Figure) -> Scene {
         y += 28.0;
         scene.text(point(MARGIN, y), Anchor::Start, TITLE, INK, &line);
     }
-    for (index, line) in SUBTITLE.wrap(&clean(&figure.subtitle), text_width, 2).iter().enumerate() {
+    for (index, line) in SUBTITLE
+        .wrap(&clean(&figure.subtitle), text_width, 2)
+        .iter()
+        .enumerate()
+    {
         y += if index == 0 { 23.0 } else { 18.0 };
         scene.text(point(MARGIN, y), Anchor::Start, SUBTITLE, GREY, line);
     }
@@ -81,14 +88,21 @@ fn legend(figure: &Figure) -> Vec<Entry> {
     let (others, mut own): (Vec<Entry>, Vec<Entry>) =
         entries.into_iter().partition(|entry| entry.colour == grey);
     let count = others.len();
-    own.extend(others.into_iter().next().map(|other| Entry { name: pluralize(count, "other"), ..other }));
+    own.extend(others.into_iter().next().map(|other| Entry {
+        name: pluralize(count, "other"),
+        ..other
+    }));
     own
 }
 
 /// Draws the panels from `top` down and returns the lower edge of the last one.
 fn panels(scene: &mut Scene, layouts: &[PanelLayout], top: f64, footer: f64) -> f64 {
     let is_single = layouts.len() == 1;
-    let height = if is_single { HEIGHT - footer - top } else { STACKED };
+    let height = if is_single {
+        HEIGHT - footer - top
+    } else {
+        STACKED
+    };
     let y_label_width = layouts.iter().map(|layout| match layout {
         PanelLayout::Lines(layout) => layout.y_label_width(height - 70.0),
         _ => 0.0,
@@ -99,7 +113,12 @@ fn panels(scene: &mut Scene, layouts: &[PanelLayout], top: f64, footer: f64) -> 
         _ => 0.0,
     });
     let label_width = label_width.fold(0.0, f64::max);
-    let mut area = Rect { left: MARGIN, top, right: scene.width - MARGIN, bottom: top };
+    let mut area = Rect {
+        left: MARGIN,
+        top,
+        right: scene.width - MARGIN,
+        bottom: top,
+    };
     for (index, layout) in layouts.iter().enumerate() {
         if index > 0 {
             area.top = area.bottom + GAP;
@@ -176,7 +195,11 @@ fn note(figure: &Figure, layouts: &[PanelLayout]) -> String {
     let mut note = clean(&figure.note);
     for (omitted, kind) in [(omitted_rows, "more row"), (omitted_columns, "more column")] {
         if omitted > 0 {
-            let full_stop = if note.is_empty() || note.ends_with('.') { "" } else { "." };
+            let full_stop = if note.is_empty() || note.ends_with('.') {
+                ""
+            } else {
+                "."
+            };
             note = format!("{note}{full_stop} {} left out.", pluralize(omitted, kind));
         }
     }

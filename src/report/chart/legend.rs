@@ -38,11 +38,18 @@ pub(super) struct Entry {
 pub(super) fn draw(scene: &mut Scene, entries: &[Entry], left: f64, right: f64, top: f64) -> f64 {
     let (mut x, mut row) = (left, 0);
     for (index, entry) in entries.iter().enumerate() {
-        let name = FACE.fit(&entry.name, MAX_NAME_WIDTH.min(right - left - entry.swatch.width()));
+        let name = FACE.fit(
+            &entry.name,
+            MAX_NAME_WIDTH.min(right - left - entry.swatch.width()),
+        );
         let width = entry.swatch.width() + FACE.width(&name);
         let more = format!("+ {} more", entries.len() - index);
         let last_row = row + 1 == ROWS && index + 1 < entries.len();
-        let reserve = if last_row { SPACE + FACE.width(&more) } else { 0.0 };
+        let reserve = if last_row {
+            SPACE + FACE.width(&more)
+        } else {
+            0.0
+        };
         if x > left && x + width + reserve > right {
             if row + 1 == ROWS {
                 let at = point(x, baseline(top, row));
@@ -72,5 +79,11 @@ fn draw_entry(scene: &mut Scene, entry: &Entry, name: &str, x: f64, y: f64) {
             scene.dashed(line, dash, entry.colour, 2.4);
         }
     }
-    scene.text(point(x + entry.swatch.width(), y), Anchor::Start, FACE, entry.colour.for_text(), name);
+    scene.text(
+        point(x + entry.swatch.width(), y),
+        Anchor::Start,
+        FACE,
+        entry.colour.for_text(),
+        name,
+    );
 }

@@ -34,12 +34,27 @@ pub(super) struct LinesLayout<'a> {
 impl<'a> LinesLayout<'a> {
     /// `sharing_x` are the panels with the same horizontal axis, including this one.
     pub(super) fn new(lines: &'a Lines, sharing_x: &[&Lines]) -> LinesLayout<'a> {
-        let xs = sharing_x.iter().flat_map(|lines| &lines.series).flat_map(xs);
-        let reference_lines = lines.reference_lines.iter().map(|reference_line| reference_line.at);
+        let xs = sharing_x
+            .iter()
+            .flat_map(|lines| &lines.series)
+            .flat_map(xs);
+        let reference_lines = lines
+            .reference_lines
+            .iter()
+            .map(|reference_line| reference_line.at);
         let x = FittedAxis::fit(&lines.x, Ends::Tight, xs);
-        let y =
-            FittedAxis::fit(&lines.y, Ends::Round, lines.series.iter().flat_map(ys).chain(reference_lines));
-        LinesLayout { lines, x, y, has_x_labels: true, names_periods: true }
+        let y = FittedAxis::fit(
+            &lines.y,
+            Ends::Round,
+            lines.series.iter().flat_map(ys).chain(reference_lines),
+        );
+        LinesLayout {
+            lines,
+            x,
+            y,
+            has_x_labels: true,
+            names_periods: true,
+        }
     }
 
     /// The width of the y axis labels.
@@ -49,7 +64,11 @@ impl<'a> LinesLayout<'a> {
 
     /// `left` is the width of the labels of the vertical axis.
     pub(super) fn draw(&self, scene: &mut Scene, area: &Rect, left: f64) {
-        let x_label_height = if self.has_x_labels { axes::LABEL_HEIGHT + axes::X_TITLE_HEIGHT } else { 0.0 };
+        let x_label_height = if self.has_x_labels {
+            axes::LABEL_HEIGHT + axes::X_TITLE_HEIGHT
+        } else {
+            0.0
+        };
         let frame = Rect {
             left: area.left + left,
             top: area.top + axes::TITLE_HEIGHT,
@@ -57,7 +76,13 @@ impl<'a> LinesLayout<'a> {
             bottom: area.bottom - x_label_height,
         };
         axes::panel_title(scene, area, &self.lines.y.label);
-        shaded_periods::draw(scene, &self.lines.shaded_periods, &self.x, &frame, self.names_periods);
+        shaded_periods::draw(
+            scene,
+            &self.lines.shaded_periods,
+            &self.x,
+            &frame,
+            self.names_periods,
+        );
         axes::y_grid(scene, &self.y, &frame);
         axes::x_grid(scene, &self.x, &frame, self.has_x_labels);
         reference_lines::draw(scene, &self.lines.reference_lines, &self.y, &frame);
@@ -67,24 +92,34 @@ impl<'a> LinesLayout<'a> {
         }
         let position = |(x, y)| self.position(x, y, &frame);
         for PointName { at, name, .. } in &self.lines.names {
-            position(*at).into_iter().for_each(|at| scene.hint(at, name.clone()));
+            position(*at)
+                .into_iter()
+                .for_each(|at| scene.hint(at, name.clone()));
         }
         point_names::draw(scene, &self.lines.names, position, &frame);
     }
 
     /// Draws the curves, the grey ones below the others.
     fn draw_curves(&self, scene: &mut Scene, frame: &Rect) {
-        let (others, own): (Vec<&Series>, _) =
-            self.lines.series.iter().rev().partition(|series| series.tint == Tint::Other);
-        own.iter()
-            .for_each(|series| self.draw_band(scene, series, frame, 0.18_f64.min(0.6 / own.len() as f64)));
+        let (others, own): (Vec<&Series>, _) = self
+            .lines
+            .series
+            .iter()
+            .rev()
+            .partition(|series| series.tint == Tint::Other);
+        own.iter().for_each(|series| {
+            self.draw_band(scene, series, frame, 0.18_f64.min(0.6 / own.len() as f64))
+        });
         let mut empty = true;
         for series in others.into_iter().chain(own) {
             let parts = self.visible_parts(series, frame);
             empty &= parts.concat().is_empty();
             self.draw_curve(scene, parts, series);
         }
-        self.lines.series.iter().for_each(|series| self.draw_hints(scene, series, frame));
+        self.lines
+            .series
+            .iter()
+            .for_each(|series| self.draw_hints(scene, series, frame));
         if empty {
             axes::no_data(scene, frame);
         }
@@ -95,27 +130,39 @@ impl<'a> LinesLayout<'a> {
         let stride = series.points.len().div_ceil(MAX_HINTS).max(1);
         for &(x, y) in series.points.iter().step_by(stride) {
             if let Some(at) = self.position(x, y, frame).filter(|at| frame.contains(*at)) {
-                let [x, y] =
-                    [(&self.lines.x, x), (&self.lines.y, y)].map(|(axis, at)| format_rounded(axis.unit, at));
-                let name = if series.name.is_empty() { String::new() } else { format!("{}: ", series.name) };
+                let [x, y] = [(&self.lines.x, x), (&self.lines.y, y)]
+                    .map(|(axis, at)| format_rounded(axis.unit, at));
+                let name = if series.name.is_empty() {
+                    String::new()
+                } else {
+                    format!("{}: ", series.name)
+                };
                 scene.hint(at, format!("{name}{y} at {x}"));
             }
         }
     }
 
-    /// The dashes of a curve. Identical curves lie on one another; their dashes let each colour appear in turn.
+    /// The dashes of a curve. Identical curves lie on one another; their dashes let each colour
+    /// appear in turn.
     fn dashes(&self, series: &Series) -> Vec<f64> {
         let is_identical = |other: &&Series| {
-            (&other.points, other.shape) == (&series.points, series.shape) && other.tint != Tint::Other
+            (&other.points, other.shape) == (&series.points, series.shape)
+                && other.tint != Tint::Other
         };
         let identical: Vec<&Series> = self.lines.series.iter().filter(is_identical).collect();
         // The first one is drawn last, the last one is solid.
-        let above = identical.iter().take_while(|other| !std::ptr::eq(**other, series)).count();
+        let above = identical
+            .iter()
+            .take_while(|other| !std::ptr::eq(**other, series))
+            .count();
         match identical.len() {
             _ if series.tint == Tint::Other => Vec::new(),
             0 | 1 => palette::dash(series.tint).to_vec(),
             count if above + 1 == count => Vec::new(),
-            count => vec![ALTERNATION * (above + 1) as f64, ALTERNATION * (count - above - 1) as f64],
+            count => vec![
+                ALTERNATION * (above + 1) as f64,
+                ALTERNATION * (count - above - 1) as f64,
+            ],
         }
     }
 
@@ -140,11 +187,20 @@ impl<'a> LinesLayout<'a> {
     }
 
     fn draw_band(&self, scene: &mut Scene, series: &Series, frame: &Rect, opacity: f64) {
-        let clamped =
-            |p: Point| point(p.x.clamp(frame.left, frame.right), p.y.clamp(frame.top, frame.bottom));
+        let clamped = |p: Point| {
+            point(
+                p.x.clamp(frame.left, frame.right),
+                p.y.clamp(frame.top, frame.bottom),
+            )
+        };
         let edge = |side: fn(&(f64, f64, f64)) -> f64| {
-            let drawable = series.band.iter().filter(|b| is_drawable(b.1) && is_drawable(b.2));
-            let points: Vec<Point> = drawable.filter_map(|b| self.position(b.0, side(b), frame)).collect();
+            let drawable = series
+                .band
+                .iter()
+                .filter(|b| is_drawable(b.1) && is_drawable(b.2));
+            let points: Vec<Point> = drawable
+                .filter_map(|b| self.position(b.0, side(b), frame))
+                .collect();
             let points = match series.shape {
                 Shape::Step => path::stepped(&points),
                 _ => points,
@@ -164,7 +220,13 @@ impl<'a> LinesLayout<'a> {
             let is_single_position = part.iter().all(|p| Some(p) == part.first());
             if is_cloud(series.shape) || is_single_position {
                 for centre in path::thinned(part, MAX_DISCS / self.lines.series.len()) {
-                    scene.symbol(centre, 3.0, colour, series.shape == Shape::Rings, corners(series.shape));
+                    scene.symbol(
+                        centre,
+                        3.0,
+                        colour,
+                        series.shape == Shape::Rings,
+                        corners(series.shape),
+                    );
                 }
             } else {
                 let part = path::simplified(part);
@@ -186,7 +248,9 @@ fn xs(series: &Series) -> Vec<f64> {
 
 fn ys(series: &Series) -> Vec<f64> {
     let points = series.points.iter().map(|p| p.1);
-    points.chain(series.band.iter().flat_map(|b| [b.1, b.2])).collect()
+    points
+        .chain(series.band.iter().flat_map(|b| [b.1, b.2]))
+        .collect()
 }
 
 fn is_cloud(shape: Shape) -> bool {
@@ -199,12 +263,22 @@ fn corners(shape: Shape) -> palette::Corners {
 
 /// The entries of a legend.
 pub(super) fn legend(lines: &Lines) -> impl Iterator<Item = Entry> {
-    let drawn = lines.series.iter().filter(|series| !series.points.is_empty());
+    let drawn = lines
+        .series
+        .iter()
+        .filter(|series| !series.points.is_empty());
     drawn.map(|series| {
         let swatch = match is_cloud(series.shape) {
-            true => Swatch::Dot { hollow: series.shape == Shape::Rings, corners: corners(series.shape) },
+            true => Swatch::Dot {
+                hollow: series.shape == Shape::Rings,
+                corners: corners(series.shape),
+            },
             false => Swatch::Line(palette::dash(series.tint)),
         };
-        Entry { name: clean(&series.name), colour: palette::colour(series.tint), swatch }
+        Entry {
+            name: clean(&series.name),
+            colour: palette::colour(series.tint),
+            swatch,
+        }
     })
 }

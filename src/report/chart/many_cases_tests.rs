@@ -29,12 +29,17 @@ const SYSTEMS: [(&str, f64, f64); 17] = [
 
 /// The p99 of their read latency in ms.
 const P99: [f64; 17] = [
-    291.0, 286.0, 289.0, 9.94, 371.0, 227.0, 197.0, 197.0, 353.0, 133.0, 9.95, 273.0, 310.0, 216.0, 275.0,
-    248.0, 222.0,
+    291.0, 286.0, 289.0, 9.94, 371.0, 227.0, 197.0, 197.0, 353.0, 133.0, 9.95, 273.0, 310.0, 216.0,
+    275.0, 248.0, 222.0,
 ];
 
 fn axis(label: &str, scale: Scale, unit: Unit) -> Axis {
-    Axis { label: label.to_owned(), scale, unit, range: None }
+    Axis {
+        label: label.to_owned(),
+        scale,
+        unit,
+        range: None,
+    }
 }
 
 fn systems(systems: [(&str, f64, f64); 17]) -> Scatter {
@@ -46,7 +51,11 @@ fn systems(systems: [(&str, f64, f64); 17]) -> Scatter {
             Some((0.9 * latency / 1e3, 1.1 * latency / 1e3)),
             Some((0.9 * stale / 1e2, 1.1 * stale / 1e2)),
         ],
-        role: if stale == 0.0 { PointRole::Front } else { PointRole::Other },
+        role: if stale == 0.0 {
+            PointRole::Front
+        } else {
+            PointRole::Other
+        },
         tint: Tint::Other,
     };
     Scatter {
@@ -60,38 +69,75 @@ fn systems(systems: [(&str, f64, f64); 17]) -> Scatter {
 /// The points alone, in a picture of this size.
 fn drawn(scatter: &Scatter, width: f64, height: f64) -> (Scene, DrawnAxes) {
     let mut scene = Scene::new(width, height);
-    let area = Rect { left: 6.0, top: 6.0, right: width - 6.0, bottom: height - 6.0 };
+    let area = Rect {
+        left: 6.0,
+        top: 6.0,
+        right: width - 6.0,
+        bottom: height - 6.0,
+    };
     let axes = super::scatter::draw(&mut scene, scatter, &area);
     (scene, axes)
 }
 
-/// Beside its point, a name is closer to it than to any other; names with a line keep 10 px from all other points.
+/// Beside its point, a name is closer to it than to any other; names with a line keep 10 px from
+/// all other points.
 #[test]
 fn no_name_is_beside_the_point_of_another_system() {
     let mut by_p99 = SYSTEMS;
-    by_p99.iter_mut().zip(P99).for_each(|(system, latency)| system.1 = latency);
-    for (systems_drawn, width, height) in
-        [(SYSTEMS, 960.0, 440.0), (by_p99, 960.0, 440.0), (SYSTEMS, 360.0, 330.0)]
-    {
+    by_p99
+        .iter_mut()
+        .zip(P99)
+        .for_each(|(system, latency)| system.1 = latency);
+    for (systems_drawn, width, height) in [
+        (SYSTEMS, 960.0, 440.0),
+        (by_p99, 960.0, 440.0),
+        (SYSTEMS, 360.0, 330.0),
+    ] {
         let (scene, axes) = drawn(&systems(systems_drawn), width, height);
-        let points = systems_drawn
-            .map(|(name, latency, stale)| (name, axes.x.pixel(latency / 1e3), axes.y.pixel(stale / 1e2)));
+        let points = systems_drawn.map(|(name, latency, stale)| {
+            (name, axes.x.pixel(latency / 1e3), axes.y.pixel(stale / 1e2))
+        });
         let mut named = 0;
         for mark in &scene.marks {
-            let Mark::Text { at, anchor, face, text, .. } = mark else { continue };
+            let Mark::Text {
+                at,
+                anchor,
+                face,
+                text,
+                ..
+            } = mark
+            else {
+                continue;
+            };
             // Systems without stale reads share a label.
             let is_own = |at: &usize| points[*at].0 == text && SYSTEMS[*at].2 > 0.0;
-            let Some(own) = (0..points.len()).find(is_own).map(|at| &points[at]) else { continue };
+            let Some(own) = (0..points.len()).find(is_own).map(|at| &points[at]) else {
+                continue;
+            };
             let distance = |(_, x, y): &(&str, f64, f64)| {
                 let (left, top) = (anchor.left(at.x, face.width(text)), at.y - 0.8 * face.size);
-                hypot(x - x.clamp(left, left + face.width(text)), y - y.clamp(top, at.y))
+                hypot(
+                    x - x.clamp(left, left + face.width(text)),
+                    y - y.clamp(top, at.y),
+                )
             };
-            for other in points.iter().filter(|other| hypot(other.1 - own.1, other.2 - own.2) > 9.0) {
+            for other in points
+                .iter()
+                .filter(|other| hypot(other.1 - own.1, other.2 - own.2) > 9.0)
+            {
                 let least = distance(own).min(10.0);
-                assert!(distance(other) > least, "{text} is {} px from {}", distance(other), other.0);
+                assert!(
+                    distance(other) > least,
+                    "{text} is {} px from {}",
+                    distance(other),
+                    other.0
+                );
             }
             named += 1;
         }
-        assert_eq!(named, SYSTEMS.iter().filter(|(.., stale)| *stale > 0.0).count());
+        assert_eq!(
+            named,
+            SYSTEMS.iter().filter(|(.., stale)| *stale > 0.0).count()
+        );
     }
 }

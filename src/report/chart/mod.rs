@@ -1,8 +1,9 @@
-//! Charts as SVG and PNG. The output depends only on the [`Figure`], not on files, clocks or system fonts.
+//! Charts as SVG and PNG. The output depends only on the [`Figure`], not on files, clocks or system
+//! fonts.
 //!
-//! A figure is laid out once as a `scene` of strokes, areas and texts in logical pixels. `paint` paints the scene with
-//! plotters, in `vector` as SVG and in `raster` as PNG. Names may contain any text: it is escaped, stripped of control
-//! characters and shortened to fit.
+//! A figure is laid out once as a `scene` of strokes, areas and texts in logical pixels. `paint`
+//! paints the scene with plotters, in `vector` as SVG and in `raster` as PNG. Names may contain any
+//! text: it is escaped, stripped of control characters and shortened to fit.
 
 mod axes;
 mod dots;
@@ -40,9 +41,9 @@ mod world;
 pub use spacetime::{Arrow, Bar, Event, EventShape, Freshness, LocationLine, SpaceTime};
 
 pub use figure::{
-    Axis, Dot, DotGroup, Dots, Figure, Heat, HeatCell, HeatRow, Lines, Order, Panel, Place, PointName,
-    PointRole, ReferenceLine, Scale, Scatter, ScatterPoint, Series, Shade, ShadedPeriod, Shape, Tint, Unit,
-    WorldMap,
+    Axis, Dot, DotGroup, Dots, Figure, Heat, HeatCell, HeatRow, Lines, Order, Panel, Place,
+    PointName, PointRole, ReferenceLine, Scale, Scatter, ScatterPoint, Series, Shade, ShadedPeriod,
+    Shape, Tint, Unit, WorldMap,
 };
 
 /// Renders a figure as an SVG document.
@@ -53,7 +54,11 @@ pub fn svg(figure: &Figure) -> String {
 
 /// Renders a space-time diagram as an SVG document.
 pub fn space_time_svg(diagram: &SpaceTime) -> String {
-    vector::render(&spacetime::compose(diagram), &diagram.title, &diagram.subtitle)
+    vector::render(
+        &spacetime::compose(diagram),
+        &diagram.title,
+        &diagram.subtitle,
+    )
 }
 
 /// Renders a figure as an RGB PNG at twice its logical size (1920 × 1080 pixels for one panel).

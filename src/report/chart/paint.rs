@@ -18,7 +18,13 @@ pub(super) trait Canvas: DrawingBackend {
     fn write(&mut self, text: &str, at: Point, anchor: Anchor, face: Face, colour: BackendColor);
 
     fn disc(&mut self, centre: Point, radius: f64, colour: BackendColor) {
-        self.draw_circle(Self::place(centre), Self::units(radius) as u32, &colour, true).expect(NO_IO);
+        self.draw_circle(
+            Self::place(centre),
+            Self::units(radius) as u32,
+            &colour,
+            true,
+        )
+        .expect(NO_IO);
     }
 
     fn units(length: f64) -> i32 {
@@ -37,17 +43,43 @@ pub(super) trait Canvas: DrawingBackend {
 }
 
 pub(super) fn paint<C: Canvas>(canvas: &mut C, scene: &Scene) {
-    let ink = |&Colour(red, green, blue): &Colour| BackendColor { alpha: 1.0, rgb: (red, green, blue) };
+    let ink = |&Colour(red, green, blue): &Colour| BackendColor {
+        alpha: 1.0,
+        rgb: (red, green, blue),
+    };
     for mark in &scene.marks {
         match mark {
-            Mark::Stroke { points, dash, colour, width } => {
-                dashes(points, dash).iter().for_each(|piece| canvas.stroke(piece, ink(colour), *width));
+            Mark::Stroke {
+                points,
+                dash,
+                colour,
+                width,
+            } => {
+                dashes(points, dash)
+                    .iter()
+                    .for_each(|piece| canvas.stroke(piece, ink(colour), *width));
             }
-            Mark::Area { points, colour, opacity } => {
-                canvas.fill_polygon(C::path(points), &ink(colour).mix(*opacity)).expect(NO_IO);
+            Mark::Area {
+                points,
+                colour,
+                opacity,
+            } => {
+                canvas
+                    .fill_polygon(C::path(points), &ink(colour).mix(*opacity))
+                    .expect(NO_IO);
             }
-            Mark::Disc { centre, radius, colour } => canvas.disc(*centre, *radius, ink(colour)),
-            Mark::Text { at, anchor, face, colour, text } => {
+            Mark::Disc {
+                centre,
+                radius,
+                colour,
+            } => canvas.disc(*centre, *radius, ink(colour)),
+            Mark::Text {
+                at,
+                anchor,
+                face,
+                colour,
+                text,
+            } => {
                 canvas.write(text, *at, *anchor, *face, ink(colour));
             }
             Mark::Hint { .. } => {}
@@ -67,7 +99,10 @@ fn dashes(points: &[Point], dash: &[f64]) -> Vec<Vec<Point>> {
         let length = from.squared_distance(to).sqrt();
         let along = |d: f64| {
             let share = d / length;
-            point(from.x + (to.x - from.x) * share, from.y + (to.y - from.y) * share)
+            point(
+                from.x + (to.x - from.x) * share,
+                from.y + (to.y - from.y) * share,
+            )
         };
         if drawing && piece.is_empty() {
             piece.push(from);

@@ -27,7 +27,8 @@ const SYSTEMS: [Colour; Tint::SYSTEMS] = [
 /// The lengths of dashes and gaps of a line.
 pub(super) type Dash = &'static [f64];
 
-/// The dashes of the lines of each system. The first line is solid. Round line ends shorten the gaps.
+/// The dashes of the lines of each system. The first line is solid. Round line ends shorten the
+/// gaps.
 const DASHES: [Dash; Tint::SYSTEMS] = [
     &[],
     &[14.0, 5.0],
@@ -79,7 +80,11 @@ pub(super) fn colour(tint: Tint) -> Colour {
 }
 
 pub(super) fn dash(tint: Tint) -> Dash {
-    if let Tint::System(index) = tint { DASHES[index % DASHES.len()] } else { &[] }
+    if let Tint::System(index) = tint {
+        DASHES[index % DASHES.len()]
+    } else {
+        &[]
+    }
 }
 
 /// The shape of the dots of a group.
@@ -90,8 +95,13 @@ pub(super) fn shape(index: usize) -> Corners {
 impl Colour {
     /// Mixes in a `share` of another colour.
     pub(super) fn mix(self, other: Colour, share: f64) -> Colour {
-        let mix = |a: u8, b: u8| (f64::from(a) + (f64::from(b) - f64::from(a)) * share).round() as u8;
-        Colour(mix(self.0, other.0), mix(self.1, other.1), mix(self.2, other.2))
+        let mix =
+            |a: u8, b: u8| (f64::from(a) + (f64::from(b) - f64::from(a)) * share).round() as u8;
+        Colour(
+            mix(self.0, other.0),
+            mix(self.1, other.1),
+            mix(self.2, other.2),
+        )
     }
 
     pub(super) fn lighter(self) -> Colour {
@@ -125,7 +135,11 @@ mod tests {
     #[test]
     fn systems_are_visible_on_white() {
         for (index, colour) in SYSTEMS.into_iter().chain([AXIS]).enumerate() {
-            assert!(contrast(colour, WHITE) >= 3.0, "colour {index}: {}", contrast(colour, WHITE));
+            assert!(
+                contrast(colour, WHITE) >= 3.0,
+                "colour {index}: {}",
+                contrast(colour, WHITE)
+            );
         }
     }
 }

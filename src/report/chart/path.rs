@@ -20,7 +20,11 @@ pub(super) fn stepped(points: &[Point]) -> Vec<Point> {
 /// The parts of a path inside the frame.
 pub(super) fn clipped(points: &[Point], frame: &Rect) -> Vec<Vec<Point>> {
     if let [only] = points {
-        return if frame.contains(*only) { vec![vec![*only]] } else { vec![] };
+        return if frame.contains(*only) {
+            vec![vec![*only]]
+        } else {
+            vec![]
+        };
     }
     let mut runs: Vec<Vec<Point>> = Vec::new();
     for pair in points.windows(2) {
@@ -103,14 +107,23 @@ fn straightened(points: &[Point]) -> Vec<Point> {
             spans.push((i, last));
         }
     }
-    points.iter().zip(keep).filter(|(_, keep)| *keep).map(|(p, _)| *p).collect()
+    points
+        .iter()
+        .zip(keep)
+        .filter(|(_, keep)| *keep)
+        .map(|(p, _)| *p)
+        .collect()
 }
 
 /// The square of the distance between `p` and the segment from `a` to `b`.
 fn squared_distance(p: Point, a: Point, b: Point) -> f64 {
     let (dx, dy) = (b.x - a.x, b.y - a.y);
     let square = dx * dx + dy * dy;
-    let along = if square > 0.0 { ((p.x - a.x) * dx + (p.y - a.y) * dy) / square } else { 0.0 };
+    let along = if square > 0.0 {
+        ((p.x - a.x) * dx + (p.y - a.y) * dy) / square
+    } else {
+        0.0
+    };
     let along = along.clamp(0.0, 1.0);
     p.squared_distance(point(a.x + along * dx, a.y + along * dy))
 }
@@ -121,13 +134,19 @@ pub(super) fn sampled(points: &[Point], gap: f64) -> Vec<Point> {
     for pair in points.windows(2) {
         let (a, b) = (pair[0], pair[1]);
         let pieces = (a.squared_distance(b).sqrt() / gap).ceil().max(1.0);
-        let along = |i: f64| point(a.x + (b.x - a.x) * i / pieces, a.y + (b.y - a.y) * i / pieces);
+        let along = |i: f64| {
+            point(
+                a.x + (b.x - a.x) * i / pieces,
+                a.y + (b.y - a.y) * i / pieces,
+            )
+        };
         samples.extend((1..=pieces as usize).map(|i| along(i as f64)));
     }
     samples
 }
 
-/// Thins a point cloud to at most `most` points: one per cell of a grid that is coarsened as needed.
+/// Thins a point cloud to at most `most` points: one per cell of a grid that is coarsened as
+/// needed.
 pub(super) fn thinned(points: Vec<Point>, most: usize) -> Vec<Point> {
     let mut cell = 0.5;
     let mut kept = points;

@@ -11,7 +11,8 @@ const FACE: Face = regular(11.0);
 const MAX_WIDTH: f64 = 150.0;
 /// Thinner lines, such as the grid, may cross a name.
 const MIN_STROKE_WIDTH: f64 = 1.2;
-/// The least distance between names side by side. Other fonts are a little wider than the measured one.
+/// The least distance between names side by side. Other fonts are a little wider than the measured
+/// one.
 const GAP: f64 = 5.0;
 /// With more names, those that do not fit beside their points are omitted.
 const MAX_JOINED: usize = 30;
@@ -19,8 +20,8 @@ const MAX_JOINED: usize = 30;
 const MAX_ROUNDS: usize = 6;
 /// The least distance between a name and other points than its own.
 const CLEARANCE: f64 = 7.0;
-/// Other points are farther from a name than its own one by at least this distance, so that no name seems to belong to
-/// another point.
+/// Other points are farther from a name than its own one by at least this distance, so that no name
+/// seems to belong to another point.
 const FARTHER: f64 = 3.0;
 /// The same for names that are joined to their points by a line.
 const CLEARANCE_WITH_LINE: f64 = 10.0;
@@ -49,8 +50,9 @@ struct Occupied {
     curves: Vec<Rect>,
 }
 
-/// Draws each name next to its point; if there is no room, near it with a line between them. Names never touch a text or
-/// a point. They cover curves only if there is no other place, and are omitted if there is none at all.
+/// Draws each name next to its point; if there is no room, near it with a line between them. Names
+/// never touch a text or a point. They cover curves only if there is no other place, and are
+/// omitted if there is none at all.
 pub(super) fn draw(
     scene: &mut Scene,
     names: &[PointName],
@@ -64,7 +66,12 @@ pub(super) fn draw(
     let mut names: Vec<(Point, String)> = names
         .iter()
         .filter(|name| name.is_written)
-        .filter_map(|name| Some((position_of(name.at)?, FACE.fit(&clean(&name.name), MAX_WIDTH))))
+        .filter_map(|name| {
+            Some((
+                position_of(name.at)?,
+                FACE.fit(&clean(&name.name), MAX_WIDTH),
+            ))
+        })
         .collect();
     let mut places = find_places(&names, occupied.clone(), frame);
     for _ in 0..MAX_ROUNDS {
@@ -72,17 +79,34 @@ pub(super) fn draw(
             break;
         }
         // Names without a place choose first in the next round.
-        let (missing, placed): (Vec<_>, Vec<_>) =
-            names.into_iter().zip(&places).partition(|(_, place)| place.is_none());
-        names = missing.into_iter().chain(placed).map(|(name, _)| name).collect();
+        let (missing, placed): (Vec<_>, Vec<_>) = names
+            .into_iter()
+            .zip(&places)
+            .partition(|(_, place)| place.is_none());
+        names = missing
+            .into_iter()
+            .chain(placed)
+            .map(|(name, _)| name)
+            .collect();
         places = find_places(&names, occupied.clone(), frame);
     }
     for ((p, name), place) in names.iter().zip(places) {
-        let Some(Place { rect, joint }) = place else { continue };
+        let Some(Place { rect, joint }) = place else {
+            continue;
+        };
         // In a wider font, a name grows away from its point.
-        let (anchor, x) =
-            if rect.right < p.x { (Anchor::End, rect.right) } else { (Anchor::Start, rect.left) };
-        scene.text(point(x, rect.bottom - 0.25 * FACE.size), anchor, FACE, INK, name);
+        let (anchor, x) = if rect.right < p.x {
+            (Anchor::End, rect.right)
+        } else {
+            (Anchor::Start, rect.left)
+        };
+        scene.text(
+            point(x, rect.bottom - 0.25 * FACE.size),
+            anchor,
+            FACE,
+            INK,
+            name,
+        );
         if !joint.is_empty() {
             scene.stroke(joint, GREY, 0.8);
         }
@@ -93,19 +117,37 @@ pub(super) fn draw(
 type PlacesNear = fn(Point, f64) -> Vec<Place>;
 
 /// A place for each name, if there is one. Names that fit beside their points come first.
-fn find_places(names: &[(Point, String)], mut occupied: Occupied, frame: &Rect) -> Vec<Option<Place>> {
+fn find_places(
+    names: &[(Point, String)],
+    mut occupied: Occupied,
+    frame: &Rect,
+) -> Vec<Option<Place>> {
     let attempts: [(PlacesNear, bool); 3] = [(beside, false), (around, false), (around, true)];
-    let attempts = if names.len() > MAX_JOINED { &attempts[..1] } else { &attempts[..] };
+    let attempts = if names.len() > MAX_JOINED {
+        &attempts[..1]
+    } else {
+        &attempts[..]
+    };
     let mut found: Vec<Option<Place>> = names.iter().map(|_| None).collect();
     for (places, may_cover_curves) in attempts {
-        for ((p, name), found) in names.iter().zip(&mut found).filter(|(_, found)| found.is_none()) {
+        for ((p, name), found) in names
+            .iter()
+            .zip(&mut found)
+            .filter(|(_, found)| found.is_none())
+        {
             let width = FACE.width(name);
             let near = occupied.within(&square(p, MAX_DISTANCE + CLEARANCE_WITH_LINE + width));
             let mut places = places(*p, width).into_iter();
             *found = places.find(|place| near.leaves(place, *p, frame, *may_cover_curves));
             if let Some(Place { rect, joint }) = found {
-                occupied.curves.extend(path::sampled(joint, 3.0).iter().map(|p| square(p, 1.0)));
-                occupied.texts.push(Rect { left: rect.left - GAP, right: rect.right + GAP, ..*rect });
+                occupied
+                    .curves
+                    .extend(path::sampled(joint, 3.0).iter().map(|p| square(p, 1.0)));
+                occupied.texts.push(Rect {
+                    left: rect.left - GAP,
+                    right: rect.right + GAP,
+                    ..*rect
+                });
             }
         }
     }
@@ -115,23 +157,35 @@ fn find_places(names: &[(Point, String)], mut occupied: Occupied, frame: &Rect) 
 /// Places to the right and left of a point.
 fn beside(p: Point, width: f64) -> Vec<Place> {
     let heights = [4.0, -7.0, 18.0, -14.0];
-    let corners = heights.into_iter().flat_map(|dy| [(8.0, dy), (-8.0 - width, dy)]);
+    let corners = heights
+        .into_iter()
+        .flat_map(|dy| [(8.0, dy), (-8.0 - width, dy)]);
     let rects = corners.map(|(dx, dy)| text_rect(point(p.x + dx, p.y + dy), width));
-    rects.map(|rect| Place { rect, joint: Vec::new() }).collect()
+    rects
+        .map(|rect| Place {
+            rect,
+            joint: Vec::new(),
+        })
+        .collect()
 }
 
 /// Places around a point, the nearest first.
 fn around(p: Point, width: f64) -> Vec<Place> {
-    let steps = |from: f64, to: f64, step: f64| ((from / step) as i32..=(to / step) as i32).map(f64::from);
+    let steps =
+        |from: f64, to: f64, step: f64| ((from / step) as i32..=(to / step) as i32).map(f64::from);
     let mut places: Vec<(f64, Place)> = Vec::new();
     for across in steps(-MAX_DISTANCE - width, MAX_DISTANCE, STEP.0) {
         for down in steps(-MAX_DISTANCE, MAX_DISTANCE, STEP.1) {
             let rect = text_rect(point(p.x + across * STEP.0, p.y + down * STEP.1), width);
-            let nearest = point(p.x.clamp(rect.left, rect.right), p.y.clamp(rect.top, rect.bottom));
+            let nearest = point(
+                p.x.clamp(rect.left, rect.right),
+                p.y.clamp(rect.top, rect.bottom),
+            );
             let (dx, dy) = (nearest.x - p.x, nearest.y - p.y);
             let distance = (dx * dx + dy * dy).sqrt();
             if (POINT_RADIUS + 3.0..MAX_DISTANCE).contains(&distance) {
-                let along = |length: f64| point(p.x + dx * length / distance, p.y + dy * length / distance);
+                let along =
+                    |length: f64| point(p.x + dx * length / distance, p.y + dy * length / distance);
                 let joint = vec![along(POINT_RADIUS), along(distance - 1.0)];
                 places.push((distance, Place { rect, joint }));
             }
@@ -146,19 +200,34 @@ impl Occupied {
         let mut occupied = Occupied::default();
         for mark in marks {
             match mark {
-                Mark::Text { at, anchor, face, text, .. } => {
+                Mark::Text {
+                    at,
+                    anchor,
+                    face,
+                    text,
+                    ..
+                } => {
                     let width = face.width(text);
                     let (top, bottom) = (at.y - 0.8 * face.size, at.y + 0.25 * face.size);
                     let left = anchor.left(at.x, width);
-                    occupied.texts.push(Rect { left, top, right: left + width, bottom });
+                    occupied.texts.push(Rect {
+                        left,
+                        top,
+                        right: left + width,
+                        bottom,
+                    });
                 }
                 Mark::Disc { centre, radius, .. } => occupied.points.push((*centre, *radius)),
                 // Symbols have few corners. Names may cover coasts.
-                Mark::Area { points, opacity, .. } if *opacity == 1.0 && points.len() <= CROSS.len() => {
+                Mark::Area {
+                    points, opacity, ..
+                } if *opacity == 1.0 && points.len() <= CROSS.len() => {
                     occupied.points.extend(points.iter().map(|p| (*p, 1.0)));
                 }
                 Mark::Stroke { points, width, .. } if *width >= MIN_STROKE_WIDTH => {
-                    occupied.curves.extend(path::sampled(points, 3.0).iter().map(|p| square(p, 1.5)));
+                    occupied
+                        .curves
+                        .extend(path::sampled(points, 3.0).iter().map(|p| square(p, 1.5)));
                 }
                 Mark::Stroke { .. } | Mark::Area { .. } | Mark::Hint { .. } => {}
             }
@@ -168,8 +237,17 @@ impl Occupied {
 
     /// What lies within an area, without the rest that could not matter there.
     fn within(&self, area: &Rect) -> Occupied {
-        let in_area = |rects: &[Rect]| rects.iter().filter(|rect| rect.overlaps(area)).copied().collect();
-        let points = self.points.iter().filter(|(centre, _)| area.contains(*centre));
+        let in_area = |rects: &[Rect]| {
+            rects
+                .iter()
+                .filter(|rect| rect.overlaps(area))
+                .copied()
+                .collect()
+        };
+        let points = self
+            .points
+            .iter()
+            .filter(|(centre, _)| area.contains(*centre));
         Occupied {
             texts: in_area(&self.texts),
             points: points.copied().collect(),
@@ -191,11 +269,18 @@ impl Occupied {
         };
         let is_crossed = |p: &Point| {
             let others = self.points.iter().filter(|(centre, _)| !is_own(centre));
-            let crosses_curve =
-                || !is_own(p) && self.curves.iter().any(|curve| curve.overlaps(&square(p, 0.5)));
+            let crosses_curve = || {
+                !is_own(p)
+                    && self
+                        .curves
+                        .iter()
+                        .any(|curve| curve.overlaps(&square(p, 0.5)))
+            };
             self.texts.iter().any(|text| text.overlaps(&square(p, 0.5)))
                 || (!may_cover_curves && crosses_curve())
-                || others.map(|(centre, radius)| square(centre, *radius)).any(|other| other.contains(*p))
+                || others
+                    .map(|(centre, radius)| square(centre, *radius))
+                    .any(|other| other.contains(*p))
         };
         frame.encloses(rect)
             && !self.texts.iter().any(|text| text.overlaps(rect))
@@ -207,7 +292,11 @@ impl Occupied {
 
 /// The distance between a rectangle and a point outside it.
 fn distance(rect: &Rect, p: &Point) -> f64 {
-    p.squared_distance(point(p.x.clamp(rect.left, rect.right), p.y.clamp(rect.top, rect.bottom))).sqrt()
+    p.squared_distance(point(
+        p.x.clamp(rect.left, rect.right),
+        p.y.clamp(rect.top, rect.bottom),
+    ))
+    .sqrt()
 }
 
 fn square(centre: &Point, radius: f64) -> Rect {
@@ -221,5 +310,10 @@ fn square(centre: &Point, radius: f64) -> Rect {
 
 /// The area of a name with this start of its baseline.
 fn text_rect(at: Point, width: f64) -> Rect {
-    Rect { left: at.x, top: at.y - 0.8 * FACE.size, right: at.x + width, bottom: at.y + 0.25 * FACE.size }
+    Rect {
+        left: at.x,
+        top: at.y - 0.8 * FACE.size,
+        right: at.x + width,
+        bottom: at.y + 0.25 * FACE.size,
+    }
 }

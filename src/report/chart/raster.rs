@@ -1,6 +1,6 @@
-//! A scene as PNG, painted at four times the logical size and averaged down to twice. plotters neither anti-aliases nor
-//! rounds strokes, so a stroke consists of one quadrangle per segment and one disc per joint. Its filled rectangles
-//! omit their right column and bottom row.
+//! A scene as PNG, painted at four times the logical size and averaged down to twice. plotters
+//! neither anti-aliases nor rounds strokes, so a stroke consists of one quadrangle per segment and
+//! one disc per joint. Its filled rectangles omit their right column and bottom row.
 
 use super::paint::{Canvas, NO_IO, paint};
 use super::scene::{Anchor, Point, Scene};
@@ -21,8 +21,15 @@ pub(super) fn image(scene: &Scene) -> Vec<u8> {
     let (width, height) = (pixels(scene.width) as usize, pixels(scene.height) as usize);
     let mut buffer = vec![0xff; width * height * 3];
     let size = (width as u32, height as u32);
-    paint(&mut Bitmap::with_buffer_and_format(&mut buffer, size).expect("the buffer fits"), scene);
-    encode_png(&downsampled(&buffer, width), width / OVERSAMPLING, height / OVERSAMPLING)
+    paint(
+        &mut Bitmap::with_buffer_and_format(&mut buffer, size).expect("the buffer fits"),
+        scene,
+    );
+    encode_png(
+        &downsampled(&buffer, width),
+        width / OVERSAMPLING,
+        height / OVERSAMPLING,
+    )
 }
 
 impl Canvas for Bitmap<'_> {
@@ -39,16 +46,23 @@ impl Canvas for Bitmap<'_> {
             }
         }
         if points.len() > 2 || points.windows(2).any(|pair| !straight(pair[0], pair[1])) {
-            points.iter().for_each(|&joint| self.disc(joint, width / 2.0, colour));
+            points
+                .iter()
+                .for_each(|&joint| self.disc(joint, width / 2.0, colour));
         }
     }
 
     fn write(&mut self, text: &str, at: Point, anchor: Anchor, face: Face, colour: BackendColor) {
         let size = face.size * Self::SCALE * LINE_PER_EM;
         let left = anchor.left(at.x, face.width(text));
-        let style = TextStyle { font: font(face, size), color: colour, pos: Pos::default() };
+        let style = TextStyle {
+            font: font(face, size),
+            color: colour,
+            pos: Pos::default(),
+        };
         let top = (at.y * Self::SCALE - size / 2.0).round() as i32;
-        self.draw_text(text, &style, (pixels(left), top)).expect("the font is registered");
+        self.draw_text(text, &style, (pixels(left), top))
+            .expect("the font is registered");
     }
 }
 
@@ -60,7 +74,11 @@ fn font(face: Face, size: f64) -> FontDesc<'static> {
             && register_font(FAMILY, FontStyle::Bold, BOLD).is_ok();
         assert!(is_read, "the bundled fonts are readable");
     });
-    let style = if face.bold { FontStyle::Bold } else { FontStyle::Normal };
+    let style = if face.bold {
+        FontStyle::Bold
+    } else {
+        FontStyle::Normal
+    };
     FontDesc::new(FontFamily::Name(FAMILY), size, style)
 }
 
@@ -70,18 +88,31 @@ fn bar(canvas: &mut Bitmap, a: Point, b: Point, width: f64, colour: BackendColor
     let (left, right) = (pixels(a.x.min(b.x)), pixels(a.x.max(b.x)));
     let (top, bottom) = (pixels(a.y.min(b.y)), pixels(a.y.max(b.y)));
     let (corner, opposite) = if a.y == b.y {
-        ((left, top - thickness / 2), (right, top - thickness / 2 + thickness))
+        (
+            (left, top - thickness / 2),
+            (right, top - thickness / 2 + thickness),
+        )
     } else {
-        ((left - thickness / 2, top), (left - thickness / 2 + thickness, bottom))
+        (
+            (left - thickness / 2, top),
+            (left - thickness / 2 + thickness, bottom),
+        )
     };
-    canvas.draw_rect(corner, opposite, &colour, true).expect(NO_IO);
+    canvas
+        .draw_rect(corner, opposite, &colour, true)
+        .expect(NO_IO);
 }
 
 /// A slanted segment, row by row. `half` is half the width divided by the length.
 fn slant(canvas: &mut Bitmap, a: Point, b: Point, half: f64, colour: BackendColor) {
     let (nx, ny) = ((a.y - b.y) * half, (b.x - a.x) * half);
-    let corners = [(a.x + nx, a.y + ny), (b.x + nx, b.y + ny), (b.x - nx, b.y - ny), (a.x - nx, a.y - ny)]
-        .map(|(x, y)| (x * Bitmap::SCALE, y * Bitmap::SCALE));
+    let corners = [
+        (a.x + nx, a.y + ny),
+        (b.x + nx, b.y + ny),
+        (b.x - nx, b.y - ny),
+        (a.x - nx, a.y - ny),
+    ]
+    .map(|(x, y)| (x * Bitmap::SCALE, y * Bitmap::SCALE));
     let ys = corners.map(|(_, y)| y);
     let top = ys.into_iter().fold(f64::INFINITY, f64::min).round() as i32;
     let bottom = ys.into_iter().fold(f64::NEG_INFINITY, f64::max).round() as i32;
@@ -91,10 +122,14 @@ fn slant(canvas: &mut Bitmap, a: Point, b: Point, half: f64, colour: BackendColo
         let (left, right) = sides
             .filter(|((_, from), (_, to))| (*from <= centre) != (*to <= centre))
             .map(|((x, from), (x_to, to))| x + (x_to - x) * (centre - from) / (to - from))
-            .fold((f64::INFINITY, f64::NEG_INFINITY), |(l, r), x| (l.min(x), r.max(x)));
+            .fold((f64::INFINITY, f64::NEG_INFINITY), |(l, r), x| {
+                (l.min(x), r.max(x))
+            });
         let (left, right) = (left.round() as i32, right.round() as i32);
         if left < right {
-            canvas.draw_rect((left, row), (right, row + 1), &colour, true).expect(NO_IO);
+            canvas
+                .draw_rect((left, row), (right, row + 1), &colour, true)
+                .expect(NO_IO);
         }
     }
 }
@@ -110,10 +145,14 @@ fn downsampled(painted: &[u8], width: usize) -> Vec<u8> {
     for rows in painted.chunks_exact(row * OVERSAMPLING) {
         for x in (0..width).step_by(OVERSAMPLING) {
             for channel in 0..3 {
-                let cells = (0..OVERSAMPLING).flat_map(|dy| (0..OVERSAMPLING).map(move |dx| (dx, dy)));
-                let sum: usize =
-                    cells.map(|(dx, dy)| usize::from(rows[dy * row + (x + dx) * 3 + channel])).sum();
-                output.push(((sum + OVERSAMPLING * OVERSAMPLING / 2) / (OVERSAMPLING * OVERSAMPLING)) as u8);
+                let cells =
+                    (0..OVERSAMPLING).flat_map(|dy| (0..OVERSAMPLING).map(move |dx| (dx, dy)));
+                let sum: usize = cells
+                    .map(|(dx, dy)| usize::from(rows[dy * row + (x + dx) * 3 + channel]))
+                    .sum();
+                output.push(
+                    ((sum + OVERSAMPLING * OVERSAMPLING / 2) / (OVERSAMPLING * OVERSAMPLING)) as u8,
+                );
             }
         }
     }

@@ -55,46 +55,77 @@ impl DrawnAxes {
 
 /// Draws the points with their axes into the area.
 pub(super) fn draw(scene: &mut Scene, scatter: &Scatter, area: &Rect) -> DrawnAxes {
-    let points: Vec<&ScatterPoint> =
-        scatter.points.iter().filter(|point| is_drawable(point.at.0) && is_drawable(point.at.1)).collect();
+    let points: Vec<&ScatterPoint> = scatter
+        .points
+        .iter()
+        .filter(|point| is_drawable(point.at.0) && is_drawable(point.at.1))
+        .collect();
     let (mut at_zero, mut others): (Vec<&ScatterPoint>, _) =
         points.iter().copied().partition(|point| point.at.1 == 0.0);
     if at_zero.len() == 1 {
         others.append(&mut at_zero);
     }
     let list = shared_label(scatter, &mut at_zero, (area.width() - 60.0) / OTHER_FONTS);
-    let (axes, frame) = draw_axes(scene, scatter, &points, area, LINE_HEIGHT * list.len().max(1) as f64);
+    let (axes, frame) = draw_axes(
+        scene,
+        scatter,
+        &points,
+        area,
+        LINE_HEIGHT * list.len().max(1) as f64,
+    );
     if points.is_empty() {
         axes::no_data(scene, &frame);
         return axes;
     }
-    let front: Vec<&ScatterPoint> =
-        points.iter().copied().filter(|point| point.role == PointRole::Front).collect();
+    let front: Vec<&ScatterPoint> = points
+        .iter()
+        .copied()
+        .filter(|point| point.role == PointRole::Front)
+        .collect();
     draw_steps(scene, &front, &axes);
     let positions: Vec<Point> = points.iter().map(|point| axes.position(point.at)).collect();
-    front.iter().for_each(|point| draw_intervals(scene, point, &positions, &axes));
+    front
+        .iter()
+        .for_each(|point| draw_intervals(scene, point, &positions, &axes));
     for role in [PointRole::Other, PointRole::Incomparable, PointRole::Front] {
         for drawn in points.iter().filter(|point| point.role == role) {
             let at = axes.position(drawn.at);
-            let radius = if role == PointRole::Front { LARGE_RADIUS } else { RADIUS };
+            let radius = if role == PointRole::Front {
+                LARGE_RADIUS
+            } else {
+                RADIUS
+            };
             scene.disc(at, radius + RIM, WHITE);
-            scene.dot(at, radius, palette::colour(drawn.tint), role == PointRole::Incomparable);
+            scene.dot(
+                at,
+                radius,
+                palette::colour(drawn.tint),
+                role == PointRole::Incomparable,
+            );
             let [x, y] = [(&scatter.x, drawn.at.0), (&scatter.y, drawn.at.1)]
                 .map(|(axis, value)| format_rounded(axis.unit, value));
             scene.hint(at, format!("{}: {x}, {y}", drawn.name));
         }
     }
-    let frame = Rect { right: area.right, ..frame };
+    let frame = Rect {
+        right: area.right,
+        ..frame
+    };
     draw_shared_label(scene, &list, &at_zero, &axes, &frame);
     let names: Vec<PointName> = others
         .iter()
-        .map(|point| PointName { at: point.at, name: point.name.clone(), is_written: true })
+        .map(|point| PointName {
+            at: point.at,
+            name: point.name.clone(),
+            is_written: true,
+        })
         .collect();
     point_names::draw(scene, &names, |at| Some(axes.position(at)), &frame);
     axes
 }
 
-/// Draws the axes with `list_height` of room for the shared label. Returns them with the frame of the plot.
+/// Draws the axes with `list_height` of room for the shared label. Returns them with the frame of
+/// the plot.
 fn draw_axes(
     scene: &mut Scene,
     scatter: &Scatter,
@@ -104,10 +135,16 @@ fn draw_axes(
 ) -> (DrawnAxes, Rect) {
     let fit = |axis: &Axis, value: fn(&ScatterPoint) -> f64, interval: usize| {
         let front = points.iter().filter(|point| point.role == PointRole::Front);
-        let ends = front.filter_map(|point| point.intervals[interval]).flat_map(|(low, high)| [low, high]);
+        let ends = front
+            .filter_map(|point| point.intervals[interval])
+            .flat_map(|(low, high)| [low, high]);
         // An interval that reaches zero does not extend a logarithmic axis.
         let ends = ends.filter(|end| axis.scale != Scale::Log || *end > 0.0);
-        FittedAxis::fit(axis, Ends::Round, points.iter().map(|point| value(point)).chain(ends))
+        FittedAxis::fit(
+            axis,
+            Ends::Round,
+            points.iter().map(|point| value(point)).chain(ends),
+        )
     };
     let x = fit(&scatter.x, |point| point.at.0, 0);
     let y = fit(&scatter.y, |point| point.at.1, 1);
@@ -115,17 +152,32 @@ fn draw_axes(
     let bottom = area.bottom - axes::LABEL_HEIGHT - axes::X_TITLE_HEIGHT;
     let top = area.top + axes::TITLE_HEIGHT;
     let left = area.left + axes::y_label_width(&y, bottom - top);
-    let frame = Rect { left, top, right: area.right - MARGIN * area.width(), bottom };
-    let values = Rect { bottom: bottom - ROOM_BELOW - list_height, ..frame };
+    let frame = Rect {
+        left,
+        top,
+        right: area.right - MARGIN * area.width(),
+        bottom,
+    };
+    let values = Rect {
+        bottom: bottom - ROOM_BELOW - list_height,
+        ..frame
+    };
     axes::y_grid(scene, &y, &values);
     axes::x_grid(scene, &x, &frame, true);
     axes::x_axis_title(scene, area, &frame, &scatter.x.label);
-    let x = DrawnAxis { fitted: x, ends: (frame.left, frame.right) };
-    let y = DrawnAxis { fitted: y, ends: (values.bottom, values.top) };
+    let x = DrawnAxis {
+        fitted: x,
+        ends: (frame.left, frame.right),
+    };
+    let y = DrawnAxis {
+        fitted: y,
+        ends: (values.bottom, values.top),
+    };
     (DrawnAxes { x, y }, frame)
 }
 
-/// The lines of the label that the points at zero share. Sorts the points from left to right, like their names.
+/// The lines of the label that the points at zero share. Sorts the points from left to right, like
+/// their names.
 fn shared_label(scatter: &Scatter, at_zero: &mut [&ScatterPoint], width: f64) -> Vec<String> {
     at_zero.sort_by(|a, b| a.at.0.total_cmp(&b.at.0));
     let mut lines: Vec<String> = Vec::new();
@@ -151,22 +203,32 @@ fn draw_shared_label(
     axes: &DrawnAxes,
     frame: &Rect,
 ) {
-    let (Some(first), Some(last)) = (at_zero.first(), at_zero.last()) else { return };
+    let (Some(first), Some(last)) = (at_zero.first(), at_zero.last()) else {
+        return;
+    };
     let middle = (axes.position(first.at).x + axes.position(last.at).x) / 2.0;
-    let width = OTHER_FONTS * lines.iter().map(|line| LIST.width(line)).fold(0.0, f64::max);
-    let left = (middle - width / 2.0).min(frame.right - width).max(frame.left + 4.0);
+    let width = OTHER_FONTS
+        * lines
+            .iter()
+            .map(|line| LIST.width(line))
+            .fold(0.0, f64::max);
+    let left = (middle - width / 2.0)
+        .min(frame.right - width)
+        .max(frame.left + 4.0);
     for (index, line) in lines.iter().enumerate() {
         let baseline = axes.position(first.at).y + 19.0 + LINE_HEIGHT * index as f64;
         scene.text(point(left, baseline), Anchor::Start, LIST, INK, line);
     }
 }
 
-/// Draws the 95 % intervals of a point, except those that cross other points and would seem to belong to them. A value of
-/// zero has only an upper bound, drawn as a short bar.
+/// Draws the 95 % intervals of a point, except those that cross other points and would seem to
+/// belong to them. A value of zero has only an upper bound, drawn as a short bar.
 fn draw_intervals(scene: &mut Scene, drawn: &ScatterPoint, points: &[Point], axes: &DrawnAxes) {
     let colour = palette::colour(drawn.tint).mix(WHITE, 0.25);
     let at = axes.position(drawn.at);
-    let [across, up] = drawn.intervals.map(|ends| ends.filter(|&(a, b)| is_drawable(a) && is_drawable(b)));
+    let [across, up] = drawn
+        .intervals
+        .map(|ends| ends.filter(|&(a, b)| is_drawable(a) && is_drawable(b)));
     if let Some((low, high)) = across {
         let ends = [low, high].map(|end| point(axes.x.pixel(end), at.y));
         let crossed = Rect {
@@ -175,23 +237,39 @@ fn draw_intervals(scene: &mut Scene, drawn: &ScatterPoint, points: &[Point], axe
             right: ends[1].x + RADIUS,
             bottom: at.y + RADIUS,
         };
-        let crosses_other = points.iter().any(|other| *other != at && crossed.contains(*other));
+        let crosses_other = points
+            .iter()
+            .any(|other| *other != at && crossed.contains(*other));
         if ends[1].x - ends[0].x > 2.0 * RADIUS && !crosses_other {
             scene.line(ends[0], ends[1], colour, 1.3);
             ends.iter().for_each(|end| {
-                scene.line(point(end.x, end.y - CAP), point(end.x, end.y + CAP), colour, 1.3);
+                scene.line(
+                    point(end.x, end.y - CAP),
+                    point(end.x, end.y + CAP),
+                    colour,
+                    1.3,
+                );
             });
         }
     }
     if let Some((low, high)) = up {
         let ends = [low, high].map(|end| point(at.x, axes.y.pixel(end)));
         if ends[0].y - ends[1].y > 2.0 * RADIUS {
-            let capped = if drawn.at.1 == 0.0 { &ends[1..] } else { &ends[..] };
+            let capped = if drawn.at.1 == 0.0 {
+                &ends[1..]
+            } else {
+                &ends[..]
+            };
             if capped.len() == 2 {
                 scene.line(ends[0], ends[1], colour, 1.3);
             }
             capped.iter().for_each(|end| {
-                scene.line(point(end.x - CAP, end.y), point(end.x + CAP, end.y), colour, 1.3);
+                scene.line(
+                    point(end.x - CAP, end.y),
+                    point(end.x + CAP, end.y),
+                    colour,
+                    1.3,
+                );
             });
         }
     }

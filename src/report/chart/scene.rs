@@ -40,8 +40,18 @@ impl Rect {
 
     /// The corners, clockwise from the top left.
     pub(super) fn corners(&self) -> Vec<Point> {
-        let Rect { left, top, right, bottom } = *self;
-        vec![point(left, top), point(right, top), point(right, bottom), point(left, bottom)]
+        let Rect {
+            left,
+            top,
+            right,
+            bottom,
+        } = *self;
+        vec![
+            point(left, top),
+            point(right, top),
+            point(right, bottom),
+            point(left, bottom),
+        ]
     }
 
     pub(super) fn overlaps(&self, other: &Rect) -> bool {
@@ -109,10 +119,7 @@ pub(super) enum Mark {
         text: String,
     },
     /// Invisible; shows a text at the pointer.
-    Hint {
-        at: Point,
-        text: String,
-    },
+    Hint { at: Point, text: String },
 }
 
 /// A list of marks. Later marks are painted over earlier ones.
@@ -125,7 +132,11 @@ pub(super) struct Scene {
 
 impl Scene {
     pub(super) fn new(width: f64, height: f64) -> Scene {
-        Scene { width, height, marks: Vec::new() }
+        Scene {
+            width,
+            height,
+            marks: Vec::new(),
+        }
     }
 
     pub(super) fn line(&mut self, from: Point, to: Point, colour: Colour, width: f64) {
@@ -138,15 +149,28 @@ impl Scene {
 
     /// A line with the given lengths of dashes and gaps; solid without any.
     pub(super) fn dashed(&mut self, points: Vec<Point>, dash: &[f64], colour: Colour, width: f64) {
-        self.marks.push(Mark::Stroke { points, dash: dash.to_vec(), colour, width });
+        self.marks.push(Mark::Stroke {
+            points,
+            dash: dash.to_vec(),
+            colour,
+            width,
+        });
     }
 
     pub(super) fn area(&mut self, points: Vec<Point>, colour: Colour, opacity: f64) {
-        self.marks.push(Mark::Area { points, colour, opacity });
+        self.marks.push(Mark::Area {
+            points,
+            colour,
+            opacity,
+        });
     }
 
     pub(super) fn disc(&mut self, centre: Point, radius: f64, colour: Colour) {
-        self.marks.push(Mark::Disc { centre, radius, colour });
+        self.marks.push(Mark::Disc {
+            centre,
+            radius,
+            colour,
+        });
     }
 
     /// A disc, or a ring if `hollow`.
@@ -158,12 +182,23 @@ impl Scene {
     }
 
     /// A dot with the given corners; only its outline if `hollow`.
-    pub(super) fn symbol(&mut self, at: Point, radius: f64, colour: Colour, hollow: bool, corners: Corners) {
+    pub(super) fn symbol(
+        &mut self,
+        at: Point,
+        radius: f64,
+        colour: Colour,
+        hollow: bool,
+        corners: Corners,
+    ) {
         if corners.is_empty() {
             return self.dot(at, radius, colour, hollow);
         }
-        let scaled =
-            |radius: f64| corners.iter().map(|(x, y)| point(at.x + radius * x, at.y + radius * y)).collect();
+        let scaled = |radius: f64| {
+            corners
+                .iter()
+                .map(|(x, y)| point(at.x + radius * x, at.y + radius * y))
+                .collect()
+        };
         self.area(scaled(radius), colour, 1.0);
         if hollow {
             self.area(scaled(radius - 2.0), palette::WHITE, 1.0);
@@ -174,10 +209,23 @@ impl Scene {
         self.marks.push(Mark::Hint { at, text });
     }
 
-    pub(super) fn text(&mut self, at: Point, anchor: Anchor, face: Face, colour: Colour, text: &str) {
+    pub(super) fn text(
+        &mut self,
+        at: Point,
+        anchor: Anchor,
+        face: Face,
+        colour: Colour,
+        text: &str,
+    ) {
         if !text.is_empty() {
             let text = text.to_owned();
-            self.marks.push(Mark::Text { at, anchor, face, colour, text });
+            self.marks.push(Mark::Text {
+                at,
+                anchor,
+                face,
+                colour,
+                text,
+            });
         }
     }
 }

@@ -8,12 +8,23 @@ use super::{layout, png, svg, text};
 use crate::HAS_PNG;
 
 fn axis(scale: Scale, unit: Unit) -> Axis {
-    Axis { label: "An <axis> & \"its\" title".to_owned(), scale, unit, range: None }
+    Axis {
+        label: "An <axis> & \"its\" title".to_owned(),
+        scale,
+        unit,
+        range: None,
+    }
 }
 
 fn series(name: &str, points: &[(f64, f64)]) -> Series {
     let band = points.iter().map(|&(x, y)| (x, y * 0.9, y * 1.1)).collect();
-    Series { name: name.to_owned(), points: points.to_vec(), band, shape: Shape::Line, tint: Tint::System(0) }
+    Series {
+        name: name.to_owned(),
+        points: points.to_vec(),
+        band,
+        shape: Shape::Line,
+        tint: Tint::System(0),
+    }
 }
 
 fn figure(panels: Vec<Panel>) -> Figure {
@@ -36,7 +47,8 @@ fn lines(x: Scale, y: Scale, series: Vec<Series>) -> Panel {
     })
 }
 
-/// A period is shaded in both panels but named only in the first. A period outside the axis is not drawn.
+/// A period is shaded in both panels but named only in the first. A period outside the axis is not
+/// drawn.
 #[test]
 fn periods_are_shaded_in_every_panel_and_named_once() {
     let period = |from: f64, name: &str| ShadedPeriod {
@@ -46,14 +58,31 @@ fn periods_are_shaded_in_every_panel_and_named_once() {
         shade: Shade::Fault(1.0),
     };
     let panel = || {
-        let panel = lines(Scale::Linear, Scale::Linear, vec![series("a", &[(0.0, 0.1), (10.0, 0.2)])]);
-        let Panel::Lines(lines) = panel else { panic!("it has curves") };
-        let shaded_periods = vec![period(2.0, "<FRA> down"), period(2.1, "next"), period(20.0, "later")];
-        Panel::Lines(Lines { shaded_periods, ..lines })
+        let panel = lines(
+            Scale::Linear,
+            Scale::Linear,
+            vec![series("a", &[(0.0, 0.1), (10.0, 0.2)])],
+        );
+        let Panel::Lines(lines) = panel else {
+            panic!("it has curves")
+        };
+        let shaded_periods = vec![
+            period(2.0, "<FRA> down"),
+            period(2.1, "next"),
+            period(20.0, "later"),
+        ];
+        Panel::Lines(Lines {
+            shaded_periods,
+            ..lines
+        })
     };
     let scene = layout::compose(&figure(vec![panel(), panel()]));
     let count_texts = |expected: &str| {
-        scene.marks.iter().filter(|m| matches!(m, Mark::Text { text, .. } if text == expected)).count()
+        scene
+            .marks
+            .iter()
+            .filter(|m| matches!(m, Mark::Text { text, .. } if text == expected))
+            .count()
     };
     assert_eq!(["<FRA> down", "next", "later"].map(count_texts), [1, 0, 0]);
     let shaded = |m: &&Mark| matches!(m, Mark::Area { opacity, .. } if *opacity == 0.13);
@@ -61,7 +90,10 @@ fn periods_are_shaded_in_every_panel_and_named_once() {
 }
 
 fn dots(scale: Scale, rows: Vec<Dot>) -> Panel {
-    let group = |name: &str| DotGroup { name: name.to_owned(), rows: rows.clone() };
+    let group = |name: &str| DotGroup {
+        name: name.to_owned(),
+        rows: rows.clone(),
+    };
     let groups = vec![group("reads"), group("writes")];
     Panel::Dots(Dots {
         value: axis(scale, Unit::Seconds),
@@ -72,14 +104,27 @@ fn dots(scale: Scale, rows: Vec<Dot>) -> Panel {
 }
 
 fn dot(label: String, value: f64) -> Dot {
-    Dot { label, value, interval: Some((value * 0.5, value * 2.0)), tint: Tint::Neutral }
+    Dot {
+        label,
+        value,
+        interval: Some((value * 0.5, value * 2.0)),
+        tint: Tint::Neutral,
+    }
 }
 
 fn labelled(scale: Scale, unit: Unit, values: &[f64]) -> Vec<(f64, String)> {
     let fitted = FittedAxis::fit(&axis(scale, unit), Ends::Round, values.iter().copied());
-    let space = LabelSpace { length: 800.0, extent: &|label| 8.0 * label.len() as f64, divisions: 5.0 };
-    let ticks = ticks(&fitted, &space).into_iter().filter(|t| !t.label.is_empty());
-    ticks.map(|t| ((t.at * 1000.0).round() / 1000.0, t.label)).collect()
+    let space = LabelSpace {
+        length: 800.0,
+        extent: &|label| 8.0 * label.len() as f64,
+        divisions: 5.0,
+    };
+    let ticks = ticks(&fitted, &space)
+        .into_iter()
+        .filter(|t| !t.label.is_empty());
+    ticks
+        .map(|t| ((t.at * 1000.0).round() / 1000.0, t.label))
+        .collect()
 }
 
 fn names(ticks: &[(f64, String)]) -> Vec<&str> {
@@ -97,7 +142,10 @@ fn decades_of_seconds_are_equally_far_apart() {
 #[test]
 fn long_times_have_ticks_at_clock_units() {
     let ticks = labelled(Scale::Log, Unit::Seconds, &[1.0, 86_400.0]);
-    assert_eq!(names(&ticks), ["1 s", "10 s", "1 min", "10 min", "1 h", "10 h", "1 d"]);
+    assert_eq!(
+        names(&ticks),
+        ["1 s", "10 s", "1 min", "10 min", "1 h", "10 h", "1 d"]
+    );
     let ticks = labelled(Scale::Linear, Unit::Seconds, &[0.0, 3_600.0]);
     assert_eq!(names(&ticks), ["0", "15 min", "30 min", "45 min", "60 min"]);
 }
@@ -173,7 +221,9 @@ fn names_are_escaped_in_svg() {
 
 #[test]
 fn the_footnote_gives_the_number_of_omitted_rows() {
-    let rows = (0..300).map(|i| dot(format!("edge-{i}"), f64::from(i) + 1.0)).collect();
+    let rows = (0..300)
+        .map(|i| dot(format!("edge-{i}"), f64::from(i) + 1.0))
+        .collect();
     let svg = svg(&figure(vec![dots(Scale::Log, rows)]));
     assert!(svg.contains("20 trials. 260 more rows left out."));
     assert!(svg.contains("edge-299") && svg.contains("edge-260") && !svg.contains("edge-259"));
@@ -181,7 +231,11 @@ fn the_footnote_gives_the_number_of_omitted_rows() {
 
 #[test]
 fn a_single_panel_is_960_by_540_pixels_and_its_png_is_twice_that_size() {
-    let one = figure(vec![lines(Scale::Log, Scale::Nines, vec![series("a", &[(1.0, 0.5), (9.0, 1.0)])])]);
+    let one = figure(vec![lines(
+        Scale::Log,
+        Scale::Nines,
+        vec![series("a", &[(1.0, 0.5), (9.0, 1.0)])],
+    )]);
     assert!(svg(&one).contains("width=\"960\" height=\"540\" viewBox=\"0 0 9600 5400\""));
     if HAS_PNG {
         let png = png(&one);
@@ -192,9 +246,19 @@ fn a_single_panel_is_960_by_540_pixels_and_its_png_is_twice_that_size() {
 
 #[test]
 fn long_curves_give_small_svg_files() {
-    let wiggle = |i: u32| (f64::from(i), 0.5 + 0.4 * f64::from(i * 7919 % 1000) / 1000.0);
+    let wiggle = |i: u32| {
+        (
+            f64::from(i),
+            0.5 + 0.4 * f64::from(i * 7919 % 1000) / 1000.0,
+        )
+    };
     let curve: Vec<(f64, f64)> = (0..100_000).map(wiggle).collect();
-    let size = svg(&figure(vec![lines(Scale::Linear, Scale::Linear, vec![series("a", &curve)])])).len();
+    let size = svg(&figure(vec![lines(
+        Scale::Linear,
+        Scale::Linear,
+        vec![series("a", &curve)],
+    )]))
+    .len();
     assert!(size < 150_000, "{size} bytes");
 }
 
@@ -218,44 +282,97 @@ fn difficult_panels() -> Vec<Vec<Panel>> {
         let curve = |k: usize| series(&format!("{k} {long}"), &[(0.0, 0.1 * k as f64), (7e3, 0.9)]);
         (0..count).map(curve).collect()
     };
-    let odd = [(f64::NAN, 0.5), (0.0, 0.1), (-1.0, 0.2), (1.0, f64::INFINITY), (5.0, 1.0), (9.0, 2.0)];
-    let row = |i: usize| dot(format!("{i} {long}"), [0.0, -1.0, 1e-9, 1e99, f64::NAN][i % 5]);
-    let mut sets = vec![vec![], vec![dots(Scale::Log, vec![])], vec![dots(Scale::Linear, vec![row(2)])]];
+    let odd = [
+        (f64::NAN, 0.5),
+        (0.0, 0.1),
+        (-1.0, 0.2),
+        (1.0, f64::INFINITY),
+        (5.0, 1.0),
+        (9.0, 2.0),
+    ];
+    let row = |i: usize| {
+        dot(
+            format!("{i} {long}"),
+            [0.0, -1.0, 1e-9, 1e99, f64::NAN][i % 5],
+        )
+    };
+    let mut sets = vec![
+        vec![],
+        vec![dots(Scale::Log, vec![])],
+        vec![dots(Scale::Linear, vec![row(2)])],
+    ];
     for scale in [Scale::Linear, Scale::Log, Scale::Nines] {
         for y in [Scale::Linear, Scale::Log, Scale::Nines] {
             let all = vec![
                 vec![],
                 vec![series("empty", &[])],
                 vec![series("one", &[(1.0, 0.5)])],
-                vec![series("same", &[(2.0, 0.5); 4]), series("same too", &[(2.0, 0.5); 2])],
-                vec![series("odd", &odd), series("huge", &[(1e-99, 1e-99), (1e99, 1e99)])],
+                vec![
+                    series("same", &[(2.0, 0.5); 4]),
+                    series("same too", &[(2.0, 0.5); 2]),
+                ],
+                vec![
+                    series("odd", &odd),
+                    series("huge", &[(1e-99, 1e-99), (1e99, 1e99)]),
+                ],
                 vec![series("مرحبا 🚀", &[(1.0, 0.2), (1.000_000_001, 0.3)])],
                 fan(8),
                 fan(12),
             ];
             sets.extend(all.into_iter().map(|series| vec![lines(scale, y, series)]));
         }
-        sets.push(vec![dots(scale, (0..60).map(row).collect()), dots(scale, vec![row(1)])]);
+        sets.push(vec![
+            dots(scale, (0..60).map(row).collect()),
+            dots(scale, vec![row(1)]),
+        ]);
     }
     let stacked = || lines(Scale::Linear, Scale::Linear, fan(3));
-    sets.push(vec![stacked(), stacked(), dots(Scale::Linear, vec![row(2)]), stacked()]);
+    sets.push(vec![
+        stacked(),
+        stacked(),
+        dots(Scale::Linear, vec![row(2)]),
+        stacked(),
+    ]);
     sets
 }
 
 pub(super) fn assert_no_overlapping_texts(index: usize, scene: &Scene) {
-    let page = Rect { left: 0.0, top: 0.0, right: scene.width, bottom: scene.height };
+    let page = Rect {
+        left: 0.0,
+        top: 0.0,
+        right: scene.width,
+        bottom: scene.height,
+    };
     let mut texts: Vec<(Rect, &str)> = Vec::new();
     for mark in &scene.marks {
-        let Mark::Text { at, anchor, face, text, .. } = mark else {
+        let Mark::Text {
+            at,
+            anchor,
+            face,
+            text,
+            ..
+        } = mark
+        else {
             continue;
         };
         let width = face.width(text);
         let left = anchor.left(at.x, width);
         let (top, bottom) = (at.y - 0.75 * face.size, at.y + 0.2 * face.size);
-        let rect = Rect { left, top, right: left + width, bottom };
-        assert!(page.encloses(&rect), "{index}: {text} leaves the page: {rect:?}");
+        let rect = Rect {
+            left,
+            top,
+            right: left + width,
+            bottom,
+        };
+        assert!(
+            page.encloses(&rect),
+            "{index}: {text} leaves the page: {rect:?}"
+        );
         for (other, other_text) in &texts {
-            assert!(!other.overlaps(&rect), "{index}: {text} lies on {other_text}");
+            assert!(
+                !other.overlaps(&rect),
+                "{index}: {text} lies on {other_text}"
+            );
         }
         texts.push((rect, text));
     }

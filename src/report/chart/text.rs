@@ -2,7 +2,8 @@
 
 use super::font_widths::{BOLD_WIDTHS, LINE_HEIGHT, REGULAR_WIDTHS, position};
 
-/// The font family in SVG files. Texts are measured and painted with the bundled font on every machine.
+/// The font family in SVG files. Texts are measured and painted with the bundled font on every
+/// machine.
 pub(super) const FAMILY: &str = "Inter, Helvetica, Arial, sans-serif";
 /// The fonts themselves, for bitmaps.
 #[cfg(feature = "png")]
@@ -36,7 +37,11 @@ impl Face {
         const EM: f64 = 1000.0;
         // In single precision, as plotters measures texts.
         let scale = (EM * LINE_PER_EM) as f32 / LINE_HEIGHT;
-        let widths = if self.bold { &BOLD_WIDTHS } else { &REGULAR_WIDTHS };
+        let widths = if self.bold {
+            &BOLD_WIDTHS
+        } else {
+            &REGULAR_WIDTHS
+        };
         let mut thousandths = 0.0;
         let mut unsupported = 0;
         for c in text.chars() {
@@ -65,7 +70,10 @@ impl Face {
                 _ => lines.push(word.to_owned()),
             }
         }
-        lines.iter().map(|line| self.shortened(line, max_width, usize::MAX)).collect()
+        lines
+            .iter()
+            .map(|line| self.shortened(line, max_width, usize::MAX))
+            .collect()
     }
 
     /// Shortens a text. One in `tail` of the kept characters comes from its end.
@@ -111,12 +119,17 @@ mod tests {
 
     use super::*;
 
-    /// The same bits as the sum of the widths and kernings that a font library reads from the fonts.
+    /// The same bits as the sum of the widths and kernings that a font library reads from the
+    /// fonts.
     #[test]
     fn widths_are_those_of_the_fonts() {
         let latin = (' '..='~').chain('\u{a0}'..='ÿ').collect::<String>();
-        for text in [latin.as_str(), "–—‘’“”…−≤≥μ→∞Δ", "AVAToday, 99.9 % → fjord", ""]
-        {
+        for text in [
+            latin.as_str(),
+            "–—‘’“”…−≤≥μ→∞Δ",
+            "AVAToday, 99.9 % → fjord",
+            "",
+        ] {
             for (bold, bytes) in [(false, REGULAR), (true, BOLD)] {
                 let font = FontRef::try_from_slice(bytes).expect("it is a font");
                 let font = font.as_scaled((1000.0 * LINE_PER_EM) as f32);
@@ -124,7 +137,8 @@ mod tests {
                 let mut last = None;
                 for glyph in text.chars().map(|c| font.glyph_id(c)) {
                     assert_ne!(glyph.0, 0, "the font lacks a character of {text}");
-                    expected += font.h_advance(glyph) + last.map_or(0.0, |last| font.kern(last, glyph));
+                    expected +=
+                        font.h_advance(glyph) + last.map_or(0.0, |last| font.kern(last, glyph));
                     last = Some(glyph);
                 }
                 assert_eq!(

@@ -64,10 +64,13 @@ fn multiples(fitted: &FittedAxis, step: f64, low: f64, high: f64) -> Vec<Tick> {
 
 fn labels_collide(ticks: &[Tick], space: &LabelSpace) -> bool {
     let half = |tick: &Tick| (space.extent)(&tick.label) / 2.0;
-    ticks.windows(2).any(|pair| (pair[1].at - pair[0].at) * space.length < half(&pair[0]) + half(&pair[1]))
+    ticks
+        .windows(2)
+        .any(|pair| (pair[1].at - pair[0].at) * space.length < half(&pair[0]) + half(&pair[1]))
 }
 
-/// A division of a logarithmic axis. Rank 0: decades and natural units; rank 1: twos and fives; rank 2: the rest.
+/// A division of a logarithmic axis. Rank 0: decades and natural units; rank 1: twos and fives;
+/// rank 2: the rest.
 pub(super) struct Division {
     pub value: f64,
     pub rank: usize,
@@ -76,12 +79,19 @@ pub(super) struct Division {
 fn logarithmic(fitted: &FittedAxis, space: &LabelSpace) -> Vec<Tick> {
     let (low, high) = fitted.regular_range();
     let inside = |d: &Division| (low - 1e-9..=high + 1e-9).contains(&log10(d.value));
-    let divisions: Vec<Division> = divisions(fitted.unit, low, high).into_iter().filter(inside).collect();
+    let divisions: Vec<Division> = divisions(fitted.unit, low, high)
+        .into_iter()
+        .filter(inside)
+        .collect();
     let decades = divisions.iter().filter(|d| d.rank == 0).count();
     let has_minor_ticks = high - low < 12.0;
     let mut ticks: Vec<Tick> = Vec::new();
     if fitted.has_zero_tick {
-        ticks.push(Tick { at: 0.0, label: "0".to_owned(), major: true });
+        ticks.push(Tick {
+            at: 0.0,
+            label: "0".to_owned(),
+            major: true,
+        });
     }
     let stride = stride(&divisions, fitted, space);
     for (index, division) in divisions.iter().filter(|d| d.rank == 0).enumerate() {
@@ -90,14 +100,32 @@ fn logarithmic(fitted: &FittedAxis, space: &LabelSpace) -> Vec<Tick> {
         } else {
             String::new()
         };
-        add(&mut ticks, space, fitted.fraction(division.value), label, true);
+        add(
+            &mut ticks,
+            space,
+            fitted.fraction(division.value),
+            label,
+            true,
+        );
     }
     for rank in 1..=2 {
         let labelled = rank == 1 && decades <= 2;
-        for division in divisions.iter().filter(|d| d.rank == rank && (has_minor_ticks || labelled)) {
-            let label =
-                if labelled { format::format_value(fitted.unit, division.value) } else { String::new() };
-            add(&mut ticks, space, fitted.fraction(division.value), label, false);
+        for division in divisions
+            .iter()
+            .filter(|d| d.rank == rank && (has_minor_ticks || labelled))
+        {
+            let label = if labelled {
+                format::format_value(fitted.unit, division.value)
+            } else {
+                String::new()
+            };
+            add(
+                &mut ticks,
+                space,
+                fitted.fraction(division.value),
+                label,
+                false,
+            );
         }
     }
     if !fitted.has_zero_tick && ticks.iter().filter(|t| !t.label.is_empty()).count() < 3 {
@@ -105,7 +133,13 @@ fn logarithmic(fitted: &FittedAxis, space: &LabelSpace) -> Vec<Tick> {
     }
     if ticks.iter().filter(|tick| !tick.label.is_empty()).count() < 2 {
         let middle = pow(10.0, (low + high) / 2.0);
-        add(&mut ticks, space, fitted.fraction(middle), format::format_rounded(fitted.unit, middle), true);
+        add(
+            &mut ticks,
+            space,
+            fitted.fraction(middle),
+            format::format_rounded(fitted.unit, middle),
+            true,
+        );
     }
     ticks.sort_by(|a, b| a.at.total_cmp(&b.at));
     ticks
@@ -126,16 +160,23 @@ fn stride(divisions: &[Division], fitted: &FittedAxis, space: &LabelSpace) -> us
         let kept: Vec<Tick> = decades.iter().step_by(*stride).cloned().collect();
         !labels_collide(&kept, space)
     };
-    (1..decades.len()).find(fits).unwrap_or(decades.len().max(1))
+    (1..decades.len())
+        .find(fits)
+        .unwrap_or(decades.len().max(1))
 }
 
 /// Adds a tick and drops its label if it would touch another one.
 fn add(ticks: &mut Vec<Tick>, space: &LabelSpace, at: f64, label: String, major: bool) {
     let half = |label: &str| (space.extent)(label) / 2.0;
     let touches = |tick: &Tick| {
-        !tick.label.is_empty() && (tick.at - at).abs() * space.length < half(&tick.label) + half(&label)
+        !tick.label.is_empty()
+            && (tick.at - at).abs() * space.length < half(&tick.label) + half(&label)
     };
-    let label = if !label.is_empty() && ticks.iter().any(touches) { String::new() } else { label };
+    let label = if !label.is_empty() && ticks.iter().any(touches) {
+        String::new()
+    } else {
+        label
+    };
     ticks.push(Tick { at, label, major });
 }
 
@@ -143,11 +184,21 @@ pub(super) fn divisions(unit: Unit, low: f64, high: f64) -> Vec<Division> {
     let first = low.floor() as i32;
     let last = high.ceil() as i32;
     if unit != Unit::Seconds {
-        return (first..=last).flat_map(|k| decade(power_of_ten(k), 10.0)).collect();
+        return (first..=last)
+            .flat_map(|k| decade(power_of_ten(k), 10.0))
+            .collect();
     }
     let below = (first..=last.min(0)).flat_map(|k| decade(power_of_ten(k), 10.0));
-    let clock = [(10.0, 6.0), (60.0, 10.0), (600.0, 6.0), (3_600.0, 10.0), (36_000.0, 2.4)];
-    let clock = clock.into_iter().flat_map(|(unit, ratio)| decade(unit, ratio));
+    let clock = [
+        (10.0, 6.0),
+        (60.0, 10.0),
+        (600.0, 6.0),
+        (3_600.0, 10.0),
+        (36_000.0, 2.4),
+    ];
+    let clock = clock
+        .into_iter()
+        .flat_map(|(unit, ratio)| decade(unit, ratio));
     let days = (0..=(last - 4).max(0)).flat_map(|k| decade(86_400.0 * power_of_ten(k), 10.0));
     below.chain(clock).chain(days).collect()
 }
@@ -161,7 +212,10 @@ fn decade(start: f64, ratio: f64) -> impl Iterator<Item = Division> {
     };
     (1..10)
         .filter(move |&m| f64::from(m) < ratio - 1e-9)
-        .map(move |m| Division { value: start * f64::from(m), rank: rank(m) })
+        .map(move |m| Division {
+            value: start * f64::from(m),
+            rank: rank(m),
+        })
 }
 
 fn nines(fitted: &FittedAxis, space: &LabelSpace) -> Vec<Tick> {
@@ -170,7 +224,11 @@ fn nines(fitted: &FittedAxis, space: &LabelSpace) -> Vec<Tick> {
     let at = |n: f64| (n - fitted.low) / (fitted.high - fitted.low);
     let mut ticks = Vec::new();
     if fitted.has_one_tick {
-        ticks.push(Tick { at: 1.0, label: "100 %".to_owned(), major: true });
+        ticks.push(Tick {
+            at: 1.0,
+            label: "100 %".to_owned(),
+            major: true,
+        });
     }
     for n in (0..=15).filter(|&n| inside(f64::from(n))) {
         add(&mut ticks, space, at(f64::from(n)), nines_label(n), true);

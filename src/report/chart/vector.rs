@@ -6,7 +6,8 @@ use super::text::{FAMILY, Face, clean};
 use maud::{PreEscaped, html};
 use plotters_backend::text_anchor::{HPos, Pos, VPos};
 use plotters_backend::{
-    BackendColor, BackendCoord, BackendStyle, BackendTextStyle, DrawingBackend, FontFamily, FontStyle,
+    BackendColor, BackendCoord, BackendStyle, BackendTextStyle, DrawingBackend, FontFamily,
+    FontStyle,
 };
 use plotters_svg::SVGBackend;
 use std::convert::Infallible;
@@ -15,13 +16,19 @@ use std::convert::Infallible;
 const SHRINK: f64 = 1.24;
 const ASCENT: f64 = 0.76;
 
-/// Renders a scene with a title and a description. plotters writes neither these nor texts for the pointer.
+/// Renders a scene with a title and a description. plotters writes neither these nor texts for the
+/// pointer.
 pub(super) fn render(scene: &Scene, title: &str, description: &str) -> String {
     let [width, height] = [scene.width, scene.height].map(SVGBackend::units);
     let mut svg = String::new();
     // The document is complete when the backend is dropped.
-    paint(&mut SVGBackend::with_string(&mut svg, (width as u32, height as u32)), scene);
-    let marks = svg.split_once('\n').and_then(|(_, rest)| rest.strip_suffix("</svg>\n"));
+    paint(
+        &mut SVGBackend::with_string(&mut svg, (width as u32, height as u32)),
+        scene,
+    );
+    let marks = svg
+        .split_once('\n')
+        .and_then(|(_, rest)| rest.strip_suffix("</svg>\n"));
     let hints = scene.marks.iter().filter_map(|mark| match mark {
         Mark::Hint { at, text } => Some((SVGBackend::place(*at), clean(text))),
         _ => None,
@@ -46,13 +53,28 @@ impl Canvas for SVGBackend<'_> {
     const SCALE: f64 = 10.0;
 
     fn stroke(&mut self, points: &[Point], colour: BackendColor, width: f64) {
-        let style = Line { colour, width: Self::units(width) as u32 };
+        let style = Line {
+            colour,
+            width: Self::units(width) as u32,
+        };
         self.draw_path(Self::path(points), &style).expect(NO_IO);
     }
 
     fn write(&mut self, text: &str, at: Point, anchor: Anchor, face: Face, colour: BackendColor) {
-        let top = Point { y: at.y - ASCENT * face.size, ..at };
-        self.draw_text(text, &Text { anchor, face, colour }, Self::place(top)).expect(NO_IO);
+        let top = Point {
+            y: at.y - ASCENT * face.size,
+            ..at
+        };
+        self.draw_text(
+            text,
+            &Text {
+                anchor,
+                face,
+                colour,
+            },
+            Self::place(top),
+        )
+        .expect(NO_IO);
     }
 }
 
@@ -72,7 +94,8 @@ impl BackendStyle for Line {
     }
 }
 
-/// The style of a text, for plotters. SVG files contain texts as such, so nothing is measured or painted.
+/// The style of a text, for plotters. SVG files contain texts as such, so nothing is measured or
+/// painted.
 struct Text {
     anchor: Anchor,
     face: Face,
@@ -91,7 +114,11 @@ impl BackendTextStyle for Text {
     }
 
     fn style(&self) -> FontStyle {
-        if self.face.bold { FontStyle::Bold } else { FontStyle::Normal }
+        if self.face.bold {
+            FontStyle::Bold
+        } else {
+            FontStyle::Normal
+        }
     }
 
     fn anchor(&self) -> Pos {

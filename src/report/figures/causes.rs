@@ -15,7 +15,12 @@ const MAX_GROUPS: usize = 4;
 pub(super) fn causes(report: &Report, colours: &Colours) -> Option<Figure> {
     let title = "Causes of stale reads";
     if report.curves.len() > MAX_GROUPS {
-        return figure(report, title, "Share of all reads", causes_by_case(report).into_iter().collect());
+        return figure(
+            report,
+            title,
+            "Share of all reads",
+            causes_by_case(report).into_iter().collect(),
+        );
     }
     let groups: Vec<DotGroup> = report
         .curves
@@ -42,11 +47,20 @@ pub(super) fn causes(report: &Report, colours: &Colours) -> Option<Figure> {
 
 /// A table of many cases and the causes that occur. `None` if no read was stale.
 fn causes_by_case(report: &Report) -> Option<Panel> {
-    let all = || report.curves.iter().flat_map(|curves| &curves.causes).filter(|point| point.count > 0);
+    let all = || {
+        report
+            .curves
+            .iter()
+            .flat_map(|curves| &curves.causes)
+            .filter(|point| point.count > 0)
+    };
     let highest = all().map(|point| point.of_reads.value).fold(0.0, f64::max);
     let causes = distinct(all().map(|point| point.cause));
     let cell = |curves: &Curves, cause: Cause| {
-        let point = curves.causes.iter().find(|point| point.cause == cause && point.count > 0);
+        let point = curves
+            .causes
+            .iter()
+            .find(|point| point.cause == cause && point.count > 0);
         HeatCell {
             text: point.map_or_else(|| "–".to_owned(), |point| percent(point.of_reads.value)),
             shade: point.map(|point| point.of_reads.value / highest),
@@ -59,7 +73,10 @@ fn causes_by_case(report: &Report) -> Option<Panel> {
     (!causes.is_empty()).then(|| {
         Panel::Heat(Heat {
             scale: ["0 %".to_owned(), percent(highest)],
-            columns: causes.iter().map(|cause| cause.description().to_owned()).collect(),
+            columns: causes
+                .iter()
+                .map(|cause| cause.description().to_owned())
+                .collect(),
             rows: rows.collect(),
         })
     })

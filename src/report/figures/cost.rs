@@ -19,9 +19,24 @@ pub(super) fn cost(report: &Report, colours: &Colours) -> Option<Figure> {
     let group = |namespace: &String| {
         let own = totals.iter().filter(|total| total.namespace == *namespace);
         let rows = own.map(|total| case_dot(colours, &ranked, total)).collect();
-        DotGroup { name: namespace_label(namespace).to_owned(), rows }
+        DotGroup {
+            name: namespace_label(namespace).to_owned(),
+            rows,
+        }
     };
-    let groups = distinct(totals.iter().map(|total| &total.namespace)).into_iter().map(group).collect();
-    let panels = dots(axis("USD per month", Scale::Linear, Unit::Number), Order::AsGiven, groups);
-    figure(report, "Monthly cost", "A month has 30 days · line: 95 % interval over trials", panels)
+    let groups = distinct(totals.iter().map(|total| &total.namespace))
+        .into_iter()
+        .map(group)
+        .collect();
+    let panels = dots(
+        axis("USD per month", Scale::Linear, Unit::Number),
+        Order::AsGiven,
+        groups,
+    );
+    figure(
+        report,
+        "Monthly cost",
+        "A month has 30 days · line: 95 % interval over trials",
+        panels,
+    )
 }

@@ -18,16 +18,28 @@ pub(super) fn map(report: &Report, _: &Colours) -> Option<Figure> {
     let [map] = &report.maps[..] else { return None };
     let rows_of = |metric, stat| -> Vec<&Row> {
         let is_own = |row: &&Row| {
-            row.namespace == map.namespace && [row.op, row.metric, row.stat] == ["read", metric, stat]
+            row.namespace == map.namespace
+                && [row.op, row.metric, row.stat] == ["read", metric, stat]
         };
         report.summary.rows.iter().filter(is_own).collect()
     };
     let stale = rows_of("stale_rate", "rate");
     let is_stale = stale.iter().any(|row| row.estimate.value > 0.0);
-    let (rows, format_value): (_, fn(f64) -> String) =
-        if is_stale { (stale, percent) } else { (rows_of("latency", "p99"), seconds) };
-    let value_at = |name: &str| rows.iter().find(|row| row.location == name).map(|row| row.estimate.value);
-    let most = map.locations.iter().filter_map(|location| value_at(&location.name)).fold(0.0, f64::max);
+    let (rows, format_value): (_, fn(f64) -> String) = if is_stale {
+        (stale, percent)
+    } else {
+        (rows_of("latency", "p99"), seconds)
+    };
+    let value_at = |name: &str| {
+        rows.iter()
+            .find(|row| row.location == name)
+            .map(|row| row.estimate.value)
+    };
+    let most = map
+        .locations
+        .iter()
+        .filter_map(|location| value_at(&location.name))
+        .fold(0.0, f64::max);
     let place = |location: &edgelag_experiment::Location| {
         let coordinates = location.coordinates?;
         let value = value_at(&location.name);
@@ -41,7 +53,16 @@ pub(super) fn map(report: &Report, _: &Colours) -> Option<Figure> {
     };
     let places: Vec<Place> = map.locations.iter().filter_map(place).collect();
     let has_places = places.len() > 1;
-    let title = if is_stale { "Share of stale reads by location" } else { "Read latency, p99, by location" };
-    figure(report, title, "Strongest colour: the highest value", vec![Panel::World(WorldMap { places })])
-        .filter(|_| has_places)
+    let title = if is_stale {
+        "Share of stale reads by location"
+    } else {
+        "Read latency, p99, by location"
+    };
+    figure(
+        report,
+        title,
+        "Strongest colour: the highest value",
+        vec![Panel::World(WorldMap { places })],
+    )
+    .filter(|_| has_places)
 }

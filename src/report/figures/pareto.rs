@@ -3,7 +3,9 @@
 use super::sweep::{distinct_gates, metric_of, quantity, scale_of};
 use super::{axis, figure};
 use crate::Report;
-use crate::chart::{Axis, Figure, Lines, Panel, PointName, ReferenceLine, Scale, Series, Shape, Tint};
+use crate::chart::{
+    Axis, Figure, Lines, Panel, PointName, ReferenceLine, Scale, Series, Shape, Tint,
+};
 use crate::colours::Colours;
 use crate::format::formatter;
 use crate::gates::by_badness;
@@ -22,8 +24,15 @@ const MAX_PANELS: usize = 4;
 pub(super) fn pareto(report: &Report, colours: &Colours) -> Option<Figure> {
     let solved = report.solved?;
     // The objective against itself shows nothing.
-    let is_drawn = |result: &&GateResult| result.row.is_some() && result.gate.rows != solved.objective.rows;
-    let distinct = distinct_gates(solved.points.iter().flat_map(|point| &point.gates).filter(is_drawn));
+    let is_drawn =
+        |result: &&GateResult| result.row.is_some() && result.gate.rows != solved.objective.rows;
+    let distinct = distinct_gates(
+        solved
+            .points
+            .iter()
+            .flat_map(|point| &point.gates)
+            .filter(is_drawn),
+    );
     let panels: Vec<Panel> = distinct
         .into_iter()
         .take(MAX_PANELS)
@@ -38,14 +47,30 @@ pub(super) fn pareto(report: &Report, colours: &Colours) -> Option<Figure> {
          gate bounds · up to {} independent trials",
         report.trials
     );
-    Some(Figure { note, ..figure(report, "Objective and gated metrics of all points", "", panels)? })
+    Some(Figure {
+        note,
+        ..figure(
+            report,
+            "Objective and gated metrics of all points",
+            "",
+            panels,
+        )?
+    })
 }
 
-/// The objective and the gated metric at a point, where that is worst; `None` if either is infinite (beyond the horizon).
+/// The objective and the gated metric at a point, where that is worst; `None` if either is infinite
+/// (beyond the horizon).
 fn coordinates(point: &Point, gate_result: &GateResult) -> Option<(f64, Estimate)> {
     let x = point.objective.as_ref()?.estimate.value;
-    let of_gate = point.gates.iter().filter(|other| other.gate.text == gate_result.gate.text);
-    let y = of_gate.max_by(|a, b| by_badness(a, b))?.row.as_ref()?.estimate;
+    let of_gate = point
+        .gates
+        .iter()
+        .filter(|other| other.gate.text == gate_result.gate.text);
+    let y = of_gate
+        .max_by(|a, b| by_badness(a, b))?
+        .row
+        .as_ref()?
+        .estimate;
     (x.is_finite() && y.value.is_finite()).then_some((x, y))
 }
 
@@ -68,8 +93,12 @@ fn series(solved: &SearchResult, gate_result: &GateResult, colours: &Colours) ->
         shape,
         tint,
     };
-    let mut front: Vec<_> =
-        solved.points.iter().filter(|point| point.on_front).filter_map(coordinates).collect();
+    let mut front: Vec<_> = solved
+        .points
+        .iter()
+        .filter(|point| point.on_front)
+        .filter_map(coordinates)
+        .collect();
     front.sort_by(|a, b| a.0.total_cmp(&b.0));
     let front = Series {
         name: "Pareto front".to_owned(),
@@ -87,7 +116,9 @@ fn series(solved: &SearchResult, gate_result: &GateResult, colours: &Colours) ->
     let best = best.map_or(Tint::Neutral, |point| colours.of(&point.case, EVERYWHERE));
     vec![
         cloud("best", best, Shape::Points, &|point| !is_other(point)),
-        cloud("a gate fails", Tint::Neutral, Shape::Crosses, &|point| has_verdict(point, GateVerdict::Fail)),
+        cloud("a gate fails", Tint::Neutral, Shape::Crosses, &|point| {
+            has_verdict(point, GateVerdict::Fail)
+        }),
         cloud("all gates pass", Tint::Neutral, Shape::Points, &|point| {
             is_other(point) && has_verdict(point, GateVerdict::Pass)
         }),
@@ -109,10 +140,20 @@ fn panel(solved: &SearchResult, gate_result: &GateResult, colours: &Colours) -> 
         };
         axis(&format!("{text}{suffix}"), scale, unit)
     };
-    let title = |row: Option<&Row>, text: &str| row.and_then(title_of).unwrap_or_else(|| text.to_owned());
-    let objective = solved.points.iter().find_map(|point| point.objective.as_ref());
-    let x = axis_of(&title(objective, &solved.objective.text), &solved.objective.rows);
-    let y = title(gate_result.row.as_ref(), &with_plain_labels(&metric_of(&gate_result.gate.text)));
+    let title =
+        |row: Option<&Row>, text: &str| row.and_then(title_of).unwrap_or_else(|| text.to_owned());
+    let objective = solved
+        .points
+        .iter()
+        .find_map(|point| point.objective.as_ref());
+    let x = axis_of(
+        &title(objective, &solved.objective.text),
+        &solved.objective.rows,
+    );
+    let y = title(
+        gate_result.row.as_ref(),
+        &with_plain_labels(&metric_of(&gate_result.gate.text)),
+    );
     let range = objective_range(solved, x.scale);
     Panel::Lines(Lines {
         x: Axis { range, ..x },
@@ -127,22 +168,37 @@ fn panel(solved: &SearchResult, gate_result: &GateResult, colours: &Colours) -> 
     })
 }
 
-/// The names of all points with their values. Only those that a reader may choose are written: on the Pareto front and
-/// meeting all gates. Of several points with nearly the same objective, only the best or the first one is.
+/// The names of all points with their values. Only those that a reader may choose are written: on
+/// the Pareto front and meeting all gates. Of several points with nearly the same objective, only
+/// the best or the first one is.
 fn names(solved: &SearchResult, gate_result: &GateResult) -> Vec<PointName> {
     let value = |row: &Row| formatter(row.unit, row.stat)(row.estimate.value);
-    let best = solved.points.iter().filter(|point| point.status == PointStatus::Best);
-    let mut written: Vec<f64> = best.filter_map(|point| Some(coordinates(point, gate_result)?.0)).collect();
+    let best = solved
+        .points
+        .iter()
+        .filter(|point| point.status == PointStatus::Best);
+    let mut written: Vec<f64> = best
+        .filter_map(|point| Some(coordinates(point, gate_result)?.0))
+        .collect();
     let named = solved.points.iter().filter_map(|point| {
         let (x, y) = coordinates(point, gate_result)?;
         let objective = point.objective.as_ref()?;
-        let is_apart = written.iter().all(|other| (other - x).abs() > 0.01 * x.abs());
+        let is_apart = written
+            .iter()
+            .all(|other| (other - x).abs() > 0.01 * x.abs());
         let is_written = point.status == PointStatus::Best
             || is_apart && point.on_front && has_verdict(point, GateVerdict::Pass);
         written.extend(is_written.then_some(x));
-        let name =
-            if is_written { point.case.clone() } else { format!("{}: {}", point.case, value(objective)) };
-        Some(PointName { at: (x, y.value), name, is_written })
+        let name = if is_written {
+            point.case.clone()
+        } else {
+            format!("{}: {}", point.case, value(objective))
+        };
+        Some(PointName {
+            at: (x, y.value),
+            name,
+            is_written,
+        })
     });
     named.collect()
 }
@@ -160,7 +216,10 @@ fn objective_range(solved: &SearchResult, scale: Scale) -> Option<(f64, f64)> {
             .map(|row| row.estimate.value)
             .filter(|value| value.is_finite())
     };
-    let (low, high) = (values().fold(f64::INFINITY, f64::min), values().fold(f64::NEG_INFINITY, f64::max));
+    let (low, high) = (
+        values().fold(f64::INFINITY, f64::min),
+        values().fold(f64::NEG_INFINITY, f64::max),
+    );
     match scale {
         _ if low >= high => None,
         Scale::Log if low <= 0.0 => None,

@@ -33,17 +33,28 @@ struct PanelSpec<'r> {
     reference_lines: Vec<ReferenceLine>,
 }
 
-/// One panel per metric. The swept parameter with the most numeric values is the x axis; each combination of the others
-/// is a curve. `None` if no parameter is numeric.
+/// One panel per metric. The swept parameter with the most numeric values is the x axis; each
+/// combination of the others is a curve. `None` if no parameter is numeric.
 pub(super) fn sweep(report: &Report, _: &Colours) -> Option<Figure> {
     let x_axis = (0..report.axes.len())
         .filter(|&at| report.axes[at].numbers.len() > 1)
         .max_by_key(|&at| (report.axes[at].numbers.len(), std::cmp::Reverse(at)))?;
-    let panels = panel_specs(report).into_iter().filter_map(|spec| panel(report, x_axis, spec));
+    let panels = panel_specs(report)
+        .into_iter()
+        .filter_map(|spec| panel(report, x_axis, spec));
     let panels: Vec<Panel> = panels.take(MAX_PANELS).collect();
-    let bounds = if report.gates.is_empty() { "" } else { " · dashed: gate bounds" };
+    let bounds = if report.gates.is_empty() {
+        ""
+    } else {
+        " · dashed: gate bounds"
+    };
     let title = format!("Effect of {}", short_path(&report.axes[x_axis].path));
-    figure(report, &title, &format!("Band: 95 % interval over trials{bounds}"), panels)
+    figure(
+        report,
+        &title,
+        &format!("Band: 95 % interval over trials{bounds}"),
+        panels,
+    )
 }
 
 /// The gated metrics with their bounds, then the default metrics.
@@ -51,10 +62,16 @@ fn panel_specs<'r>(report: &'r Report) -> Vec<PanelSpec<'r>> {
     let mut specs: Vec<PanelSpec> = Vec::new();
     let gates = distinct_gates(report.gates.iter());
     for GateResult { gate, row, .. } in &gates {
-        let reference_line = ReferenceLine { at: gate.bound, name: gate.text.clone() };
-        let mut same_gate = report.gates.iter().filter(|other| other.gate.text == gate.text);
-        let is_one_metric =
-            same_gate.all(|other| other.row.as_ref().map(|row| row.op) == row.as_ref().map(|row| row.op));
+        let reference_line = ReferenceLine {
+            at: gate.bound,
+            name: gate.text.clone(),
+        };
+        let mut same_gate = report
+            .gates
+            .iter()
+            .filter(|other| other.gate.text == gate.text);
+        let is_one_metric = same_gate
+            .all(|other| other.row.as_ref().map(|row| row.op) == row.as_ref().map(|row| row.op));
         let title = row
             .as_ref()
             .filter(|_| is_one_metric)
@@ -72,19 +89,33 @@ fn panel_specs<'r>(report: &'r Report) -> Vec<PanelSpec<'r>> {
     }
     let is_gated = |key: [&str; 3]| {
         let mut rows = report.summary.rows.iter().filter(|row| row.is_of(key));
-        rows.any(|row| gates.iter().any(|gate_result| is_selected(&gate_result.gate.rows, row)))
+        rows.any(|row| {
+            gates
+                .iter()
+                .any(|gate_result| is_selected(&gate_result.gate.rows, row))
+        })
     };
-    let key_metrics =
-        DEFAULTS.iter().filter_map(|key| KEY_METRICS.iter().find(|key_metric| key_metric.key == *key));
+    let key_metrics = DEFAULTS
+        .iter()
+        .filter_map(|key| KEY_METRICS.iter().find(|key_metric| key_metric.key == *key));
     let key_metrics = key_metrics.filter(|key_metric| !is_gated(key_metric.key));
-    specs.extend(key_metrics.map(|key_metric: &KeyMetric| PanelSpec {
-        title: match key_metric.quantity {
-            Quantity::Dollars => format!("{}, USD", capitalised(key_metric.name)),
-            Quantity::Share | Quantity::Seconds | Quantity::Count => capitalised(key_metric.name),
-        },
-        quantity: key_metric.quantity,
-        rows: report.summary.rows.iter().filter(|row| row.is_of(key_metric.key)).collect(),
-        reference_lines: Vec::new(),
+    specs.extend(key_metrics.map(|key_metric: &KeyMetric| {
+        PanelSpec {
+            title: match key_metric.quantity {
+                Quantity::Dollars => format!("{}, USD", capitalised(key_metric.name)),
+                Quantity::Share | Quantity::Seconds | Quantity::Count => {
+                    capitalised(key_metric.name)
+                }
+            },
+            quantity: key_metric.quantity,
+            rows: report
+                .summary
+                .rows
+                .iter()
+                .filter(|row| row.is_of(key_metric.key))
+                .collect(),
+            reference_lines: Vec::new(),
+        }
     }));
     specs
 }
@@ -93,28 +124,44 @@ fn panel_specs<'r>(report: &'r Report) -> Vec<PanelSpec<'r>> {
 fn worst_rows<'r>(report: &'r Report, gate: &str) -> Vec<&'r Row> {
     let key = |result: &GateResult| {
         let row = result.row.as_ref();
-        (result.case.clone(), row.map(|row| (row.namespace.clone(), row.op)))
+        (
+            result.case.clone(),
+            row.map(|row| (row.namespace.clone(), row.op)),
+        )
     };
     let mut worst: IndexMap<_, &GateResult> = IndexMap::new();
-    for result in report.gates.iter().filter(|result| result.gate.text == gate) {
+    for result in report
+        .gates
+        .iter()
+        .filter(|result| result.gate.text == gate)
+    {
         let known = worst.entry(key(result)).or_insert(result);
         if by_badness(result, known).is_gt() {
             *known = result;
         }
     }
-    worst.into_values().filter_map(|result| result.row.as_ref()).collect()
+    worst
+        .into_values()
+        .filter_map(|result| result.row.as_ref())
+        .collect()
 }
 
 /// The first result of each gate.
-pub(super) fn distinct_gates<'r>(results: impl Iterator<Item = &'r GateResult>) -> Vec<&'r GateResult> {
+pub(super) fn distinct_gates<'r>(
+    results: impl Iterator<Item = &'r GateResult>,
+) -> Vec<&'r GateResult> {
     let mut seen = BTreeSet::new();
-    results.filter(|result| seen.insert(&result.gate.text)).collect()
+    results
+        .filter(|result| seen.insert(&result.gate.text))
+        .collect()
 }
 
 /// A gate's text without the comparison, such as `stale_rate` for `stale_rate < 1%`.
 pub(super) fn metric_of(gate: &str) -> String {
     let quoted = gate.rfind(['"', '}']).unwrap_or(0);
-    let end = gate[quoted..].find(['<', '>', '=']).map_or(gate.len(), |at| quoted + at);
+    let end = gate[quoted..]
+        .find(['<', '>', '='])
+        .map_or(gate.len(), |at| quoted + at);
     gate[..end].trim().to_owned()
 }
 
@@ -143,9 +190,12 @@ fn panel(report: &Report, x_axis: usize, spec: PanelSpec) -> Option<Panel> {
         let first = rows.next();
         rows.all(|other| Some(other) == first)
     };
-    let (has_one_namespace, has_one_op) = (is_uniform(|row| &row.namespace), is_uniform(|row| row.op));
+    let (has_one_namespace, has_one_op) =
+        (is_uniform(|row| &row.namespace), is_uniform(|row| row.op));
     for row in &spec.rows {
-        let Some(case) = cases.iter().position(|case| *case == row.case) else { continue };
+        let Some(case) = cases.iter().position(|case| *case == row.case) else {
+            continue;
+        };
         let at = positions(report.axes, case);
         let x = swept_axis.numbers[at[x_axis]];
         let mut parts: Vec<String> = report
@@ -163,10 +213,21 @@ fn panel(report: &Report, x_axis: usize, spec: PanelSpec) -> Option<Panel> {
         if row.estimate.value.is_infinite() {
             continue;
         }
-        let band = row.estimate.interval.filter(|(_, hi)| hi.is_finite()).map(|(lo, hi)| (x, lo, hi));
-        let at = series.iter().position(|series| series.name == name).unwrap_or(series.len());
+        let band = row
+            .estimate
+            .interval
+            .filter(|(_, hi)| hi.is_finite())
+            .map(|(lo, hi)| (x, lo, hi));
+        let at = series
+            .iter()
+            .position(|series| series.name == name)
+            .unwrap_or(series.len());
         if at == series.len() {
-            let tint = if at < Tint::SYSTEMS { Tint::System(at) } else { Tint::Other };
+            let tint = if at < Tint::SYSTEMS {
+                Tint::System(at)
+            } else {
+                Tint::Other
+            };
             series.push(curve(name, tint, &[], Shape::Line));
         }
         series[at].points.push((x, row.estimate.value));
@@ -178,11 +239,18 @@ fn panel(report: &Report, x_axis: usize, spec: PanelSpec) -> Option<Panel> {
     }
     let (scale, unit) = scale_of(spec.quantity);
     let lines = lines(axis_of(swept_axis), axis(&spec.title, scale, unit), series)?;
-    Some(Panel::Lines(Lines { reference_lines: spec.reference_lines, ..lines }))
+    Some(Panel::Lines(Lines {
+        reference_lines: spec.reference_lines,
+        ..lines
+    }))
 }
 
 fn axis_of(swept: &Axis) -> super::Axis {
-    let scale = if swept.suits_log_scale() { Scale::Log } else { Scale::Linear };
+    let scale = if swept.suits_log_scale() {
+        Scale::Log
+    } else {
+        Scale::Linear
+    };
     let (unit, suffix) = match swept.unit {
         "s" => (Unit::Seconds, ""),
         "1/s" => (Unit::Number, ", 1/s"),

@@ -6,7 +6,8 @@ use crate::chart::{Figure, Panel};
 use crate::colours::Colours;
 use crate::tradeoff::{NOTE, RINGS, has_rings, reads, scatter};
 
-/// One point for each case. `None` for a single case, and for `solve`, whose own chart has the gated metrics.
+/// One point for each case. `None` for a single case, and for `solve`, whose own chart has the
+/// gated metrics.
 pub(super) fn tradeoff(report: &Report, colours: &Colours) -> Option<Figure> {
     let first = report.curves.first()?;
     let cases = reads(report);
@@ -17,6 +18,13 @@ pub(super) fn tradeoff(report: &Report, colours: &Colours) -> Option<Figure> {
         return None;
     }
     let rings = if has_rings(&cases) { RINGS } else { "" };
-    let panel = Panel::Scatter(scatter(&cases, |case| colours.of(case.system.0, case.system.1)));
-    figure(report, "Latency and staleness of reads", &format!("{NOTE}{rings}"), vec![panel])
+    let panel = Panel::Scatter(scatter(&cases, |case| {
+        colours.of(case.system.0, case.system.1)
+    }));
+    figure(
+        report,
+        "Latency and staleness of reads",
+        &format!("{NOTE}{rings}"),
+        vec![panel],
+    )
 }

@@ -36,8 +36,16 @@ pub struct LessonTheory {
 }
 
 /// The figures of a lesson. Those without an estimate are omitted.
-pub fn lesson_figures(lesson: &Lesson, summary: &Summary, theory: &[TheoryRow]) -> Vec<LessonFigure> {
-    lesson.figures.iter().filter_map(|figure| lesson_figure(figure, summary, theory)).collect()
+pub fn lesson_figures(
+    lesson: &Lesson,
+    summary: &Summary,
+    theory: &[TheoryRow],
+) -> Vec<LessonFigure> {
+    lesson
+        .figures
+        .iter()
+        .filter_map(|figure| lesson_figure(figure, summary, theory))
+        .collect()
 }
 
 fn lesson_figure(figure: &Figure, summary: &Summary, theory: &[TheoryRow]) -> Option<LessonFigure> {
@@ -64,5 +72,8 @@ fn lesson_figure(figure: &Figure, summary: &Summary, theory: &[TheoryRow]) -> Op
 fn is_of(figure: &Figure, row: &Row) -> bool {
     [row.op, row.metric, row.stat] == [&figure.op, &figure.metric, &figure.stat]
         && row.location == figure.location
-        && figure.namespace.as_ref().is_none_or(|namespace| *namespace == row.namespace)
+        && figure
+            .namespace
+            .as_ref()
+            .is_none_or(|namespace| *namespace == row.namespace)
 }

@@ -9,7 +9,8 @@ use edgelag_scenario::{Lesson, Prediction};
 const STYLE: &str = include_str!("slides.css");
 const SCRIPT: &str = include_str!("slides.js");
 
-/// The page of a lesson. `figures` are its results; `pictures` are its chart and the diagram of its read, in SVG.
+/// The page of a lesson. `figures` are its results; `pictures` are its chart and the diagram of its
+/// read, in SVG.
 pub fn lesson_slides(
     number: usize,
     lesson: &Lesson,
@@ -39,7 +40,12 @@ pub fn lesson_slides(
     page.into_string().into_bytes()
 }
 
-fn slides(number: usize, lesson: &Lesson, figures: &[LessonFigure], pictures: [Option<&str>; 2]) -> Markup {
+fn slides(
+    number: usize,
+    lesson: &Lesson,
+    figures: &[LessonFigure],
+    pictures: [Option<&str>; 2],
+) -> Markup {
     let [chart, diagram] = pictures.map(|svg| svg.and_then(svg_element));
     html! {
         section .title {

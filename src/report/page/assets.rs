@@ -3,7 +3,8 @@
 /// The colours and general styles, for other pages.
 pub const THEME: &str = include_str!("theme.css");
 
-/// The scripts that other pages also use: formats of numbers, tables, elements, and the choice of colours.
+/// The scripts that other pages also use: formats of numbers, tables, elements, and the choice of
+/// colours.
 pub const COMMON_SCRIPTS: &str = concat!(
     include_str!("format.js"),
     include_str!("table.js"),

@@ -27,8 +27,8 @@ pub const PAGE: &str = "report.html";
 const STYLE: &str = concat!(include_str!("theme.css"), include_str!("style.css"));
 const SCRIPT: &str = include_str!("charts.js");
 
-/// The source expressions that the Content Security Policy of the page permits for its style and its script. A page that shows
-/// it in a frame must permit them, too.
+/// The source expressions that the Content Security Policy of the page permits for its style and
+/// its script. A page that shows it in a frame must permit them, too.
 pub fn page_sources() -> [String; 2] {
     [STYLE, SCRIPT].map(csp_hash)
 }
@@ -78,12 +78,19 @@ impl PageContent {
 
     /// The page.
     pub fn to_html(&self) -> Vec<u8> {
-        let heading = if self.title.is_empty() { &self.scenario } else { &self.title };
+        let heading = if self.title.is_empty() {
+            &self.scenario
+        } else {
+            &self.title
+        };
         let [style, script] = page_sources();
         let policy = format!(
             "default-src 'none'; style-src {style}; script-src {script}; img-src data:; base-uri 'none'; form-action 'none'"
         );
-        let (answer, others) = self.parts.split_first().map_or((None, &[][..]), |(a, b)| (Some(a), b));
+        let (answer, others) = self
+            .parts
+            .split_first()
+            .map_or((None, &[][..]), |(a, b)| (Some(a), b));
         let document = html! {
             (DOCTYPE)
             html lang="en" {
@@ -125,9 +132,16 @@ impl PageContent {
     fn run(&self) -> Markup {
         let range = |of: fn(&CaseInfo) -> f64, write: fn(f64) -> String| {
             let values = || self.cases.iter().map(of);
-            let [least, most] =
-                [values().fold(f64::INFINITY, f64::min), values().fold(0.0, f64::max)].map(write);
-            if least == most { most } else { format!("{least} to {most}") }
+            let [least, most] = [
+                values().fold(f64::INFINITY, f64::min),
+                values().fold(0.0, f64::max),
+            ]
+            .map(write);
+            if least == most {
+                most
+            } else {
+                format!("{least} to {most}")
+            }
         };
         html! {
             footer {
@@ -170,9 +184,10 @@ fn content(part: &Part, pictures: &BTreeMap<String, String>) -> Markup {
 }
 
 fn table(Grid { rows, .. }: &Grid) -> Markup {
-    let cell =
-        |Cell { text, is_best }: &Cell| html! { td class=[is_best.then_some("best")] dir="auto" { (text) } };
-    let (headings, rows) = rows.split_first().map_or((&[][..], &[][..]), |(first, rows)| (&first[..], rows));
+    let cell = |Cell { text, is_best }: &Cell| html! { td class=[is_best.then_some("best")] dir="auto" { (text) } };
+    let (headings, rows) = rows
+        .split_first()
+        .map_or((&[][..], &[][..]), |(first, rows)| (&first[..], rows));
     html! {
         div .scroll tabindex="0" role="region" aria-label="Table" {
             table {

@@ -1,4 +1,5 @@
-//! What a simulation predicts beside what a user measured: the verdict, what explains the differences, and all values.
+//! What a simulation predicts beside what a user measured: the verdict, what explains the
+//! differences, and all values.
 
 mod causes;
 
@@ -15,7 +16,11 @@ use edgelag_experiment::{GateVerdict, Observation, Validated, overall_validation
 
 /// The sentences and the table of a comparison with measurements.
 pub fn validation(title: &str, values: &[Validated]) -> Part {
-    let mut rows = vec![["", "measured", "predicted", "difference"].map(Into::into).to_vec()];
+    let mut rows = vec![
+        ["", "measured", "predicted", "difference"]
+            .map(Into::into)
+            .to_vec(),
+    ];
     rows.extend(values.iter().map(|value| {
         let format = formatter(value.unit, "rate");
         let (measured, predicted) = (value.measured.estimate, value.predicted);
@@ -26,7 +31,10 @@ pub fn validation(title: &str, values: &[Validated]) -> Part {
                 format!("× {:.0}", predicted.value / measured.value)
             }
             // An integer has no negative zero.
-            _ => format!("{:+} %", (100.0 * (predicted.value / measured.value - 1.0)).round() as i64),
+            _ => format!(
+                "{:+} %",
+                (100.0 * (predicted.value / measured.value - 1.0)).round() as i64
+            ),
         };
         let difference = format!("{difference} {}", value.verdict.symbol());
         [
@@ -46,33 +54,63 @@ pub fn validation(title: &str, values: &[Validated]) -> Part {
     }
 }
 
-/// The latencies as an SVG picture, predicted percentiles as lines and measured ones as dots; `None` without percentiles.
+/// The latencies as an SVG picture, predicted percentiles as lines and measured ones as dots;
+/// `None` without percentiles.
 pub fn validation_chart(title: &str, values: &[Validated]) -> Option<String> {
     let share = |value: &Validated| match PercentileKey::parse(&value.measured.stat) {
         Some(PercentileKey::At(share)) if value.measured.metric == "latency" => Some(share),
         _ => None,
     };
     let groups = values.chunk_by(|a, b| a.measured.is_alike(&b.measured));
-    let series = groups.take(Tint::SYSTEMS).enumerate().flat_map(|(at, group)| {
-        let Observation { location, operation, .. } = &group[0].measured;
-        let points = |value: fn(&Validated) -> f64| {
-            group.iter().filter_map(|it| Some((value(it), share(it)?))).collect::<Vec<_>>()
-        };
-        let of = |name: String, points, shape| Series {
-            name,
-            points,
-            band: Vec::new(),
-            shape,
-            tint: Tint::System(at),
-        };
-        [
-            of(format!("{location} {operation}"), points(|it| it.predicted.value), Shape::Line),
-            of(String::new(), points(|it| it.measured.estimate.value), Shape::Points),
-        ]
-    });
-    let y = axis("Share of operations answered within this latency", Scale::Nines, Unit::Share);
-    let panel = lines(axis("Latency", Scale::Log, Unit::Seconds), y, series.collect())?;
-    let (note, panels) = ("lines: predicted · dots: measured".to_owned(), vec![Panel::Lines(panel)]);
+    let series = groups
+        .take(Tint::SYSTEMS)
+        .enumerate()
+        .flat_map(|(at, group)| {
+            let Observation {
+                location,
+                operation,
+                ..
+            } = &group[0].measured;
+            let points = |value: fn(&Validated) -> f64| {
+                group
+                    .iter()
+                    .filter_map(|it| Some((value(it), share(it)?)))
+                    .collect::<Vec<_>>()
+            };
+            let of = |name: String, points, shape| Series {
+                name,
+                points,
+                band: Vec::new(),
+                shape,
+                tint: Tint::System(at),
+            };
+            [
+                of(
+                    format!("{location} {operation}"),
+                    points(|it| it.predicted.value),
+                    Shape::Line,
+                ),
+                of(
+                    String::new(),
+                    points(|it| it.measured.estimate.value),
+                    Shape::Points,
+                ),
+            ]
+        });
+    let y = axis(
+        "Share of operations answered within this latency",
+        Scale::Nines,
+        Unit::Share,
+    );
+    let panel = lines(
+        axis("Latency", Scale::Log, Unit::Seconds),
+        y,
+        series.collect(),
+    )?;
+    let (note, panels) = (
+        "lines: predicted · dots: measured".to_owned(),
+        vec![Panel::Lines(panel)],
+    );
     Some(chart::svg(&Figure {
         title: sentences(values).swap_remove(0),
         subtitle: title.to_owned(),
@@ -84,28 +122,58 @@ pub fn validation_chart(title: &str, values: &[Validated]) -> Option<String> {
 /// The verdict, its sentences and all values as JSON.
 pub fn validation_json(values: &[Validated]) -> String {
     let verdict = overall_validation(values);
-    format!("{:#}\n", json!({ "verdict": verdict, "sentences": sentences(values), "values": values }))
+    format!(
+        "{:#}\n",
+        json!({ "verdict": verdict, "sentences": sentences(values), "values": values })
+    )
 }
 
 /// `AMS read p50`, `SIN hit ratio`.
-pub fn measured_name(Observation { location, operation, metric, stat, .. }: &Observation) -> String {
+pub fn measured_name(
+    Observation {
+        location,
+        operation,
+        metric,
+        stat,
+        ..
+    }: &Observation,
+) -> String {
     let name = match *metric {
         "latency" => format!("{location} {operation} {stat}"),
         "stale_rate" => format!("{location} stale reads"),
         "t_visibility" => format!("{location} write visible {stat}"),
-        _ => format!("{location} {} {}", metric.replace('_', " "), stat.replace("rate", "")),
+        _ => format!(
+            "{location} {} {}",
+            metric.replace('_', " "),
+            stat.replace("rate", "")
+        ),
     };
     name.trim().to_owned()
 }
 
 fn sentences(values: &[Validated]) -> Vec<String> {
-    let count = |verdict| values.iter().filter(|value| value.verdict == verdict).count();
+    let count = |verdict| {
+        values
+            .iter()
+            .filter(|value| value.verdict == verdict)
+            .count()
+    };
     let (agree, unclear) = (count(GateVerdict::Pass), count(GateVerdict::Inconclusive));
-    let agree = if agree == 1 { "1 value agrees".to_owned() } else { format!("{agree} values agree") };
-    let rest = if unclear > 0 { format!(", too few samples for {unclear}") } else { String::new() };
+    let agree = if agree == 1 {
+        "1 value agrees".to_owned()
+    } else {
+        format!("{agree} values agree")
+    };
+    let rest = if unclear > 0 {
+        format!(", too few samples for {unclear}")
+    } else {
+        String::new()
+    };
     match overall_validation(values) {
         GateVerdict::Pass => {
-            vec![format!("The simulation fits your measurements: {agree}{rest}.")]
+            vec![format!(
+                "The simulation fits your measurements: {agree}{rest}."
+            )]
         }
         GateVerdict::Inconclusive => vec![
             format!("Too few samples to tell whether the simulation fits: {agree}{rest}."),

@@ -25,16 +25,18 @@ pub(super) fn sentence(context: &ReadContext, tested_change: &TestedChange) -> S
     }
 }
 
-/// The condition that a change sets, as a part of a sentence: `with R = 2`; `None` for probes at other locations.
+/// The condition that a change sets, as a part of a sentence: `with R = 2`; `None` for probes at
+/// other locations.
 pub(super) fn condition(context: &ReadContext, tested_change: &TestedChange) -> Option<String> {
     match tested_change {
         TestedChange::Single(change, _) => {
             let clause = change_clause(context, *change);
             Some(clause.replacen("With", "with", 1))
         }
-        TestedChange::Duration(setting, results) => {
-            Some(format!("with {}", duration_condition(*setting, fresh_durations(context, results))))
-        }
+        TestedChange::Duration(setting, results) => Some(format!(
+            "with {}",
+            duration_condition(*setting, fresh_durations(context, results))
+        )),
         TestedChange::OtherLocations(_) => None,
     }
 }
@@ -43,7 +45,10 @@ pub(super) fn condition(context: &ReadContext, tested_change: &TestedChange) -> 
 fn change_clause(context: &ReadContext, change: Change) -> String {
     match change {
         Change::NoFault(fault) => {
-            format!("Without the fault `{}`", context.case.faults[usize::from(fault)].name)
+            format!(
+                "Without the fault `{}`",
+                context.case.faults[usize::from(fault)].name
+            )
         }
         Change::NoHedge => "Without hedged reads".to_owned(),
         Change::KnownExpiry => "With caches that know when values expire".to_owned(),
@@ -55,7 +60,9 @@ fn change_clause(context: &ReadContext, change: Change) -> String {
         Change::WriteThrough => "With writes that also fill the local edge cache".to_owned(),
         Change::Purge => "With a purge of the caches on each write".to_owned(),
         Change::ReliablePurge => "With immediate purges that are never dropped".to_owned(),
-        Change::PurgeLease => "With purges that also discard the results of fetches in progress".to_owned(),
+        Change::PurgeLease => {
+            "With purges that also discard the results of fetches in progress".to_owned()
+        }
         Change::HardPurge => "With purges that remove entries".to_owned(),
         Change::R(r) => format!("With R = {r}"),
         Change::W(w) => format!("With W = {w}"),
@@ -123,11 +130,17 @@ fn duration_sentence(
     setting: DurationSetting,
     results: &[(Span, ChangeResult)],
 ) -> String {
-    let Some((longest, _)) = results.last() else { return String::new() };
+    let Some((longest, _)) = results.last() else {
+        return String::new();
+    };
     let unit = unit(*longest);
     let durations_with = |outcome: &str| -> Vec<String> {
-        let matching = results.iter().filter(|(_, result)| outcome_label(context, result.outcome) == outcome);
-        matching.map(|(duration, _)| in_unit(*duration, unit)).collect()
+        let matching = results
+            .iter()
+            .filter(|(_, result)| outcome_label(context, result.outcome) == outcome);
+        matching
+            .map(|(duration, _)| in_unit(*duration, unit))
+            .collect()
     };
     let groups = OUTCOMES
         .into_iter()
@@ -138,13 +151,22 @@ fn duration_sentence(
         let all_fresh = outcome == OUTCOMES[0] && matches!(fresh, FreshDurations::UpTo(..));
         let covers_all = durations.len() == results.len() || all_fresh;
         match covers_all {
-            true => format!("{outcome} at every value tried ({} {})", durations.join(", "), unit.1),
+            true => format!(
+                "{outcome} at every value tried ({} {})",
+                durations.join(", "),
+                unit.1
+            ),
             false => format!("{outcome} at {} {}", join_with_and(&durations), unit.1),
         }
     });
     let parts: Vec<String> = parts.collect();
-    let settings = representative_result(context, results).map_or_else(String::new, format_set_options);
-    format!("With {}: {} ({settings}).", duration_condition(setting, fresh), parts.join("; "))
+    let settings =
+        representative_result(context, results).map_or_else(String::new, format_set_options);
+    format!(
+        "With {}: {} ({settings}).",
+        duration_condition(setting, fresh),
+        parts.join("; ")
+    )
 }
 
 /// The tested durations with which the read is fresh.
@@ -174,7 +196,11 @@ fn duration_condition(setting: DurationSetting, fresh: FreshDurations) -> String
     match fresh {
         FreshDurations::UpTo(Span::ZERO, unit) => format!("{article} {noun} of 0 {}", unit.1),
         FreshDurations::UpTo(last, unit) => {
-            format!("{article} {noun} of {} {} or less", in_unit(last, unit), unit.1)
+            format!(
+                "{article} {noun} of {} {} or less",
+                in_unit(last, unit),
+                unit.1
+            )
         }
         FreshDurations::Some => format!("a shorter {noun}, outcomes vary"),
         FreshDurations::None => format!("a shorter {noun}"),
@@ -204,7 +230,8 @@ fn outcome_label(context: &ReadContext, outcome: ReadOutcome) -> &'static str {
     }
 }
 
-/// Whether the read returns the missed version or a newer one. A read that began before the commit does not count.
+/// Whether the read returns the missed version or a newer one. A read that began before the commit
+/// does not count.
 fn returns_missed(context: &ReadContext, outcome: ReadOutcome) -> bool {
     let missed = context.facts.missed.record.version;
     match outcome {
@@ -234,7 +261,10 @@ fn unit(span: Span) -> (u64, &'static str) {
 fn in_unit(span: Span, (size, _): (u64, &str)) -> String {
     let (nanos, decimals) = (span.as_nanos(), size.ilog10() as usize);
     let digits = format!("{}.{:0decimals$}", nanos / size, nanos % size);
-    digits.trim_end_matches('0').trim_end_matches('.').to_owned()
+    digits
+        .trim_end_matches('0')
+        .trim_end_matches('.')
+        .to_owned()
 }
 
 /// The most locations that are named per outcome.
@@ -253,8 +283,14 @@ fn other_locations_sentence(context: &ReadContext, reads: &[HypotheticalRead]) -
         join_with_and(&names)
     };
     let parts = [
-        ("fresh", names(|read| read.result.is_some_and(|answer| answer.verdict.behind == 0))),
-        ("stale", names(|read| read.result.is_some_and(|answer| answer.verdict.behind > 0))),
+        (
+            "fresh",
+            names(|read| read.result.is_some_and(|answer| answer.verdict.behind == 0)),
+        ),
+        (
+            "stale",
+            names(|read| read.result.is_some_and(|answer| answer.verdict.behind > 0)),
+        ),
         ("no answer", names(|read| read.result.is_none())),
     ];
     let parts: Vec<String> = parts
@@ -262,11 +298,15 @@ fn other_locations_sentence(context: &ReadContext, reads: &[HypotheticalRead]) -
         .filter(|(_, names)| !names.is_empty())
         .map(|(outcome, names)| format!("{outcome} in {names}"))
         .collect();
-    format!("Probes at other locations at the same moment: {}.", parts.join("; "))
+    format!(
+        "Probes at other locations at the same moment: {}.",
+        parts.join("; ")
+    )
 }
 
-/// The outcome for the `outcome` column; `None` for probes at other locations, which have one outcome each. A duration
-/// with varying outcomes is undecided: which values are fresh depends on when the cache happens to fetch the key.
+/// The outcome for the `outcome` column; `None` for probes at other locations, which have one
+/// outcome each. A duration with varying outcomes is undecided: which values are fresh depends on
+/// when the cache happens to fetch the key.
 pub(super) fn counterfactual_outcome(
     context: &ReadContext,
     tested_change: &TestedChange,
@@ -292,7 +332,10 @@ pub(super) fn settings(context: &ReadContext, tested_change: &TestedChange) -> S
 }
 
 /// The result whose settings are shown.
-fn shown_result<'t>(context: &ReadContext, tested_change: &'t TestedChange) -> Option<&'t ChangeResult> {
+fn shown_result<'t>(
+    context: &ReadContext,
+    tested_change: &'t TestedChange,
+) -> Option<&'t ChangeResult> {
     match tested_change {
         TestedChange::Single(_, result) => Some(result),
         TestedChange::Duration(_, results) => representative_result(context, results),
@@ -305,12 +348,17 @@ fn representative_result<'t>(
     context: &ReadContext,
     results: &'t [(Span, ChangeResult)],
 ) -> Option<&'t ChangeResult> {
-    let fresh = results.iter().rfind(|(_, result)| returns_missed(context, result.outcome));
+    let fresh = results
+        .iter()
+        .rfind(|(_, result)| returns_missed(context, result.outcome));
     fresh.or(results.first()).map(|(_, result)| result)
 }
 
 fn format_set_options(result: &ChangeResult) -> String {
-    let options = result.settings.iter().map(|setting| format!("--set {}", shell_quote(setting)));
+    let options = result
+        .settings
+        .iter()
+        .map(|setting| format!("--set {}", shell_quote(setting)));
     options.collect::<Vec<_>>().join(" ")
 }
 
@@ -325,11 +373,18 @@ mod tests {
             format!("{} {}", in_unit(Span::from_nanos(nanos), unit), unit.1)
         };
         assert_eq!(
-            [formatted(0, 0), formatted(0, 5_000_000), formatted(60_000_000_000, 60_000_000_000)],
+            [
+                formatted(0, 0),
+                formatted(0, 5_000_000),
+                formatted(60_000_000_000, 60_000_000_000)
+            ],
             ["0 s", "0 ms", "60 s"]
         );
         assert_eq!(
-            [formatted(200_000_000, 8_300_000_000), formatted(1_050_000, 2_000_000)],
+            [
+                formatted(200_000_000, 8_300_000_000),
+                formatted(1_050_000, 2_000_000)
+            ],
             ["0.2 s", "1.05 ms"]
         );
         assert_eq!(formatted(7, 9), "7 ns");

@@ -31,7 +31,9 @@ fn detour_sentence(context: &ReadContext, detour: &Redirection, hedged: bool) ->
             let read_kind = if hedged { "hedged read" } else { "read" };
             let fault = &context.case.faults[usize::from(fault)];
             let down = match fault.effect {
-                FaultEffect::Site { caches_only: true, .. } => format!("The caches in {from} had been down"),
+                FaultEffect::Site {
+                    caches_only: true, ..
+                } => format!("The caches in {from} had been down"),
                 _ => format!("{from} had been down"),
             };
             format!(
@@ -53,10 +55,12 @@ fn ordinal(copies: u8) -> String {
     }
 }
 
-/// ` in LOCATION` to append to a cache's name; empty if the read was served at the client's location.
+/// ` in LOCATION` to append to a cache's name; empty if the read was served at the client's
+/// location.
 pub(super) fn cache_location(context: &ReadContext) -> String {
-    served_elsewhere(context)
-        .map_or_else(String::new, |location| format!(" in {}", context.location_name(location)))
+    served_elsewhere(context).map_or_else(String::new, |location| {
+        format!(" in {}", context.location_name(location))
+    })
 }
 
 /// The location that served the read, if it is not the client's.

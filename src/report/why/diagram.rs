@@ -1,4 +1,5 @@
-//! The space-time diagram of a read: the versions at each location and the messages that carried them.
+//! The space-time diagram of a read: the versions at each location and the messages that carried
+//! them.
 
 use super::read_context::{ReadContext, format_duration, format_time, join_with_and};
 use crate::chart::{Arrow, Bar, Event, EventShape, Freshness, LocationLine, SpaceTime};
@@ -6,7 +7,9 @@ use crate::overview::distinct;
 use edgelag_core::base::{LocationIx, Time, Version};
 use edgelag_core::model::replication::Message;
 use edgelag_core::truth::Source;
-use edgelag_experiment::why::{CacheEntry, MissedWrite, ReadHistory, RedirectionReason, local_entry};
+use edgelag_experiment::why::{
+    CacheEntry, MissedWrite, ReadHistory, RedirectionReason, local_entry,
+};
 use edgelag_world::{Payload, Step, StepKind, Tier};
 
 /// The most locations in a diagram.
@@ -36,11 +39,23 @@ pub(super) fn diagram(context: &ReadContext, title: &str) -> SpaceTime {
     }
 }
 
-/// The locations from top to bottom: reader, caches and replicas on the value's path, other replicas, writer.
+/// The locations from top to bottom: reader, caches and replicas on the value's path, other
+/// replicas, writer.
 fn rows(context: &ReadContext) -> Vec<LocationIx> {
-    let ReadHistory { read, served, value_path, missed, holders, .. } = context.facts;
+    let ReadHistory {
+        read,
+        served,
+        value_path,
+        missed,
+        holders,
+        ..
+    } = context.facts;
     let upper = value_path.upper.map(|entry| entry.at).or_else(|| {
-        let upper = context.namespace().upper.as_ref().filter(|_| value_path.edge.is_none())?;
+        let upper = context
+            .namespace()
+            .upper
+            .as_ref()
+            .filter(|_| value_path.edge.is_none())?;
         Some(upper.at[usize::from(upper.serving[served.at.index()])])
     });
     let answering_replicas = value_path.answers.iter().map(|answer| answer.at);
@@ -54,7 +69,12 @@ fn rows(context: &ReadContext) -> Vec<LocationIx> {
         .chain(answering_replicas)
         .chain(replicas.iter().map(|holder| holder.at));
     let others = distinct(candidates.filter(|location| !required.contains(location)));
-    let mut rows = distinct(others.into_iter().take(MAX_ROWS - required.len()).chain(required));
+    let mut rows = distinct(
+        others
+            .into_iter()
+            .take(MAX_ROWS - required.len())
+            .chain(required),
+    );
     // The reader stays at the top even if it is also the writer or the coordinator.
     rows.sort_by_key(|&location| location != read.location);
     rows
@@ -85,87 +105,191 @@ impl DiagramBuilder<'_> {
     }
 
     fn row(&self, location: LocationIx) -> LocationLine {
-        let ReadHistory { read, served, value_path, missed, holders, .. } = self.facts();
+        let ReadHistory {
+            read,
+            served,
+            value_path,
+            missed,
+            holders,
+            ..
+        } = self.facts();
         let mut roles = Vec::new();
-        let mut add_role = |has_role: bool, role: &str| roles.extend(has_role.then(|| role.to_owned()));
+        let mut add_role =
+            |has_role: bool, role: &str| roles.extend(has_role.then(|| role.to_owned()));
         add_role(read.location == location, "reader");
-        add_role(served.at == location && served.at != read.location, "serves the read");
+        add_role(
+            served.at == location && served.at != read.location,
+            "serves the read",
+        );
         add_role(missed.record.location == location, "writer");
-        add_role(value_path.upper.is_some_and(|entry| entry.at == location), "upper tier");
+        add_role(
+            value_path.upper.is_some_and(|entry| entry.at == location),
+            "upper tier",
+        );
         add_role(missed.coordinator == location, "write coordinator");
-        add_role(holders.iter().any(|holder| holder.at == location), "replica");
-        LocationLine { name: self.context.location_name(location).to_owned(), role: join_with_and(&roles) }
+        add_role(
+            holders.iter().any(|holder| holder.at == location),
+            "replica",
+        );
+        LocationLine {
+            name: self.context.location_name(location).to_owned(),
+            role: join_with_and(&roles),
+        }
     }
 
     /// The events at the drawn locations, in order of time.
     fn events(&self) -> Vec<Event> {
         let mut events = [self.write_events(), self.cache_events(), self.read_events()].concat();
         events.sort_by_key(|&(_, at, ..)| at);
-        let drawn = events.into_iter().filter_map(|(location, at, shape, text)| {
-            Some(Event { row: self.row_index(location)?, at: at.as_secs_f64(), text, shape })
-        });
+        let drawn = events
+            .into_iter()
+            .filter_map(|(location, at, shape, text)| {
+                Some(Event {
+                    row: self.row_index(location)?,
+                    at: at.as_secs_f64(),
+                    text,
+                    shape,
+                })
+            });
         drawn.collect()
     }
 
     fn write_events(&self) -> Vec<LocatedEvent> {
-        let ReadHistory { value_path, snapshot, missed, holders, .. } = self.facts();
+        let ReadHistory {
+            value_path,
+            snapshot,
+            missed,
+            holders,
+            ..
+        } = self.facts();
         let name = |location| self.context.location_name(location);
-        let MissedWrite { record, coordinator, committed, is_expiry, .. } = missed;
+        let MissedWrite {
+            record,
+            coordinator,
+            committed,
+            is_expiry,
+            ..
+        } = missed;
         let number = self.context.number(record.version);
         let begins = format!("{} starts to write version {number}", name(record.location));
         let commits = match is_expiry {
             true => format!("the value of version {number} expires"),
-            false => format!("version {number} commits at the coordinator in {}", name(*coordinator)),
+            false => format!(
+                "version {number} commits at the coordinator in {}",
+                name(*coordinator)
+            ),
         };
         let mut events = vec![
             (record.location, record.begun, EventShape::Dot, begins),
             (*coordinator, *committed, EventShape::Diamond, commits),
         ];
         let late = holders.iter().filter(|holder| {
-            let read_too_early = value_path.answers.iter().any(|answer| answer.at == holder.at)
-                || value_path.replied.is_some_and(|(at, _)| value_path.answers.is_empty() && at == holder.at);
+            let read_too_early = value_path
+                .answers
+                .iter()
+                .any(|answer| answer.at == holder.at)
+                || value_path
+                    .replied
+                    .is_some_and(|(at, _)| value_path.answers.is_empty() && at == holder.at);
             read_too_early
-                && holder.since.is_some_and(|since| since > snapshot.read_at && since <= self.end())
+                && holder
+                    .since
+                    .is_some_and(|since| since > snapshot.read_at && since <= self.end())
         });
         events.extend(late.map(|holder| {
-            let text = format!("version {number} reaches the replica in {}", name(holder.at));
-            (holder.at, holder.since.unwrap_or_default(), EventShape::Dot, text)
+            let text = format!(
+                "version {number} reaches the replica in {}",
+                name(holder.at)
+            );
+            (
+                holder.at,
+                holder.since.unwrap_or_default(),
+                EventShape::Dot,
+                text,
+            )
         }));
         events.extend(missed.purges.iter().filter_map(|&(location, arrives)| {
             let arrives = arrives.filter(|&arrives| arrives <= self.end())?;
-            Some((location, arrives, EventShape::Dot, format!("the purge reaches {}", name(location))))
+            Some((
+                location,
+                arrives,
+                EventShape::Dot,
+                format!("the purge reaches {}", name(location)),
+            ))
         }));
         events
     }
 
     /// The value's path from the replica through the caches.
     fn cache_events(&self) -> Vec<LocatedEvent> {
-        let ReadHistory { read, value_path, snapshot, .. } = self.facts();
+        let ReadHistory {
+            read,
+            value_path,
+            snapshot,
+            ..
+        } = self.facts();
         let name = |location| self.context.location_name(location);
         let returned = self.context.format_version(read.version);
-        let answer = value_path.answers.iter().find(|answer| answer.version == snapshot.version);
-        let replied = answer.map(|answer| (answer.at, answer.read_at)).or(value_path.replied);
+        let answer = value_path
+            .answers
+            .iter()
+            .find(|answer| answer.version == snapshot.version);
+        let replied = answer
+            .map(|answer| (answer.at, answer.read_at))
+            .or(value_path.replied);
         let mut events = Vec::from_iter(replied.map(|(location, at)| {
-            (location, at, EventShape::Dot, format!("the replica in {} returns {returned}", name(location)))
+            (
+                location,
+                at,
+                EventShape::Dot,
+                format!("the replica in {} returns {returned}", name(location)),
+            )
         }));
         let store_event = |entry: &CacheEntry, tier: &str| {
             let text = format!("the {tier} cache in {} stores {returned}", name(entry.at));
             (entry.at, entry.since, EventShape::Dot, text)
         };
-        events.extend(value_path.upper.iter().map(|entry| store_event(entry, "upper")));
-        events.extend(value_path.edge.iter().map(|entry| store_event(entry, "edge")));
+        events.extend(
+            value_path
+                .upper
+                .iter()
+                .map(|entry| store_event(entry, "upper")),
+        );
+        events.extend(
+            value_path
+                .edge
+                .iter()
+                .map(|entry| store_event(entry, "edge")),
+        );
         events
     }
 
     fn read_events(&self) -> Vec<LocatedEvent> {
-        let ReadHistory { read, served, later_read, .. } = self.facts();
+        let ReadHistory {
+            read,
+            served,
+            later_read,
+            ..
+        } = self.facts();
         let client_location = self.context.client_location();
         let returned = self.context.format_version(read.version);
         let begins = format!("the stale read in {client_location} begins (returns {returned})");
-        let mut events = vec![(read.location, read.begun, EventShape::Ring(Freshness::Old), begins)];
+        let mut events = vec![(
+            read.location,
+            read.begun,
+            EventShape::Ring(Freshness::Old),
+            begins,
+        )];
         events.extend(served.detours.iter().map(|detour| {
-            let kind = if matches!(detour.why, RedirectionReason::Hedged { .. }) { "hedged " } else { "" };
-            let text = format!("the {kind}read reaches {}", self.context.location_name(detour.to));
+            let kind = if matches!(detour.why, RedirectionReason::Hedged { .. }) {
+                "hedged "
+            } else {
+                ""
+            };
+            let text = format!(
+                "the {kind}read reaches {}",
+                self.context.location_name(detour.to)
+            );
             (detour.to, detour.arrived, EventShape::Dot, text)
         }));
         if read.ended > read.begun {
@@ -174,27 +298,54 @@ impl DiagramBuilder<'_> {
         }
         if let Some(later_read) = later_read {
             let missed = self.context.missed_value();
-            let text =
-                format!("the first later read in {client_location} that returns {missed} or newer begins");
-            events.push((read.location, later_read.begun, EventShape::Ring(Freshness::New), text));
+            let text = format!(
+                "the first later read in {client_location} that returns {missed} or newer begins"
+            );
+            events.push((
+                read.location,
+                later_read.begun,
+                EventShape::Ring(Freshness::New),
+                text,
+            ));
         }
         events
     }
 
     /// The last instant in the diagram.
     fn end(&self) -> Time {
-        let ReadHistory { read, later_read, .. } = self.facts();
+        let ReadHistory {
+            read, later_read, ..
+        } = self.facts();
         later_read.map_or(read.ended, |later_read| later_read.begun.max(read.ended))
     }
 
     /// The messages of the write to the replicas and of the value to the read.
     fn arrows(&self) -> Vec<Arrow> {
-        let ReadHistory { served, value_path, missed, steps, .. } = self.facts();
+        let ReadHistory {
+            served,
+            value_path,
+            missed,
+            steps,
+            ..
+        } = self.facts();
         let [edge, upper] = [value_path.edge, value_path.upper].map(|entry| entry?.by);
-        let value_traces = [Some(served.trace_id), value_path.joined, value_path.origin, edge, upper];
+        let value_traces = [
+            Some(served.trace_id),
+            value_path.joined,
+            value_path.origin,
+            edge,
+            upper,
+        ];
         let mut arrows = self.detours();
         for step in steps {
-            let StepKind::Sent { trace_id, from, to, arrives: Some(arrives), payload } = step.what else {
+            let StepKind::Sent {
+                trace_id,
+                from,
+                to,
+                arrives: Some(arrives),
+                payload,
+            } = step.what
+            else {
                 continue;
             };
             if arrives > self.end() {
@@ -213,8 +364,10 @@ impl DiagramBuilder<'_> {
     /// The messages of a read that was served at another location.
     fn detours(&self) -> Vec<Arrow> {
         let ReadHistory { read, served, .. } = self.facts();
-        let outbound =
-            served.detours.iter().map(|it| self.arrow((it.from, it.sent), (it.to, it.arrived), None));
+        let outbound = served
+            .detours
+            .iter()
+            .map(|it| self.arrow((it.from, it.sent), (it.to, it.arrived), None));
         let age = Some(self.age(read.version));
         let answer = self.arrow((served.at, served.left), (read.location, read.ended), age);
         outbound.chain([answer]).flatten().collect()
@@ -229,11 +382,17 @@ impl DiagramBuilder<'_> {
     ) -> Option<Arrow> {
         let (sent, arrives) = (from.1.as_secs_f64(), to.1.as_secs_f64());
         let (from, to) = (self.row_index(from.0)?, self.row_index(to.0)?);
-        (from != to).then_some(Arrow { from, to, sent, arrives, age })
+        (from != to).then_some(Arrow {
+            from,
+            to,
+            sent,
+            arrives,
+            age,
+        })
     }
 
-    /// The age of the value in a message of the missed write, `Some(None)` if it contains no value; `None` if the
-    /// message is not drawn.
+    /// The age of the value in a message of the missed write, `Some(None)` if it contains no value;
+    /// `None` if the message is not drawn.
     fn write_message_age(
         &self,
         payload: Payload,
@@ -246,7 +405,9 @@ impl DiagramBuilder<'_> {
             Payload::FromCoordinator(_) => Some(None),
             Payload::Member(Message::Stored { .. }) if arrives <= missed.committed => Some(None),
             Payload::Purge(_) if missed.purges.contains(&(to, Some(arrives))) => Some(None),
-            Payload::Member(Message::Store) if self.is_acknowledged(to) && arrives <= missed.committed => {
+            Payload::Member(Message::Store)
+                if self.is_acknowledged(to) && arrives <= missed.committed =>
+            {
                 Some(Some(Freshness::New))
             }
             _ => self.first_delivery(payload, to, arrives),
@@ -255,24 +416,41 @@ impl DiagramBuilder<'_> {
 
     /// Whether the commit waited for an acknowledgement from this location.
     fn is_acknowledged(&self, location: LocationIx) -> bool {
-        self.facts().missed.acknowledged.iter().any(|&(from, _)| from == location)
+        self.facts()
+            .missed
+            .acknowledged
+            .iter()
+            .any(|&(from, _)| from == location)
     }
 
-    /// The age of the value in a message that brings the missed write or a newer one to a replica for the first time;
-    /// `None` for other messages, which are not drawn.
-    fn first_delivery(&self, payload: Payload, to: LocationIx, arrives: Time) -> Option<Option<Freshness>> {
-        let spreads = matches!(payload, Payload::Member(Message::Store | Message::Spread | Message::Apply));
-        let is_first =
-            self.facts().holders.iter().any(|holder| holder.at == to && holder.since == Some(arrives));
+    /// The age of the value in a message that brings the missed write or a newer one to a replica
+    /// for the first time; `None` for other messages, which are not drawn.
+    fn first_delivery(
+        &self,
+        payload: Payload,
+        to: LocationIx,
+        arrives: Time,
+    ) -> Option<Option<Freshness>> {
+        let spreads = matches!(
+            payload,
+            Payload::Member(Message::Store | Message::Spread | Message::Apply)
+        );
+        let is_first = self
+            .facts()
+            .holders
+            .iter()
+            .any(|holder| holder.at == to && holder.since == Some(arrives));
         (spreads && is_first).then_some(Some(Freshness::New))
     }
 
-    /// The age of the value in a message on the path to the read, `Some(None)` if it contains no value; `None` if the
-    /// message is not drawn.
+    /// The age of the value in a message on the path to the read, `Some(None)` if it contains no
+    /// value; `None` if the message is not drawn.
     fn value_message_age(&self, payload: Payload) -> Option<Option<Freshness>> {
         match payload {
             Payload::ToUpper | Payload::ToCoordinator => Some(None),
-            Payload::FromUpper(version) | Payload::FromCoordinator(version) => Some(Some(self.age(version))),
+            Payload::FromUpper(version) | Payload::FromCoordinator(version) => {
+                Some(Some(self.age(version)))
+            }
             Payload::Member(Message::ReadReply { version, .. }) => Some(Some(self.age(version))),
             Payload::Member(
                 Message::Read
@@ -285,71 +463,159 @@ impl DiagramBuilder<'_> {
         }
     }
 
-    /// The versions at the replicas during the drawn period, and the cache entries on the value's path.
+    /// The versions at the replicas during the drawn period, and the cache entries on the value's
+    /// path.
     fn bars(&self, events: &[Event], arrows: &[Arrow]) -> Vec<Bar> {
-        let ReadHistory { value_path, holders, steps, served, read, missed, .. } = self.facts();
-        let times =
-            events.iter().map(|event| event.at).chain(arrows.iter().flat_map(|it| [it.sent, it.arrives]));
-        let (first, last) = times.fold((f64::MAX, f64::MIN), |(low, high), at| (low.min(at), high.max(at)));
+        let ReadHistory {
+            value_path,
+            holders,
+            steps,
+            served,
+            read,
+            missed,
+            ..
+        } = self.facts();
+        let times = events
+            .iter()
+            .map(|event| event.at)
+            .chain(arrows.iter().flat_map(|it| [it.sent, it.arrives]));
+        let (first, last) = times.fold((f64::MAX, f64::MIN), |(low, high), at| {
+            (low.min(at), high.max(at))
+        });
         let mut bars = Vec::new();
         for holder in holders {
-            let Some(row) = self.row_index(holder.at) else { continue };
-            let changed = if missed.is_expiry { Some(missed.committed) } else { holder.since };
+            let Some(row) = self.row_index(holder.at) else {
+                continue;
+            };
+            let changed = if missed.is_expiry {
+                Some(missed.committed)
+            } else {
+                holder.since
+            };
             let since = changed.map_or(last, Time::as_secs_f64).clamp(first, last);
             let old_version = held_before(steps, holder.replica, changed.unwrap_or(Time::NEVER));
             let mut add = |from, to, label: String, age| {
                 if to > from {
-                    bars.push(Bar { row, lane: 0, from, to, label, age });
+                    bars.push(Bar {
+                        row,
+                        lane: 0,
+                        from,
+                        to,
+                        label,
+                        age,
+                    });
                 }
             };
-            add(first, since, format!("v{} replica", self.context.number(old_version)), Freshness::Old);
+            add(
+                first,
+                since,
+                format!("v{} replica", self.context.number(old_version)),
+                Freshness::Old,
+            );
             let number = self.context.number(missed.record.version);
-            let new = if missed.is_expiry { "expired".to_owned() } else { format!("v{number}+") };
+            let new = if missed.is_expiry {
+                "expired".to_owned()
+            } else {
+                format!("v{number}+")
+            };
             add(since, last, format!("{new} replica"), Freshness::New);
         }
-        let of_tier = |entry: CacheEntry, tier| (entry.at, entry.since, self.entry_end(&entry, tier));
+        let of_tier =
+            |entry: CacheEntry, tier| (entry.at, entry.since, self.entry_end(&entry, tier));
         let entries = [
-            ("upper cache", value_path.upper.map(|entry| of_tier(entry, Tier::Upper))),
-            ("edge cache", value_path.edge.map(|entry| of_tier(entry, Tier::Edge))),
-            ("local cache", local_entry(served.trace_id, steps).map(|it| (it.at, it.since, it.expires))),
+            (
+                "upper cache",
+                value_path.upper.map(|entry| of_tier(entry, Tier::Upper)),
+            ),
+            (
+                "edge cache",
+                value_path.edge.map(|entry| of_tier(entry, Tier::Edge)),
+            ),
+            (
+                "local cache",
+                local_entry(served.trace_id, steps).map(|it| (it.at, it.since, it.expires)),
+            ),
         ];
-        for (name, (at, since, end)) in entries.into_iter().filter_map(|(name, entry)| Some((name, entry?))) {
-            let Some(row) = self.row_index(at) else { continue };
+        for (name, (at, since, end)) in entries
+            .into_iter()
+            .filter_map(|(name, entry)| Some((name, entry?)))
+        {
+            let Some(row) = self.row_index(at) else {
+                continue;
+            };
             let mut lane = usize::from(holders.iter().any(|holder| holder.at == at));
-            lane += bars.iter().filter(|bar| bar.row == row && bar.lane >= lane).count();
-            let until =
-                if end.as_secs_f64() > last { format!(" until {}", format_time(end)) } else { String::new() };
+            lane += bars
+                .iter()
+                .filter(|bar| bar.row == row && bar.lane >= lane)
+                .count();
+            let until = if end.as_secs_f64() > last {
+                format!(" until {}", format_time(end))
+            } else {
+                String::new()
+            };
             let label = format!("v{} {name}{until}", self.context.number(read.version));
-            let (from, to, age) = (since.as_secs_f64(), end.as_secs_f64().min(last), self.age(read.version));
-            bars.push(Bar { row, lane, from, to, label, age });
+            let (from, to, age) = (
+                since.as_secs_f64(),
+                end.as_secs_f64().min(last),
+                self.age(read.version),
+            );
+            bars.push(Bar {
+                row,
+                lane,
+                from,
+                to,
+                label,
+                age,
+            });
         }
         bars
     }
 
     /// When an entry was replaced, purged, evicted or expired, but not before it served the read.
     fn entry_end(&self, entry: &CacheEntry, cache_tier: Tier) -> Time {
-        let ReadHistory { served, steps, source, .. } = self.facts();
-        let replaced = steps.iter().filter(|step| step.at > entry.since).find(|step| match step.what {
-            StepKind::Filled { tier, at, sub, expires: Some(_), .. } => {
-                (tier, at, sub) == (cache_tier, entry.at, entry.sub)
-            }
-            StepKind::Evicted { tier, at, sub } => (tier, at, sub) == (cache_tier, entry.at, entry.sub),
-            StepKind::Dropped { tier, at } => (tier, at) == (cache_tier, entry.at),
-            StepKind::Emptied { at } => at == entry.at,
-            _ => false,
-        });
+        let ReadHistory {
+            served,
+            steps,
+            source,
+            ..
+        } = self.facts();
+        let replaced = steps
+            .iter()
+            .filter(|step| step.at > entry.since)
+            .find(|step| match step.what {
+                StepKind::Filled {
+                    tier,
+                    at,
+                    sub,
+                    expires: Some(_),
+                    ..
+                } => (tier, at, sub) == (cache_tier, entry.at, entry.sub),
+                StepKind::Evicted { tier, at, sub } => {
+                    (tier, at, sub) == (cache_tier, entry.at, entry.sub)
+                }
+                StepKind::Dropped { tier, at } => (tier, at) == (cache_tier, entry.at),
+                StepKind::Emptied { at } => at == entry.at,
+                _ => false,
+            });
         let end = replaced.map_or(entry.expires, |step| step.at.min(entry.expires));
         let served_the_read = cache_tier == Tier::Edge && !matches!(source, Source::Local(_));
-        let served_at = if served_the_read { served.arrived } else { entry.since };
+        let served_at = if served_the_read {
+            served.arrived
+        } else {
+            entry.since
+        };
         end.max(served_at)
     }
 }
 
 /// The version that a replica held just before an instant.
 fn held_before(steps: &[Step], replica_index: u16, before: Time) -> Version {
-    let held = steps.iter().take_while(|step| step.at < before).filter_map(|step| match step.what {
-        StepKind::Applied { replica, held } if replica == replica_index => Some(held),
-        _ => None,
-    });
+    let held = steps
+        .iter()
+        .take_while(|step| step.at < before)
+        .filter_map(|step| match step.what {
+            StepKind::Applied { replica, held } if replica == replica_index => Some(held),
+            _ => None,
+        });
     held.last().unwrap_or(Version::new(0, false))
 }

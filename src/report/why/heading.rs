@@ -5,16 +5,23 @@ use super::read_context::{ReadContext, format_duration, format_time, format_vers
 use edgelag_experiment::why::{Explanation, Reason};
 
 /// The heading: identifies the read and says how stale it was.
-pub(super) fn heading(context: &ReadContext, Explanation { pick, facts, .. }: &Explanation) -> String {
+pub(super) fn heading(
+    context: &ReadContext,
+    Explanation { pick, facts, .. }: &Explanation,
+) -> String {
     let selected = if pick.is_part { "selected " } else { "" };
     let reason = match (pick.reason, pick.among) {
         (Reason::Worst, 1) => format!("The only {selected}stale read"),
         (Reason::Worst, count) => format!("The most overdue of {count} {selected}stale reads"),
         (Reason::Typical, count) => format!("A typical {selected}stale read (1 of {count})"),
         (Reason::TypicalOfKey, 1) => "The first stale read of a key".to_owned(),
-        (Reason::TypicalOfKey, count) => format!("A typical one of the first {count} stale reads of a key"),
+        (Reason::TypicalOfKey, count) => {
+            format!("A typical one of the first {count} stale reads of a key")
+        }
         (Reason::OfCause(_), 1) => "The only stale read with this cause".to_owned(),
-        (Reason::OfCause(_), count) => format!("A typical stale read with this cause (1 of {count})"),
+        (Reason::OfCause(_), count) => {
+            format!("A typical stale read with this cause (1 of {count})")
+        }
         (Reason::Chosen, _) => "The selected stale read".to_owned(),
         (Reason::Nearest, _) => "The stale read nearest to the requested time".to_owned(),
     };
@@ -22,8 +29,9 @@ pub(super) fn heading(context: &ReadContext, Explanation { pick, facts, .. }: &E
         1 => String::new(),
         _ => format!(" of {}", context.namespace().name),
     };
-    let served_in = served_elsewhere(context)
-        .map_or_else(String::new, |location| format!(", served in {},", context.location_name(location)));
+    let served_in = served_elsewhere(context).map_or_else(String::new, |location| {
+        format!(", served in {},", context.location_name(location))
+    });
     format!(
         "{reason}: {}{served_in} at {}, key {}{namespace}: {} instead of {}, {} behind, overdue by {} ({})",
         context.client_location(),

@@ -7,8 +7,8 @@ use super::table::pick_name;
 use super::{LineKind, Why};
 use edgelag_core::base::{Span, Time};
 use edgelag_experiment::why::{
-    CacheEntry, Change, ChangeResult, DurationSetting, Explanation, ReadHistory, ReadOutcome, Redirection,
-    RedirectionReason, RepeatedFetch, TestedChange,
+    CacheEntry, Change, ChangeResult, DurationSetting, Explanation, ReadHistory, ReadOutcome,
+    Redirection, RedirectionReason, RepeatedFetch, TestedChange,
 };
 
 pub(super) fn json(why: &Why) -> String {
@@ -28,9 +28,19 @@ fn read_entry(why: &Why, read: &Explanation) -> Value {
     let context = ReadContext::of(why.trial_context.case, &read.facts);
     let lines = why.lines(read);
     let lines_of = |kind| {
-        lines.iter().filter(|line| line.kind == kind).map(|line| line.text.clone()).collect::<Vec<_>>()
+        lines
+            .iter()
+            .filter(|line| line.kind == kind)
+            .map(|line| line.text.clone())
+            .collect::<Vec<_>>()
     };
-    let ReadHistory { read: record, served, missed, value_path, .. } = &read.facts;
+    let ReadHistory {
+        read: record,
+        served,
+        missed,
+        value_path,
+        ..
+    } = &read.facts;
     let holders = read.facts.holders.iter().map(|holder| {
         json!({
             "replica": context.location_name(holder.at),
@@ -92,9 +102,11 @@ fn cache_entry(context: &ReadContext, entry: &CacheEntry) -> Value {
 fn detour_entry(context: &ReadContext, detour: &Redirection) -> Value {
     let (why, fault, since) = match detour.why {
         RedirectionReason::Hedged { .. } => ("hedged", None, None),
-        RedirectionReason::Down { fault, since } => {
-            ("down", Some(&context.case.faults[usize::from(fault)].name), Some(since.signed_nanos()))
-        }
+        RedirectionReason::Down { fault, since } => (
+            "down",
+            Some(&context.case.faults[usize::from(fault)].name),
+            Some(since.signed_nanos()),
+        ),
     };
     json!({
         "from": context.location_name(detour.from),
@@ -177,7 +189,9 @@ fn with_duration(duration: Span, result: &ChangeResult) -> Value {
 fn result_entry(result: &ChangeResult) -> Value {
     let (outcome, behind, overdue, version) = match result.outcome {
         ReadOutcome::Fresh { version } => ("fresh", Some(0), None, Some(version.number())),
-        ReadOutcome::Stale { behind, overdue } => ("stale", Some(behind), Some(overdue.as_nanos()), None),
+        ReadOutcome::Stale { behind, overdue } => {
+            ("stale", Some(behind), Some(overdue.as_nanos()), None)
+        }
         ReadOutcome::Refetched(repeated) => match repeated.is_fresh() {
             Some(true) => ("fresh", None, None, None),
             Some(false) => ("stale", None, None, None),

@@ -3,7 +3,8 @@
 use super::read_context::{ReadContext, format_time};
 use edgelag_experiment::why::local_entry;
 
-/// The sentence about the entry of the local cache that answered the read; `None` if no local cache did.
+/// The sentence about the entry of the local cache that answered the read; `None` if no local cache
+/// did.
 pub(super) fn local_entry_sentence(context: &ReadContext) -> Option<String> {
     let entry = local_entry(context.facts.served.trace_id, &context.facts.steps)?;
     Some(format!(

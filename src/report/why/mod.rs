@@ -1,4 +1,5 @@
-//! Explanations of stale reads: a verdict, sentences, a table of them, and a space-time diagram for each read.
+//! Explanations of stale reads: a verdict, sentences, a table of them, and a space-time diagram for
+//! each read.
 
 mod advice;
 mod counterfactuals;
@@ -56,7 +57,8 @@ pub struct Line {
     pub text: String,
     /// The outcome of a counterfactual.
     pub outcome: Option<CounterfactualOutcome>,
-    /// The `--set` options that reproduce the counterfactual. `text` ends with them, in parentheses.
+    /// The `--set` options that reproduce the counterfactual. `text` ends with them, in
+    /// parentheses.
     pub settings: String,
 }
 
@@ -68,7 +70,8 @@ edgelag_core::named! {
         Fresh = "fresh",
         /// The read was still stale.
         Stale = "stale",
-        /// Undecided: the outcome varies, the read failed or did not occur, or the missed write had not committed.
+        /// Undecided: the outcome varies, the read failed or did not occur, or the missed write had
+        /// not committed.
         Open = "open",
     }
 }
@@ -83,26 +86,46 @@ fn picture(at: usize) -> String {
 
 /// Whether `why` writes a file of this name.
 pub fn is_ours(name: &str) -> bool {
-    let number = name.strip_prefix("why-").and_then(|rest| rest.strip_suffix(".svg"));
+    let number = name
+        .strip_prefix("why-")
+        .and_then(|rest| rest.strip_suffix(".svg"));
     name == TABLE || number.is_some_and(|number| number.parse::<u32>().is_ok())
 }
 
 impl Why<'_> {
     /// All lines about one read: verdict, heading, events, counterfactuals.
     pub fn lines(&self, read: &Explanation) -> Vec<Line> {
-        let line = |kind| move |text| Line { kind, text, outcome: None, settings: String::new() };
+        let line = |kind| {
+            move |text| Line {
+                kind,
+                text,
+                outcome: None,
+                settings: String::new(),
+            }
+        };
         let context = read_context::ReadContext::of(self.trial_context.case, &read.facts);
         let verdict = verdict::verdict(&context, read).map(line(LineKind::Verdict));
-        let heading = std::iter::once(heading::heading(&context, read)).map(line(LineKind::Heading));
-        let events = sentences::sentences(&context).into_iter().map(line(LineKind::Sentence));
+        let heading =
+            std::iter::once(heading::heading(&context, read)).map(line(LineKind::Heading));
+        let events = sentences::sentences(&context)
+            .into_iter()
+            .map(line(LineKind::Sentence));
         let tested_changes = read.tried.iter().map(|tested_change| Line {
             kind: LineKind::Counterfactual,
             text: counterfactuals::sentence(&context, tested_change),
             outcome: counterfactuals::counterfactual_outcome(&context, tested_change),
             settings: counterfactuals::settings(&context, tested_change),
         });
-        let advice = advice::advice(self.trial_context.case, read).into_iter().map(line(LineKind::Advice));
-        verdict.into_iter().chain(heading).chain(events).chain(tested_changes).chain(advice).collect()
+        let advice = advice::advice(self.trial_context.case, read)
+            .into_iter()
+            .map(line(LineKind::Advice));
+        verdict
+            .into_iter()
+            .chain(heading)
+            .chain(events)
+            .chain(tested_changes)
+            .chain(advice)
+            .collect()
     }
 
     /// The table and one diagram per read.
@@ -128,7 +151,12 @@ impl Why<'_> {
                 _ => text,
             };
             let lines = lines.into_iter().map(text).collect();
-            Part { title, lines, picture: Some(picture(at)), ..Part::default() }
+            Part {
+                title,
+                lines,
+                picture: Some(picture(at)),
+                ..Part::default()
+            }
         };
         self.reads.iter().enumerate().map(part).collect()
     }
@@ -151,13 +179,19 @@ pub(super) fn typical_read(
         trial: read.trial,
         files: &|_: &str| Err("no changes are tested".to_owned()),
     };
-    let why = Why { scenario: name, trial_context, reads: std::slice::from_ref(&read.explanation) };
+    let why = Why {
+        scenario: name,
+        trial_context,
+        reads: std::slice::from_ref(&read.explanation),
+    };
     let mut parts = why.parts();
-    let more =
-        "To test which settings would have made this read fresh, run `edgelag why` on this results folder.";
+    let more = "To test which settings would have made this read fresh, run `edgelag why` on this results folder.";
     let label = &scenario.cases[read.case].label;
     for part in &mut parts {
-        part.lines.splice(..0, (!label.is_empty()).then(|| format!("This read is from the case {label}.")));
+        part.lines.splice(
+            ..0,
+            (!label.is_empty()).then(|| format!("This read is from the case {label}.")),
+        );
         part.lines.push(more.to_owned());
     }
     (why.files(), parts)

@@ -38,8 +38,14 @@ impl<'a> ReadContext<'a> {
 
     /// Whether a fault destroys the disk of the replica at a location.
     pub(super) fn loses_disk(&self, location: LocationIx) -> bool {
-        let replicas = (self.facts.read.namespace, &self.namespace().placement.at[..]);
-        self.case.faults.iter().any(|fault| fault.effect.takes_down(location, replicas) == Some(Disk::Lost))
+        let replicas = (
+            self.facts.read.namespace,
+            &self.namespace().placement.at[..],
+        );
+        self.case
+            .faults
+            .iter()
+            .any(|fault| fault.effect.takes_down(location, replicas) == Some(Disk::Lost))
     }
 
     pub(super) fn location_name(&self, location: LocationIx) -> &'a str {
@@ -55,12 +61,17 @@ impl<'a> ReadContext<'a> {
     pub(super) fn client_name(&self, record: &Record) -> String {
         let clients = &self.case.populations[record.client.population.index()];
         match clients.sessions {
-            Some(_) => format!("User {} of {}", record.client.number, self.location_name(record.client.home)),
+            Some(_) => format!(
+                "User {} of {}",
+                record.client.number,
+                self.location_name(record.client.home)
+            ),
             None => "A client".to_owned(),
         }
     }
 
-    /// The result of a read that misses nothing: the version of the missed write or, after its expiry, "not found".
+    /// The result of a read that misses nothing: the version of the missed write or, after its
+    /// expiry, "not found".
     pub(super) fn missed_value(&self) -> String {
         let missed = &self.facts.missed;
         match missed.is_expiry {
@@ -71,7 +82,12 @@ impl<'a> ReadContext<'a> {
 
     /// When a replica last replaced the missed write by an older one, before it was read.
     pub(super) fn replaced_at(&self, location: LocationIx, read_at: Time) -> Option<Time> {
-        let ReadHistory { holders, steps, missed, .. } = self.facts;
+        let ReadHistory {
+            holders,
+            steps,
+            missed,
+            ..
+        } = self.facts;
         let holder = holders.iter().find(|holder| holder.at == location)?;
         let is_replaced = |step: &&Step| match step.what {
             StepKind::Applied { replica, held } => {
@@ -79,7 +95,10 @@ impl<'a> ReadContext<'a> {
             }
             _ => false,
         };
-        let mut later = steps.iter().rev().filter(|step| holder.since < Some(step.at) && step.at <= read_at);
+        let mut later = steps
+            .iter()
+            .rev()
+            .filter(|step| holder.since < Some(step.at) && step.at <= read_at);
         later.find(is_replaced).map(|step| step.at)
     }
 
@@ -87,14 +106,19 @@ impl<'a> ReadContext<'a> {
     pub(super) fn missed_event(&self) -> (String, String) {
         let number = self.number(self.facts.missed.record.version);
         match self.facts.missed.is_expiry {
-            true => {
-                (format!("The value of version {number} had expired"), format!("version {number} or older"))
-            }
-            false => (format!("Version {number} had committed"), format!("older than version {number}")),
+            true => (
+                format!("The value of version {number} had expired"),
+                format!("version {number} or older"),
+            ),
+            false => (
+                format!("Version {number} had committed"),
+                format!("older than version {number}"),
+            ),
         }
     }
 
-    /// The number of a version among those of the key. Versions that are ordered by clocks contain time stamps instead.
+    /// The number of a version among those of the key. Versions that are ordered by clocks contain
+    /// time stamps instead.
     pub(super) fn number(&self, version: Version) -> u32 {
         match &self.facts.stamps[..] {
             [] => version.number(),
@@ -111,13 +135,24 @@ impl<'a> ReadContext<'a> {
         }
     }
 
-    /// The distance of an instant from the commit of the missed write, or from the expiry of its value.
+    /// The distance of an instant from the commit of the missed write, or from the expiry of its
+    /// value.
     pub(super) fn relative_to_commit(self, at: Time) -> String {
         let missed = &self.facts.missed;
-        let event = if missed.is_expiry { "the value expired" } else { "the write committed" };
+        let event = if missed.is_expiry {
+            "the value expired"
+        } else {
+            "the write committed"
+        };
         match at < missed.committed {
-            true => format!("{} before {event}", format_duration(missed.committed.since(at))),
-            false => format!("{} after {event}", format_duration(at.since(missed.committed))),
+            true => format!(
+                "{} before {event}",
+                format_duration(missed.committed.since(at))
+            ),
+            false => format!(
+                "{} after {event}",
+                format_duration(at.since(missed.committed))
+            ),
         }
     }
 }
@@ -125,7 +160,10 @@ impl<'a> ReadContext<'a> {
 /// An instant in seconds since the start of the trial.
 pub(super) fn format_time(time: Time) -> String {
     // Rounds half up, for negative instants too.
-    let millis = time.signed_nanos().saturating_add(500_000).div_euclid(1_000_000);
+    let millis = time
+        .signed_nanos()
+        .saturating_add(500_000)
+        .div_euclid(1_000_000);
     let (sign, millis) = (if millis < 0 { "−" } else { "" }, millis.unsigned_abs());
     format!("{sign}{}.{:03} s", millis / 1_000, millis % 1_000)
 }
@@ -146,5 +184,9 @@ pub(super) fn join_with_and(items: &[String]) -> String {
 
 /// `1 version`, `2 versions`.
 pub(super) fn format_version_count(count: u32) -> String {
-    if count == 1 { "1 version".to_owned() } else { format!("{count} versions") }
+    if count == 1 {
+        "1 version".to_owned()
+    } else {
+        format!("{count} versions")
+    }
 }

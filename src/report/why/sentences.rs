@@ -3,7 +3,9 @@
 use super::detour::{cache_location, detours};
 use super::evicted::eviction_sentence;
 use super::local::local_entry_sentence;
-use super::read_context::{ReadContext, format_duration, format_time, format_version_count, join_with_and};
+use super::read_context::{
+    ReadContext, format_duration, format_time, format_version_count, join_with_and,
+};
 use crate::key_metrics::capitalised;
 use crate::overview::distinct;
 use edgelag_core::base::{Failure, LocationIx, Time, Version};
@@ -19,7 +21,10 @@ pub(super) fn sentences(context: &ReadContext) -> Vec<String> {
     let missed = context.missed_value();
     let mut sentences = vec![write_sentence(context)];
     sentences.push(match facts.missed.is_expiry {
-        true => format!("Its value expired at {}.", format_time(facts.missed.committed)),
+        true => format!(
+            "Its value expired at {}.",
+            format_time(facts.missed.committed)
+        ),
         false => commit_sentence(context),
     });
     sentences.extend(outages(context));
@@ -51,7 +56,11 @@ pub(super) fn sentences(context: &ReadContext) -> Vec<String> {
 
 fn write_sentence(context: &ReadContext) -> String {
     let MissedWrite { record, .. } = &context.facts.missed;
-    let deleted = if record.kind == OpKind::Delete { " (a delete)" } else { "" };
+    let deleted = if record.kind == OpKind::Delete {
+        " (a delete)"
+    } else {
+        ""
+    };
     let location = context.location_name(record.location);
     let number = context.number(record.version);
     format!(
@@ -63,14 +72,27 @@ fn write_sentence(context: &ReadContext) -> String {
 }
 
 fn commit_sentence(context: &ReadContext) -> String {
-    let MissedWrite { record, coordinator, committed, acknowledged, .. } = &context.facts.missed;
-    let locations =
-        distinct(acknowledged.iter().map(|&(location, _)| context.location_name(location).to_owned()));
+    let MissedWrite {
+        record,
+        coordinator,
+        committed,
+        acknowledged,
+        ..
+    } = &context.facts.missed;
+    let locations = distinct(
+        acknowledged
+            .iter()
+            .map(|&(location, _)| context.location_name(location).to_owned()),
+    );
     let coordinator = context.location_name(*coordinator);
     let when = match &locations[..] {
         [] => format!("when the coordinator in {coordinator} applied it"),
-        [only] if only == coordinator => format!("when the coordinator in {coordinator} had stored it"),
-        [only] => format!("when the coordinator in {coordinator} received the acknowledgement from {only}"),
+        [only] if only == coordinator => {
+            format!("when the coordinator in {coordinator} had stored it")
+        }
+        [only] => format!(
+            "when the coordinator in {coordinator} received the acknowledgement from {only}"
+        ),
         several => {
             format!(
                 "when the coordinator in {coordinator} received the acknowledgements from {}",
@@ -85,21 +107,30 @@ fn commit_sentence(context: &ReadContext) -> String {
         (Some(_), _) | (None, Time::NEVER) => String::new(),
         (None, ended) => format!("; the client received the answer at {}", format_time(ended)),
     };
-    format!("It committed at {}, {when}{answer}.", format_time(*committed))
+    format!(
+        "It committed at {}, {when}{answer}.",
+        format_time(*committed)
+    )
 }
 
 /// Replicas that were down between the write and the read.
 fn outages(context: &ReadContext) -> Vec<String> {
-    let ReadHistory { steps, read, missed, .. } = context.facts;
+    let ReadHistory {
+        steps,
+        read,
+        missed,
+        ..
+    } = context.facts;
     let placement = &context.namespace().placement;
     let name = |replica: u16| context.location_name(placement.at[usize::from(replica)]);
     let mut sentences = Vec::new();
     for replica in 0..placement.count() {
         let changes = || {
             steps.iter().filter_map(|step| match step.what {
-                StepKind::Changed { replica: replica_index, change } if replica_index == replica => {
-                    Some((step.at, change))
-                }
+                StepKind::Changed {
+                    replica: replica_index,
+                    change,
+                } if replica_index == replica => Some((step.at, change)),
                 _ => None,
             })
         };
@@ -108,7 +139,9 @@ fn outages(context: &ReadContext) -> Vec<String> {
         else {
             continue;
         };
-        let up = changes().find(|&(at, change)| change == ReplicaChange::Up && at > down).map(|(at, _)| at);
+        let up = changes()
+            .find(|&(at, change)| change == ReplicaChange::Up && at > down)
+            .map(|(at, _)| at);
         if up.is_none_or(|up| up >= missed.record.begun) {
             let until = up.map_or_else(|| "the end of the trial".to_owned(), format_time);
             let loss = match context.loses_disk(placement.at[usize::from(replica)]) {
@@ -138,8 +171,14 @@ fn dropped_messages(context: &ReadContext) -> Option<String> {
     let paths = (!paths.is_empty()).then_some(paths)?;
     let more = paths.len().saturating_sub(MAX_NAMED);
     let listed = join_with_and(&paths[..paths.len() - more]);
-    let others = if more > 0 { format!(", and on {more} other paths") } else { String::new() };
-    Some(format!("A network fault dropped messages of the write from {listed}{others}."))
+    let others = if more > 0 {
+        format!(", and on {more} other paths")
+    } else {
+        String::new()
+    };
+    Some(format!(
+        "A network fault dropped messages of the write from {listed}{others}."
+    ))
 }
 
 /// The most replicas or paths that are named individually.
@@ -147,16 +186,26 @@ const MAX_NAMED: usize = 5;
 
 /// When each replica received the missed write.
 fn replica_times(context: &ReadContext) -> Option<String> {
-    let ReadHistory { holders, missed, read, .. } = context.facts;
+    let ReadHistory {
+        holders,
+        missed,
+        read,
+        ..
+    } = context.facts;
     let number = context.number(missed.record.version);
     if holders.len() < 2 {
         return None;
     }
     if holders.len() > MAX_NAMED {
-        let received =
-            holders.iter().filter(|holder| holder.since.is_some_and(|at| at <= read.begun)).count();
-        let last =
-            holders.iter().map(|holder| holder.since.unwrap_or(Time::NEVER)).max().unwrap_or(Time::NEVER);
+        let received = holders
+            .iter()
+            .filter(|holder| holder.since.is_some_and(|at| at <= read.begun))
+            .count();
+        let last = holders
+            .iter()
+            .map(|holder| holder.since.unwrap_or(Time::NEVER))
+            .max()
+            .unwrap_or(Time::NEVER);
         let all = match last {
             Time::NEVER => "some replicas never received it".to_owned(),
             last => format!("the last replica received it at {}", format_time(last)),
@@ -169,7 +218,11 @@ fn replica_times(context: &ReadContext) -> Option<String> {
     let mut ordered = holders.clone();
     ordered.sort_by_key(|holder| holder.since.unwrap_or(Time::NEVER));
     let receipts = ordered.iter().map(|holder| match holder.since {
-        Some(since) => format!("{} at {}", context.location_name(holder.at), format_time(since)),
+        Some(since) => format!(
+            "{} at {}",
+            context.location_name(holder.at),
+            format_time(since)
+        ),
         None => format!("{} never", context.location_name(holder.at)),
     });
     Some(format!(
@@ -180,10 +233,17 @@ fn replica_times(context: &ReadContext) -> Option<String> {
 
 /// How the returned value was read from the replicas.
 fn replica_answers(context: &ReadContext) -> Vec<String> {
-    let ReadHistory { value_path, snapshot, missed, .. } = context.facts;
+    let ReadHistory {
+        value_path,
+        snapshot,
+        missed,
+        ..
+    } = context.facts;
     let returned = context.format_version(snapshot.version);
-    let Some((coordinator, replied)) =
-        value_path.replied.or(value_path.answers.last().map(|last| (last.at, last.read_at)))
+    let Some((coordinator, replied)) = value_path.replied.or(value_path
+        .answers
+        .last()
+        .map(|last| (last.at, last.read_at)))
     else {
         return Vec::new();
     };
@@ -197,13 +257,20 @@ fn replica_answers(context: &ReadContext) -> Vec<String> {
         )];
         if replied >= missed.committed {
             sentences.push(late_sentence((coordinator, replied)).unwrap_or_else(|| {
-                let reason =
-                    match (context.loses_disk(coordinator), context.replaced_at(coordinator, replied)) {
-                        (true, _) => "but a fault destroyed its disk".to_owned(),
-                        (_, Some(at)) => format!("but an older change replaced it at {}", format_time(at)),
-                        _ => "but it answers with the value of an earlier time".to_owned(),
-                    };
-                format!("It had received version {}, {reason}.", context.number(missed.record.version))
+                let reason = match (
+                    context.loses_disk(coordinator),
+                    context.replaced_at(coordinator, replied),
+                ) {
+                    (true, _) => "but a fault destroyed its disk".to_owned(),
+                    (_, Some(at)) => {
+                        format!("but an older change replaced it at {}", format_time(at))
+                    }
+                    _ => "but it answers with the value of an earlier time".to_owned(),
+                };
+                format!(
+                    "It had received version {}, {reason}.",
+                    context.number(missed.record.version)
+                )
             }));
         }
         return sentences;
@@ -232,31 +299,46 @@ fn replica_answers(context: &ReadContext) -> Vec<String> {
         ),
     }];
     sentences[0] = capitalised(&sentences[0]);
-    let late = value_path.answers.iter().filter(|answer| answer.read_at >= missed.committed);
+    let late = value_path
+        .answers
+        .iter()
+        .filter(|answer| answer.read_at >= missed.committed);
     sentences.extend(late.filter_map(|answer| late_sentence((answer.at, answer.read_at))));
     sentences
 }
 
-/// When the missed write reached a replica that had already been read; `None` if the replica held it by then.
+/// When the missed write reached a replica that had already been read; `None` if the replica held
+/// it by then.
 fn late_replica(context: &ReadContext, (location, read_at): (LocationIx, Time)) -> Option<String> {
-    let holder = context.facts.holders.iter().find(|holder| holder.at == location)?;
+    let holder = context
+        .facts
+        .holders
+        .iter()
+        .find(|holder| holder.at == location)?;
     let number = context.number(context.facts.missed.record.version);
     let name = context.location_name(location);
     match holder.since {
-        _ if context.facts.cause == Cause::LostWrite => {
-            Some(format!("Version {number} was lost before it reached {name}."))
-        }
+        _ if context.facts.cause == Cause::LostWrite => Some(format!(
+            "Version {number} was lost before it reached {name}."
+        )),
         Some(since) if since <= read_at => None,
-        Some(since) => {
-            Some(format!("Version {number} reached {name} {} later.", format_duration(since.since(read_at))))
-        }
+        Some(since) => Some(format!(
+            "Version {number} reached {name} {} later.",
+            format_duration(since.since(read_at))
+        )),
         None => Some(format!("Version {number} never reached {name}.")),
     }
 }
 
-/// The last message that brought a deleted value back before the read, because the tombstone had expired.
+/// The last message that brought a deleted value back before the read, because the tombstone had
+/// expired.
 fn returned_value(context: &ReadContext) -> Option<String> {
-    let ReadHistory { steps, missed, read, .. } = context.facts;
+    let ReadHistory {
+        steps,
+        missed,
+        read,
+        ..
+    } = context.facts;
     steps.iter().rev().find_map(|step| match step.what {
         StepKind::Sent {
             trace_id,
@@ -276,12 +358,19 @@ fn returned_value(context: &ReadContext) -> Option<String> {
 
 /// The cache entries through which the value reached the read.
 fn cache_entries(context: &ReadContext) -> Vec<String> {
-    let ReadHistory { value_path, snapshot, .. } = context.facts;
+    let ReadHistory {
+        value_path,
+        snapshot,
+        ..
+    } = context.facts;
     let returned = context.format_version(snapshot.version);
     let mut sentences = Vec::new();
     if let Some(entry) = &value_path.upper {
-        let (location, since, until) =
-            (context.location_name(entry.at), format_time(entry.since), format_time(entry.expires));
+        let (location, since, until) = (
+            context.location_name(entry.at),
+            format_time(entry.since),
+            format_time(entry.expires),
+        );
         let failed = if value_path.upper_failed {
             "; it served the expired entry because the refresh failed"
         } else {
@@ -292,8 +381,11 @@ fn cache_entries(context: &ReadContext) -> Vec<String> {
         ));
     }
     if let Some(entry) = &value_path.edge {
-        let (location, since, until) =
-            (context.location_name(entry.at), format_time(entry.since), format_time(entry.expires));
+        let (location, since, until) = (
+            context.location_name(entry.at),
+            format_time(entry.since),
+            format_time(entry.expires),
+        );
         let origin = match (&value_path.upper, entry.by) {
             (_, None) => ", when the write passed through it",
             (Some(_), _) => ", from the upper cache",
@@ -330,8 +422,18 @@ fn purges(context: &ReadContext) -> Vec<String> {
 }
 
 fn read_sentence(context: &ReadContext) -> String {
-    let ReadHistory { read, source, value_path, snapshot, .. } = context.facts;
-    let beginning = format!("The read in {} began at {}", context.client_location(), format_time(read.begun));
+    let ReadHistory {
+        read,
+        source,
+        value_path,
+        snapshot,
+        ..
+    } = context.facts;
+    let beginning = format!(
+        "The read in {} began at {}",
+        context.client_location(),
+        format_time(read.begun)
+    );
     let expired = |entry: Option<Time>| match entry {
         None => String::new(),
         Some(expiry) if expiry > read.begun => " that a purge had marked as expired".to_owned(),
@@ -352,39 +454,69 @@ fn read_sentence(context: &ReadContext) -> String {
                 true => "the refresh failed",
                 false => "the replicas were known to be unavailable",
             };
-            format!("was answered from an entry of the edge cache{cache_location}{edge}, because {reason}")
+            format!(
+                "was answered from an entry of the edge cache{cache_location}{edge}, because {reason}"
+            )
         }
         Source::Coalesced => {
             format!("was coalesced{cache_location} with a fetch that another read had started")
         }
         Source::Fetched if value_path.upper.is_some() && snapshot.past_ttl => {
             let upper = expired(value_path.upper.map(|entry| entry.expires));
-            format!("was answered from an entry of the upper cache{upper}, while the cache refreshed it")
+            format!(
+                "was answered from an entry of the upper cache{upper}, while the cache refreshed it"
+            )
         }
-        Source::Fetched if value_path.upper.is_some() => "was answered by the upper cache".to_owned(),
+        Source::Fetched if value_path.upper.is_some() => {
+            "was answered by the upper cache".to_owned()
+        }
         Source::Fetched => "returned this value".to_owned(),
     };
-    format!("{beginning} and {answer}; the answer arrived at {}.", format_time(read.ended))
+    format!(
+        "{beginning} and {answer}; the answer arrived at {}.",
+        format_time(read.ended)
+    )
 }
 
 /// Whether a read, or its fetch, sent a request to a coordinator.
 fn asks_replicas(context: &ReadContext) -> bool {
-    let ReadHistory { steps, trace_id: read, .. } = context.facts;
+    let ReadHistory {
+        steps,
+        trace_id: read,
+        ..
+    } = context.facts;
     steps.iter().any(|step| match step.what {
-        StepKind::Sent { trace_id, payload: Payload::ToCoordinator, .. }
+        StepKind::Sent {
+            trace_id,
+            payload: Payload::ToCoordinator,
+            ..
+        }
         | StepKind::Lost { trace_id, .. } => trace_id == *read,
         _ => false,
     })
 }
 
 fn result_sentence(context: &ReadContext) -> String {
-    let ReadHistory { read, behind, newest, missed, overdue, .. } = context.facts;
+    let ReadHistory {
+        read,
+        behind,
+        newest,
+        missed,
+        overdue,
+        ..
+    } = context.facts;
     let newest = match context.number(*newest) > context.number(missed.record.version) {
-        true => format!(" (version {} had committed by then)", context.number(*newest)),
+        true => format!(
+            " (version {} had committed by then)",
+            context.number(*newest)
+        ),
         false => String::new(),
     };
-    let initial_note =
-        if read.version == Version::new(0, false) { " Version 0 is the initial value." } else { "" };
+    let initial_note = if read.version == Version::new(0, false) {
+        " Version 0 is the initial value."
+    } else {
+        ""
+    };
     format!(
         "It returned {}: {} behind{newest}, overdue by {}.{initial_note}",
         context.format_version(read.version),

@@ -19,7 +19,9 @@ pub(super) fn table(why: &Why) -> ResultFile {
                 (at + 1).to_string(),
                 line.kind.name().to_owned(),
                 csv_text(&line.text),
-                line.outcome.map_or("", CounterfactualOutcome::name).to_owned(),
+                line.outcome
+                    .map_or("", CounterfactualOutcome::name)
+                    .to_owned(),
                 csv_text(&line.settings),
             ]
         })

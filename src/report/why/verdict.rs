@@ -22,15 +22,24 @@ pub(super) fn verdict(
         Reason::OfCause(_) | Reason::Chosen => "This read",
     };
     let conditions = |outcome: CounterfactualOutcome| {
-        let matching = tried.iter().filter(|change| counterfactual_outcome(context, change) == Some(outcome));
-        alternatives(matching.filter_map(|change| condition(context, change)).collect())
+        let matching = tried
+            .iter()
+            .filter(|change| counterfactual_outcome(context, change) == Some(outcome));
+        alternatives(
+            matching
+                .filter_map(|change| condition(context, change))
+                .collect(),
+        )
     };
-    match (conditions(CounterfactualOutcome::Fresh), conditions(CounterfactualOutcome::Stale)) {
+    match (
+        conditions(CounterfactualOutcome::Fresh),
+        conditions(CounterfactualOutcome::Stale),
+    ) {
         (None, None) => None,
         (Some(fresh), None) => Some(format!("{read} would have been fresh {fresh}.")),
-        (Some(fresh), Some(stale)) => {
-            Some(format!("{read} would have been fresh {fresh}; still stale {stale}."))
-        }
+        (Some(fresh), Some(stale)) => Some(format!(
+            "{read} would have been fresh {fresh}; still stale {stale}."
+        )),
         (None, Some(stale)) => Some(format!("{read} would still have been stale {stale}.")),
     }
 }
@@ -43,5 +52,9 @@ fn alternatives(mut conditions: Vec<String>) -> Option<String> {
         conditions.push(format!("with {more} other changes"));
     }
     let last = conditions.pop()?;
-    Some(if conditions.is_empty() { last } else { format!("{}, or {last}", conditions.join(", ")) })
+    Some(if conditions.is_empty() {
+        last
+    } else {
+        format!("{}, or {last}", conditions.join(", "))
+    })
 }

@@ -11,7 +11,8 @@ const HEDGES: std::ops::RangeInclusive<u8> = 1..=10;
 
 /// Reports options without effect, and values out of range.
 pub(crate) fn check_client_timeouts(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
-    let mut report = |problem: String, place, help: &str| errors.push(Diagnostic::at(problem, place, help));
+    let mut report =
+        |problem: String, place, help: &str| errors.push(Diagnostic::at(problem, place, help));
     let timeout = spec.timeout.as_ref().map(Spanned::get_ref);
     if let (Some(&Span::ZERO), Some(at)) = (timeout, &spec.timeout) {
         report("`timeout` must be longer than 0s".to_owned(), at.span(), "");
@@ -21,16 +22,28 @@ pub(crate) fn check_client_timeouts(spec: &ClientSpec, errors: &mut Vec<Diagnost
     {
         if budget == Probability::ZERO {
             let help = "remove `retries` to disable retries";
-            report("a retry budget of 0 allows no retries".to_owned(), retries.span(), help);
+            report(
+                "a retry budget of 0 allows no retries".to_owned(),
+                retries.span(),
+                help,
+            );
         } else if retries.get_ref().retries == 0 {
             let help = "remove `budget`, or set `retries` to 1 or more";
-            report("`budget` has no effect if `retries` is 0".to_owned(), retries.span(), help);
+            report(
+                "`budget` has no effect if `retries` is 0".to_owned(),
+                retries.span(),
+                help,
+            );
         }
     }
     let Some(hedge) = &spec.hedge else { return };
     let (rule, place) = (hedge.get_ref(), hedge.span());
     if !HEDGES.contains(&rule.most) {
-        report(format!("`most` is {}; it must be from 1 to 10", rule.most), place.clone(), "");
+        report(
+            format!("`most` is {}; it must be from 1 to 10", rule.most),
+            place.clone(),
+            "",
+        );
     }
     if let Some(problem) = rule.after.problem() {
         report(problem, place.clone(), "0.95 hedges about one read in 20");
@@ -39,10 +52,19 @@ pub(crate) fn check_client_timeouts(spec: &ClientSpec, errors: &mut Vec<Diagnost
         && timeout <= after
     {
         let problem =
-            "the client times out (`timeout`) before it would hedge a read (`hedge.after`)".to_owned();
-        report(problem, place.clone(), "make `hedge.after` shorter than `timeout`");
+            "the client times out (`timeout`) before it would hedge a read (`hedge.after`)"
+                .to_owned();
+        report(
+            problem,
+            place.clone(),
+            "make `hedge.after` shorter than `timeout`",
+        );
     }
-    if spec.mix.as_ref().is_some_and(|mix| mix.get_ref().share(OpKind::Read) == 0.0) {
+    if spec
+        .mix
+        .as_ref()
+        .is_some_and(|mix| mix.get_ref().share(OpKind::Read) == 0.0)
+    {
         report(
             "`hedge` applies to reads, but these clients have no reads in their mix".to_owned(),
             place.clone(),

@@ -12,12 +12,18 @@ use edgelag_core::model::workload::OpKind;
 const MAX_RETRIES: u8 = 100;
 
 /// Checks the retries and the token of a client population.
-pub(crate) fn check_retries_and_token(spec: &ClientSpec, policy: &Policy, errors: &mut Vec<Diagnostic>) {
+pub(crate) fn check_retries_and_token(
+    spec: &ClientSpec,
+    policy: &Policy,
+    errors: &mut Vec<Diagnostic>,
+) {
     if let Some(retries) = &spec.retries
         && retries.get_ref().retries > MAX_RETRIES
     {
-        let problem =
-            format!("`retries` is {}; it must be from 0 to {MAX_RETRIES}", retries.get_ref().retries);
+        let problem = format!(
+            "`retries` is {}; it must be from 0 to {MAX_RETRIES}",
+            retries.get_ref().retries
+        );
         errors.push(Diagnostic::new(problem, retries.span(), ""));
     }
     if let Some(token) = &spec.token {
@@ -34,10 +40,16 @@ pub(crate) fn check_think(
 ) {
     let Some(think) = &spec.think else { return };
     let (problem, help) = if clients.mix.share(OpKind::Update) == 0.0 {
-        ("`think` has no effect: these clients have no updates", "add them to the mix, or remove `think`")
+        (
+            "`think` has no effect: these clients have no updates",
+            "add them to the mix, or remove `think`",
+        )
     } else if matches!(updates, UpdatesSpec::AtOwner) {
         let help = "remove `think`, or set `updates` to \"read-then-write\" or `compare-and-set`";
-        ("`think` has no effect: with `at-owner`, an update has no get", help)
+        (
+            "`think` has no effect: with `at-owner`, an update has no get",
+            help,
+        )
     } else {
         return;
     };
@@ -52,11 +64,14 @@ pub(crate) fn check_conflicts(
     errors: &mut Vec<Diagnostic>,
 ) {
     let capabilities = policy.capabilities();
-    let conflicts = spec.conflicts.as_ref().map(|rule| *rule.get_ref()).unwrap_or_default();
+    let conflicts = spec
+        .conflicts
+        .as_ref()
+        .map(|rule| *rule.get_ref())
+        .unwrap_or_default();
     let by_clock = conflicts.by_clock();
     if by_clock && capabilities.counts_versions {
-        let problem =
-            "`bounds.versions` counts versions in order of arrival, but `conflicts` orders them by clock";
+        let problem = "`bounds.versions` counts versions in order of arrival, but `conflicts` orders them by clock";
         let help = "set `bounds.age` instead, or remove `conflicts`";
         errors.push(Diagnostic::at(problem, spec.replication.span(), help));
     }
@@ -65,10 +80,14 @@ pub(crate) fn check_conflicts(
     {
         errors.push(Diagnostic::new(problem, quota.span(), ""));
     }
-    let Some(updates) = spec.updates.as_ref().filter(|_| !conflicts.merges()) else { return };
+    let Some(updates) = spec.updates.as_ref().filter(|_| !conflicts.merges()) else {
+        return;
+    };
     let mode = match updates.get_ref() {
         UpdatesSpec::ReadThenWrite => return,
-        UpdatesSpec::CompareAndSet(Retries { retries, budget, .. }) => {
+        UpdatesSpec::CompareAndSet(Retries {
+            retries, budget, ..
+        }) => {
             if budget.is_some() {
                 let problem = "`budget` applies to retries after failures, not after conflicts";
                 let help = "set it for the clients: retries = { budget = \"10%\" }";
@@ -82,10 +101,13 @@ pub(crate) fn check_conflicts(
         }
         UpdatesSpec::AtOwner => "`at-owner`",
     };
-    let mut report = |problem: String, help: &str| errors.push(Diagnostic::at(problem, updates.span(), help));
+    let mut report =
+        |problem: String, help: &str| errors.push(Diagnostic::at(problem, updates.span(), help));
     if !capabilities.orders_writes && placement.count() > 1 {
         report(
-            format!("{mode} needs one replica that orders all writes; this replication policy has none"),
+            format!(
+                "{mode} needs one replica that orders all writes; this replication policy has none"
+            ),
             "use primary-backup, consensus or a single replica, or remove `updates`",
         );
     }
@@ -100,17 +122,32 @@ pub(crate) fn check_conflicts(
 }
 
 /// Checks that a token has a session, and that a single replica answers each read.
-fn check_token(token: &Spanned<Token>, has_session: bool, policy: &Policy, errors: &mut Vec<Diagnostic>) {
-    let mut report = |problem: &str, help: &str| errors.push(Diagnostic::at(problem, token.span(), help));
+fn check_token(
+    token: &Spanned<Token>,
+    has_session: bool,
+    policy: &Policy,
+    errors: &mut Vec<Diagnostic>,
+) {
+    let mut report =
+        |problem: &str, help: &str| errors.push(Diagnostic::at(problem, token.span(), help));
     if !has_session {
-        report("`token` needs `sessions`, but these clients have none", "add sessions = { users = 100 }");
+        report(
+            "`token` needs `sessions`, but these clients have none",
+            "add sessions = { users = 100 }",
+        );
     }
     let capabilities = policy.capabilities();
     if capabilities.reads != ReadPath::Local {
         let help = "use primary-backup, multi-primary, gossip, or consensus with reads = \"local\"";
-        report("`token` needs a policy in which a single replica answers each read", help);
+        report(
+            "`token` needs a policy in which a single replica answers each read",
+            help,
+        );
     } else if token.get_ref().when_behind == WhenBehind::Primary && capabilities.leader.is_none() {
         let help = "use `when_behind = \"wait\"` or \"other-replica\"";
-        report("`when_behind = \"primary\"` needs a policy with a primary", help);
+        report(
+            "`when_behind = \"primary\"` needs a policy with a primary",
+            help,
+        );
     }
 }

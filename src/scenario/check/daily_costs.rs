@@ -1,4 +1,5 @@
-//! Warns of monthly costs that are computed from a part of a day, although traffic follows the time of day.
+//! Warns of monthly costs that are computed from a part of a day, although traffic follows the time
+//! of day.
 
 use edgelag_core::base::Span;
 use edgelag_core::case::{Case, Population};
@@ -15,10 +16,20 @@ pub(crate) fn costs_of_partial_days(case: &Case) -> impl Iterator<Item = (String
     let is_partial = (days - days.round()).abs() > TOLERANCE * days;
     let follows_day = move |clients: &&Population| {
         let price = case.namespaces[clients.namespace.index()].price.as_ref();
-        let is_per_use =
-            |item: &CostItem| !matches!(item, CostItem::Storage | CostItem::Replicas | CostItem::Base);
-        let has_price = price.is_some_and(|price| price.parts.iter().any(|(item, _)| is_per_use(item)));
-        is_partial && has_price && clients.streams.iter().any(|stream| stream.process.follows_day())
+        let is_per_use = |item: &CostItem| {
+            !matches!(
+                item,
+                CostItem::Storage | CostItem::Replicas | CostItem::Base
+            )
+        };
+        let has_price =
+            price.is_some_and(|price| price.parts.iter().any(|(item, _)| is_per_use(item)));
+        is_partial
+            && has_price
+            && clients
+                .streams
+                .iter()
+                .any(|stream| stream.process.follows_day())
     };
     case.populations
         .iter()

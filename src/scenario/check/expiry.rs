@@ -12,16 +12,25 @@ pub(crate) fn check_expiry<'a>(
     clients: impl Iterator<Item = (&'a ClientSpec, &'a Population)>,
     errors: &mut Vec<Diagnostic>,
 ) {
-    let merges = spec.conflicts.as_ref().is_some_and(|rule| rule.get_ref().merges());
+    let merges = spec
+        .conflicts
+        .as_ref()
+        .is_some_and(|rule| rule.get_ref().merges());
     for (clients, population) in clients {
-        let has_rows = population.trace.as_ref().is_some_and(|trace| trace.counts.with_expiry > 0);
+        let has_rows = population
+            .trace
+            .as_ref()
+            .is_some_and(|trace| trace.counts.with_expiry > 0);
         let place = match (&clients.expires, &clients.trace) {
             (Some(expires), _) => expires.span(),
             (None, Some(trace)) if has_rows => trace.span(),
             _ => continue,
         };
         let writes = population.mix.share(OpKind::Write) + population.mix.share(OpKind::Update);
-        let constant = clients.expires.as_ref().and_then(|expires| expires.get_ref().as_constant());
+        let constant = clients
+            .expires
+            .as_ref()
+            .and_then(|expires| expires.get_ref().as_constant());
         let (problem, help) = if merges {
             (
                 "values cannot expire where replicas merge them (`conflicts`)",
@@ -36,7 +45,10 @@ pub(crate) fn check_expiry<'a>(
                 "add writes to the mix, or remove `expires`",
             )
         } else if constant == Some(Span::ZERO) {
-            ("`expires` must be longer than 0s", "remove it for values that do not expire")
+            (
+                "`expires` must be longer than 0s",
+                "remove it for values that do not expire",
+            )
         } else {
             continue;
         };

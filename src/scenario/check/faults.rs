@@ -11,24 +11,37 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
     check_outages(case, file, errors);
     let limit = usize::from(u16::MAX);
     if case.faults.len() > limit {
-        let problem = format!("{} faults and outages exceed the limit of {limit}", case.faults.len());
+        let problem = format!(
+            "{} faults and outages exceed the limit of {limit}",
+            case.faults.len()
+        );
         return errors.push(Diagnostic::new(problem, 0..0, ""));
     }
     for (at, fault) in case.faults.iter().enumerate() {
-        let Some((name, spec)) = file.fault.iter().find(|(name, _)| *name.get_ref() == fault.name) else {
+        let Some((name, spec)) = file
+            .fault
+            .iter()
+            .find(|(name, _)| *name.get_ref() == fault.name)
+        else {
             continue;
         };
-        let mut report =
-            |problem: String, help: &str| errors.push(Diagnostic::at(problem, spec.what.span(), help));
+        let mut report = |problem: String, help: &str| {
+            errors.push(Diagnostic::at(problem, spec.what.span(), help))
+        };
         match &fault.effect {
             FaultEffect::Link { ends, .. } if !is_used(case, ends) => report(
                 "no messages are sent over this link".to_owned(),
                 "use client locations at one end, and replicas or upper caches at the other; or two replicas",
             ),
-            FaultEffect::Clock { .. } if !case.namespaces.iter().any(|it| it.conflicts.by_clock()) => report(
-                "clock faults have no effect: no namespace orders its writes by clocks".to_owned(),
-                "set conflicts.clock or conflicts.hybrid-clock in a namespace",
-            ),
+            FaultEffect::Clock { .. }
+                if !case.namespaces.iter().any(|it| it.conflicts.by_clock()) =>
+            {
+                report(
+                    "clock faults have no effect: no namespace orders its writes by clocks"
+                        .to_owned(),
+                    "set conflicts.clock or conflicts.hybrid-clock in a namespace",
+                )
+            }
             FaultEffect::Purges { to, .. } if !is_purged(case, to.as_deref()) => report(
                 "purge losses have no effect: no purges are sent".to_owned(),
                 "enable purges for a cache tier: cache.edge.purge = {}",
@@ -44,8 +57,16 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
                     "add servers, such as [site.slow] at = \"FRA\", service.replica_read = \"1ms\"; or use `added`",
                 )
             }
-            FaultEffect::Site { at, disk: Disk::Lost, .. } => {
-                for namespace in case.namespaces.iter().filter(|namespace| has_replica_at(namespace, at)) {
+            FaultEffect::Site {
+                at,
+                disk: Disk::Lost,
+                ..
+            } => {
+                for namespace in case
+                    .namespaces
+                    .iter()
+                    .filter(|namespace| has_replica_at(namespace, at))
+                {
                     if let Some(problem) = problem_with_lost_disks(namespace) {
                         report(problem, KEEP_DISKS);
                     }
@@ -53,10 +74,19 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
             }
             _ => {}
         }
-        if let Some(other) = case.faults[..at].iter().find(|other| overlaps(other, fault)) {
-            let problem =
-                format!("this fault overlaps with the fault `{}` at the same locations", other.name);
-            errors.push(Diagnostic::at(problem, name.span(), "combine them into one"));
+        if let Some(other) = case.faults[..at]
+            .iter()
+            .find(|other| overlaps(other, fault))
+        {
+            let problem = format!(
+                "this fault overlaps with the fault `{}` at the same locations",
+                other.name
+            );
+            errors.push(Diagnostic::at(
+                problem,
+                name.span(),
+                "combine them into one",
+            ));
         }
     }
 }
@@ -73,41 +103,72 @@ fn is_purged(case: &Case, to: Option<&[LocationIx]>) -> bool {
     purged_locations.any(|at| to.is_none_or(|to| to.contains(&at)))
 }
 
-/// Whether messages can pass between two ends: one has replicas, upper caches, coordinators or other locations that
-/// clients use, and the other has clients or any of them.
+/// Whether messages can pass between two ends: one has replicas, upper caches, coordinators or
+/// other locations that clients use, and the other has clients or any of them.
 fn is_used(case: &Case, ends: &LinkEnds) -> bool {
     let all_locations = || (0..case.locations.len()).map(LocationIx::from_position);
     case.namespaces.iter().enumerate().any(|(at, namespace)| {
         let upper = namespace.upper.iter().flat_map(|upper| &upper.at);
-        let mut servers: Vec<LocationIx> = namespace.placement.at.iter().chain(upper).copied().collect();
-        let clients = case.populations.iter().filter(|clients| clients.namespace.index() == at);
-        let clients: Vec<LocationIx> = clients.flat_map(|clients| clients.at.iter().copied()).collect();
+        let mut servers: Vec<LocationIx> = namespace
+            .placement
+            .at
+            .iter()
+            .chain(upper)
+            .copied()
+            .collect();
+        let clients = case
+            .populations
+            .iter()
+            .filter(|clients| clients.namespace.index() == at);
+        let clients: Vec<LocationIx> = clients
+            .flat_map(|clients| clients.at.iter().copied())
+            .collect();
         let coordinators = clients.iter().map(|&client| {
             let write = edgelag_core::model::replication::ExchangeKind::Write;
-            namespace.policy.coordinator(write, client, &namespace.placement)
+            namespace
+                .policy
+                .coordinator(write, client, &namespace.placement)
         });
         servers.extend(coordinators.collect::<Vec<_>>());
         if can_switch_location(case, at) {
             servers.extend(&clients);
         }
-        let is_endpoint = |location: &LocationIx| servers.contains(location) || clients.contains(location);
-        all_locations()
-            .filter(is_endpoint)
-            .any(|other| servers.iter().any(|&one| ends.affects(one, other) || ends.affects(other, one)))
+        let is_endpoint =
+            |location: &LocationIx| servers.contains(location) || clients.contains(location);
+        all_locations().filter(is_endpoint).any(|other| {
+            servers
+                .iter()
+                .any(|&one| ends.affects(one, other) || ends.affects(other, one))
+        })
     })
 }
 
-/// Whether clients of a namespace may send requests to other clients' locations, for hedged reads or if a site is down.
+/// Whether clients of a namespace may send requests to other clients' locations, for hedged reads
+/// or if a site is down.
 fn can_switch_location(case: &Case, namespace: usize) -> bool {
-    let mut clients = case.populations.iter().filter(|clients| clients.namespace.index() == namespace);
-    let is_rerouted =
-        |fault: &Fault| matches!(fault.effect, FaultEffect::Site { clients: ClientsOfSite::NextNearest, .. });
+    let mut clients = case
+        .populations
+        .iter()
+        .filter(|clients| clients.namespace.index() == namespace);
+    let is_rerouted = |fault: &Fault| {
+        matches!(
+            fault.effect,
+            FaultEffect::Site {
+                clients: ClientsOfSite::NextNearest,
+                ..
+            }
+        )
+    };
     clients.any(|clients| clients.hedge.is_some()) || case.faults.iter().any(is_rerouted)
 }
 
 /// Whether a namespace has a replica at one of the locations.
 pub(crate) fn has_replica_at(namespace: &Namespace, at: &[LocationIx]) -> bool {
-    namespace.placement.at.iter().any(|location| at.contains(location))
+    namespace
+        .placement
+        .at
+        .iter()
+        .any(|location| at.contains(location))
 }
 
 /// Checks the outages that destroy disks.
@@ -130,13 +191,22 @@ fn problem_with_lost_disks(namespace: &Namespace) -> Option<String> {
         }
         false => return None,
     };
-    Some(format!("replicas of `{}` cannot lose their disks: {reason}", namespace.name))
+    Some(format!(
+        "replicas of `{}` cannot lose their disks: {reason}",
+        namespace.name
+    ))
 }
 
-/// Whether two faults stop the same things at the same time, as far as the scenario determines this.
+/// Whether two faults stop the same things at the same time, as far as the scenario determines
+/// this.
 fn overlaps(one: &Fault, other: &Fault) -> bool {
-    let (Schedule::At { from, until }, Schedule::At { from: other_from, until: other_until }) =
-        (&one.schedule, &other.schedule)
+    let (
+        Schedule::At { from, until },
+        Schedule::At {
+            from: other_from,
+            until: other_until,
+        },
+    ) = (&one.schedule, &other.schedule)
     else {
         return false;
     };
@@ -144,9 +214,9 @@ fn overlaps(one: &Fault, other: &Fault) -> bool {
         (FaultEffect::Site { at, .. }, FaultEffect::Site { at: others, .. }) => {
             at.iter().any(|at| others.contains(at))
         }
-        (FaultEffect::Store(namespaces), FaultEffect::Store(others)) => {
-            namespaces.iter().any(|namespace| others.contains(namespace))
-        }
+        (FaultEffect::Store(namespaces), FaultEffect::Store(others)) => namespaces
+            .iter()
+            .any(|namespace| others.contains(namespace)),
         _ => false,
     };
     share_targets && from < other_until && other_from < until

@@ -1,5 +1,5 @@
-//! Warns of random faults that hardly occur in all trials together, and of lost disks where there are none. Gates on these
-//! faults would pass for the wrong reason.
+//! Warns of random faults that hardly occur in all trials together, and of lost disks where there
+//! are none. Gates on these faults would pass for the wrong reason.
 
 use indexmap::IndexMap;
 
@@ -13,7 +13,9 @@ const FEW: f64 = 3.0;
 
 /// The warnings of a case: the subject and the text of each.
 pub(crate) fn harmless_faults(case: &Case) -> impl Iterator<Item = (String, String)> {
-    rare_faults(case).chain(disks_without_replicas(case)).chain(regions_nearby(case))
+    rare_faults(case)
+        .chain(disks_without_replicas(case))
+        .chain(regions_nearby(case))
 }
 
 /// A cloud region within this distance of a failed site is probably in the same place.
@@ -22,14 +24,27 @@ const SAME_PLACE_KM: f64 = 60.0;
 fn regions_nearby(case: &Case) -> impl Iterator<Item = (String, String)> {
     let mut warnings = IndexMap::new();
     for fault in &case.faults {
-        let FaultEffect::Site { at, caches_only: false, .. } = &fault.effect else { continue };
+        let FaultEffect::Site {
+            at,
+            caches_only: false,
+            ..
+        } = &fault.effect
+        else {
+            continue;
+        };
         let (down, up): (Vec<_>, Vec<_>) = case
             .locations
             .iter()
             .enumerate()
             .partition(|(index, _)| at.iter().any(|at| at.index() == *index));
-        for ((_, down), (_, up)) in down.iter().flat_map(|down| up.iter().map(move |up| (down, up))) {
-            let distance = down.coordinates.zip(up.coordinates).map(|(a, b)| great_circle_km(a, b));
+        for ((_, down), (_, up)) in down
+            .iter()
+            .flat_map(|down| up.iter().map(move |up| (down, up)))
+        {
+            let distance = down
+                .coordinates
+                .zip(up.coordinates)
+                .map(|(a, b)| great_circle_km(a, b));
             if up.name.contains(':') && distance.is_some_and(|km| km < SAME_PLACE_KM) {
                 let (name, down, up) = (&fault.name, &down.name, &up.name);
                 let text = format!(
@@ -63,9 +78,16 @@ fn rare_faults(case: &Case) -> impl Iterator<Item = (String, String)> {
 fn disks_without_replicas(case: &Case) -> impl Iterator<Item = (String, String)> {
     let mut has_disk: IndexMap<&str, bool> = IndexMap::new();
     for fault in &case.faults {
-        if let FaultEffect::Site { at, disk: Disk::Lost, .. } = &fault.effect {
-            *has_disk.entry(&fault.name).or_default() |=
-                case.namespaces.iter().any(|namespace| has_replica_at(namespace, at));
+        if let FaultEffect::Site {
+            at,
+            disk: Disk::Lost,
+            ..
+        } = &fault.effect
+        {
+            *has_disk.entry(&fault.name).or_default() |= case
+                .namespaces
+                .iter()
+                .any(|namespace| has_replica_at(namespace, at));
         }
     }
     has_disk.into_iter().filter(|(_, has_disk)| !has_disk).map(|(name, _)| {

@@ -1,4 +1,5 @@
-//! Warns if most writes go to the keys that are read most, only because the scenario does not choose the written keys.
+//! Warns if most writes go to the keys that are read most, only because the scenario does not
+//! choose the written keys.
 
 use std::sync::Arc;
 
@@ -29,18 +30,27 @@ pub(crate) fn hot_writes(case: &Case) -> impl Iterator<Item = (String, String)> 
     })
 }
 
-/// The popularity by which clients write and keys are read, if the scenario does not set it for writes.
+/// The popularity by which clients write and keys are read, if the scenario does not set it for
+/// writes.
 fn shared_popularity<'c>(case: &'c Case, clients: &'c Population) -> Option<&'c Popularity> {
     let reads_by_default =
         |other: &&Population| other.namespace == clients.namespace && other.read_keys.is_none();
     let mut readers = case.populations.iter().filter(reads_by_default);
     match (&clients.read_keys, &clients.write_keys) {
-        (None, None) if clients.trace.is_none() && readers.any(|other| other.reads_per_second() > 0.0) => {
-            Some(case.namespaces[clients.namespace.index()].catalogue.popularity())
+        (None, None)
+            if clients.trace.is_none() && readers.any(|other| other.reads_per_second() > 0.0) =>
+        {
+            Some(
+                case.namespaces[clients.namespace.index()]
+                    .catalogue
+                    .popularity(),
+            )
         }
         // Users read and write their own keys.
         (Some(read), _) if read.home.is_some() => None,
-        (Some(read), Some(written)) if Arc::ptr_eq(read, written) && clients.reads_per_second() > 0.0 => {
+        (Some(read), Some(written))
+            if Arc::ptr_eq(read, written) && clients.reads_per_second() > 0.0 =>
+        {
             Some(&written.popularity)
         }
         _ => None,

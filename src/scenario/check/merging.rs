@@ -15,23 +15,32 @@ pub(crate) fn check_merging<'a>(
     policy: &Policy,
     errors: &mut Vec<Diagnostic>,
 ) {
-    let Some(conflicts) = spec.conflicts.as_ref().filter(|rule| rule.get_ref().merges()) else { return };
+    let Some(conflicts) = spec
+        .conflicts
+        .as_ref()
+        .filter(|rule| rule.get_ref().merges())
+    else {
+        return;
+    };
     let rule = match conflicts.get_ref() {
         ConflictsSpec::Counter => "counter",
         ConflictsSpec::Set => "set",
         _ => "siblings",
     };
-    let mut report = |problem: String, place, help: &str| errors.push(Diagnostic::at(problem, place, help));
+    let mut report =
+        |problem: String, place, help: &str| errors.push(Diagnostic::at(problem, place, help));
     if !policy.capabilities().merges {
         let problem = format!(
             "`conflicts = \"{rule}\"` needs a replica that coordinates each write, merges it and forwards the merged \
              value; this replication policy has none"
         );
-        let help =
-            "use multi-primary, gossip, or a quorum with `coordinator = \"nearest\"` that writes to all";
+        let help = "use multi-primary, gossip, or a quorum with `coordinator = \"nearest\"` that writes to all";
         report(problem, conflicts.span(), help);
     }
-    let updates = spec.updates.as_ref().map(|updates| (updates.get_ref(), updates.span()));
+    let updates = spec
+        .updates
+        .as_ref()
+        .map(|updates| (updates.get_ref(), updates.span()));
     let ordered_updates = match updates {
         Some((UpdatesSpec::CompareAndSet(_), place)) => Some(("`compare-and-set`", place)),
         Some((UpdatesSpec::AtOwner, place)) => Some(("`at-owner`", place)),
@@ -43,7 +52,12 @@ pub(crate) fn check_merging<'a>(
         );
         report(problem, place, "remove `conflicts` or `updates`");
     }
-    if let Some(isolated) = spec.visibility.isolated_writes.as_ref().filter(|writes| *writes.get_ref() > 0) {
+    if let Some(isolated) = spec
+        .visibility
+        .isolated_writes
+        .as_ref()
+        .filter(|writes| *writes.get_ref() > 0)
+    {
         let problem = format!(
             "isolated writes are stored unchanged, but with `conflicts = \"{rule}\"` replicas merge them first"
         );
@@ -54,12 +68,15 @@ pub(crate) fn check_merging<'a>(
         let problem = format!(
             "with `conflicts = \"{rule}\"`, deletes are part of the merged value and cannot be forgotten"
         );
-        report(problem, conflicts.span(), "remove `tombstones` or `conflicts`");
+        report(
+            problem,
+            conflicts.span(),
+            "remove `tombstones` or `conflicts`",
+        );
     }
     for (clients, population) in clients {
         if rule == "counter" && population.mix.share(OpKind::Delete) > 0.0 {
-            let problem =
-                "counters cannot be deleted, but clients of this namespace have `delete` in their mix";
+            let problem = "counters cannot be deleted, but clients of this namespace have `delete` in their mix";
             let help = "remove `delete` from the mix, or use `conflicts = \"set\"`";
             report(problem.to_owned(), conflicts.span(), help);
         }

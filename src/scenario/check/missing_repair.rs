@@ -11,9 +11,15 @@ pub(crate) fn missing_repairs(case: &Case) -> impl Iterator<Item = String> {
         let mut effects = case.faults.iter().map(|fault| &fault.effect);
         effects.any(|effect| some_miss_writes(effect, NamespaceIx::from_position(index), namespace))
     };
-    let unrepaired = case.namespaces.iter().enumerate().filter(move |(index, namespace)| {
-        namespace.placement.count() > 1 && namespace.policy.keeps_gaps() && is_hit(*index, namespace)
-    });
+    let unrepaired = case
+        .namespaces
+        .iter()
+        .enumerate()
+        .filter(move |(index, namespace)| {
+            namespace.placement.count() > 1
+                && namespace.policy.keeps_gaps()
+                && is_hit(*index, namespace)
+        });
     unrepaired.map(|(_, namespace)| {
         let repair = match namespace.policy {
             Policy::Stores(_) => "remove `catch_up = false`",
@@ -31,8 +37,15 @@ pub(crate) fn missing_repairs(case: &Case) -> impl Iterator<Item = String> {
 fn some_miss_writes(effect: &FaultEffect, index: NamespaceIx, namespace: &Namespace) -> bool {
     match effect {
         FaultEffect::Link { harm, .. } => !matches!(harm, LinkImpairment::Slow { .. }),
-        FaultEffect::Site { at, caches_only, .. } => {
-            !caches_only && namespace.placement.at.iter().any(|replica| at.contains(replica))
+        FaultEffect::Site {
+            at, caches_only, ..
+        } => {
+            !caches_only
+                && namespace
+                    .placement
+                    .at
+                    .iter()
+                    .any(|replica| at.contains(replica))
         }
         FaultEffect::Replicas(affected, ..) => *affected == index,
         FaultEffect::Store(_)

@@ -14,8 +14,9 @@ pub(crate) fn check_table_names<'a>(
             errors.push(Diagnostic::new(problem, name.span(), ""));
         }
         if let Some(similar_name) = known_names.add(name.get_ref()) {
-            let problem =
-                format!("two names differ only in upper and lower case; the other one is `{similar_name}`");
+            let problem = format!(
+                "two names differ only in upper and lower case; the other one is `{similar_name}`"
+            );
             errors.push(Diagnostic::new(problem, name.span(), ""));
         }
     }

@@ -1,4 +1,5 @@
-//! Warns of servers and links whose offered load exceeds their capacity, and of `[site]` tables without effect.
+//! Warns of servers and links whose offered load exceeds their capacity, and of `[site]` tables
+//! without effect.
 
 use indexmap::IndexMap;
 
@@ -33,18 +34,22 @@ struct Load {
     bits: f64,
 }
 
-/// Warnings about servers and links with an offered load of 1 or more, estimated from means. Clients in closed loops are
-/// ignored: they adapt to the capacity.
+/// Warnings about servers and links with an offered load of 1 or more, estimated from means.
+/// Clients in closed loops are ignored: they adapt to the capacity.
 pub(crate) fn overloads(case: &Case) -> Vec<String> {
     let loads = loads(case);
     let mut notes = Vec::new();
     for (at, (site, load)) in case.sites.iter().zip(loads).enumerate() {
-        let (Some(site), place) = (site, &case.locations[at]) else { continue };
+        let (Some(site), place) = (site, &case.locations[at]) else {
+            continue;
+        };
         let station = site.station.as_ref();
         let note = station.and_then(|station| server_warning(station, &place.name, load));
         let slow = || station.and_then(|station| slow_server_warning(case, at, station, load));
         notes.extend(note.or_else(slow));
-        let link = site.bandwidth.map(|bandwidth| load.bits / bandwidth.as_bits_per_second());
+        let link = site
+            .bandwidth
+            .map(|bandwidth| load.bits / bandwidth.as_bits_per_second());
         if let Some(load) = link.filter(|&load| load >= FULL) {
             notes.push(format!(
                 "offered load exceeds capacity: the load on the link of {} is {load:.2}; its queue grows without \
@@ -70,8 +75,10 @@ pub(crate) fn set_mean_busy(case: &mut Case) {
 fn loads(case: &Case) -> Vec<Load> {
     let mut loads = vec![Load::default(); case.sites.len()];
     for clients in &case.populations {
-        let open =
-            clients.streams.iter().filter(|stream| !matches!(stream.process, ArrivalProcess::Closed { .. }));
+        let open = clients
+            .streams
+            .iter()
+            .filter(|stream| !matches!(stream.process, ArrivalProcess::Closed { .. }));
         if !loads.is_empty() {
             open.for_each(|stream| add_load(case, clients, stream, &mut loads));
         }
@@ -83,10 +90,17 @@ fn loads(case: &Case) -> Vec<Load> {
 fn replaced_tables(case: &Case) -> Vec<String> {
     let mut tables: IndexMap<(&str, &str), Vec<&str>> = IndexMap::new();
     for ReplacedTable { at, name, by } in &case.replaced_tables {
-        tables.entry((name, by)).or_default().push(&case.locations[at.index()].name);
+        tables
+            .entry((name, by))
+            .or_default()
+            .push(&case.locations[at.index()].name);
     }
     let note = |((replaced, by), places): ((&str, &str), Vec<&str>)| {
-        let others = if places.len() > 1 { " and other locations" } else { "" };
+        let others = if places.len() > 1 {
+            " and other locations"
+        } else {
+            ""
+        };
         let first = places[0];
         format!(
             "[site.{replaced}] has no effect at {first}{others}: the later table [site.{by}] replaces all of its keys"
@@ -102,8 +116,11 @@ fn server_warning(station: &StationSpec, place: &str, load: Load) -> Option<Stri
     };
     let servers = f64::from(station.servers);
     let work_with = |work: f64| (load.uncached_work + work) / servers;
-    let (uncached, with_misses, with_hits) =
-        (work_with(0.0), work_with(load.miss_work), work_with(load.hit_work));
+    let (uncached, with_misses, with_hits) = (
+        work_with(0.0),
+        work_with(load.miss_work),
+        work_with(load.hit_work),
+    );
     if uncached >= FULL {
         Some(format!(
             "offered load exceeds capacity: the load on the servers of {place} is {uncached:.2}; {consequence}"
@@ -124,14 +141,24 @@ fn server_warning(station: &StationSpec, place: &str, load: Load) -> Option<Stri
 }
 
 /// A warning if a fault slows servers down until the offered load exceeds their capacity.
-fn slow_server_warning(case: &Case, at: usize, station: &StationSpec, load: Load) -> Option<String> {
+fn slow_server_warning(
+    case: &Case,
+    at: usize,
+    station: &StationSpec,
+    load: Load,
+) -> Option<String> {
     let slowed = case.faults.iter().filter_map(|fault| match &fault.effect {
-        FaultEffect::Slow { at: places, factor, .. } if places.contains(&LocationIx::from_position(at)) => {
-            Some((fault, load.uncached_work / f64::from(station.servers) * factor))
-        }
+        FaultEffect::Slow {
+            at: places, factor, ..
+        } if places.contains(&LocationIx::from_position(at)) => Some((
+            fault,
+            load.uncached_work / f64::from(station.servers) * factor,
+        )),
         _ => None,
     });
-    let (fault, load) = slowed.max_by(|a, b| a.1.total_cmp(&b.1)).filter(|&(_, load)| load >= FULL)?;
+    let (fault, load) = slowed
+        .max_by(|a, b| a.1.total_cmp(&b.1))
+        .filter(|&(_, load)| load >= FULL)?;
     let (place, fault) = (&case.locations[at].name, &fault.name);
     Some(format!(
         "offered load exceeds capacity: the load on the servers of {place} is {load:.2} during `fault.{fault}`; the \
@@ -157,13 +184,21 @@ fn add_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut [Loa
         }
     }
     let (policy, placement) = (&namespace.policy, &namespace.placement);
-    let listed_keys = if keeps_lists { 0.0 } else { lists * f64::from(clients.keys_per_list) };
+    let listed_keys = if keeps_lists {
+        0.0
+    } else {
+        lists * f64::from(clients.keys_per_list)
+    };
     let uncached_reads = listed_keys + if namespace.edge.is_none() { reads } else { 0.0 };
     let asked: Vec<(LocationIx, f64, f64)> = replicas_asked(namespace, from)
         .into_iter()
         .filter_map(|(at, requests)| Some((at, requests, mean(at, ServiceKind::ReplicaRead)?)))
         .collect();
-    let misses = if asked.is_empty() { 0.0 } else { reads * miss_share(case, clients, from) };
+    let misses = if asked.is_empty() {
+        0.0
+    } else {
+        reads * miss_share(case, clients, from)
+    };
     for (at, requests, mean) in asked {
         loads[at.index()].uncached_work += uncached_reads * requests * mean;
         loads[at.index()].miss_work += misses * requests * mean;
@@ -180,19 +215,24 @@ fn add_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut [Loa
     let copies = policy.copies(placement);
     if namespace.capabilities.reaches_all || copies < placement.count() {
         let writes = writes * f64::from(copies) / f64::from(placement.count());
-        placement.at.iter().for_each(|&at| add_work(at, ServiceKind::ReplicaWrite, writes));
+        placement
+            .at
+            .iter()
+            .for_each(|&at| add_work(at, ServiceKind::ReplicaWrite, writes));
     } else if policy.coordinator_stores() {
         add_work(coordinator, ServiceKind::ReplicaWrite, writes);
     }
 }
 
-/// The share of reads that miss an edge cache, at least. Each key is fetched once in the TTL and the mean time between two
-/// reads. 0 without a cache, and where this does not hold: with write-through, with further tiers, and for keys of unknown
-/// popularity.
+/// The share of reads that miss an edge cache, at least. Each key is fetched once in the TTL and
+/// the mean time between two reads. 0 without a cache, and where this does not hold: with
+/// write-through, with further tiers, and for keys of unknown popularity.
 fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
     let namespace = &case.namespaces[clients.namespace.index()];
     let is_known = clients.read_keys.is_none() && clients.trace.is_none();
-    let Some(edge) = &namespace.edge else { return 0.0 };
+    let Some(edge) = &namespace.edge else {
+        return 0.0;
+    };
     let has_other_fills = edge.write_through > Probability::ZERO;
     if !is_known || has_other_fills || namespace.upper.is_some() || namespace.local.is_some() {
         return 0.0;
@@ -202,7 +242,10 @@ fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
         .flat_map(|clients| &clients.streams)
         .filter(|stream| stream.location == at);
     let reads: f64 = streams.map(Stream::reads_per_second).sum();
-    let (popularity, mut rng) = (namespace.catalogue.popularity(), RngStream::of_trial(0, 0).rng());
+    let (popularity, mut rng) = (
+        namespace.catalogue.popularity(),
+        RngStream::of_trial(0, 0).rng(),
+    );
     let missed = |_| {
         let share = popularity.share(popularity.sample(Time::ZERO, &mut rng), Time::ZERO);
         1.0 / (1.0 + reads * share * edge.ttl.mean.as_secs_f64())
@@ -210,7 +253,8 @@ fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
     (0..KEY_DRAWS).map(missed).sum::<f64>() / f64::from(KEY_DRAWS)
 }
 
-/// The locations whose replicas answer reads from a location, with the mean number of requests to each.
+/// The locations whose replicas answer reads from a location, with the mean number of requests to
+/// each.
 pub(super) fn replicas_asked(namespace: &Namespace, from: LocationIx) -> Vec<(LocationIx, f64)> {
     let (policy, placement) = (&namespace.policy, &namespace.placement);
     let coordinator = policy.coordinator(ExchangeKind::Read, from, placement);
@@ -219,9 +263,21 @@ pub(super) fn replicas_asked(namespace: &Namespace, from: LocationIx) -> Vec<(Lo
     }
     let mut requests = vec![0.0; placement.at.len()];
     for draw in 0..DRAWS {
-        let exchange =
-            Exchange::new(KeyId(draw), ExchangeKind::Read, coordinator, RngStream::of_trial(0, draw));
-        policy.asked(&exchange, placement, |asked| requests[usize::from(asked)] += 1.0 / f64::from(DRAWS));
+        let exchange = Exchange::new(
+            KeyId(draw),
+            ExchangeKind::Read,
+            coordinator,
+            RngStream::of_trial(0, draw),
+        );
+        policy.asked(&exchange, placement, |asked| {
+            requests[usize::from(asked)] += 1.0 / f64::from(DRAWS)
+        });
     }
-    placement.at.iter().copied().zip(requests).filter(|&(_, requests)| requests > 0.0).collect()
+    placement
+        .at
+        .iter()
+        .copied()
+        .zip(requests)
+        .filter(|&(_, requests)| requests > 0.0)
+        .collect()
 }

@@ -7,12 +7,18 @@ use edgelag_core::dist::{PercentileKey, Percentiles};
 /// Values on both sides of a gap with a smaller ratio are accurate enough.
 const CLOSE: f64 = 2.0;
 
-/// The warnings about all tables of times such as `{ p50 = "12ms", p99 = "80ms" }` in the part `path` of a scenario.
+/// The warnings about all tables of times such as `{ p50 = "12ms", p99 = "80ms" }` in the part
+/// `path` of a scenario.
 pub(crate) fn unsure_percentiles(node: &Node, path: &str) -> Vec<String> {
     if let Some(items) = node.as_array() {
-        return items.iter().flat_map(|item| unsure_percentiles(item, path)).collect();
+        return items
+            .iter()
+            .flat_map(|item| unsure_percentiles(item, path))
+            .collect();
     }
-    let Some(table) = node.as_table() else { return Vec::new() };
+    let Some(table) = node.as_table() else {
+        return Vec::new();
+    };
     let (mut given, mut mean) = (Vec::new(), None);
     for entry in table {
         let value = || entry.node.deserialize::<Span>().ok().map(Span::to_base);
@@ -23,10 +29,21 @@ pub(crate) fn unsure_percentiles(node: &Node, path: &str) -> Vec<String> {
         }
     }
     if let Ok(percentiles) = Percentiles::new(given, mean) {
-        return warning(&percentiles, mean.is_some(), path).into_iter().collect();
+        return warning(&percentiles, mean.is_some(), path)
+            .into_iter()
+            .collect();
     }
-    let below = |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
-    table.iter().flat_map(|entry| unsure_percentiles(&entry.node, &below(&entry.key))).collect()
+    let below = |key: &str| {
+        if path.is_empty() {
+            key.to_owned()
+        } else {
+            format!("{path}.{key}")
+        }
+    };
+    table
+        .iter()
+        .flat_map(|entry| unsure_percentiles(&entry.node, &below(&entry.key)))
+        .collect()
 }
 
 fn warning(percentiles: &Percentiles, has_mean: bool, path: &str) -> Option<String> {

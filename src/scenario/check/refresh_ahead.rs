@@ -4,13 +4,24 @@ use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document, SourceRange, quoted};
 use edgelag_core::model::cache::TierSpec;
 
-/// Reports tiers whose `refresh_ahead` is longer than their TTL. The two often come from different texts, such as a
-/// preset and a sweep; the error points at the value that the user has written.
-pub(crate) fn check_refresh_ahead(file: &ScenarioFile, document: &Document, errors: &mut Vec<Diagnostic>) {
+/// Reports tiers whose `refresh_ahead` is longer than their TTL. The two often come from different
+/// texts, such as a preset and a sweep; the error points at the value that the user has written.
+pub(crate) fn check_refresh_ahead(
+    file: &ScenarioFile,
+    document: &Document,
+    errors: &mut Vec<Diagnostic>,
+) {
     for (name, namespace) in &file.namespace {
-        for (tier, spec) in [("edge", &namespace.cache.edge), ("upper", &namespace.cache.upper)] {
-            let Some(spec) = spec.as_ref().filter(|spec| is_too_long(spec.get_ref())) else { continue };
-            let TierSpec { ttl, refresh_ahead, .. } = spec.get_ref();
+        for (tier, spec) in [
+            ("edge", &namespace.cache.edge),
+            ("upper", &namespace.cache.upper),
+        ] {
+            let Some(spec) = spec.as_ref().filter(|spec| is_too_long(spec.get_ref())) else {
+                continue;
+            };
+            let TierSpec {
+                ttl, refresh_ahead, ..
+            } = spec.get_ref();
             let ttl = ttl.mean;
             let path = format!("namespace.{}.cache.{tier}", quoted(name.get_ref()));
             let place = |key: &str| {
@@ -22,10 +33,11 @@ pub(crate) fn check_refresh_ahead(file: &ScenarioFile, document: &Document, erro
                 true => ("refresh_ahead", "ttl"),
                 false => ("ttl", "refresh_ahead"),
             };
-            let problem = Diagnostic::new(problem, place(first), "").with_secondary(place(second), "");
-            errors.push(
-                problem.with_help(format!("set {path}.refresh_ahead to less than the TTL, or to \"0s\"")),
-            );
+            let problem =
+                Diagnostic::new(problem, place(first), "").with_secondary(place(second), "");
+            errors.push(problem.with_help(format!(
+                "set {path}.refresh_ahead to less than the TTL, or to \"0s\""
+            )));
         }
     }
 }
@@ -35,5 +47,8 @@ fn is_too_long(tier: &TierSpec) -> bool {
 }
 
 fn is_in_preset(document: &Document, place: &SourceRange) -> bool {
-    document.sources().locate(place).is_some_and(|located| located.name.starts_with("preset:"))
+    document
+        .sources()
+        .locate(place)
+        .is_some_and(|located| located.name.starts_with("preset:"))
 }

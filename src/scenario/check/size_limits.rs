@@ -45,14 +45,21 @@ fn count<'n>(node: &'n Node, path: &mut Vec<&'n str>, errors: &mut Vec<Diagnosti
 fn limit(path: &[&str]) -> (usize, &'static str) {
     let matches_path = |pattern: &str| {
         let mut keys = pattern.split('.');
-        path.iter().all(|key| keys.next().is_some_and(|expected| expected == "*" || expected == *key))
-            && keys.next().is_none()
+        path.iter().all(|key| {
+            keys.next()
+                .is_some_and(|expected| expected == "*" || expected == *key)
+        }) && keys.next().is_none()
     };
-    let specific = LIST_LIMITS.iter().find(|(pattern, ..)| matches_path(pattern));
-    specific.map_or((ENTRIES, "entries"), |&(_, max_entries, entry_name)| (max_entries, entry_name))
+    let specific = LIST_LIMITS
+        .iter()
+        .find(|(pattern, ..)| matches_path(pattern));
+    specific.map_or((ENTRIES, "entries"), |&(_, max_entries, entry_name)| {
+        (max_entries, entry_name)
+    })
 }
 
-/// Rejects scenarios that are too large for their number of cases: each case holds all values of the scenario.
+/// Rejects scenarios that are too large for their number of cases: each case holds all values of
+/// the scenario.
 ///
 /// # Errors
 /// States both numbers and the limit. `most_cases` is the limit on cases that the scenario sets.
@@ -67,18 +74,23 @@ pub(crate) fn check_total_size(
     if cases == 1 || (values as u64).saturating_mul(cases as u64) <= max_values {
         return Ok(());
     }
-    let problem =
-        format!("{cases} cases of a scenario with {values} values exceed the limit of {max_values} values");
+    let problem = format!(
+        "{cases} cases of a scenario with {values} values exceed the limit of {max_values} values"
+    );
     let help = "use fewer cases or a smaller scenario, or raise the limit: [limits] cases = …";
     Err(Diagnostic::at(problem, place.clone(), help))
 }
 
-/// Rejects scenarios with too many pairs of a location and a replica or upper cache; the network stores a distance for
-/// each pair.
+/// Rejects scenarios with too many pairs of a location and a replica or upper cache; the network
+/// stores a distance for each pair.
 ///
 /// # Errors
 /// States the limit.
-pub(crate) fn check_pairs(serving: usize, locations: usize, file: &ScenarioFile) -> Result<(), Diagnostic> {
+pub(crate) fn check_pairs(
+    serving: usize,
+    locations: usize,
+    file: &ScenarioFile,
+) -> Result<(), Diagnostic> {
     let pairs = serving * locations;
     let first = file.namespace.values().next().filter(|_| pairs > PAIRS);
     first.map_or(Ok(()), |first| {

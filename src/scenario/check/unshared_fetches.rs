@@ -1,4 +1,5 @@
-//! Warns if reads of a key wait for one another, because a cache coalesces them but cannot store what it fetches.
+//! Warns if reads of a key wait for one another, because a cache coalesces them but cannot store
+//! what it fetches.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +22,9 @@ pub(crate) fn unshared_fetches(case: &Case) -> impl Iterator<Item = (String, Str
         let loads = |rules: &TierSpec, is_upper: bool| {
             let (key, answer) = never_shared(rules, namespace).filter(|_| rules.coalesce)?;
             let popularity = clients.read_keys.as_ref().map(|keys| &keys.popularity);
-            let share = popularity.unwrap_or_else(|| namespace.catalogue.popularity()).share(key, Time::ZERO);
+            let share = popularity
+                .unwrap_or_else(|| namespace.catalogue.popularity())
+                .share(key, Time::ZERO);
             let mut loads: BTreeMap<LocationIx, f64> = BTreeMap::new();
             for stream in &clients.streams {
                 let reads = stream.reads_per_second() * share;
@@ -34,13 +37,17 @@ pub(crate) fn unshared_fetches(case: &Case) -> impl Iterator<Item = (String, Str
                         } else {
                             reads * edge.ttl.mean.as_secs_f64()
                         };
-                        (upper.at[usize::from(upper.serving[stream.location.index()])], reads / (1.0 + hits))
+                        (
+                            upper.at[usize::from(upper.serving[stream.location.index()])],
+                            reads / (1.0 + hits),
+                        )
                     }
                 };
                 *loads.entry(at).or_default() += reads / f64::from(rules.sub_caches);
             }
-            let loads =
-                loads.into_iter().map(|(at, rate)| (at, rate, fetch_seconds(case, namespace, &delays, at)));
+            let loads = loads
+                .into_iter()
+                .map(|(at, rate)| (at, rate, fetch_seconds(case, namespace, &delays, at)));
             let (at, rate, seconds) = loads.max_by(|a, b| (a.1 * a.2).total_cmp(&(b.1 * b.2)))?;
             (rate * seconds >= FULL)
                 .then(|| warning(case, namespace, (is_upper, answer), (at, rate, seconds)))
@@ -49,8 +56,8 @@ pub(crate) fn unshared_fetches(case: &Case) -> impl Iterator<Item = (String, Str
     })
 }
 
-/// The most popular key that a cache fetches again for each read, and the answer that it cannot store; `None` if it stores
-/// all answers.
+/// The most popular key that a cache fetches again for each read, and the answer that it cannot
+/// store; `None` if it stores all answers.
 fn never_shared(rules: &TierSpec, namespace: &Namespace) -> Option<(KeyId, &'static str)> {
     let is_shared = |is_absent| {
         let answer = Snapshot::of_replica(Version::new(0, is_absent), Time::ZERO);
@@ -87,13 +94,18 @@ fn warning(
 
 /// Mean duration of a fetch from the replica that answers first, at least.
 fn fetch_seconds(case: &Case, namespace: &Namespace, delays: &MeanDelays, from: LocationIx) -> f64 {
-    let coordinator = namespace.policy.coordinator(ExchangeKind::Read, from, &namespace.placement);
+    let coordinator = namespace
+        .policy
+        .coordinator(ExchangeKind::Read, from, &namespace.placement);
     let hop = |from, to| match from == to {
         true => 0.0,
         false => delays.round_trip([Leg::Request, Leg::Response], from, to),
     };
-    let service = |at: LocationIx| case.station(at)?.mean_service[ServiceKind::ReplicaRead as usize];
+    let service =
+        |at: LocationIx| case.station(at)?.mean_service[ServiceKind::ReplicaRead as usize];
     let answers = replicas_asked(namespace, from).into_iter();
-    let first = answers.map(|(at, _)| hop(coordinator, at) + service(at).unwrap_or(0.0)).reduce(f64::min);
+    let first = answers
+        .map(|(at, _)| hop(coordinator, at) + service(at).unwrap_or(0.0))
+        .reduce(f64::min);
     hop(from, coordinator) + first.unwrap_or(0.0)
 }

@@ -1,10 +1,11 @@
-//! Warns if a comparison changes the TTL of edge caches, but an upper tier with a longer TTL limits the effect.
+//! Warns if a comparison changes the TTL of edge caches, but an upper tier with a longer TTL limits
+//! the effect.
 
 use edgelag_core::base::Span;
 use edgelag_core::case::{Case, Namespace};
 
-/// One warning for each namespace whose upper tier has the same TTL in all cases, while that of the edge changes and is
-/// shorter in some of them.
+/// One warning for each namespace whose upper tier has the same TTL in all cases, while that of the
+/// edge changes and is shorter in some of them.
 pub(crate) fn limiting_upper_ttls(cases: &[Case]) -> impl Iterator<Item = String> {
     let namespaces = cases.first().into_iter().flat_map(|case| &case.namespaces);
     namespaces.filter_map(|namespace| {
@@ -28,6 +29,9 @@ pub(crate) fn limiting_upper_ttls(cases: &[Case]) -> impl Iterator<Item = String
 
 /// The TTLs of the edge and of the upper tier, if writes do not purge the upper tier.
 fn ttls(namespace: &Namespace) -> Option<(Span, Span)> {
-    let upper = namespace.upper.as_ref().filter(|upper| upper.rules.purge.is_none())?;
+    let upper = namespace
+        .upper
+        .as_ref()
+        .filter(|upper| upper.rules.purge.is_none())?;
     Some((namespace.edge.as_ref()?.ttl.mean, upper.rules.ttl.mean))
 }

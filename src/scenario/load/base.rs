@@ -50,8 +50,8 @@ pub(crate) const CHOICES: &[&str] = &[
     "solve",
 ];
 
-/// Keys whose table is replaced as a whole when another one is layered over it: a mixture of two sets of weights has no
-/// meaning.
+/// Keys whose table is replaced as a whole when another one is layered over it: a mixture of two
+/// sets of weights has no meaning.
 const REPLACED_AS_A_WHOLE: &[&str] = &["mix", "each"];
 
 /// Layers the document over the scenarios that it extends, directly or indirectly.
@@ -64,7 +64,10 @@ pub(crate) fn layered(
     seen.push(name.to_owned());
     match document.take("extends") {
         None => Ok(document),
-        Some(extends) => Ok(layer_over(read_base(&extends, &document, files, seen)?, document)),
+        Some(extends) => Ok(layer_over(
+            read_base(&extends, &document, files, seen)?,
+            document,
+        )),
     }
 }
 
@@ -81,14 +84,24 @@ pub(crate) fn read_base(
     files: &Files,
     seen: &mut Vec<String>,
 ) -> Result<Document, Failure> {
-    let to_failure =
-        |message: String, help: &str| failure(document, Diagnostic::at(message, extends.span.clone(), help));
+    let to_failure = |message: String, help: &str| {
+        failure(
+            document,
+            Diagnostic::at(message, extends.span.clone(), help),
+        )
+    };
     let Some(base) = extends.as_str() else {
-        return Err(to_failure("expected \"preset:NAME\" or the path of a scenario".to_owned(), ""));
+        return Err(to_failure(
+            "expected \"preset:NAME\" or the path of a scenario".to_owned(),
+            "",
+        ));
     };
     if seen.iter().any(|earlier| earlier == base) || seen.len() == EXTENDS_DEPTH {
         return Err(to_failure(
-            format!("scenarios extend each other in a cycle: {} -> {base}", seen.join(" -> ")),
+            format!(
+                "scenarios extend each other in a cycle: {} -> {base}",
+                seen.join(" -> ")
+            ),
             "",
         ));
     }
@@ -133,14 +146,18 @@ mod tests {
     use serde_json::Value;
     use std::collections::BTreeSet;
 
-    /// Without its entry, layering keeps both alternatives of a key. The schema knows all such keys.
+    /// Without its entry, layering keeps both alternatives of a key. The schema knows all such
+    /// keys.
     #[test]
     fn all_keys_with_alternatives_are_listed() {
         let schema: Value =
             serde_json::from_str(include_str!("../../../scenarios/scenario.schema.json")).unwrap();
         let mut keys = BTreeSet::new();
         find_choices(&schema, &schema, &mut keys);
-        let missing: Vec<&String> = keys.iter().filter(|key| !CHOICES.contains(&key.as_str())).collect();
+        let missing: Vec<&String> = keys
+            .iter()
+            .filter(|key| !CHOICES.contains(&key.as_str()))
+            .collect();
         assert!(keys.len() > 30 && missing.is_empty(), "{missing:?}");
     }
 
@@ -150,7 +167,10 @@ mod tests {
                 keys.insert(key.clone());
             }
         }
-        let object = part.as_object().into_iter().flat_map(|object| object.values());
+        let object = part
+            .as_object()
+            .into_iter()
+            .flat_map(|object| object.values());
         object
             .chain(part.as_array().into_iter().flatten())
             .for_each(|inner| find_choices(schema, inner, keys));
@@ -161,14 +181,24 @@ mod tests {
         if let Some(path) = value["$ref"].as_str() {
             return alternatives(schema, schema.pointer(&path[1..]).unwrap());
         }
-        let lists = ["anyOf", "oneOf", "allOf"].iter().filter_map(|kind| value[*kind].as_array());
+        let lists = ["anyOf", "oneOf", "allOf"]
+            .iter()
+            .filter_map(|kind| value[*kind].as_array());
         let parts: Vec<&Value> = lists.flatten().collect();
         if parts.is_empty() {
-            let has_one_key = value["properties"].as_object().is_some_and(|keys| keys.len() == 1);
+            let has_one_key = value["properties"]
+                .as_object()
+                .is_some_and(|keys| keys.len() == 1);
             return usize::from(
-                has_one_key && value["required"].as_array().is_some_and(|keys| keys.len() == 1),
+                has_one_key
+                    && value["required"]
+                        .as_array()
+                        .is_some_and(|keys| keys.len() == 1),
             );
         }
-        parts.into_iter().map(|part| alternatives(schema, part)).sum()
+        parts
+            .into_iter()
+            .map(|part| alternatives(schema, part))
+            .sum()
     }
 }

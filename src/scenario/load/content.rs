@@ -9,14 +9,16 @@ use crate::text::Files;
 use edgelag_core::base::SourceFile;
 use edgelag_core::case::Case;
 
-/// A hash of the merged text without comments, and of the files that it names. Scenarios with the same hash have the
-/// same cases.
+/// A hash of the merged text without comments, and of the files that it names. Scenarios with the
+/// same hash have the same cases.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ContentHash(pub [u8; 32]);
 
 /// Limits do not change the results of a trial, only whether it ends.
 fn without_limits(merged: &str) -> String {
-    let Ok(mut scenario) = merged.parse::<toml::Table>() else { return merged.to_owned() };
+    let Ok(mut scenario) = merged.parse::<toml::Table>() else {
+        return merged.to_owned();
+    };
     scenario.remove("limits");
     scenario.to_string()
 }
@@ -29,16 +31,25 @@ pub(crate) struct FileHashes<'f> {
 
 impl<'f> FileHashes<'f> {
     pub(crate) fn new(files: &'f Files<'f>) -> FileHashes<'f> {
-        FileHashes { files, opened: RefCell::default() }
+        FileHashes {
+            files,
+            opened: RefCell::default(),
+        }
     }
 
     /// Opens a file.
     pub(crate) fn open(&self, name: &str) -> Result<SourceFile, String> {
         let file = (self.files)(name)?;
-        Ok(self.opened.borrow_mut().entry(name.to_owned()).or_insert(file).clone())
+        Ok(self
+            .opened
+            .borrow_mut()
+            .entry(name.to_owned())
+            .or_insert(file)
+            .clone())
     }
 
-    /// The content of a scenario with this merged text and these cases, after all files have been read.
+    /// The content of a scenario with this merged text and these cases, after all files have been
+    /// read.
     pub(crate) fn content(self, merged: &str, cases: &[Case]) -> ContentHash {
         let mut hash = Sha256::new();
         let mut add = |part: &[u8]| {
@@ -50,8 +61,10 @@ impl<'f> FileHashes<'f> {
             add(name.as_bytes());
             add(&file.sha256_as_read().unwrap_or_default());
         }
-        let traces =
-            cases.iter().flat_map(|case| &case.populations).filter_map(|clients| clients.trace.as_ref());
+        let traces = cases
+            .iter()
+            .flat_map(|case| &case.populations)
+            .filter_map(|clients| clients.trace.as_ref());
         traces.for_each(|trace| add(&trace.counts.fingerprint.to_le_bytes()));
         ContentHash(hash.finalize().into())
     }

@@ -1,5 +1,6 @@
-//! Finds paths with a misspelt namespace, client, fault or site: `--set namespace.kvv.cache.edge.ttl=30s` creates a new,
-//! incomplete table if there is no namespace `kvv`, and `--set fault.ct=off` would do nothing.
+//! Finds paths with a misspelt namespace, client, fault or site:
+//! `--set namespace.kvv.cache.edge.ttl=30s` creates a new, incomplete table if there is no
+//! namespace `kvv`, and `--set fault.ct=off` would do nothing.
 
 use crate::spec::faults::FaultSpec;
 use crate::spec::file::{ClientSpec, NamespaceSpec};
@@ -14,7 +15,12 @@ pub(crate) struct TableNames([Vec<String>; SECTIONS.len()]);
 
 impl TableNames {
     pub(crate) fn of(document: &Document) -> TableNames {
-        let names = |section| document.entries(section).map(|entry| entry.key.clone()).collect();
+        let names = |section| {
+            document
+                .entries(section)
+                .map(|entry| entry.key.clone())
+                .collect()
+        };
         TableNames(SECTIONS.map(names))
     }
 
@@ -28,8 +34,8 @@ impl TableNames {
         })
     }
 
-    /// Checks that only existing tables have been switched off. A sweep may switch off a table that only some of its
-    /// points have.
+    /// Checks that only existing tables have been switched off. A sweep may switch off a table that
+    /// only some of its points have.
     ///
     /// # Errors
     /// As for [`TableNames::check`].
@@ -43,8 +49,14 @@ impl TableNames {
         is_misspelt: impl Fn(&str, &Entry) -> bool,
     ) -> Result<(), Diagnostics> {
         let mut errors = Vec::new();
-        for (section, known) in SECTIONS.into_iter().zip(&self.0).filter(|(_, known)| !known.is_empty()) {
-            let new = changed.entries(section).filter(|entry| !known.contains(&entry.key));
+        for (section, known) in SECTIONS
+            .into_iter()
+            .zip(&self.0)
+            .filter(|(_, known)| !known.is_empty())
+        {
+            let new = changed
+                .entries(section)
+                .filter(|entry| !known.contains(&entry.key));
             for entry in new.filter(|entry| is_misspelt(section, entry)) {
                 let problem = format!("the scenario has no {section} `{}`", entry.key);
                 let help = suggestion(&entry.key, known, "names");

@@ -83,7 +83,12 @@ pub struct SourceText<'a> {
 
 impl Scenario {
     /// A scenario without variants.
-    pub(crate) fn of(title: String, mut cases: Vec<Case>, resolved: String, limits: LimitsSpec) -> Scenario {
+    pub(crate) fn of(
+        title: String,
+        mut cases: Vec<Case>,
+        resolved: String,
+        limits: LimitsSpec,
+    ) -> Scenario {
         traces::share_content(&mut cases);
         cases.iter_mut().for_each(set_mean_busy);
         Scenario {
@@ -102,8 +107,8 @@ impl Scenario {
     }
 }
 
-/// Loads the scenario text called `name`. `settings` are assignments `key.path=value`, each with its origin, such as
-/// `--set`. If the scenario has variants, they are its cases.
+/// Loads the scenario text called `name`. `settings` are assignments `key.path=value`, each with
+/// its origin, such as `--set`. If the scenario has variants, they are its cases.
 ///
 /// # Errors
 /// All errors that can be found, with the source lines that they refer to.
@@ -138,26 +143,36 @@ pub fn load_with_policies(
         let ignored = sweep::ignored_settings(&document, &to_all);
         let resolved = document.to_toml();
         scenario(&mut document, resolved, files, policies)
-            .map(|scenario| Scenario { setting_warnings: ignored, ..scenario })
+            .map(|scenario| Scenario {
+                setting_warnings: ignored,
+                ..scenario
+            })
             .map_err(|diagnostics| failure(&document, diagnostics))
     };
     let mut scenario = Scenario { play, ..scenario? };
-    scenario.setting_warnings.extend(unsure_percentiles(document.root(), ""));
+    scenario
+        .setting_warnings
+        .extend(unsure_percentiles(document.root(), ""));
     Ok(scenario)
 }
 
 /// Assignments `key.path=value`, each with its origin.
 type Settings<'s> = Vec<&'s (String, String)>;
 
-/// The scenario merged with what it extends, and the settings to apply next: to the scenario, or to each of its variants
-/// or systems after their own edits.
+/// The scenario merged with what it extends, and the settings to apply next: to the scenario, or to
+/// each of its variants or systems after their own edits.
 pub(crate) fn merged<'s>(
     name: &str,
     bytes: &[u8],
     settings: &'s [(String, String)],
     files: &Files,
 ) -> Result<(Document, Settings<'s>), Failure> {
-    let mut document = layered(name, Document::from_bytes(name, bytes)?, files, &mut Vec::new())?;
+    let mut document = layered(
+        name,
+        Document::from_bytes(name, bytes)?,
+        files,
+        &mut Vec::new(),
+    )?;
     let defines_sides = |(_, assignment): &&(String, String)| {
         let table = assignment.split(['.', '=']).next().unwrap_or_default();
         [variants::VARIANTS, systems::COMPARE].contains(&table.trim())
@@ -187,11 +202,25 @@ pub fn side_by_side(
 ) -> Result<Scenario, Failure> {
     let mut drafts = Vec::new();
     for text in texts {
-        let &SourceText { name, path, bytes, files } = text;
-        let mut document = layered(path, Document::from_bytes(path, bytes)?, files, &mut Vec::new())?;
+        let &SourceText {
+            name,
+            path,
+            bytes,
+            files,
+        } = text;
+        let mut document = layered(
+            path,
+            Document::from_bytes(path, bytes)?,
+            files,
+            &mut Vec::new(),
+        )?;
         take_settings(&mut document)?;
         apply(&mut document, settings.iter().collect())?;
-        drafts.push(variants::Draft { name: name.to_owned(), document, files });
+        drafts.push(variants::Draft {
+            name: name.to_owned(),
+            document,
+            files,
+        });
     }
     if allowed == Workloads::Equal {
         equal_workloads::check_equal(&drafts)?;
@@ -200,7 +229,10 @@ pub fn side_by_side(
 }
 
 /// Applies assignments of the command line.
-pub(crate) fn apply(document: &mut Document, settings: Vec<&(String, String)>) -> Result<(), Failure> {
+pub(crate) fn apply(
+    document: &mut Document,
+    settings: Vec<&(String, String)>,
+) -> Result<(), Failure> {
     let table_names = TableNames::of(document);
     let mut errors = Vec::new();
     for (origin, assignment) in settings {
@@ -208,7 +240,13 @@ pub(crate) fn apply(document: &mut Document, settings: Vec<&(String, String)>) -
             let problem = Diagnostic::new("expected `key.path=value`", 0..assignment.len(), "");
             return Err(Failure::in_text(origin, assignment, problem));
         };
-        errors.extend(document.set(path, value, origin, CHOICES).err().into_iter().flatten());
+        errors.extend(
+            document
+                .set(path, value, origin, CHOICES)
+                .err()
+                .into_iter()
+                .flatten(),
+        );
     }
     let checked = Diagnostics::check(errors)
         .and_then(|()| table_names.check(document))
@@ -217,7 +255,10 @@ pub(crate) fn apply(document: &mut Document, settings: Vec<&(String, String)>) -
 }
 
 pub(crate) fn failure(document: &Document, diagnostics: impl Into<Diagnostics>) -> Failure {
-    Failure { sources: document.sources().clone(), diagnostics: diagnostics.into() }
+    Failure {
+        sources: document.sources().clone(),
+        diagnostics: diagnostics.into(),
+    }
 }
 
 fn scenario(
@@ -232,8 +273,8 @@ fn scenario(
     let max_cases = limits.cases;
     let (axes, points) = match sweep {
         Some(sweep) => {
-            let (axes, points) =
-                sweep::points(&sweep, max_cases).map_err(|errors| with_unknown_names(errors, document))?;
+            let (axes, points) = sweep::points(&sweep, max_cases)
+                .map_err(|errors| with_unknown_names(errors, document))?;
             check_total_size(document, points.len(), max_cases, &sweep.span)?;
             (axes, points)
         }
@@ -257,9 +298,16 @@ fn scenario(
         let file: ScenarioFile = point_document.deserialize(None).map_err(all_errors)?;
         let mut case = resolve(&file, &point_document, &point.label, &mut common)
             .map_err(|errors| with_point_label(all_errors(errors), &point.label))?;
-        case.futures = uncertain::futures(&uncertain, &mut point_document, &case, case_count, &mut common)?;
+        case.futures = uncertain::futures(
+            &uncertain,
+            &mut point_document,
+            &case,
+            case_count,
+            &mut common,
+        )?;
         cases.push(case);
-        // Cases that read a trace differently may still replay the same rows. Only one copy may be in memory.
+        // Cases that read a trace differently may still replay the same rows. Only one copy may be
+        // in memory.
         let previous = cases.len().saturating_sub(2);
         traces::share_content(&mut cases[previous..]);
         title = file.title;
@@ -268,7 +316,12 @@ fn scenario(
     let content = file_hashes.content(&resolved, &cases);
     let scenario = Scenario::of(title, cases, resolved, final_limits);
     check_size(document, &scenario.cases, final_limits.operations)?;
-    Ok(Scenario { question: document.question(), axes, content, ..scenario })
+    Ok(Scenario {
+        question: document.question(),
+        axes,
+        content,
+        ..scenario
+    })
 }
 
 /// Reads the limits before everything else.
@@ -280,14 +333,25 @@ pub(crate) fn limits(document: &Document) -> Result<LimitsSpec, Diagnostics> {
 }
 
 /// Rejects runs that would take too long.
-pub(crate) fn check_size(document: &Document, cases: &[Case], limit: u64) -> Result<(), Diagnostic> {
-    let operations: f64 = cases.iter().map(|case| case.operations() * f64::from(case.trials)).sum();
+pub(crate) fn check_size(
+    document: &Document,
+    cases: &[Case],
+    limit: u64,
+) -> Result<(), Diagnostic> {
+    let operations: f64 = cases
+        .iter()
+        .map(|case| case.operations() * f64::from(case.trials))
+        .sum();
     if operations <= limit as f64 {
         return Ok(());
     }
-    let message =
-        format!("the run would have {operations:.1e} operations; the limit is {:.1e}", limit as f64);
-    let place = document.get("horizon").map_or(0..0, |horizon| horizon.span.clone());
+    let message = format!(
+        "the run would have {operations:.1e} operations; the limit is {:.1e}",
+        limit as f64
+    );
+    let place = document
+        .get("horizon")
+        .map_or(0..0, |horizon| horizon.span.clone());
     let help = "shorten the horizon, reduce trials, rates or isolated writes, or raise the limit: [limits] operations \
                 = …";
     Err(Diagnostic::at(message, place, help))
@@ -297,7 +361,10 @@ fn with_point_label(errors: Diagnostics, label: &str) -> Diagnostics {
     if label.is_empty() {
         return errors;
     }
-    with_help(errors, &format!("this error is at the point {label} of the sweep"))
+    with_help(
+        errors,
+        &format!("this error is at the point {label} of the sweep"),
+    )
 }
 
 /// Adds a help line to each error.

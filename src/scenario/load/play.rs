@@ -21,7 +21,8 @@ pub struct PlaySetting {
     pub values: Vec<Node>,
 }
 
-/// Removes the table from a scenario and checks it. Later stages never see it, so it cannot change results.
+/// Removes the table from a scenario and checks it. Later stages never see it, so it cannot change
+/// results.
 pub(crate) fn take_settings(document: &mut Document) -> Result<Vec<PlaySetting>, Failure> {
     match document.take(PLAY) {
         Some(table) if !table.is_off() => {
@@ -33,7 +34,12 @@ pub(crate) fn take_settings(document: &mut Document) -> Result<Vec<PlaySetting>,
 
 fn settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, Diagnostics> {
     if table.as_table().is_none() {
-        return Err(Diagnostic::at("`play` must be a table of lists", table.span.clone(), EXAMPLE).into());
+        return Err(Diagnostic::at(
+            "`play` must be a table of lists",
+            table.span.clone(),
+            EXAMPLE,
+        )
+        .into());
     }
     let settings = axes(table, MAX_VALUES)?;
     let count: usize = settings.iter().map(|setting| setting.values.len()).sum();
@@ -41,9 +47,19 @@ fn settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, Diagn
         let problem = format!("`play` has {count} values; the limit is {MAX_VALUES}");
         return Err(Diagnostic::at(problem, table.span.clone(), "use fewer values").into());
     }
-    Diagnostics::check(settings.iter().flat_map(|setting| errors(setting, document)))?;
-    let setting =
-        |Values { mut keys, values, .. }| Some(PlaySetting { path: keys.pop()?.0.to_string(), values });
+    Diagnostics::check(
+        settings
+            .iter()
+            .flat_map(|setting| errors(setting, document)),
+    )?;
+    let setting = |Values {
+                       mut keys, values, ..
+                   }| {
+        Some(PlaySetting {
+            path: keys.pop()?.0.to_string(),
+            values,
+        })
+    };
     Ok(settings.into_iter().filter_map(setting).collect())
 }
 
@@ -51,7 +67,10 @@ fn settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, Diagn
 fn errors(setting: &Values, document: &Document) -> Vec<Diagnostic> {
     let [(path, place)] = &setting.keys[..] else {
         let problem = format!("`{}` has several keys; a slider changes one", setting.path);
-        let place = setting.keys.first().map_or(0..0, |(_, place)| place.clone());
+        let place = setting
+            .keys
+            .first()
+            .map_or(0..0, |(_, place)| place.clone());
         return vec![Diagnostic::at(problem, place, EXAMPLE)];
     };
     let with_value = |value| errors_with(document, path, place, value);
@@ -59,14 +78,20 @@ fn errors(setting: &Values, document: &Document) -> Vec<Diagnostic> {
 }
 
 /// The errors that a value causes. Others belong to the scenario, which is checked later.
-fn errors_with(document: &Document, path: &str, place: &SourceRange, value: &Node) -> Vec<Diagnostic> {
+fn errors_with(
+    document: &Document,
+    path: &str,
+    place: &SourceRange,
+    value: &Node,
+) -> Vec<Diagnostic> {
     let mut changed = document.clone();
     let checked = changed
         .set_value(path, place, value.clone(), CHOICES)
         .and_then(|()| TableNames::of(document).check(&changed))
         .and_then(|()| changed.deserialize::<ScenarioFile>(None).map(drop));
-    let is_within =
-        |inner: &SourceRange, outer: &SourceRange| outer.start <= inner.start && inner.end <= outer.end;
+    let is_within = |inner: &SourceRange, outer: &SourceRange| {
+        outer.start <= inner.start && inner.end <= outer.end
+    };
     let is_own = |error: &Diagnostic| {
         let (at, _) = &error.primary;
         is_within(at, place) || is_within(at, &value.span)

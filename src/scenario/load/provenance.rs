@@ -8,8 +8,8 @@ use crate::text::{Document, Failure, Files, Located, Node, quoted};
 /// Column of the sources, if the values are shorter.
 const SOURCE_COLUMN: usize = 60;
 
-/// The merged scenario as TOML, one value per line. A comment names the file and line, or the option, that sets it.
-/// Variants and systems follow one another.
+/// The merged scenario as TOML, one value per line. A comment names the file and line, or the
+/// option, that sets it. Variants and systems follow one another.
 ///
 /// # Errors
 /// As for [`load`](super::load), as far as texts can be merged.
@@ -30,7 +30,12 @@ pub fn resolved_with_sources(
     };
     let mut text = String::new();
     for draft in drafts {
-        let _ = write!(text, "# {}\n\n{}\n", draft.name, with_sources(&draft.document));
+        let _ = write!(
+            text,
+            "# {}\n\n{}\n",
+            draft.name,
+            with_sources(&draft.document)
+        );
     }
     Ok(text)
 }
@@ -47,12 +52,20 @@ fn write_values(path: &str, node: &Node, document: &Document, text: &mut String)
     match node.as_table().filter(|table| !table.is_empty()) {
         Some(table) => {
             for entry in table {
-                write_values(&format!("{path}.{}", quoted(&entry.key)), &entry.node, document, text);
+                write_values(
+                    &format!("{path}.{}", quoted(&entry.key)),
+                    &entry.node,
+                    document,
+                    text,
+                );
             }
         }
         None => {
             let value = format!("{path} = {}", node.to_inline());
-            let source = document.sources().locate(&node.span).map_or_else(String::new, source);
+            let source = document
+                .sources()
+                .locate(&node.span)
+                .map_or_else(String::new, source);
             let _ = writeln!(text, "{value:SOURCE_COLUMN$}  # {source}");
         }
     }
@@ -61,7 +74,10 @@ fn write_values(path: &str, node: &Node, document: &Document, text: &mut String)
 /// The name of the text with the line of the place.
 fn source(Located { name, text, range }: Located) -> String {
     match text.contains('\n') {
-        true => format!("{name}, line {}", text[..range.start].matches('\n').count() + 1),
+        true => format!(
+            "{name}, line {}",
+            text[..range.start].matches('\n').count() + 1
+        ),
         false => name.to_owned(),
     }
 }

@@ -13,8 +13,8 @@ use edgelag_core::case::Case;
 pub struct SingleCase {
     /// The merged scenario text.
     text: String,
-    /// Assignments `key.path=value`, as for `--set`: an empty `sweep`, and this case's value of each swept key and
-    /// uncertain number.
+    /// Assignments `key.path=value`, as for `--set`: an empty `sweep`, and this case's value of
+    /// each swept key and uncertain number.
     pub settings: Vec<String>,
     /// The variant that this case is, if any; `text` holds all variants.
     variant: Option<String>,
@@ -23,15 +23,30 @@ pub struct SingleCase {
 impl Scenario {
     /// Extracts the case at this index, with the values that uncertain numbers have in a trial.
     pub fn single_case(&self, case: usize, trial: u32) -> SingleCase {
-        let drawn = self.cases.get(case).into_iter().flat_map(|case| case.futures.settings(trial));
+        let drawn = self
+            .cases
+            .get(case)
+            .into_iter()
+            .flat_map(|case| case.futures.settings(trial));
         match self.variants.get(case) {
             Some(selected) => {
                 let variant = (!self.resolved.is_empty()).then(|| selected.name.clone());
-                SingleCase { text: selected.resolved.clone(), settings: drawn.collect(), variant }
+                SingleCase {
+                    text: selected.resolved.clone(),
+                    settings: drawn.collect(),
+                    variant,
+                }
             }
             None => {
-                let settings = point_settings(&self.resolved, case).into_iter().chain(drawn).collect();
-                SingleCase { text: self.resolved.clone(), settings, variant: None }
+                let settings = point_settings(&self.resolved, case)
+                    .into_iter()
+                    .chain(drawn)
+                    .collect();
+                SingleCase {
+                    text: self.resolved.clone(),
+                    settings,
+                    variant: None,
+                }
             }
         }
     }
@@ -39,14 +54,20 @@ impl Scenario {
 
 /// The settings that select one point of a sweep.
 fn point_settings(resolved: &str, case: usize) -> Vec<String> {
-    let sweep =
-        Document::parse("resolved", resolved).ok().and_then(|document| document.get("sweep").cloned());
-    let points =
-        sweep.and_then(|sweep| points(&sweep, u64::MAX).ok()).map_or_else(Vec::new, |(_, points)| points);
-    let Some(point) = points.into_iter().nth(case) else { return Vec::new() };
+    let sweep = Document::parse("resolved", resolved)
+        .ok()
+        .and_then(|document| document.get("sweep").cloned());
+    let points = sweep
+        .and_then(|sweep| points(&sweep, u64::MAX).ok())
+        .map_or_else(Vec::new, |(_, points)| points);
+    let Some(point) = points.into_iter().nth(case) else {
+        return Vec::new();
+    };
     let values = point.settings.into_iter();
     let values = values.map(|(path, _, value)| format!("{path}={}", value.to_inline()));
-    std::iter::once("sweep={}".to_owned()).chain(values).collect()
+    std::iter::once("sweep={}".to_owned())
+        .chain(values)
+        .collect()
 }
 
 impl SingleCase {
@@ -56,14 +77,15 @@ impl SingleCase {
     /// All errors of the resulting scenario.
     pub fn with(&self, settings: &[String], files: &Files) -> Result<Case, Failure> {
         let all_settings = self.settings.iter().chain(settings);
-        let all_settings: Vec<(String, String)> =
-            all_settings.map(|setting| ("--set".to_owned(), setting.clone())).collect();
+        let all_settings: Vec<(String, String)> = all_settings
+            .map(|setting| ("--set".to_owned(), setting.clone()))
+            .collect();
         let mut scenario = load("scenario", self.text.as_bytes(), &all_settings, files)?;
         Ok(scenario.cases.remove(0))
     }
 
-    /// An assignment as the user writes it for the whole scenario: if this case is a variant, it changes only that
-    /// variant.
+    /// An assignment as the user writes it for the whole scenario: if this case is a variant, it
+    /// changes only that variant.
     pub fn for_whole_scenario(&self, setting: &str) -> String {
         match (&self.variant, split_assignment(setting)) {
             (Some(name), Some((path, value))) => {

@@ -1,4 +1,5 @@
-//! Sweeps: lists and ranges of values by dotted key, or for several keys together. Each combination is a case.
+//! Sweeps: lists and ranges of values by dotted key, or for several keys together. Each combination
+//! is a case.
 
 pub(crate) mod axis;
 pub(crate) mod range;
@@ -36,7 +37,11 @@ pub(crate) struct Values {
 /// # Errors
 /// Values that are neither lists nor ranges, and empty lists.
 pub(crate) fn axes(table: &Node, limit: u64) -> Result<Vec<Values>, Diagnostics> {
-    let mut keys = SweepKeys { axes: Vec::new(), errors: Vec::new(), limit };
+    let mut keys = SweepKeys {
+        axes: Vec::new(),
+        errors: Vec::new(),
+        limit,
+    };
     keys.gather("", table);
     Diagnostics::check(keys.errors)?;
     Ok(keys.axes)
@@ -45,15 +50,26 @@ pub(crate) fn axes(table: &Node, limit: u64) -> Result<Vec<Values>, Diagnostics>
 /// Warnings about settings of the command line that the sweep replaces at each of its points.
 pub(crate) fn ignored_settings(document: &Document, settings: &[&(String, String)]) -> Vec<String> {
     // Errors are reported when the sweep is read.
-    let swept = document.get("sweep").and_then(|table| axes(table, MAX_VALUES).ok()).unwrap_or_default();
+    let swept = document
+        .get("sweep")
+        .and_then(|table| axes(table, MAX_VALUES).ok())
+        .unwrap_or_default();
     let keys = |path: &str| -> Option<Vec<String>> {
-        Some(parse_path(path.trim(), 0).ok()?.into_iter().map(|segment| segment.key).collect())
+        Some(
+            parse_path(path.trim(), 0)
+                .ok()?
+                .into_iter()
+                .map(|segment| segment.key)
+                .collect(),
+        )
     };
     let is_swept = |path: &str| {
         let mut swept_paths = swept.iter().flat_map(|axis| &axis.keys);
         swept_paths.any(|(swept_path, _)| keys(swept_path) == keys(path))
     };
-    let paths = settings.iter().filter_map(|(_, text)| Some(split_assignment(text)?.0));
+    let paths = settings
+        .iter()
+        .filter_map(|(_, text)| Some(split_assignment(text)?.0));
     let ignored = paths.filter(|path| is_swept(path)).map(|path| {
         format!(
             "the value of `{}` has no effect, because the scenario sweeps it; to run a single case, add --set sweep={{}} \
@@ -73,11 +89,15 @@ const MAX_VALUES: u64 = 1 << 16;
 /// Values that are neither lists nor ranges, empty lists, or more points than `limit`.
 pub(crate) fn points(sweep: &Node, limit: u64) -> Result<(Vec<Axis>, Vec<Point>), Diagnostics> {
     let axes = axes(sweep, limit)?;
-    let count = axes.iter().fold(1u64, |count, axis| count.saturating_mul(axis.values.len() as u64));
+    let count = axes.iter().fold(1u64, |count, axis| {
+        count.saturating_mul(axis.values.len() as u64)
+    });
     if count > limit {
         let message = format!("the sweep has {count} points; the limit is {limit}");
         let problem = Diagnostic::new(message, sweep.span.clone(), "");
-        return Err(problem.with_help("use fewer values, or raise the limit: [limits] cases = …").into());
+        return Err(problem
+            .with_help("use fewer values, or raise the limit: [limits] cases = …")
+            .into());
     }
     let mut points = vec![Point::default()];
     for axis in &axes {
@@ -87,9 +107,14 @@ pub(crate) fn points(sweep: &Node, limit: u64) -> Result<(Vec<Axis>, Vec<Point>)
             .flat_map(|point| (0..axis.values.len()).map(|at| extend(point, axis, name, at)))
             .collect();
     }
-    let swept_axes = axes
-        .iter()
-        .map(|axis| axis::axis(&axis.path, short_name(&axis.path, &axes), axis.names.clone(), &axis.values));
+    let swept_axes = axes.iter().map(|axis| {
+        axis::axis(
+            &axis.path,
+            short_name(&axis.path, &axes),
+            axis.names.clone(),
+            &axis.values,
+        )
+    });
     Ok((swept_axes.collect(), points))
 }
 
@@ -97,8 +122,10 @@ fn extend(point: &Point, axis: &Values, name: &str, at: usize) -> Point {
     let mut point = point.clone();
     let blank = if point.label.is_empty() { "" } else { " " };
     point.label = format!("{}{blank}{name}={}", point.label, axis.names[at]);
-    let settings =
-        axis.keys.iter().map(|(path, place)| (path.clone(), place.clone(), axis.values[at].clone()));
+    let settings = axis
+        .keys
+        .iter()
+        .map(|(path, place)| (path.clone(), place.clone(), axis.values[at].clone()));
     point.settings.extend(settings);
     point
 }
@@ -115,31 +142,54 @@ impl SweepKeys {
     fn gather(&mut self, path: &str, node: &Node) {
         let Some(table) = node.as_table() else {
             let (problem, help) = match path {
-                "" => ("`sweep` must be a table of lists".to_owned(), "write [sweep] seed = [1, 2, 3]"),
+                "" => (
+                    "`sweep` must be a table of lists".to_owned(),
+                    "write [sweep] seed = [1, 2, 3]",
+                ),
                 _ => (
                     format!("`{path}` must be a list of values"),
                     "use a list, such as [1, 2, 3], or a range, such as { from = 1, to = 9, steps = 5 }",
                 ),
             };
-            self.errors.push(Diagnostic::at(problem, node.span.clone(), help));
+            self.errors
+                .push(Diagnostic::at(problem, node.span.clone(), help));
             return;
         };
         for entry in table.iter() {
-            let key_path =
-                if path.is_empty() { entry.key.clone() } else { format!("{path}.{}", quoted(&entry.key)) };
+            let key_path = if path.is_empty() {
+                entry.key.clone()
+            } else {
+                format!("{path}.{}", quoted(&entry.key))
+            };
             let (keys, values) = match joint_keys(&entry.node) {
                 Some((keys, values)) => (self.read_keys(&key_path, &entry.key_span, keys), values),
-                None => (vec![(key_path.clone(), entry.key_span.clone())], &entry.node),
+                None => (
+                    vec![(key_path.clone(), entry.key_span.clone())],
+                    &entry.node,
+                ),
             };
             if let Some(named) = named_values(&entry.node) {
-                let (names, values) = named.iter().map(|it| (it.key.clone(), it.node.clone())).unzip();
-                self.axes.push(Values { path: key_path, keys, values, names });
+                let (names, values) = named
+                    .iter()
+                    .map(|it| (it.key.clone(), it.node.clone()))
+                    .unzip();
+                self.axes.push(Values {
+                    path: key_path,
+                    keys,
+                    values,
+                    names,
+                });
                 continue;
             }
             match self.read_values(&key_path, values) {
                 Some(Ok(values)) => {
                     let names = values.iter().enumerate().map(default_name).collect();
-                    self.axes.push(Values { path: key_path, keys, values, names });
+                    self.axes.push(Values {
+                        path: key_path,
+                        keys,
+                        values,
+                        names,
+                    });
                 }
                 Some(Err(errors)) => self.errors.extend(errors),
                 None => self.gather(&key_path, values),
@@ -148,12 +198,20 @@ impl SweepKeys {
     }
 
     /// The keys that have the same value, each with its place.
-    fn read_keys(&mut self, name: &str, place: &SourceRange, keys: &[Node]) -> Vec<(String, SourceRange)> {
-        let read = keys.iter().filter_map(|key| Some((key.as_str()?.to_owned(), key.span.clone())));
+    fn read_keys(
+        &mut self,
+        name: &str,
+        place: &SourceRange,
+        keys: &[Node],
+    ) -> Vec<(String, SourceRange)> {
+        let read = keys
+            .iter()
+            .filter_map(|key| Some((key.as_str()?.to_owned(), key.span.clone())));
         let read: Vec<(String, SourceRange)> = read.collect();
         if read.is_empty() || read.len() < keys.len() {
             let problem = format!("`{name}.keys` must be a list of dotted keys");
-            self.errors.push(Diagnostic::at(problem, place.clone(), JOINT_EXAMPLE));
+            self.errors
+                .push(Diagnostic::at(problem, place.clone(), JOINT_EXAMPLE));
         }
         read
     }
@@ -188,13 +246,18 @@ fn named_values(node: &Node) -> Option<&Table> {
     (!values.is_empty() && !range::is_range(values)).then_some(values)
 }
 
-/// Longer texts of values, in characters, would be cut in tables and charts, where they could look the same.
+/// Longer texts of values, in characters, would be cut in tables and charts, where they could look
+/// the same.
 const MAX_NAME_LENGTH: usize = 32;
 
 /// The text of a value; the number of its place in the list if that is long.
 fn default_name((at, value): (usize, &Node)) -> String {
     let text = format_value(value);
-    if text.chars().count() > MAX_NAME_LENGTH { format!("#{}", at + 1) } else { text }
+    if text.chars().count() > MAX_NAME_LENGTH {
+        format!("#{}", at + 1)
+    } else {
+        text
+    }
 }
 
 /// Repeated values are errors, because cases are identified by their values.
@@ -211,8 +274,15 @@ fn find_repeated_value(path: &str, values: &[Node]) -> Option<Diagnostic> {
 /// The last part of the path, or the whole path if another axis has the same last part.
 fn short_name<'p>(path: &'p str, axes: &[Values]) -> &'p str {
     let last = |path: &'p str| path.rsplit('.').next().unwrap_or(path);
-    let same_name_count = axes.iter().filter(|axis| axis.path.rsplit('.').next() == Some(last(path))).count();
-    if same_name_count > 1 { path } else { last(path) }
+    let same_name_count = axes
+        .iter()
+        .filter(|axis| axis.path.rsplit('.').next() == Some(last(path)))
+        .count();
+    if same_name_count > 1 {
+        path
+    } else {
+        last(path)
+    }
 }
 
 fn format_value(value: &Node) -> String {
@@ -222,9 +292,14 @@ fn format_value(value: &Node) -> String {
         Value::Float(number) => number.to_string(),
         Value::Boolean(flag) => flag.to_string(),
         Value::Datetime(date) => date.to_string(),
-        Value::Array(items) => format!("[{}]", items.iter().map(format_value).collect::<Vec<_>>().join(",")),
+        Value::Array(items) => format!(
+            "[{}]",
+            items.iter().map(format_value).collect::<Vec<_>>().join(",")
+        ),
         Value::Table(table) => {
-            let entries = table.iter().map(|entry| format!("{}:{}", entry.key, format_value(&entry.node)));
+            let entries = table
+                .iter()
+                .map(|entry| format!("{}:{}", entry.key, format_value(&entry.node)));
             format!("{{{}}}", entries.collect::<Vec<_>>().join(","))
         }
     }

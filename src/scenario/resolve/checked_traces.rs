@@ -16,7 +16,8 @@ pub(crate) struct CheckedTrace {
     pub(crate) trace: Trace,
     /// Whether its rows name locations.
     pub(crate) names_locations: bool,
-    /// Operations of each kind at each location of the scenario; all at the first one if rows name no locations.
+    /// Operations of each kind at each location of the scenario; all at the first one if rows name
+    /// no locations.
     pub(crate) counts: Vec<[u64; 4]>,
 }
 
@@ -44,14 +45,16 @@ struct KnownTrace {
 impl KnownTraces {
     /// Forgets the traces that the last case did not replay.
     pub(crate) fn begin_case(&mut self) {
-        self.0.retain_mut(|known| std::mem::take(&mut known.is_used));
+        self.0
+            .retain_mut(|known| std::mem::take(&mut known.is_used));
     }
 
-    /// Reads and checks a whole trace, unless the last case has read it in the same way. Adds its keys to `keys`, those
-    /// of earlier traces of the namespace.
+    /// Reads and checks a whole trace, unless the last case has read it in the same way. Adds its
+    /// keys to `keys`, those of earlier traces of the namespace.
     ///
     /// # Errors
-    /// The trace cannot be read or has bad rows. The error is a message with help lines for the user.
+    /// The trace cannot be read or has bad rows. The error is a message with help lines for the
+    /// user.
     pub(crate) fn check(
         &mut self,
         files: &Files,
@@ -59,19 +62,29 @@ impl KnownTraces {
         keys: &mut Arc<TraceKeys>,
     ) -> Result<CheckedTrace, String> {
         let is_first = keys.count() == 0;
-        if let Some(known) = self.0.iter_mut().find(|known| is_first && known.reading == reading) {
+        if let Some(known) = self
+            .0
+            .iter_mut()
+            .find(|known| is_first && known.reading == reading)
+        {
             known.is_used = true;
             *keys = known.keys.clone();
             return Ok(known.checked.clone());
         }
         // Nothing else may hold the keys of the first trace: they would be copied.
-        self.0.retain(|known| is_first || !Arc::ptr_eq(&known.keys, keys));
+        self.0
+            .retain(|known| is_first || !Arc::ptr_eq(&known.keys, keys));
         let name = reading.reader.file();
         let file = files(name).map_err(|reason| format!("cannot read `{name}`: {reason}"))?;
         let checked = read(&file, &reading, Arc::make_mut(keys))?;
         if is_first {
             let (keys, checked) = (keys.clone(), checked.clone());
-            self.0.push(KnownTrace { reading, keys, checked, is_used: true });
+            self.0.push(KnownTrace {
+                reading,
+                keys,
+                checked,
+                is_used: true,
+            });
         }
         Ok(checked)
     }
@@ -97,7 +110,11 @@ struct BadRows(Vec<(BadRow, u64)>);
 
 impl BadRows {
     fn add(&mut self, row: BadRow) {
-        if let Some((_, others)) = self.0.iter_mut().find(|(known, _)| known.problem == row.problem) {
+        if let Some((_, others)) = self
+            .0
+            .iter_mut()
+            .find(|(known, _)| known.problem == row.problem)
+        {
             *others += 1;
         } else if self.0.len() < MAX_LISTED_ROWS {
             self.0.push((row, 0));
@@ -106,14 +123,16 @@ impl BadRows {
 
     /// One line for each problem: `t.csv:7: it has no key (also 2 other rows)`.
     fn describe(&self, file: &str) -> impl Iterator<Item = String> {
-        self.0.iter().map(move |(BadRow { line, problem, .. }, others)| {
-            let others = match others {
-                0 => String::new(),
-                1 => " (also 1 other row)".to_owned(),
-                _ => format!(" (also {others} other rows)"),
-            };
-            format!("{file}:{line}: {problem}{others}")
-        })
+        self.0
+            .iter()
+            .map(move |(BadRow { line, problem, .. }, others)| {
+                let others = match others {
+                    0 => String::new(),
+                    1 => " (also 1 other row)".to_owned(),
+                    _ => format!(" (also {others} other rows)"),
+                };
+                format!("{file}:{line}: {problem}{others}")
+            })
     }
 
     fn listed(&self) -> u64 {
@@ -122,13 +141,24 @@ impl BadRows {
 }
 
 /// Reads and checks a whole trace.
-fn read(source: &SourceFile, reading: &Reading, keys: &mut TraceKeys) -> Result<CheckedTrace, String> {
-    let Reading { reader, horizon, skip_bad_rows } = reading;
+fn read(
+    source: &SourceFile,
+    reading: &Reading,
+    keys: &mut TraceKeys,
+) -> Result<CheckedTrace, String> {
+    let Reading {
+        reader,
+        horizon,
+        skip_bad_rows,
+    } = reading;
     let file = reader.file();
     let mut rows = Rows::open(source, reader).map_err(|reason| format!("`{file}`: {reason}"))?;
     let (mut progress, mut bad) = (Progress::default(), BadRows::default());
     loop {
-        match rows.read().map_err(|error| format!("cannot read `{file}`: {error}"))? {
+        match rows
+            .read()
+            .map_err(|error| format!("cannot read `{file}`: {error}"))?
+        {
             None => break progress.count_block(keys),
             Some(Ok(row)) => progress.count(&row, *horizon, keys),
             Some(Err(row)) => {
@@ -138,7 +168,12 @@ fn read(source: &SourceFile, reading: &Reading, keys: &mut TraceKeys) -> Result<
         }
     }
     source.record_read(rows.sha256());
-    let Progress { row_counts, counts, rows: compact, .. } = progress;
+    let Progress {
+        row_counts,
+        counts,
+        rows: compact,
+        ..
+    } = progress;
     let valid = row_counts.rows + row_counts.before + row_counts.beyond;
     if let Some(line) = rows.first_unsorted() {
         return Err(format!(
@@ -156,7 +191,8 @@ fn read(source: &SourceFile, reading: &Reading, keys: &mut TraceKeys) -> Result<
              help: check the horizon and the trace's `start`, `unit` and `time_scale`"
         ));
     }
-    let (compact, coarse_seconds) = finish_rows(compact, reader, *horizon, (row_counts.rows, rows.sha256()))?;
+    let (compact, coarse_seconds) =
+        finish_rows(compact, reader, *horizon, (row_counts.rows, rows.sha256()))?;
     let trace = Trace {
         file: file.to_owned(),
         keys: Arc::default(),
@@ -171,7 +207,11 @@ fn read(source: &SourceFile, reading: &Reading, keys: &mut TraceKeys) -> Result<
         first_bad: bad.describe(file).next(),
         broken: Arc::default(),
     };
-    Ok(CheckedTrace { trace, names_locations: rows.has_locations(), counts })
+    Ok(CheckedTrace {
+        trace,
+        names_locations: rows.has_locations(),
+        counts,
+    })
 }
 
 impl Progress {
@@ -192,11 +232,33 @@ impl Progress {
 
     /// Counts the replayed rows of a block.
     fn count_block(&mut self, keys: &mut TraceKeys) {
-        let Progress { row_counts, counts, rows, block } = self;
+        let Progress {
+            row_counts,
+            counts,
+            rows,
+            block,
+        } = self;
         block.number(keys, |row, key| {
-            let &Row { at: Some(at), location, kind, ttl, expires, .. } = row else { return };
+            let &Row {
+                at: Some(at),
+                location,
+                kind,
+                ttl,
+                expires,
+                ..
+            } = row
+            else {
+                return;
+            };
             row_counts.replayed(at, location, key.0, row);
-            rows.push(ReplayedRow { at, location, kind, key, ttl, expires });
+            rows.push(ReplayedRow {
+                at,
+                location,
+                kind,
+                key,
+                ttl,
+                expires,
+            });
             let place = location.map_or(0, LocationIx::index);
             if counts.len() <= place {
                 counts.resize(place + 1, [0; 4]);
@@ -205,8 +267,9 @@ impl Progress {
         });
     }
 }
-/// The replayed rows, spread if their times are coarse; `None` if they are too many to keep them in memory. Also returns
-/// the resolution in seconds that the trace should have set, if any. `read`: the number of rows, and the SHA-256 of the file.
+/// The replayed rows, spread if their times are coarse; `None` if they are too many to keep them in
+/// memory. Also returns the resolution in seconds that the trace should have set, if any. `read`:
+/// the number of rows, and the SHA-256 of the file.
 fn finish_rows(
     mut compact: CompactRows,
     reading: &TraceReader,
@@ -224,9 +287,13 @@ fn finish_rows(
             )),
         };
     };
-    let coincide =
-        |&seconds: &u64| rows.coincide(reading.simulated(Span::from_nanos(seconds * 1_000_000_000)));
-    let coarse_seconds = [60, 1].into_iter().find(coincide).filter(|_| resolution.is_none());
+    let coincide = |&seconds: &u64| {
+        rows.coincide(reading.simulated(Span::from_nanos(seconds * 1_000_000_000)))
+    };
+    let coarse_seconds = [60, 1]
+        .into_iter()
+        .find(coincide)
+        .filter(|_| resolution.is_none());
     Ok((Some(rows), coarse_seconds))
 }
 
@@ -253,14 +320,18 @@ fn describe_bad_rows(file: &str, count: u64, all_bad: bool, rows: &BadRows) -> S
 impl CheckedTrace {
     /// The mix of operations over all rows.
     pub(crate) fn mix(&self) -> Mix {
-        Mix::of_counts(
-            self.counts.iter().fold([0; 4], |sum, each| std::array::from_fn(|kind| sum[kind] + each[kind])),
-        )
+        Mix::of_counts(self.counts.iter().fold([0; 4], |sum, each| {
+            std::array::from_fn(|kind| sum[kind] + each[kind])
+        }))
     }
 
     /// The mix of operations at one location, and the number of rows.
     pub(crate) fn at(&self, location: LocationIx) -> (Mix, u64) {
-        let counts = self.counts.get(location.index()).copied().unwrap_or_default();
+        let counts = self
+            .counts
+            .get(location.index())
+            .copied()
+            .unwrap_or_default();
         (Mix::of_counts(counts), counts.iter().sum())
     }
 }

@@ -30,7 +30,12 @@ struct Draft {
 
 /// The effect of a fault, as far as it does not depend on the number of locations.
 enum DraftEffect {
-    Link { from: Option<Vec<LocationIx>>, to: Option<Vec<LocationIx>>, one_way: bool, harm: LinkImpairment },
+    Link {
+        from: Option<Vec<LocationIx>>,
+        to: Option<Vec<LocationIx>>,
+        one_way: bool,
+        harm: LinkImpairment,
+    },
     CutOff(Vec<LocationIx>),
     Other(FaultEffect),
 }
@@ -48,7 +53,8 @@ struct FaultContext<'a, 'p> {
     horizon: Time,
 }
 
-/// Reads the faults of a scenario. Called after everything else that names locations, because a fault does not add any.
+/// Reads the faults of a scenario. Called after everything else that names locations, because a
+/// fault does not add any.
 pub(crate) fn faults<'a>(
     specs: &IndexMap<Spanned<String>, FaultSpec>,
     places: &'a mut Locations<'_>,
@@ -58,7 +64,12 @@ pub(crate) fn faults<'a>(
 ) -> Drafts {
     check_table_names(specs.keys(), errors);
     let used = places.used.len();
-    let mut context = FaultContext { places, used, namespaces, horizon };
+    let mut context = FaultContext {
+        places,
+        used,
+        namespaces,
+        horizon,
+    };
     let mut drafts = Vec::new();
     for (name, spec) in specs {
         let (kind, effect) = context.resolve_effect(&spec.what, errors);
@@ -66,9 +77,19 @@ pub(crate) fn faults<'a>(
         check_unused_options(spec, kind, errors);
         check_failover_time(spec, errors);
         if let (Some(effect), Some(schedule)) = (effect, schedule) {
-            let noticed_after = spec.noticed_after.as_ref().map_or(NOTICED_AFTER, |after| *after.get_ref());
+            let noticed_after = spec
+                .noticed_after
+                .as_ref()
+                .map_or(NOTICED_AFTER, |after| *after.get_ref());
             let each = spec.each.as_ref().is_some_and(|each| *each.get_ref());
-            drafts.push(Draft { name: name.get_ref().clone(), kind, effect, schedule, each, noticed_after });
+            drafts.push(Draft {
+                name: name.get_ref().clone(),
+                kind,
+                effect,
+                schedule,
+                each,
+                noticed_after,
+            });
         }
     }
     Drafts(drafts)
@@ -78,14 +99,21 @@ pub(crate) fn faults<'a>(
 fn check_unused_options(spec: &FaultSpec, kind: &'static str, errors: &mut Vec<Diagnostic>) {
     let is_noticed = matches!(kind, "link-down" | "cut-off" | "site-down" | "store-down");
     if let Some(after) = spec.noticed_after.as_ref().filter(|_| !is_noticed) {
-        let problem =
-            format!("`noticed_after` has no effect: nothing switches to another location after a `{kind}`");
+        let problem = format!(
+            "`noticed_after` has no effect: nothing switches to another location after a `{kind}`"
+        );
         errors.push(Diagnostic::at(problem, after.span(), "remove it"));
     }
-    let Some(each) = spec.each.as_ref().filter(|each| *each.get_ref()) else { return };
+    let Some(each) = spec.each.as_ref().filter(|each| *each.get_ref()) else {
+        return;
+    };
     if spec.rate.is_none() {
         let problem = "`each` needs `rate`: with `at`, all locations fail at the same time";
-        errors.push(Diagnostic::at(problem, each.span(), "set `rate`, or remove `each`"));
+        errors.push(Diagnostic::at(
+            problem,
+            each.span(),
+            "set `rate`, or remove `each`",
+        ));
     }
     if !matches!(kind, "cut-off" | "site-down" | "site-slow" | "clock") {
         let problem = format!("`each` has no effect: a `{kind}` has no list of locations");
@@ -93,32 +121,53 @@ fn check_unused_options(spec: &FaultSpec, kind: &'static str, errors: &mut Vec<D
     }
 }
 
-/// Reports clients that would switch to another location only after the fault. A random duration may be long enough, so
-/// it is not reported.
+/// Reports clients that would switch to another location only after the fault. A random duration
+/// may be long enough, so it is not reported.
 fn check_failover_time(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
-    let FaultKindSpec::SiteDown(SiteDownSpec { clients: ClientsOfSite::NextNearest, .. }) =
-        spec.what.get_ref()
+    let FaultKindSpec::SiteDown(SiteDownSpec {
+        clients: ClientsOfSite::NextNearest,
+        ..
+    }) = spec.what.get_ref()
     else {
         return;
     };
-    let after = spec.noticed_after.as_ref().map_or(NOTICED_AFTER, |after| *after.get_ref());
+    let after = spec
+        .noticed_after
+        .as_ref()
+        .map_or(NOTICED_AFTER, |after| *after.get_ref());
     let lasting = spec.lasting.get_ref().as_constant();
-    let Some(lasting) = lasting.filter(|&lasting| lasting > Span::ZERO && lasting <= after) else { return };
+    let Some(lasting) = lasting.filter(|&lasting| lasting > Span::ZERO && lasting <= after) else {
+        return;
+    };
     let problem = format!(
         "`next-nearest` has no effect: clients notice the fault after {after}, but it ends after {lasting}"
     );
     let (place, help) = match &spec.noticed_after {
-        Some(after) => (after.span(), "make `noticed_after` shorter than `for`, or remove `clients`"),
-        None => (spec.what.span(), "set `noticed_after` to less than `for`, or remove `clients`"),
+        Some(after) => (
+            after.span(),
+            "make `noticed_after` shorter than `for`, or remove `clients`",
+        ),
+        None => (
+            spec.what.span(),
+            "set `noticed_after` to less than `for`, or remove `clients`",
+        ),
     };
     errors.push(Diagnostic::at(problem, place, help));
 }
 
 impl FaultContext<'_, '_> {
-    /// Resolves names of locations, at least one of which must be among the first `used`: systems may use different ones.
-    fn locations(&mut self, names: &Spanned<LocationNames>, errors: &mut Vec<Diagnostic>) -> Vec<LocationIx> {
-        let (indices, unused): (Vec<LocationIx>, Vec<LocationIx>) =
-            self.places.names(names, errors).into_iter().partition(|location| location.index() < self.used);
+    /// Resolves names of locations, at least one of which must be among the first `used`: systems
+    /// may use different ones.
+    fn locations(
+        &mut self,
+        names: &Spanned<LocationNames>,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Vec<LocationIx> {
+        let (indices, unused): (Vec<LocationIx>, Vec<LocationIx>) = self
+            .places
+            .names(names, errors)
+            .into_iter()
+            .partition(|location| location.index() < self.used);
         if !indices.is_empty() {
             self.places.truncate(self.used);
             return indices;
@@ -139,8 +188,12 @@ impl FaultContext<'_, '_> {
         let mut invalid = Vec::new();
         let (kind, effect, problem) = match spec.get_ref() {
             FaultKindSpec::LinkDown(ends) => {
-                let effect =
-                    self.link(&ends.from, &ends.to, &mut invalid, (ends.one_way, LinkImpairment::Down));
+                let effect = self.link(
+                    &ends.from,
+                    &ends.to,
+                    &mut invalid,
+                    (ends.one_way, LinkImpairment::Down),
+                );
                 ("link-down", effect, None)
             }
             FaultKindSpec::LinkSlow(slow) => {
@@ -154,9 +207,11 @@ impl FaultContext<'_, '_> {
                 let effect = self.link(&lossy.from, &lossy.to, &mut invalid, (lossy.one_way, harm));
                 ("link-lossy", effect, None)
             }
-            FaultKindSpec::CutOff(cut) => {
-                ("cut-off", DraftEffect::CutOff(self.locations(&cut.at, &mut invalid)), None)
-            }
+            FaultKindSpec::CutOff(cut) => (
+                "cut-off",
+                DraftEffect::CutOff(self.locations(&cut.at, &mut invalid)),
+                None,
+            ),
             FaultKindSpec::SiteDown(site) => {
                 let at = self.locations(&site.at, &mut invalid);
                 let (disk, clients, caches_only) = (site.disk, site.clients, site.caches_only);
@@ -165,12 +220,25 @@ impl FaultContext<'_, '_> {
                     "`disk` has no effect with `caches_only`: replicas keep their data",
                     "remove `disk`",
                 );
-                ("site-down", DraftEffect::Other(FaultEffect::Site { at, disk, clients, caches_only }), error)
+                (
+                    "site-down",
+                    DraftEffect::Other(FaultEffect::Site {
+                        at,
+                        disk,
+                        clients,
+                        caches_only,
+                    }),
+                    error,
+                )
             }
             FaultKindSpec::SiteSlow(slow) => {
                 let (added, factor, problem) = parse_slowdown("site", slow.added, slow.factor);
                 let at = self.locations(&slow.at, &mut invalid);
-                ("site-slow", DraftEffect::Other(FaultEffect::Slow { at, added, factor }), problem)
+                (
+                    "site-slow",
+                    DraftEffect::Other(FaultEffect::Slow { at, added, factor }),
+                    problem,
+                )
             }
             FaultKindSpec::Clock(clock) => {
                 let at = self.locations(&clock.at, &mut invalid);
@@ -178,16 +246,37 @@ impl FaultContext<'_, '_> {
                 ("clock", DraftEffect::Other(effect), problem)
             }
             FaultKindSpec::PurgeLoss(loss) => {
-                let to = loss.to.as_ref().map(|names| self.locations(names, &mut invalid));
-                ("purge-loss", DraftEffect::Other(FaultEffect::Purges { to, share: loss.share }), None)
+                let to = loss
+                    .to
+                    .as_ref()
+                    .map(|names| self.locations(names, &mut invalid));
+                (
+                    "purge-loss",
+                    DraftEffect::Other(FaultEffect::Purges {
+                        to,
+                        share: loss.share,
+                    }),
+                    None,
+                )
             }
             FaultKindSpec::StoreDown(StoreSpec { namespaces }) => {
                 let (named, problem) = self.namespaces(namespaces, &mut invalid);
-                ("store-down", DraftEffect::Other(FaultEffect::Store(named)), problem)
+                (
+                    "store-down",
+                    DraftEffect::Other(FaultEffect::Store(named)),
+                    problem,
+                )
             }
-            FaultKindSpec::ChangesPaused(PausedChangesSpec { namespaces, replays }) => {
+            FaultKindSpec::ChangesPaused(PausedChangesSpec {
+                namespaces,
+                replays,
+            }) => {
                 let (named, problem) = self.namespaces(namespaces, &mut invalid);
-                ("changes-paused", DraftEffect::Other(FaultEffect::ChangeStreams(named, *replays)), problem)
+                (
+                    "changes-paused",
+                    DraftEffect::Other(FaultEffect::ChangeStreams(named, *replays)),
+                    problem,
+                )
             }
         };
         errors.extend(problem.map(|(text, help)| Diagnostic::at(text, spec.span(), help)));
@@ -203,10 +292,16 @@ impl FaultContext<'_, '_> {
         errors: &mut Vec<Diagnostic>,
         (one_way, harm): (bool, LinkImpairment),
     ) -> DraftEffect {
-        let mut end =
-            |end: &Option<Spanned<LocationNames>>| end.as_ref().map(|names| self.locations(names, errors));
+        let mut end = |end: &Option<Spanned<LocationNames>>| {
+            end.as_ref().map(|names| self.locations(names, errors))
+        };
         let (from, to) = (end(from), end(to));
-        DraftEffect::Link { from, to, one_way, harm }
+        DraftEffect::Link {
+            from,
+            to,
+            one_way,
+            harm,
+        }
     }
 
     fn namespaces(
@@ -214,15 +309,33 @@ impl FaultContext<'_, '_> {
         names: &[Spanned<String>],
         errors: &mut Vec<Diagnostic>,
     ) -> (Vec<NamespaceIx>, Problem) {
-        let named = names.iter().filter_map(|name| self.namespace(name, errors)).collect();
-        (named, problem_if(names.is_empty(), "`namespaces` is empty", "list at least one namespace"))
+        let named = names
+            .iter()
+            .filter_map(|name| self.namespace(name, errors))
+            .collect();
+        (
+            named,
+            problem_if(
+                names.is_empty(),
+                "`namespaces` is empty",
+                "list at least one namespace",
+            ),
+        )
     }
 
-    fn namespace(&self, name: &Spanned<String>, errors: &mut Vec<Diagnostic>) -> Option<NamespaceIx> {
+    fn namespace(
+        &self,
+        name: &Spanned<String>,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Option<NamespaceIx> {
         let namespace = name.get_ref();
         let position = self.namespaces.iter().position(|known| known == namespace);
         if position.is_none() {
-            errors.push(super::unknown_namespace(namespace, name.span(), &self.namespaces));
+            errors.push(super::unknown_namespace(
+                namespace,
+                name.span(),
+                &self.namespaces,
+            ));
         }
         position.map(NamespaceIx::from_position)
     }
@@ -235,14 +348,22 @@ impl FaultContext<'_, '_> {
     ) -> Option<Schedule> {
         let lasting = spec.lasting.get_ref();
         if lasting.as_constant() == Some(Span::ZERO) {
-            errors.push(Diagnostic::new("`for` must be longer than 0s", spec.lasting.span(), ""));
+            errors.push(Diagnostic::new(
+                "`for` must be longer than 0s",
+                spec.lasting.span(),
+                "",
+            ));
         }
         match (&spec.at, &spec.rate) {
             (Some(at), None) => {
                 let from = Time::ZERO + *at.get_ref();
                 if from >= self.horizon {
                     let problem = "the fault starts after the horizon";
-                    errors.push(Diagnostic::new(problem, at.span(), "must be before the horizon"));
+                    errors.push(Diagnostic::new(
+                        problem,
+                        at.span(),
+                        "must be before the horizon",
+                    ));
                 }
                 let Some(lasting) = lasting.as_constant() else {
                     let problem = "a fault with `at` needs a fixed duration";
@@ -250,20 +371,31 @@ impl FaultContext<'_, '_> {
                     errors.push(Diagnostic::at(problem, spec.lasting.span(), help));
                     return None;
                 };
-                Some(Schedule::At { from, until: from + lasting })
+                Some(Schedule::At {
+                    from,
+                    until: from + lasting,
+                })
             }
             (None, Some(rate)) => {
                 let per_second = rate.get_ref().as_per_second();
                 let expected = per_second * self.horizon.as_nanos() as f64 / 1e9;
                 if per_second == 0.0 {
-                    errors.push(Diagnostic::new("`rate` must be greater than 0", rate.span(), ""));
+                    errors.push(Diagnostic::new(
+                        "`rate` must be greater than 0",
+                        rate.span(),
+                        "",
+                    ));
                 } else if expected > Fault::MAX_OCCURRENCES {
                     let limit = Fault::MAX_OCCURRENCES;
-                    let problem =
-                        format!("the fault is expected {expected:.0} times in a trial; the limit is {limit}");
+                    let problem = format!(
+                        "the fault is expected {expected:.0} times in a trial; the limit is {limit}"
+                    );
                     errors.push(Diagnostic::new(problem, rate.span(), ""));
                 }
-                Some(Schedule::Drawn { rate: *rate.get_ref(), lasting: lasting.clone() })
+                Some(Schedule::Drawn {
+                    rate: *rate.get_ref(),
+                    lasting: lasting.clone(),
+                })
             }
             (at, _) => {
                 let problem = match at {
@@ -294,42 +426,90 @@ impl Drafts {
 
     /// The faults of a case with this number of locations.
     pub(crate) fn resolve(self, locations: usize) -> Vec<Fault> {
-        self.0.into_iter().flat_map(|draft| draft.resolve(locations)).collect()
+        self.0
+            .into_iter()
+            .flat_map(|draft| draft.resolve(locations))
+            .collect()
     }
 }
 
 impl Draft {
     fn resolve(self, locations: usize) -> Vec<Fault> {
-        let Draft { name, kind, effect, schedule, each, noticed_after } = self;
+        let Draft {
+            name,
+            kind,
+            effect,
+            schedule,
+            each,
+            noticed_after,
+        } = self;
         let flags = |at: &[LocationIx]| {
             let mut flags = vec![false; locations];
-            at.iter().for_each(|location| flags[location.index()] = true);
+            at.iter()
+                .for_each(|location| flags[location.index()] = true);
             flags
         };
         let fault = |effect, location| {
             let (name, schedule) = (name.clone(), schedule.clone());
-            Fault { name, location, kind, effect, schedule, detection_delay: noticed_after }
+            Fault {
+                name,
+                location,
+                kind,
+                effect,
+                schedule,
+                detection_delay: noticed_after,
+            }
         };
         let cut_off = |at: &[LocationIx]| {
             let from = flags(at);
             let to = from.iter().map(|inside| !inside).collect();
-            FaultEffect::Link { ends: LinkEnds { from, to, one_way: false }, harm: LinkImpairment::Down }
+            FaultEffect::Link {
+                ends: LinkEnds {
+                    from,
+                    to,
+                    one_way: false,
+                },
+                harm: LinkImpairment::Down,
+            }
         };
         // One fault at all locations, or one at each.
-        let faults = |at: Vec<LocationIx>, effect_at: &dyn Fn(Vec<LocationIx>) -> FaultEffect| match each {
-            false => vec![fault(effect_at(at), None)],
-            true => at.into_iter().map(|location| fault(effect_at(vec![location]), Some(location))).collect(),
-        };
+        let faults =
+            |at: Vec<LocationIx>, effect_at: &dyn Fn(Vec<LocationIx>) -> FaultEffect| match each {
+                false => vec![fault(effect_at(at), None)],
+                true => at
+                    .into_iter()
+                    .map(|location| fault(effect_at(vec![location]), Some(location)))
+                    .collect(),
+            };
         match effect {
-            DraftEffect::Link { from, to, one_way, harm } => {
-                let end = |end: Option<Vec<_>>| end.map_or_else(|| vec![true; locations], |at| flags(&at));
-                let ends = LinkEnds { from: end(from), to: end(to), one_way };
+            DraftEffect::Link {
+                from,
+                to,
+                one_way,
+                harm,
+            } => {
+                let end = |end: Option<Vec<_>>| {
+                    end.map_or_else(|| vec![true; locations], |at| flags(&at))
+                };
+                let ends = LinkEnds {
+                    from: end(from),
+                    to: end(to),
+                    one_way,
+                };
                 vec![fault(FaultEffect::Link { ends, harm }, None)]
             }
             DraftEffect::CutOff(at) => faults(at, &|at| cut_off(&at)),
-            DraftEffect::Other(FaultEffect::Site { at, disk, clients, caches_only }) => {
-                faults(at, &|at| FaultEffect::Site { at, disk, clients, caches_only })
-            }
+            DraftEffect::Other(FaultEffect::Site {
+                at,
+                disk,
+                clients,
+                caches_only,
+            }) => faults(at, &|at| FaultEffect::Site {
+                at,
+                disk,
+                clients,
+                caches_only,
+            }),
             DraftEffect::Other(FaultEffect::Slow { at, added, factor }) => {
                 faults(at, &|at| FaultEffect::Slow { at, added, factor })
             }
@@ -349,37 +529,52 @@ fn problem(message: &str, help: &'static str) -> Problem {
 }
 
 fn problem_if(is_wrong: bool, message: &str, help: &'static str) -> Problem {
-    if is_wrong { problem(message, help) } else { None }
+    if is_wrong {
+        problem(message, help)
+    } else {
+        None
+    }
 }
 
-/// The delay and factor of a slow link or site. Values without effect are allowed as the baseline of a sweep.
+/// The delay and factor of a slow link or site. Values without effect are allowed as the baseline
+/// of a sweep.
 fn parse_slowdown(kind: &str, added: Option<Span>, factor: Option<f64>) -> (Span, f64, Problem) {
     let problem = match factor {
         None if added.is_none() => problem(
             &format!("a slow {kind} needs `added` or `factor`"),
             "set added = \"100ms\", or factor = 2",
         ),
-        Some(factor) if !(1.0..=1_000_000.0).contains(&factor) => {
-            problem(&format!("`factor` is {factor}; it must be from 1 to 1000000"), "")
-        }
+        Some(factor) if !(1.0..=1_000_000.0).contains(&factor) => problem(
+            &format!("`factor` is {factor}; it must be from 1 to 1000000"),
+            "",
+        ),
         _ => None,
     };
     (added.unwrap_or(Span::ZERO), factor.unwrap_or(1.0), problem)
 }
 
 fn resolve_clock_fault(clock: &ClockFaultSpec, at: Vec<LocationIx>) -> (FaultEffect, Problem) {
-    let &ClockFaultSpec { ahead, behind, drift_ppm, .. } = clock;
+    let &ClockFaultSpec {
+        ahead,
+        behind,
+        drift_ppm,
+        ..
+    } = clock;
     let nanos = |step: Option<Span>| step.unwrap_or(Span::ZERO).as_nanos() as f64;
     let problem = match drift_ppm {
         None if ahead.is_none() && behind.is_none() => problem(
             "a clock fault needs `ahead`, `behind` or `drift_ppm`",
             "set ahead = \"100ms\", for example",
         ),
-        Some(ppm) if !(-1e6..=1e6).contains(&ppm) => {
-            problem(&format!("`drift_ppm` is {ppm}; it must be from -1000000 to 1000000"), "")
-        }
+        Some(ppm) if !(-1e6..=1e6).contains(&ppm) => problem(
+            &format!("`drift_ppm` is {ppm}; it must be from -1000000 to 1000000"),
+            "",
+        ),
         _ => None,
     };
-    let (ahead, gained) = (nanos(ahead) - nanos(behind), drift_ppm.unwrap_or(0.0) * 1e-6);
+    let (ahead, gained) = (
+        nanos(ahead) - nanos(behind),
+        drift_ppm.unwrap_or(0.0) * 1e-6,
+    );
     (FaultEffect::Clock { at, ahead, gained }, problem)
 }

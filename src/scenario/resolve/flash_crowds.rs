@@ -21,13 +21,27 @@ pub(crate) fn flash_crowd(
     if let Err(problem) = check_name(name.get_ref()) {
         errors.push(Diagnostic::new(problem, name.span(), ""));
     }
-    let FlashSpec { key, at, lasting, ramp, factor, extra, from } = flash.get_ref();
-    let from = from.as_ref().map(|from| (places.names(from, errors), from.span()));
-    let mut report = |problem: String, help: &str| errors.push(Diagnostic::at(problem, flash.span(), help));
+    let FlashSpec {
+        key,
+        at,
+        lasting,
+        ramp,
+        factor,
+        extra,
+        from,
+    } = flash.get_ref();
+    let from = from
+        .as_ref()
+        .map(|from| (places.names(from, errors), from.span()));
+    let mut report =
+        |problem: String, help: &str| errors.push(Diagnostic::at(problem, flash.span(), help));
     let count = context.keys.count();
     if *key as usize >= count {
         let help = "keys are numbered from 0, the most popular first";
-        report(format!("the flash crowd reads key {key}, but the namespace has only {count} keys"), help);
+        report(
+            format!("the flash crowd reads key {key}, but the namespace has only {count} keys"),
+            help,
+        );
     }
     if traffic.mix.share(OpKind::Read) == 0.0 {
         report(
@@ -51,23 +65,33 @@ pub(crate) fn flash_crowd(
             );
         }
         (Some(factor), None) if !(1.0..=1e9).contains(factor) => {
-            report(format!("`factor` is {factor}; it must be from 1 to 1e9"), "1 means no additional reads");
+            report(
+                format!("`factor` is {factor}; it must be from 1 to 1e9"),
+                "1 means no additional reads",
+            );
         }
         (Some(_), None) if is_closed => {
             let help = "set extra = \"500/s\"";
-            report("`factor` multiplies a rate, but closed-loop clients have no fixed rate".to_owned(), help);
+            report(
+                "`factor` multiplies a rate, but closed-loop clients have no fixed rate".to_owned(),
+                help,
+            );
         }
         _ => {}
     }
     let pulses = Pulses::new(vec![*at], *lasting, *ramp, None);
-    let pulses = pulses.map_err(|problem| report(problem, "`for` must be long enough for both ramps"));
+    let pulses =
+        pulses.map_err(|problem| report(problem, "`for` must be long enough for both ramps"));
     if let Some((from, place)) = &from
         && from.iter().any(|location| !context.at.contains(location))
     {
-        let problem = "a flash crowd must be at locations of its clients, but some are not in their `at`";
+        let problem =
+            "a flash crowd must be at locations of its clients, but some are not in their `at`";
         errors.push(Diagnostic::new(problem, place.clone(), ""));
     }
-    let Ok(pulses) = pulses else { return Vec::new() };
+    let Ok(pulses) = pulses else {
+        return Vec::new();
+    };
     let streams = traffic.streams.iter().filter(|stream| match &from {
         Some((from, _)) => from.contains(&stream.location),
         None => true,
@@ -77,10 +101,22 @@ pub(crate) fn flash_crowd(
             (_, Some(extra)) => extra.as_per_second(),
             (factor, None) => (factor.unwrap_or(1.0) - 1.0) * stream.reads_per_second(),
         };
-        let process = ArrivalProcess::Pulses { pulses: pulses.clone(), rate };
-        let crowd = FlashCrowd { name: name.get_ref().clone(), key: KeyId(*key) };
+        let process = ArrivalProcess::Pulses {
+            pulses: pulses.clone(),
+            rate,
+        };
+        let crowd = FlashCrowd {
+            name: name.get_ref().clone(),
+            key: KeyId(*key),
+        };
         let crowd = Some(crowd);
-        Stream { crowd, ..Stream::new(stream.location, process, Mix::default(), context.horizon) }
+        Stream {
+            crowd,
+            ..Stream::new(stream.location, process, Mix::default(), context.horizon)
+        }
     };
-    streams.filter(|stream| stream.crowd.is_none()).map(crowd_stream).collect()
+    streams
+        .filter(|stream| stream.crowd.is_none())
+        .map(crowd_stream)
+        .collect()
 }

@@ -54,8 +54,8 @@ pub(crate) struct Locations<'a> {
     unknown: usize,
 }
 
-/// Names beyond this number of unknown ones are not compared with all known names, which takes long. Far fewer errors
-/// are shown.
+/// Names beyond this number of unknown ones are not compared with all known names, which takes
+/// long. Far fewer errors are shown.
 const MAX_COMPARED: usize = 100;
 
 impl<'a> Locations<'a> {
@@ -72,7 +72,10 @@ impl<'a> Locations<'a> {
                 _ if topology::find(name.get_ref()).is_some()
                     || GROUPS.contains(&name.get_ref().as_str()) =>
                 {
-                    Some(format!("`{}` is the name of a built-in location or group", name.get_ref()))
+                    Some(format!(
+                        "`{}` is the name of a built-in location or group",
+                        name.get_ref()
+                    ))
                 }
                 _ => None,
             };
@@ -96,10 +99,15 @@ impl<'a> Locations<'a> {
     }
 
     /// Sets the locations of all clients, as written.
-    pub(crate) fn set_clients<'c>(&mut self, clients: impl Iterator<Item = &'c Spanned<LocationNames>>) {
+    pub(crate) fn set_clients<'c>(
+        &mut self,
+        clients: impl Iterator<Item = &'c Spanned<LocationNames>>,
+    ) {
         for name in clients.flat_map(|names| names.get_ref().list(names.span())) {
             if !self.is_group(name.get_ref()) {
-                self.named_by_clients.entry(name.get_ref().clone()).or_insert(name.span());
+                self.named_by_clients
+                    .entry(name.get_ref().clone())
+                    .or_insert(name.span());
             }
         }
     }
@@ -128,11 +136,19 @@ impl<'a> Locations<'a> {
     ///
     /// # Errors
     /// The name is unknown, or there are too many locations.
-    pub(crate) fn one(&mut self, name: &str, place: Range<usize>) -> Result<LocationIx, Diagnostic> {
+    pub(crate) fn one(
+        &mut self,
+        name: &str,
+        place: Range<usize>,
+    ) -> Result<LocationIx, Diagnostic> {
         if let Some(&known) = self.by_name.get(name) {
             return Ok(known);
         }
-        let definition = self.own.get(name).cloned().or_else(|| topology::find(name).map(Location::from));
+        let definition = self
+            .own
+            .get(name)
+            .cloned()
+            .or_else(|| topology::find(name).map(Location::from));
         let Some(definition) = definition else {
             return match topology::locations_named(name)[..] {
                 [city] => self.one(city.name, place),
@@ -153,7 +169,8 @@ impl<'a> Locations<'a> {
         Ok(location)
     }
 
-    /// The name of a location in results: for a city or a metropolitan area the code of its location.
+    /// The name of a location in results: for a city or a metropolitan area the code of its
+    /// location.
     pub(crate) fn code<'n>(&self, name: &'n str) -> &'n str {
         match topology::locations_named(name)[..] {
             [city] if !self.own.contains_key(name) => city.name,
@@ -170,12 +187,20 @@ impl<'a> Locations<'a> {
     fn unknown(&mut self, name: &str, place: Range<usize>) -> Diagnostic {
         self.unknown += 1;
         let shortened: String = name.chars().take(80).collect();
-        let problem = Diagnostic::new(format!("unknown location `{shortened}`"), place, "not a location");
+        let problem = Diagnostic::new(
+            format!("unknown location `{shortened}`"),
+            place,
+            "not a location",
+        );
         let own = self.own.keys().map(String::as_str);
         let codes = topology::names().map(|known| -> &str { known });
         let cities = topology::edge_cities().map(|known| -> &str { known.city });
         let names = own.chain(codes).chain(GROUPS).chain(cities);
-        let compared: Vec<&str> = if self.unknown > MAX_COMPARED { Vec::new() } else { names.collect() };
+        let compared: Vec<&str> = if self.unknown > MAX_COMPARED {
+            Vec::new()
+        } else {
+            names.collect()
+        };
         match nearest(name, &compared) {
             _ if self.is_group(name) => problem.with_help("name a single location; this is a group"),
             Some(near) => problem.with_help(format!("did you mean `{near}`?")),
@@ -186,8 +211,8 @@ impl<'a> Locations<'a> {
         }
     }
 
-    /// The locations of a list of names and groups, in its order. A location that is also in a group appears once; names
-    /// that are listed twice are errors.
+    /// The locations of a list of names and groups, in its order. A location that is also in a
+    /// group appears once; names that are listed twice are errors.
     pub(crate) fn list(
         &mut self,
         names: &Spanned<Vec<Spanned<String>>>,
@@ -195,15 +220,25 @@ impl<'a> Locations<'a> {
     ) -> Vec<LocationIx> {
         let (mut list, mut listed, mut named) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
         if names.get_ref().is_empty() {
-            errors.push(Diagnostic::new("the list is empty", names.span(), "list at least one location"));
+            errors.push(Diagnostic::new(
+                "the list is empty",
+                names.span(),
+                "list at least one location",
+            ));
         }
         for name in names.get_ref() {
             let members = self.members(name, errors);
-            if !self.is_group(name.get_ref()) && !members.iter().all(|location| named.insert(*location)) {
+            if !self.is_group(name.get_ref())
+                && !members.iter().all(|location| named.insert(*location))
+            {
                 let problem = format!("`{}` is listed twice", name.get_ref());
                 errors.push(Diagnostic::new(problem, name.span(), ""));
             }
-            list.extend(members.into_iter().filter(|location| listed.insert(*location)));
+            list.extend(
+                members
+                    .into_iter()
+                    .filter(|location| listed.insert(*location)),
+            );
         }
         list
     }
@@ -214,7 +249,10 @@ impl<'a> Locations<'a> {
         names: &Spanned<LocationNames>,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
-        self.list(&Spanned::new(names.span(), names.get_ref().list(names.span())), errors)
+        self.list(
+            &Spanned::new(names.span(), names.get_ref().list(names.span())),
+            errors,
+        )
     }
 
     /// The locations that a name stands for: one, or those of a group.
@@ -238,22 +276,35 @@ impl<'a> Locations<'a> {
         place: Range<usize>,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
-        let found = names.into_iter().map(|name| self.one(name.as_ref(), place.clone()));
-        found.filter_map(|found| found.map_err(|error| errors.push(error)).ok()).collect()
+        let found = names
+            .into_iter()
+            .map(|name| self.one(name.as_ref(), place.clone()));
+        found
+            .filter_map(|found| found.map_err(|error| errors.push(error)).ok())
+            .collect()
     }
 
     fn edges(&mut self, place: Range<usize>, errors: &mut Vec<Diagnostic>) -> Vec<LocationIx> {
         let Some(edges) = &self.spec.edges else {
             if !self.named_by_clients.is_empty() {
                 let named = self.named_by_clients.clone().into_iter();
-                return named.flat_map(|(name, place)| self.all([name], place, errors)).collect();
+                return named
+                    .flat_map(|(name, place)| self.all([name], place, errors))
+                    .collect();
             }
-            let problem = Diagnostic::new("the group `edges` is not defined", place, "no locations");
-            errors.push(problem.with_help("define it: [locations] edges = [\"FRA\", \"SIN\"], or \"all\""));
+            let problem =
+                Diagnostic::new("the group `edges` is not defined", place, "no locations");
+            errors.push(
+                problem.with_help("define it: [locations] edges = [\"FRA\", \"SIN\"], or \"all\""),
+            );
             return Vec::new();
         };
         if self.region_scope == RegionScope::BuiltIn {
-            errors.push(Diagnostic::new("the group `edges` cannot contain itself", place, ""));
+            errors.push(Diagnostic::new(
+                "the group `edges` cannot contain itself",
+                place,
+                "",
+            ));
             return Vec::new();
         }
         match edges.get_ref() {
@@ -271,7 +322,12 @@ impl<'a> Locations<'a> {
     }
 
     /// The locations of a region.
-    fn region(&mut self, area: Area, place: Range<usize>, errors: &mut Vec<Diagnostic>) -> Vec<LocationIx> {
+    fn region(
+        &mut self,
+        area: Area,
+        place: Range<usize>,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Vec<LocationIx> {
         let is_inside = |location: &Location| {
             let by_coordinates = || Some(PathEnd::near(location.coordinates?).region);
             location.region.or_else(by_coordinates) == Some(area)
@@ -285,11 +341,17 @@ impl<'a> Locations<'a> {
             RegionScope::Edges => {
                 let edges = self.edges(place.clone(), errors);
                 let edges = edges.into_iter().map(|edge| &self.used[edge.index()]);
-                edges.filter(|edge| is_inside(edge)).map(|edge| edge.name.clone()).collect()
+                edges
+                    .filter(|edge| is_inside(edge))
+                    .map(|edge| edge.name.clone())
+                    .collect()
             }
-            RegionScope::Used => {
-                self.used.iter().filter(|used| is_inside(used)).map(|used| used.name.clone()).collect()
-            }
+            RegionScope::Used => self
+                .used
+                .iter()
+                .filter(|used| is_inside(used))
+                .map(|used| used.name.clone())
+                .collect(),
         };
         // Edges outside the region may have no other use.
         self.truncate(used);
@@ -314,13 +376,19 @@ impl<'a> Locations<'a> {
             errors.push(Diagnostic::new(problem, place, ""));
             return Vec::new();
         }
-        self.all(areas[..count].iter().map(|area| area.locations[0].name), place, errors)
+        self.all(
+            areas[..count].iter().map(|area| area.locations[0].name),
+            place,
+            errors,
+        )
     }
 }
 
 /// An error for a city name that several built-in locations share.
 fn ambiguous(name: &str, locations: &[&BuiltInLocation], place: Range<usize>) -> Diagnostic {
-    let each = locations.iter().map(|location| format!("`{}` ({})", location.name, location.country));
+    let each = locations
+        .iter()
+        .map(|location| format!("`{}` ({})", location.name, location.country));
     let help = format!("use {}", each.collect::<Vec<_>>().join(" or "));
     Diagnostic::at(format!("several cities are called `{name}`"), place, help)
 }
@@ -331,5 +399,9 @@ fn own_location(name: &str, place: OwnLocation) -> Result<Location, String> {
         (Some(latitude), Some(longitude)) => Some(Coordinates::new(latitude, longitude)?),
         _ => return Err(format!("`{name}` needs both `latitude` and `longitude`")),
     };
-    Ok(Location { name: name.to_owned(), coordinates, region: None })
+    Ok(Location {
+        name: name.to_owned(),
+        coordinates,
+        region: None,
+    })
 }

@@ -62,7 +62,12 @@ pub(crate) struct Common<'a> {
 
 impl<'a> Common<'a> {
     pub(crate) fn new(files: &'a Files<'a>, policies: &'a CustomPolicies) -> Common<'a> {
-        Common { files, policies, networks: Networks::default(), traces: KnownTraces::default() }
+        Common {
+            files,
+            policies,
+            networks: Networks::default(),
+            traces: KnownTraces::default(),
+        }
     }
 }
 
@@ -83,14 +88,24 @@ pub(crate) fn resolve(
     check_refresh_ahead(file, document, &mut errors);
     let mut places = Locations::new(&file.locations, &mut errors);
     places.set_clients(file.client.values().map(|client| &client.at));
-    let named: Vec<NamedLocations> =
-        file.namespace.values().map(|spec| NamedLocations::new(spec, &mut places, &mut errors)).collect();
+    let named: Vec<NamedLocations> = file
+        .namespace
+        .values()
+        .map(|spec| NamedLocations::new(spec, &mut places, &mut errors))
+        .collect();
     let mut traces = Traces::of(file, common.files, &mut common.traces, &mut errors);
     let mut populations: Vec<Population> = file
         .client
         .iter()
         .filter_map(|(name, spec)| {
-            population(name.get_ref(), spec, file, &mut places, &mut traces, &mut errors)
+            population(
+                name.get_ref(),
+                spec,
+                file,
+                &mut places,
+                &mut traces,
+                &mut errors,
+            )
         })
         .collect();
     let keys = traces.share(file, &mut populations, &mut errors);
@@ -98,19 +113,45 @@ pub(crate) fn resolve(
     places.select_from_used();
     let (mut sites, site_tables, replaced_tables) = sites(&file.site, &mut places, &mut errors);
     let capacities = take_capacities(&mut sites);
-    let network = common.networks.network(document, (&file.network, common.files), &mut places, &mut errors);
-    let namespace_names = file.namespace.keys().map(|name| name.get_ref().as_str()).collect();
+    let network = common.networks.network(
+        document,
+        (&file.network, common.files),
+        &mut places,
+        &mut errors,
+    );
+    let namespace_names = file
+        .namespace
+        .keys()
+        .map(|name| name.get_ref().as_str())
+        .collect();
     let horizon = Time::ZERO + *file.horizon.get_ref();
-    let faults = faults(&file.fault, &mut places, namespace_names, horizon, &mut errors);
+    let faults = faults(
+        &file.fault,
+        &mut places,
+        namespace_names,
+        horizon,
+        &mut errors,
+    );
     let (Some(network), true) = (network, errors.is_empty()) else {
-        return Err(Diagnostics::check(errors).expect_err("a network is missing only with a mistake"));
+        return Err(
+            Diagnostics::check(errors).expect_err("a network is missing only with a mistake")
+        );
     };
-    check_pairs(named.iter().map(NamedLocations::serving).sum(), places.used.len(), file)?;
+    check_pairs(
+        named.iter().map(NamedLocations::serving).sum(),
+        places.used.len(),
+        file,
+    )?;
     let (mut namespaces, mut outage_faults) = (Vec::new(), Vec::new());
     for (at, ((name, spec), named)) in file.namespace.iter().zip(named).enumerate() {
-        let its_populations: Vec<&Population> =
-            populations.iter().filter(|p| p.namespace.index() == at).collect();
-        let times = (Time::ZERO + file.warmup, Time::ZERO + *file.horizon.get_ref());
+        let its_populations: Vec<&Population> = populations
+            .iter()
+            .filter(|p| p.namespace.index() == at)
+            .collect();
+        let times = (
+            Time::ZERO + file.warmup,
+            Time::ZERO + *file.horizon.get_ref(),
+        );
         let place_of = |field: &str| replication_place(document, name.get_ref(), field);
         let clients: Vec<&ClientSpec> = file.client.values().collect();
         let context = NamespaceContext {
@@ -124,7 +165,13 @@ pub(crate) fn resolve(
             faults: &faults,
         };
         let replicas = (NamespaceIx::from_position(at), &named.replicas[..]);
-        outage_faults.extend(outages(&spec.outages, replicas, &mut places, horizon, &mut errors));
+        outage_faults.extend(outages(
+            &spec.outages,
+            replicas,
+            &mut places,
+            horizon,
+            &mut errors,
+        ));
         let namespace = named.resolve(name.get_ref(), spec, &context, &places.used, &mut errors);
         namespaces.extend(namespace.map(|namespace| Namespace {
             catalogue: catalogue(spec, &keys[at], &mut errors).with_sizes(keys[at].sizes()),
@@ -142,7 +189,11 @@ pub(crate) fn resolve(
         trials: *file.trials.get_ref(),
         warmup: Time::ZERO + file.warmup,
         horizon: Time::ZERO + *file.horizon.get_ref(),
-        faults: faults.resolve(places.used.len()).into_iter().chain(outage_faults).collect(),
+        faults: faults
+            .resolve(places.used.len())
+            .into_iter()
+            .chain(outage_faults)
+            .collect(),
         locations: places.used.clone(),
         network,
         namespaces,
@@ -162,7 +213,11 @@ pub(crate) fn resolve(
     check_capacities(&case, file.site.values(), &mut places, &mut errors);
     Diagnostics::check(errors)?;
     case.gates = parse_gates(&file.gates, document, &KnownNames::new(&case))?;
-    case.objective = file.solve.as_ref().map(|spec| objective(spec, document, &case)).transpose()?;
+    case.objective = file
+        .solve
+        .as_ref()
+        .map(|spec| objective(spec, document, &case))
+        .transpose()?;
     Ok(case)
 }
 
@@ -172,10 +227,13 @@ fn catalogue(spec: &NamespaceSpec, keys: &TraceKeys, errors: &mut Vec<Diagnostic
     if keys_spec.is_counted() {
         return keys_spec;
     }
-    keys_spec.clone().with_count(keys.count()).unwrap_or_else(|problem| {
-        errors.push(Diagnostic::new(problem, spec.keys.span(), ""));
-        keys_spec
-    })
+    keys_spec
+        .clone()
+        .with_count(keys.count())
+        .unwrap_or_else(|problem| {
+            errors.push(Diagnostic::new(problem, spec.keys.span(), ""));
+            keys_spec
+        })
 }
 
 fn check_times(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
@@ -185,7 +243,10 @@ fn check_times(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
         errors.push(Diagnostic::at(problem, file.horizon.span(), help));
     }
     if !(1..=TRIALS).contains(file.trials.get_ref()) {
-        let problem = format!("`trials` is {}; it must be from 1 to {TRIALS}", file.trials.get_ref());
+        let problem = format!(
+            "`trials` is {}; it must be from 1 to {TRIALS}",
+            file.trials.get_ref()
+        );
         errors.push(Diagnostic::new(problem, file.trials.span(), ""));
     }
 }
@@ -215,23 +276,43 @@ fn population(
     let at = places.names(&spec.at, errors);
     check_client_timeouts(spec, errors);
     let namespace_name = spec.namespace.get_ref();
-    let names: Vec<&str> = file.namespace.keys().map(|name| name.get_ref().as_str()).collect();
+    let names: Vec<&str> = file
+        .namespace
+        .keys()
+        .map(|name| name.get_ref().as_str())
+        .collect();
     let Some(namespace) = names.iter().position(|name| name == namespace_name) else {
-        errors.push(unknown_namespace(namespace_name, spec.namespace.span(), &names));
+        errors.push(unknown_namespace(
+            namespace_name,
+            spec.namespace.span(),
+            &names,
+        ));
         return None;
     };
     let horizon = Time::ZERO + *file.horizon.get_ref();
     let namespace = NamespaceIx::from_position(namespace);
     let namespace_spec = &file.namespace[namespace.index()];
-    let context = TrafficContext { at: &at, namespace, keys: namespace_spec.keys.get_ref(), horizon };
+    let context = TrafficContext {
+        at: &at,
+        namespace,
+        keys: namespace_spec.keys.get_ref(),
+        horizon,
+    };
     let mut traffic = traffic(spec, &context, traces, places, errors);
     for flash in &spec.flash {
         let crowd = flash_crowd(flash, spec, &context, &traffic, places, errors);
         traffic.streams.extend(crowd);
     }
     let keys_per_read = keys_per_read(spec, &mut traffic, errors);
-    let Traffic { streams, mix, trace } = traffic;
-    let sessions = spec.sessions.as_ref().map(|sessions| sessions.resolve(at.len(), &mix, places, errors));
+    let Traffic {
+        streams,
+        mix,
+        trace,
+    } = traffic;
+    let sessions = spec
+        .sessions
+        .as_ref()
+        .map(|sessions| sessions.resolve(at.len(), &mix, places, errors));
     Some(Population {
         name: name.to_owned(),
         namespace,
@@ -242,9 +323,15 @@ fn population(
         read_keys: None,
         write_keys: None,
         think: spec.think.as_ref().map(|think| think.get_ref().clone()),
-        expires: spec.expires.as_ref().map(|expires| expires.get_ref().clone()),
+        expires: spec
+            .expires
+            .as_ref()
+            .map(|expires| expires.get_ref().clone()),
         keys_per_read,
-        keys_per_list: spec.keys_per_list.as_ref().map_or(KEYS_PER_LIST, |keys| *keys.get_ref()),
+        keys_per_list: spec
+            .keys_per_list
+            .as_ref()
+            .map_or(KEYS_PER_LIST, |keys| *keys.get_ref()),
         access_delay: spec.access.clone(),
         sessions,
         token: spec.token.as_ref().map(|token| *token.get_ref()),

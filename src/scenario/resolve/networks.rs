@@ -16,11 +16,12 @@ use edgelag_core::model::network::{
 };
 use edgelag_core::model::topology::Location;
 
-/// Round-trip time within one availability zone: 0.1 ms, from public measurements of 2026; see the guide, page Network.
+/// Round-trip time within one availability zone: 0.1 ms, from public measurements of 2026; see the
+/// guide, page Network.
 const RTT_WITHIN_A_LOCATION: Span = Span::from_nanos(100_000);
 
-/// Builds networks, and reuses the last one for the next case if it is the same, as in most sweeps: a network holds a
-/// delay for each pair of locations.
+/// Builds networks, and reuses the last one for the next case if it is the same, as in most sweeps:
+/// a network holds a delay for each pair of locations.
 #[derive(Default)]
 pub(crate) struct Networks {
     last: Option<CachedNetwork>,
@@ -44,13 +45,18 @@ impl Networks {
     ) -> Option<Arc<Network>> {
         let routes = routes(spec, places, errors);
         let node = document.get("network");
-        let is_same = |last: &&CachedNetwork| last.node.as_ref() == node && last.places == places.used;
+        let is_same =
+            |last: &&CachedNetwork| last.node.as_ref() == node && last.places == places.used;
         if let Some(last) = self.last.as_ref().filter(is_same) {
             return Some(last.network.clone());
         }
         let network = Arc::new(network(spec, places, (routes, files), errors)?);
         let (node, places) = (node.cloned(), places.used.clone());
-        self.last = Some(CachedNetwork { node, places, network: network.clone() });
+        self.last = Some(CachedNetwork {
+            node,
+            places,
+            network: network.clone(),
+        });
         Some(network)
     }
 }
@@ -62,10 +68,19 @@ fn network(
     (routes, files): (Vec<Route>, &Files),
     errors: &mut Vec<Diagnostic>,
 ) -> Option<Network> {
-    let default_rtt = RttSpec::Geo(GeoSpec { profile: Profile::Backbone, detour: true });
+    let default_rtt = RttSpec::Geo(GeoSpec {
+        profile: Profile::Backbone,
+        detour: true,
+    });
     let rtt = match &spec.rtt {
         None if spec.legs.is_some() => {
-            return Some(build(&places.used, |_, _| Span::ZERO, spec.jitter.clone(), None, routes));
+            return Some(build(
+                &places.used,
+                |_, _| Span::ZERO,
+                spec.jitter.clone(),
+                None,
+                routes,
+            ));
         }
         None => Spanned::new(0..0, default_rtt),
         Some(rtt) => rtt.clone(),
@@ -74,12 +89,19 @@ fn network(
     match rtt.get_ref().clone() {
         RttSpec::Constant(rtt) => {
             let between = |a, b| if a == b { Span::ZERO } else { rtt };
-            Some(build(&places.used, between, spec.jitter.clone(), None, routes))
+            Some(build(
+                &places.used,
+                between,
+                spec.jitter.clone(),
+                None,
+                routes,
+            ))
         }
         RttSpec::Geo(geo) => {
             let ends = path_ends(&places.used, &span, errors)?;
             let world = HubGraph::world();
-            let approaches: Vec<HubDistances> = ends.into_iter().map(|end| world.approach(end)).collect();
+            let approaches: Vec<HubDistances> =
+                ends.into_iter().map(|end| world.approach(end)).collect();
             let between = |a: LocationIx, b: LocationIx| match a == b {
                 true => RTT_WITHIN_A_LOCATION,
                 false => {
@@ -92,23 +114,40 @@ fn network(
             Some(build(&places.used, between, Some(jitter), detours, routes))
         }
         RttSpec::Matrix(path) => {
-            let table = matrix(&path, &span, files).map_err(|error| errors.push(error)).ok()?;
-            measured(&table, &format!("`{path}`"), (spec, places, routes), span, errors)
+            let table = matrix(&path, &span, files)
+                .map_err(|error| errors.push(error))
+                .ok()?;
+            measured(
+                &table,
+                &format!("`{path}`"),
+                (spec, places, routes),
+                span,
+                errors,
+            )
         }
         RttSpec::Between(pairs) => {
             let from = |(from, to): (String, IndexMap<String, Dist<Span>>)| {
-                to.into_iter().map(move |(to, rtt)| ((from.clone(), to), rtt))
+                to.into_iter()
+                    .map(move |(to, rtt)| ((from.clone(), to), rtt))
             };
             let table = RoundTrips::from_pairs(pairs.into_iter().flat_map(from));
-            measured(&table, "`network.rtt.between`", (spec, places, routes), span, errors)
+            measured(
+                &table,
+                "`network.rtt.between`",
+                (spec, places, routes),
+                span,
+                errors,
+            )
         }
     }
 }
 
-/// Maximum number of pairs with a distribution of their own, in both directions: 16 bits identify one of six legs.
+/// Maximum number of pairs with a distribution of their own, in both directions: 16 bits identify
+/// one of six legs.
 const VARYING_PAIRS: usize = 9_000;
 
-/// Builds a network from a table of round trips, which `source` names. The user's own `routes` override its values.
+/// Builds a network from a table of round trips, which `source` names. The user's own `routes`
+/// override its values.
 fn measured(
     table: &RoundTrips,
     source: &str,
@@ -125,13 +164,23 @@ fn measured(
     }
     let name = |location: LocationIx| places.used[location.index()].name.as_str();
     let all = || (0..places.used.len()).map(LocationIx::from_position);
-    let varying = all().flat_map(|a| all().map(move |b| (a, b))).filter_map(|(a, b)| {
-        let one_way = table.between(name(a), name(b)).filter(|rtt| rtt.as_constant().is_none())?.halved();
-        Some(Route { from: Some(vec![a]), to: Some(vec![b]), legs: [(); 6].map(|()| Some(one_way.clone())) })
-    });
+    let varying = all()
+        .flat_map(|a| all().map(move |b| (a, b)))
+        .filter_map(|(a, b)| {
+            let one_way = table
+                .between(name(a), name(b))
+                .filter(|rtt| rtt.as_constant().is_none())?
+                .halved();
+            Some(Route {
+                from: Some(vec![a]),
+                to: Some(vec![b]),
+                legs: [(); 6].map(|()| Some(one_way.clone())),
+            })
+        });
     let mut routes: Vec<Route> = varying.take(VARYING_PAIRS + 1).collect();
     if routes.len() > VARYING_PAIRS {
-        let problem = format!("{source} has percentiles for more than {VARYING_PAIRS} pairs of locations");
+        let problem =
+            format!("{source} has percentiles for more than {VARYING_PAIRS} pairs of locations");
         errors.push(Diagnostic::at(problem, span, "keep only the medians"));
         return None;
     }
@@ -139,9 +188,17 @@ fn measured(
     let between = |a, b| {
         table
             .between(name(a), name(b))
-            .map_or(RTT_WITHIN_A_LOCATION, |rtt| rtt.as_constant().unwrap_or_else(|| rtt.median()))
+            .map_or(RTT_WITHIN_A_LOCATION, |rtt| {
+                rtt.as_constant().unwrap_or_else(|| rtt.median())
+            })
     };
-    Some(build(&places.used, between, spec.jitter.clone(), None, routes))
+    Some(build(
+        &places.used,
+        between,
+        spec.jitter.clone(),
+        None,
+        routes,
+    ))
 }
 
 fn build(
@@ -155,8 +212,8 @@ fn build(
     Network::new(names, between, jitter, detours, routes)
 }
 
-/// Shifted log-normal jitter with median 0.2 ms and sigma 0.9 on the round trip, from public measurements of 2026. Half
-/// of it for each direction is an assumption.
+/// Shifted log-normal jitter with median 0.2 ms and sigma 0.9 on the round trip, from public
+/// measurements of 2026. Half of it for each direction is an assumption.
 fn default_jitter() -> Dist<Span> {
     let median = Span::from_nanos(100_000);
     Dist::new(DistSpec::Lognormal { median, sigma: 0.9 }).expect("the parameters are in range")
@@ -167,11 +224,16 @@ fn path_ends(
     span: &std::ops::Range<usize>,
     errors: &mut Vec<Diagnostic>,
 ) -> Option<Vec<PathEnd>> {
-    let without_coordinates: Vec<&str> =
-        places.iter().filter(|p| p.coordinates.is_none()).map(|p| p.name.as_str()).collect();
+    let without_coordinates: Vec<&str> = places
+        .iter()
+        .filter(|p| p.coordinates.is_none())
+        .map(|p| p.name.as_str())
+        .collect();
     if !without_coordinates.is_empty() {
-        let problem =
-            format!("a geographic network needs the coordinates of `{}`", without_coordinates.join("`, `"));
+        let problem = format!(
+            "a geographic network needs the coordinates of `{}`",
+            without_coordinates.join("`, `")
+        );
         let help = "set { latitude = …, longitude = … } under [locations.own], or set the delays with \
                     network.rtt.constant, network.rtt.matrix or network.legs";
         errors.push(Diagnostic::at(problem, span.clone(), help));
@@ -182,10 +244,20 @@ fn path_ends(
 
 fn path_end(place: &Location) -> Option<PathEnd> {
     let coordinates = place.coordinates?;
-    Some(place.region.map_or_else(|| PathEnd::near(coordinates), |region| PathEnd { coordinates, region }))
+    Some(place.region.map_or_else(
+        || PathEnd::near(coordinates),
+        |region| PathEnd {
+            coordinates,
+            region,
+        },
+    ))
 }
 
-fn matrix(path: &str, span: &std::ops::Range<usize>, files: &Files) -> Result<RoundTrips, Diagnostic> {
+fn matrix(
+    path: &str,
+    span: &std::ops::Range<usize>,
+    files: &Files,
+) -> Result<RoundTrips, Diagnostic> {
     let problem = |text: String| Diagnostic::new(text, span.clone(), "");
     let bytes = files(path)
         .and_then(|file| file.read_all())
@@ -208,11 +280,16 @@ fn missing_pairs<'p>(table: &RoundTrips, places: &'p [Location]) -> Vec<(&'p str
 fn routes(spec: &NetworkSpec, places: &mut Locations, errors: &mut Vec<Diagnostic>) -> Vec<Route> {
     let mut routes = Vec::new();
     if let Some(legs) = &spec.legs {
-        routes.push(Route { from: None, to: None, legs: legs.clone().into_legs() });
+        routes.push(Route {
+            from: None,
+            to: None,
+            legs: legs.clone().into_legs(),
+        });
     }
     for link in &spec.link {
-        let mut ends =
-            |names: &Option<Spanned<LocationNames>>| names.as_ref().map(|n| places.names(n, errors));
+        let mut ends = |names: &Option<Spanned<LocationNames>>| {
+            names.as_ref().map(|n| places.names(n, errors))
+        };
         routes.push(Route {
             from: ends(&link.from),
             to: ends(&link.to),
@@ -220,7 +297,10 @@ fn routes(spec: &NetworkSpec, places: &mut Locations, errors: &mut Vec<Diagnosti
         });
     }
     let count = |ends: &Option<Vec<LocationIx>>| ends.as_ref().map_or(places.used.len(), Vec::len);
-    let pairs: usize = routes.iter().map(|route| count(&route.from) * count(&route.to)).sum();
+    let pairs: usize = routes
+        .iter()
+        .map(|route| count(&route.from) * count(&route.to))
+        .sum();
     if let (true, Some(link)) = (pairs > LINKED_PAIRS, spec.link.first()) {
         let problem = format!(
             "the entries of `network.link` match {pairs} pairs of locations; the limit is {LINKED_PAIRS}"

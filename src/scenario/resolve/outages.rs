@@ -15,8 +15,8 @@ struct Outage {
     until: Time,
 }
 
-/// The outages of a namespace's replicas, by start time. All replicas at the same location, or in the same group, are
-/// down together.
+/// The outages of a namespace's replicas, by start time. All replicas at the same location, or in
+/// the same group, are down together.
 pub(crate) fn outages(
     specs: &[OutageSpec],
     (namespace, replicas): (NamespaceIx, &[LocationIx]),
@@ -31,10 +31,18 @@ pub(crate) fn outages(
         let from = Time::ZERO + *spec.at.get_ref();
         if from >= horizon {
             let problem = "the outage starts after the horizon";
-            errors.push(Diagnostic::new(problem, spec.at.span(), "must be before the horizon"));
+            errors.push(Diagnostic::new(
+                problem,
+                spec.at.span(),
+                "must be before the horizon",
+            ));
         }
         if spec.lasting == Span::ZERO {
-            errors.push(Diagnostic::new("`for` must be longer than 0s", spec.at.span(), ""));
+            errors.push(Diagnostic::new(
+                "`for` must be longer than 0s",
+                spec.at.span(),
+                "",
+            ));
         }
         let until = from + spec.lasting;
         let mut down = Vec::new();
@@ -43,18 +51,37 @@ pub(crate) fn outages(
             let at = places.members(name, errors);
             // Locations that nothing else uses have no replica.
             places.truncate(used);
-            let replicas = (0..).zip(replicas).filter(|(_, replica)| at.contains(replica));
+            let replicas = (0..)
+                .zip(replicas)
+                .filter(|(_, replica)| at.contains(replica));
             let affected: Vec<u16> = replicas.map(|(replica, _)| replica).collect();
             if affected.is_empty() && errors.len() == errors_before {
                 let problem = format!("this namespace has no replica at `{}`", name.get_ref());
                 errors.push(Diagnostic::new(problem, name.span(), ""));
             }
             // A replica can be named once itself and once by a group.
-            let added: Vec<u16> = affected.into_iter().filter(|replica| !down.contains(replica)).collect();
-            outages.extend(added.iter().map(|&replica| (Outage { replica, from, until }, name)));
+            let added: Vec<u16> = affected
+                .into_iter()
+                .filter(|replica| !down.contains(replica))
+                .collect();
+            outages.extend(added.iter().map(|&replica| {
+                (
+                    Outage {
+                        replica,
+                        from,
+                        until,
+                    },
+                    name,
+                )
+            }));
             down.extend(added);
         }
-        let names: Vec<&str> = spec.replicas.get_ref().iter().map(|name| name.get_ref().as_str()).collect();
+        let names: Vec<&str> = spec
+            .replicas
+            .get_ref()
+            .iter()
+            .map(|name| name.get_ref().as_str())
+            .collect();
         let fault = Fault {
             name: format!("outage of {}", names.join(", ")),
             location: None,
@@ -78,9 +105,17 @@ fn check_overlaps(outages: &[(Outage, &Spanned<String>)], errors: &mut Vec<Diagn
     for (outage, name) in outages {
         match last.get(&outage.replica) {
             Some(&(until, earlier)) if outage.from < until => {
-                let later = if name.span().start < earlier.span().start { earlier } else { name };
+                let later = if name.span().start < earlier.span().start {
+                    earlier
+                } else {
+                    name
+                };
                 let problem = format!("two outages of `{}` overlap", later.get_ref());
-                errors.push(Diagnostic::new(problem, later.span(), "combine them into one"));
+                errors.push(Diagnostic::new(
+                    problem,
+                    later.span(),
+                    "combine them into one",
+                ));
                 last.insert(outage.replica, (until.max(outage.until), name));
             }
             _ => {

@@ -32,14 +32,22 @@ pub(crate) fn price(
         return None;
     }
     for (item, part) in &price.parts {
-        let has_units = matches!(item, CostItem::OriginRequests | CostItem::Writes | CostItem::Deletes);
-        let is_transfer = matches!(item, CostItem::OriginBytes | CostItem::Egress | CostItem::Transfer);
+        let has_units = matches!(
+            item,
+            CostItem::OriginRequests | CostItem::Writes | CostItem::Deletes
+        );
+        let is_transfer = matches!(
+            item,
+            CostItem::OriginBytes | CostItem::Egress | CostItem::Transfer
+        );
         let wrong = (part.unit.is_some() && !has_units).then_some("unit");
         if let Some(key) = wrong.or((part.each_replica && is_transfer).then_some("each_replica")) {
             let problem = format!("`{key}` has no effect in `{}`", item.name());
             errors.push(Diagnostic::at(problem, spec.span(), "remove it"));
         }
     }
-    price.parts.retain(|(part, _)| has_lists || *part != CostItem::Lists);
+    price
+        .parts
+        .retain(|(part, _)| has_lists || *part != CostItem::Lists);
     Some(price).filter(|price| !price.parts.is_empty())
 }

@@ -23,7 +23,8 @@ impl SessionsSpec {
     ) -> Sessions {
         let users = *self.users.get_ref();
         if !USERS.contains(&users) {
-            let problem = format!("`users` is {users}; it must be from 1 to 10000000 at each location");
+            let problem =
+                format!("`users` is {users}; it must be from 1 to 10000000 at each location");
             errors.push(Diagnostic::new(problem, self.users.span(), ""));
         }
         let route_change = *self.route_change.get_ref();
@@ -34,14 +35,26 @@ impl SessionsSpec {
         }
         let read_back = self.read_back.as_ref().and_then(|read_back| {
             if mix.share(OpKind::Read) == 1.0 {
-                let problem = "`read_back` has no effect: these clients have no writes in their mix";
+                let problem =
+                    "`read_back` has no effect: these clients have no writes in their mix";
                 let help = "add writes to the mix, such as { read = 0.9, write = 0.1 }";
                 errors.push(Diagnostic::at(problem, read_back.span(), help));
             }
             let ReadBackSpec { at, after } = read_back.get_ref();
-            let at = places.one(at.get_ref(), at.span()).map_err(|error| errors.push(error)).ok()?;
-            Some(ReadBack { at, after: after.clone() })
+            let at = places
+                .one(at.get_ref(), at.span())
+                .map_err(|error| errors.push(error))
+                .ok()?;
+            Some(ReadBack {
+                at,
+                after: after.clone(),
+            })
         });
-        Sessions { users, route_change, sticky: self.sticky, read_back }
+        Sessions {
+            users,
+            route_change,
+            sticky: self.sticky,
+            read_back,
+        }
     }
 }

@@ -14,8 +14,9 @@ use edgelag_core::model::site::{Service, ServiceKind, StationSpec};
 /// Maximum number of servers of a location.
 const MAX_SERVERS: u32 = 1_000_000;
 
-/// Servers, links and capacities by location, empty without tables; the locations of each table; and replaced tables.
-/// Locations that no other part of the scenario uses have none: they are here only because a group names them.
+/// Servers, links and capacities by location, empty without tables; the locations of each table;
+/// and replaced tables. Locations that no other part of the scenario uses have none: they are here
+/// only because a group names them.
 pub(crate) fn sites(
     specs: &IndexMap<Spanned<String>, SiteSpec>,
     places: &mut Locations,
@@ -31,8 +32,11 @@ pub(crate) fn sites(
         let site = site(name, spec, errors);
         let errors_before = errors.len();
         let at = places.names(&spec.at, errors);
-        let unused_names: Vec<&str> =
-            at.iter().filter(|at| at.index() >= used).map(|at| &*places.used[at.index()].name).collect();
+        let unused_names: Vec<&str> = at
+            .iter()
+            .filter(|at| at.index() >= used)
+            .map(|at| &*places.used[at.index()].name)
+            .collect();
         let names = spec.at.get_ref().list(spec.at.span());
         let is_group = names.iter().any(|name| places.is_group(name.get_ref()));
         if errors.len() == errors_before
@@ -62,8 +66,9 @@ pub(crate) fn sites(
     (sites, tables, replaced)
 }
 
-/// Reports service times for work that never occurs at the locations of a table. `tables` lists these locations. Those of a
-/// preset on which the scenario builds may have no effect: it was written for other locations.
+/// Reports service times for work that never occurs at the locations of a table. `tables` lists
+/// these locations. Those of a preset on which the scenario builds may have no effect: it was
+/// written for other locations.
 pub(crate) fn check_services(
     specs: &IndexMap<Spanned<String>, SiteSpec>,
     tables: &[Vec<LocationIx>],
@@ -77,17 +82,30 @@ pub(crate) fn check_services(
         })
     };
     let has_cache = |at: LocationIx| {
-        let mut uppers = case.namespaces.iter().filter_map(|namespace| namespace.upper.as_ref());
+        let mut uppers = case
+            .namespaces
+            .iter()
+            .filter_map(|namespace| namespace.upper.as_ref());
         has_edge_cache(at) || uppers.any(|upper| upper.at.contains(&at))
     };
-    let has_replica =
-        |at: LocationIx| case.namespaces.iter().any(|namespace| namespace.placement.at.contains(&at));
+    let has_replica = |at: LocationIx| {
+        case.namespaces
+            .iter()
+            .any(|namespace| namespace.placement.at.contains(&at))
+    };
     for (spec, at) in specs.values().zip(tables) {
-        let Some(service) = spec.service.as_ref().filter(|it| !document.is_from_preset(&it.span())) else {
+        let Some(service) = spec
+            .service
+            .as_ref()
+            .filter(|it| !document.is_from_preset(&it.span()))
+        else {
             continue;
         };
         let anywhere = |occurs: &dyn Fn(LocationIx) -> bool| at.iter().any(|&at| occurs(at));
-        for work in ServiceKind::ALL.into_iter().filter(|&work| service.get_ref().of(work).is_some()) {
+        for work in ServiceKind::ALL
+            .into_iter()
+            .filter(|&work| service.get_ref().of(work).is_some())
+        {
             let (occurs, reason) = match work {
                 ServiceKind::Hit | ServiceKind::Fill => {
                     (anywhere(&has_cache), "these locations have no cache")
@@ -111,24 +129,45 @@ pub(crate) fn any_bounded_queue<'a>(
 ) -> bool {
     at.any(|at| {
         let site = sites.get(at.index()).and_then(Option::as_ref);
-        site.and_then(|site| site.station.as_ref()).is_some_and(|station| station.queue.is_some())
+        site.and_then(|site| site.station.as_ref())
+            .is_some_and(|station| station.queue.is_some())
     })
 }
 
 fn site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagnostic>) -> Site {
-    let mut report = |problem: String, place, help: &str| errors.push(Diagnostic::at(problem, place, help));
-    if let Some(servers) = spec.servers.as_ref().filter(|n| !(1..=MAX_SERVERS).contains(n.get_ref())) {
-        let problem = format!("`servers` is {}; it must be from 1 to {MAX_SERVERS}", servers.get_ref());
-        report(problem, servers.span(), "remove `service` if requests take no time");
+    let mut report =
+        |problem: String, place, help: &str| errors.push(Diagnostic::at(problem, place, help));
+    if let Some(servers) = spec
+        .servers
+        .as_ref()
+        .filter(|n| !(1..=MAX_SERVERS).contains(n.get_ref()))
+    {
+        let problem = format!(
+            "`servers` is {}; it must be from 1 to {MAX_SERVERS}",
+            servers.get_ref()
+        );
+        report(
+            problem,
+            servers.span(),
+            "remove `service` if requests take no time",
+        );
     }
-    if let Some(bandwidth) =
-        spec.bandwidth.as_ref().filter(|speed| speed.get_ref().as_bits_per_second() <= 0.0)
+    if let Some(bandwidth) = spec
+        .bandwidth
+        .as_ref()
+        .filter(|speed| speed.get_ref().as_bits_per_second() <= 0.0)
     {
         let problem = "`bandwidth` must be greater than 0bit/s".to_owned();
-        report(problem, bandwidth.span(), "remove it for unlimited bandwidth");
+        report(
+            problem,
+            bandwidth.span(),
+            "remove it for unlimited bandwidth",
+        );
     }
     let takes_time = |service: &&Spanned<Service>| {
-        ServiceKind::ALL.into_iter().any(|work| service.get_ref().of(work).is_some())
+        ServiceKind::ALL
+            .into_iter()
+            .any(|work| service.get_ref().of(work).is_some())
     };
     let service = spec.service.as_ref().filter(takes_time);
     if service.is_none() {
@@ -139,27 +178,48 @@ fn site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagnostic>) -
             ("service", spec.service.as_ref().map(Spanned::span)),
         ] {
             if let Some(place) = place {
-                report(format!("`{key}` has no effect without a service time"), place, help);
+                report(
+                    format!("`{key}` has no effect without a service time"),
+                    place,
+                    help,
+                );
             }
         }
     }
-    if let (None, None, None, None, None) =
-        (&spec.servers, &spec.service, &spec.queue, &spec.bandwidth, &spec.cache)
-    {
+    if let (None, None, None, None, None) = (
+        &spec.servers,
+        &spec.service,
+        &spec.queue,
+        &spec.bandwidth,
+        &spec.cache,
+    ) {
         let help = "set `service`, `bandwidth` or `cache`";
-        report("this site sets no properties of its locations".to_owned(), name.span(), help);
+        report(
+            "this site sets no properties of its locations".to_owned(),
+            name.span(),
+            help,
+        );
     }
-    let cache = spec.cache.as_ref().and_then(|cache| cache.get_ref().resolve(cache.span(), errors));
+    let cache = spec
+        .cache
+        .as_ref()
+        .and_then(|cache| cache.get_ref().resolve(cache.span(), errors));
     Site {
         cache,
         station: service.map(|service| StationSpec {
-            servers: spec.servers.as_ref().map_or(1, |servers| *servers.get_ref()),
+            servers: spec
+                .servers
+                .as_ref()
+                .map_or(1, |servers| *servers.get_ref()),
             service: service.get_ref().clone(),
             mean_busy: 0.0,
             mean_service: ServiceKind::ALL
                 .map(|work| Some(service.get_ref().of(work)?.clamped_mean(Span::MAX) / 1e9)),
             queue: spec.queue.as_ref().map(|queue| *queue.get_ref()),
         }),
-        bandwidth: spec.bandwidth.as_ref().map(|bandwidth| *bandwidth.get_ref()),
+        bandwidth: spec
+            .bandwidth
+            .as_ref()
+            .map(|bandwidth| *bandwidth.get_ref()),
     }
 }

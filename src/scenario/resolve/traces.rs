@@ -1,4 +1,5 @@
-//! Traces that clients replay. Each trace is read and checked completely when the scenario is loaded.
+//! Traces that clients replay. Each trace is read and checked completely when the scenario is
+//! loaded.
 
 use std::sync::Arc;
 
@@ -34,7 +35,9 @@ impl<'a> Traces<'a> {
         errors: &mut Vec<Diagnostic>,
     ) -> Traces<'a> {
         let keys = vec![Arc::default(); file.namespace.len()];
-        let originals = (0..keys.len()).map(|at| original(file, at).unwrap_or(at)).collect();
+        let originals = (0..keys.len())
+            .map(|at| original(file, at).unwrap_or(at))
+            .collect();
         let skip_bad_rows = file.skip_bad_rows.as_ref();
         if let Some(skip_bad_rows) =
             skip_bad_rows.filter(|_| file.client.values().all(|clients| clients.trace.is_none()))
@@ -43,9 +46,21 @@ impl<'a> Traces<'a> {
             errors.push(Diagnostic::new(problem, skip_bad_rows.span(), ""));
         }
         let skip_bad_rows = skip_bad_rows.is_some_and(|skip| *skip.get_ref());
-        let cached = file.namespace.values().map(|spec| spec.cache.edge.is_some()).collect();
+        let cached = file
+            .namespace
+            .values()
+            .map(|spec| spec.cache.edge.is_some())
+            .collect();
         let horizon = Time::ZERO + *file.horizon.get_ref();
-        Traces { files, horizon, skip_bad_rows, keys, originals, cached, known }
+        Traces {
+            files,
+            horizon,
+            skip_bad_rows,
+            keys,
+            originals,
+            cached,
+            known,
+        }
     }
 
     /// Reads and checks a whole trace.
@@ -55,24 +70,40 @@ impl<'a> Traces<'a> {
         namespace: NamespaceIx,
         places: impl Iterator<Item = (&'p str, LocationIx)>,
     ) -> Result<CheckedTrace, Diagnostic> {
-        let &mut Traces { horizon, skip_bad_rows, files, .. } = self;
+        let &mut Traces {
+            horizon,
+            skip_bad_rows,
+            files,
+            ..
+        } = self;
         let at = namespace.index();
-        let checked =
-            TraceReader::new(spec.get_ref(), self.cached[at], places, names_of).and_then(|reader| {
-                let reading = Reading { reader, horizon, skip_bad_rows };
-                self.known.check(files, reading, &mut self.keys[self.originals[at]])
-            });
+        let checked = TraceReader::new(spec.get_ref(), self.cached[at], places, names_of).and_then(
+            |reader| {
+                let reading = Reading {
+                    reader,
+                    horizon,
+                    skip_bad_rows,
+                };
+                self.known
+                    .check(files, reading, &mut self.keys[self.originals[at]])
+            },
+        );
         checked.map_err(|message| Diagnostic::from_text(&message, spec.span(), ""))
     }
 
-    /// Lets all traces of a namespace share their keys, and checks that the namespace has enough keys.
+    /// Lets all traces of a namespace share their keys, and checks that the namespace has enough
+    /// keys.
     pub(crate) fn share(
         self,
         file: &ScenarioFile,
         populations: &mut [Population],
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<Arc<TraceKeys>> {
-        let shared: Vec<Arc<TraceKeys>> = self.originals.iter().map(|&at| self.keys[at].clone()).collect();
+        let shared: Vec<Arc<TraceKeys>> = self
+            .originals
+            .iter()
+            .map(|&at| self.keys[at].clone())
+            .collect();
         for ((name, spec), keys) in file.namespace.iter().zip(&shared) {
             let (trace_keys, namespace_keys) = (keys.count(), spec.keys.get_ref().count());
             let is_traced = |clients: &ClientSpec| {
@@ -80,12 +111,15 @@ impl<'a> Traces<'a> {
             };
             if !spec.keys.get_ref().is_counted() && !file.client.values().any(is_traced) {
                 let problem = match spec.keys.span() {
-                    omitted if omitted.is_empty() => Diagnostic::new("missing key `keys`", name.span(), ""),
+                    omitted if omitted.is_empty() => {
+                        Diagnostic::new("missing key `keys`", name.span(), "")
+                    }
                     keys => Diagnostic::new("missing key `count`", keys, ""),
                 };
                 let table = format!("[namespace.{}]", quoted(name.get_ref()));
-                errors
-                    .push(problem.with_help(format!("set the number of keys in {table}: keys.count = 1000")));
+                errors.push(problem.with_help(format!(
+                    "set the number of keys in {table}: keys.count = 1000"
+                )));
             }
             if trace_keys > namespace_keys {
                 let problem = format!(
@@ -110,7 +144,10 @@ pub(crate) fn share_content(cases: &mut [Case]) {
     let populations = cases.iter_mut().flat_map(|case| &mut case.populations);
     for trace in populations.filter_map(|population| population.trace.as_mut()) {
         share(&mut trace.keys, &mut all_keys);
-        trace.rows.iter_mut().for_each(|rows| share(rows, &mut all_rows));
+        trace
+            .rows
+            .iter_mut()
+            .for_each(|rows| share(rows, &mut all_rows));
     }
 }
 
@@ -124,10 +161,24 @@ fn share<T: Eq>(value: &mut Arc<T>, shared: &mut Vec<Arc<T>>) {
 
 /// Warnings about a trace that the user should know before trusting the results.
 pub(crate) fn warnings(client: &str, trace: &Trace, horizon: Time) -> Vec<String> {
-    let TraceCounts { rows, beyond, before, bad, .. } = trace.counts;
+    let TraceCounts {
+        rows,
+        beyond,
+        before,
+        bad,
+        ..
+    } = trace.counts;
     let parts = [
-        (bad, "cannot be replayed and is skipped", "cannot be replayed and are skipped"),
-        (before, "is before the start of a trial", "are before the start of a trial"),
+        (
+            bad,
+            "cannot be replayed and is skipped",
+            "cannot be replayed and are skipped",
+        ),
+        (
+            before,
+            "is before the start of a trial",
+            "are before the start of a trial",
+        ),
         (beyond, "is after the horizon", "are after the horizon"),
     ];
     let describe = |&(count, one, many): &(u64, &str, &str)| {
@@ -145,11 +196,16 @@ pub(crate) fn warnings(client: &str, trace: &Trace, horizon: Time) -> Vec<String
     let unit = trace.reading.probable_unit(trace.start).map(|unit| {
         format!("the times in `{file}` are those of our days if they are in {unit}; set unit = \"{unit}\" in `trace`")
     });
-    let TraceCounts { with_ttl, last, end, .. } = trace.counts;
+    let TraceCounts {
+        with_ttl,
+        last,
+        end,
+        ..
+    } = trace.counts;
     let seconds = |time: Time| time.as_nanos() / 1_000_000_000 + 1;
     // Of a preset, whose horizon is not that of the trace.
-    let longer =
-        (beyond > rows).then(|| format!("; to replay all rows, set horizon = \"{}s\"", seconds(end)));
+    let longer = (beyond > rows)
+        .then(|| format!("; to replay all rows, set horizon = \"{}s\"", seconds(end)));
     // The last row must begin before the suggested horizon.
     let (end, horizon) = (seconds(last), horizon.as_nanos() / 1_000_000_000);
     let ends_early = (unit.is_none() && rows >= MANY_ROWS as u64 && end < horizon / 2).then(|| {
@@ -165,7 +221,10 @@ pub(crate) fn warnings(client: &str, trace: &Trace, horizon: Time) -> Vec<String
         )
     });
     let warning = (!omitted.is_empty()).then(|| {
-        let first = trace.first_bad.as_ref().map(|first| format!("; the first: {}", escape(first)));
+        let first = trace
+            .first_bad
+            .as_ref()
+            .map(|first| format!("; the first: {}", escape(first)));
         let remarks = [first, longer].into_iter().flatten().collect::<String>();
         format!(
             "clients `{client}` replay {rows} of the {all} rows of `{file}`: {}{remarks}",
@@ -186,18 +245,30 @@ pub(crate) fn warnings(client: &str, trace: &Trace, horizon: Time) -> Vec<String
 const MAX_LISTED_COLUMNS: usize = 20;
 
 fn ignored_columns_warning(columns: &[String], file: &str) -> Option<String> {
-    let quoted = |name: &String| format!("`{}`", escape(&name.chars().take(40).collect::<String>()));
-    let listed: Vec<String> = columns.iter().take(MAX_LISTED_COLUMNS).map(quoted).collect();
+    let quoted =
+        |name: &String| format!("`{}`", escape(&name.chars().take(40).collect::<String>()));
+    let listed: Vec<String> = columns
+        .iter()
+        .take(MAX_LISTED_COLUMNS)
+        .map(quoted)
+        .collect();
     let ttl = match columns.iter().any(|name| name == "ttl") {
         true => ": the namespace has no edge cache",
         false => "",
     };
     match columns.len() - listed.len() {
         _ if listed.is_empty() => None,
-        0 if listed.len() == 1 => Some(format!("the column {} of `{file}` is ignored{ttl}", listed[0])),
-        0 => Some(format!("the columns {} of `{file}` are ignored{ttl}", listed.join(", "))),
-        more => {
-            Some(format!("the columns {} and {more} more of `{file}` are ignored{ttl}", listed.join(", ")))
-        }
+        0 if listed.len() == 1 => Some(format!(
+            "the column {} of `{file}` is ignored{ttl}",
+            listed[0]
+        )),
+        0 => Some(format!(
+            "the columns {} of `{file}` are ignored{ttl}",
+            listed.join(", ")
+        )),
+        more => Some(format!(
+            "the columns {} and {more} more of `{file}` are ignored{ttl}",
+            listed.join(", ")
+        )),
     }
 }

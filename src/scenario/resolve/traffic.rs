@@ -11,7 +11,8 @@ use edgelag_core::base::{LocationIx, NamespaceIx, Span, Spanned, Time};
 use edgelag_core::case::trace::Trace;
 use edgelag_core::case::traffic::Stream;
 use edgelag_core::model::workload::{
-    ArrivalProcess, ArrivalsSpec, BurstsSpec, DailyVariation, Keys, Mix, PopularitySpec, Pulses, TraceSpec,
+    ArrivalProcess, ArrivalsSpec, BurstsSpec, DailyVariation, Keys, Mix, PopularitySpec, Pulses,
+    TraceSpec,
 };
 
 /// Number of closed-loop clients at one location.
@@ -52,19 +53,30 @@ pub(crate) fn traffic(
                     "`arrivals` and `trace` cannot be combined: a trace sets the times of operations",
                     arrivals.span(),
                 ),
-                None => ("these clients have neither `arrivals` nor a `trace`", spec.at.span()),
+                None => (
+                    "these clients have neither `arrivals` nor a `trace`",
+                    spec.at.span(),
+                ),
             };
-            let help = "set arrivals.poisson = \"10/s\", or replay a file: trace.file = \"trace.csv\"";
+            let help =
+                "set arrivals.poisson = \"10/s\", or replay a file: trace.file = \"trace.csv\"";
             errors.push(Diagnostic::at(problem, place, help));
-            Traffic { streams: Vec::new(), mix: Mix::default(), trace: None }
+            Traffic {
+                streams: Vec::new(),
+                mix: Mix::default(),
+                trace: None,
+            }
         }
     };
-    let read_keys = spec.keys.as_ref().and_then(|keys| keys.get_ref().popularity);
+    let read_keys = spec
+        .keys
+        .as_ref()
+        .and_then(|keys| keys.get_ref().popularity);
     let popularity = read_keys.unwrap_or_else(|| context.keys.popularity().spec());
     if traffic.mix.reads_latest() && !matches!(popularity, PopularitySpec::Latest { .. }) {
-        let problem = "YCSB workload D reads the newest keys, but the popularity of the keys is constant";
-        let help =
-            "set keys.popularity.latest = { zipf = 0.99, every = \"1s\" } in the namespace, or use mix B";
+        let problem =
+            "YCSB workload D reads the newest keys, but the popularity of the keys is constant";
+        let help = "set keys.popularity.latest = { zipf = 0.99, every = \"1s\" } in the namespace, or use mix B";
         errors.push(Diagnostic::at(problem, spec.namespace.span(), help));
     }
     traffic
@@ -80,7 +92,11 @@ fn arrival_traffic(
     errors: &mut Vec<Diagnostic>,
 ) -> Traffic {
     check_arrivals(spec, arrivals, errors);
-    let mix = spec.mix.as_ref().map(|mix| *mix.get_ref()).unwrap_or_default();
+    let mix = spec
+        .mix
+        .as_ref()
+        .map(|mix| *mix.get_ref())
+        .unwrap_or_default();
     let daily_patterns = daily_patterns(spec, context.at, places, errors);
     let bursts = match arrivals.get_ref() {
         ArrivalsSpec::Bursts(bursts) => pulses(bursts, arrivals, context.horizon, errors),
@@ -88,9 +104,18 @@ fn arrival_traffic(
     };
     let each = context.at.iter().zip(shares).zip(daily_patterns);
     let stream = |((&location, share), day)| {
-        Stream::new(location, process(arrivals.get_ref(), share, day, bursts.as_ref()), mix, context.horizon)
+        Stream::new(
+            location,
+            process(arrivals.get_ref(), share, day, bursts.as_ref()),
+            mix,
+            context.horizon,
+        )
     };
-    Traffic { streams: each.map(stream).collect(), mix, trace: None }
+    Traffic {
+        streams: each.map(stream).collect(),
+        mix,
+        trace: None,
+    }
 }
 
 /// Traffic from a trace.
@@ -103,8 +128,9 @@ fn trace_traffic(
     places: &Locations,
     errors: &mut Vec<Diagnostic>,
 ) -> Traffic {
-    let mut report =
-        |problem: &str, place: Range<usize>, help: &str| errors.push(Diagnostic::at(problem, place, help));
+    let mut report = |problem: &str, place: Range<usize>, help: &str| {
+        errors.push(Diagnostic::at(problem, place, help))
+    };
     if let Some(mix) = &spec.mix {
         let help = "remove `mix`; in a trace without a column of operations, all rows are reads";
         report(
@@ -115,23 +141,42 @@ fn trace_traffic(
     }
     if let Some(day) = &spec.day {
         let help = "remove `day`; the rows of a trace have their own times";
-        report("`day` and `trace` cannot be combined: a trace has no rate to vary", day.span(), help);
+        report(
+            "`day` and `trace` cannot be combined: a trace has no rate to vary",
+            day.span(),
+            help,
+        );
     }
-    let names = context.at.iter().map(|&location| (places.used[location.index()].name.as_str(), location));
+    let names = context
+        .at
+        .iter()
+        .map(|&location| (places.used[location.index()].name.as_str(), location));
     let mut checked = match traces.check(trace, context.namespace, names) {
         Ok(checked) => checked,
         Err(error) => {
             errors.push(error);
-            return Traffic { streams: Vec::new(), mix: Mix::default(), trace: None };
+            return Traffic {
+                streams: Vec::new(),
+                mix: Mix::default(),
+                trace: None,
+            };
         }
     };
     if let (Some(weights), true) = (&spec.weights, checked.names_locations) {
         let help = "remove `weights`, or the trace's column of locations";
-        report("`weights` has no effect: the rows of the trace name their locations", weights.span(), help);
+        report(
+            "`weights` has no effect: the rows of the trace name their locations",
+            weights.span(),
+            help,
+        );
     }
     if let (Some(hedge), 1..) = (&spec.hedge, checked.trace.counts.with_ttl) {
         let help = "remove `hedge`, or replay a trace without this column";
-        report("`hedge` cannot be combined with a trace that has a `ttl` column", hedge.span(), help);
+        report(
+            "`hedge` cannot be combined with a trace that has a `ttl` column",
+            hedge.span(),
+            help,
+        );
     }
     let seconds = context.horizon.since(Time::ZERO).as_secs_f64();
     let mix = checked.mix();
@@ -145,9 +190,18 @@ fn trace_traffic(
             false => (mix, rows * share / total),
         };
         checked.trace.location_shares.push((location, cumulative));
-        streams.push(Stream::new(location, ArrivalProcess::Replayed(rows / seconds), mix, context.horizon));
+        streams.push(Stream::new(
+            location,
+            ArrivalProcess::Replayed(rows / seconds),
+            mix,
+            context.horizon,
+        ));
     }
-    Traffic { streams, mix, trace: Some(checked.trace) }
+    Traffic {
+        streams,
+        mix,
+        trace: Some(checked.trace),
+    }
 }
 
 /// The arrival process at one location.
@@ -160,13 +214,18 @@ fn process(
     match arrivals {
         ArrivalsSpec::Poisson(rate) => {
             let rate = rate.as_per_second() * share;
-            day.map_or(ArrivalProcess::Steady(rate), |day| ArrivalProcess::Daily { rate, day })
+            day.map_or(ArrivalProcess::Steady(rate), |day| ArrivalProcess::Daily {
+                rate,
+                day,
+            })
         }
         ArrivalsSpec::Bursts(spec) => {
             let rate = spec.rate.as_per_second() * share;
-            bursts.map_or(ArrivalProcess::Steady(0.0), |pulses| ArrivalProcess::Pulses {
-                pulses: pulses.clone(),
-                rate,
+            bursts.map_or(ArrivalProcess::Steady(0.0), |pulses| {
+                ArrivalProcess::Pulses {
+                    pulses: pulses.clone(),
+                    rate,
+                }
             })
         }
         ArrivalsSpec::Every(period) => ArrivalProcess::Every(*period),
@@ -174,7 +233,11 @@ fn process(
     }
 }
 
-fn check_arrivals(spec: &ClientSpec, arrivals: &Spanned<ArrivalsSpec>, errors: &mut Vec<Diagnostic>) {
+fn check_arrivals(
+    spec: &ClientSpec,
+    arrivals: &Spanned<ArrivalsSpec>,
+    errors: &mut Vec<Diagnostic>,
+) {
     let mut report =
         |problem: String, help: &str| errors.push(Diagnostic::at(problem, arrivals.span(), help));
     match arrivals.get_ref() {
@@ -186,7 +249,9 @@ fn check_arrivals(spec: &ClientSpec, arrivals: &Spanned<ArrivalsSpec>, errors: &
             let help = "remove `sessions`, or use open arrivals: arrivals.poisson = \"10/s\"";
             report(problem.to_owned(), help);
         }
-        &ArrivalsSpec::Closed { clients, think } if !(CLIENTS.contains(&clients) && think > Span::ZERO) => {
+        &ArrivalsSpec::Closed { clients, think }
+            if !(CLIENTS.contains(&clients) && think > Span::ZERO) =>
+        {
             let problem = format!(
                 "closed loop with {clients} clients and think time {think}: use 1 to 100000 clients at each location \
                  and a think time longer than 0s"
@@ -214,20 +279,36 @@ fn daily_patterns(
     places: &Locations,
     errors: &mut Vec<Diagnostic>,
 ) -> Vec<Option<DailyVariation>> {
-    let Some(day) = spec.day.as_ref().filter(|day| day.get_ref().check().is_ok()) else {
+    let Some(day) = spec
+        .day
+        .as_ref()
+        .filter(|day| day.get_ref().check().is_ok())
+    else {
         return vec![None; at.len()];
     };
     let place = |location: &LocationIx| &places.used[location.index()];
-    let without_coordinates: Vec<&str> =
-        at.iter().map(place).filter(|p| p.coordinates.is_none()).map(|p| p.name.as_str()).collect();
+    let without_coordinates: Vec<&str> = at
+        .iter()
+        .map(place)
+        .filter(|p| p.coordinates.is_none())
+        .map(|p| p.name.as_str())
+        .collect();
     if !without_coordinates.is_empty() {
-        let problem = format!("`day` needs the longitude of `{}`", without_coordinates.join("`, `"));
+        let problem = format!(
+            "`day` needs the longitude of `{}`",
+            without_coordinates.join("`, `")
+        );
         let help = "set { latitude = …, longitude = … } under [locations.own], or remove `day`";
         errors.push(Diagnostic::at(problem, day.span(), help));
     }
-    let longitude =
-        |location| place(location).coordinates.map_or(0.0, |coordinates| coordinates.longitude_deg());
-    at.iter().map(|location| day.get_ref().at(longitude(location))).collect()
+    let longitude = |location| {
+        place(location)
+            .coordinates
+            .map_or(0.0, |coordinates| coordinates.longitude_deg())
+    };
+    at.iter()
+        .map(|location| day.get_ref().at(longitude(location)))
+        .collect()
 }
 
 fn pulses(
@@ -236,11 +317,17 @@ fn pulses(
     horizon: Time,
     errors: &mut Vec<Diagnostic>,
 ) -> Option<Pulses> {
-    if let Some(first) = bursts.at.first().filter(|&&first| Time::ZERO + first >= horizon) {
+    if let Some(first) = bursts
+        .at
+        .first()
+        .filter(|&&first| Time::ZERO + first >= horizon)
+    {
         let problem = format!("the burst at {first} starts after the horizon");
         let help = "set an earlier `at`, or a longer horizon";
         errors.push(Diagnostic::at(problem, arrivals.span(), help));
     }
     let pulses = Pulses::new(bursts.at.clone(), bursts.lasting, Span::ZERO, bursts.every);
-    pulses.map_err(|problem| errors.push(Diagnostic::new(problem, arrivals.span(), ""))).ok()
+    pulses
+        .map_err(|problem| errors.push(Diagnostic::new(problem, arrivals.span(), "")))
+        .ok()
 }

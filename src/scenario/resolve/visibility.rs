@@ -10,9 +10,11 @@ use edgelag_core::model::cache::TierSpec;
 use edgelag_core::model::replication::{Policy, ReadPath};
 use edgelag_core::model::workload::OpKind;
 
-/// Default number of probes, and of followed pairs of a write and a location, for each operation of a trial.
+/// Default number of probes, and of followed pairs of a write and a location, for each operation of
+/// a trial.
 const OBSERVED_SHARE: f64 = 0.2;
-/// Limits of this number. In short trials the cost hardly matters; in long ones more would add no precision.
+/// Limits of this number. In short trials the cost hardly matters; in long ones more would add no
+/// precision.
 const OBSERVED: RangeInclusive<f64> = 4_000.0..=20_000.0;
 /// Default maximum number of locations that probe.
 const PROBING_LOCATIONS: usize = 12;
@@ -53,17 +55,26 @@ pub(crate) fn visibility(
     };
     let writes = writes_per_trial(context);
     let capabilities = context.policy.capabilities();
-    let operations: f64 = context.populations.iter().map(|clients| clients.operations_per_second()).sum();
-    let observed = (OBSERVED_SHARE * operations * seconds(context)).clamp(*OBSERVED.start(), *OBSERVED.end());
+    let operations: f64 = context
+        .populations
+        .iter()
+        .map(|clients| clients.operations_per_second())
+        .sum();
+    let observed =
+        (OBSERVED_SHARE * operations * seconds(context)).clamp(*OBSERVED.start(), *OBSERVED.end());
     let share = |count_per_write: usize| {
         let all = writes * count_per_write.max(1) as f64;
-        spec.writes.unwrap_or_else(|| Probability::new((observed / all).min(1.0)).unwrap_or(Probability::ONE))
+        spec.writes.unwrap_or_else(|| {
+            Probability::new((observed / all).min(1.0)).unwrap_or(Probability::ONE)
+        })
     };
     Visibility {
         probed_share: share(delays.len() * from.len()),
-        // Writes that are not sent to all replicas never spread. And if replicas answer reads with other versions than
-        // they hold, their state does not show what a location would serve.
-        followed_share: match capabilities.reaches_all && capabilities.reads != ReadPath::OtherVersion {
+        // Writes that are not sent to all replicas never spread. And if replicas answer reads with
+        // other versions than they hold, their state does not show what a location would serve.
+        followed_share: match capabilities.reaches_all
+            && capabilities.reads != ReadPath::OtherVersion
+        {
             true => share(readers.len()),
             false => Probability::ZERO,
         },
@@ -76,8 +87,15 @@ pub(crate) fn visibility(
 }
 
 /// Isolated writes need reads directly from replicas, and writes that reach all replicas.
-fn isolated_writes(spec: &VisibilitySpec, context: &VisibilityContext, errors: &mut Vec<Diagnostic>) -> u64 {
-    let Some(spec_count) = spec.isolated_writes.as_ref().filter(|spec_count| *spec_count.get_ref() > 0)
+fn isolated_writes(
+    spec: &VisibilitySpec,
+    context: &VisibilityContext,
+    errors: &mut Vec<Diagnostic>,
+) -> u64 {
+    let Some(spec_count) = spec
+        .isolated_writes
+        .as_ref()
+        .filter(|spec_count| *spec_count.get_ref() > 0)
     else {
         return 0;
     };
@@ -86,26 +104,45 @@ fn isolated_writes(spec: &VisibilitySpec, context: &VisibilityContext, errors: &
         |problem: &str, help: &str| errors.push(Diagnostic::at(problem, spec_count.span(), help));
     if count > MAX_ISOLATED_WRITES {
         let problem = format!("`isolated_writes` is {count}; the limit is {MAX_ISOLATED_WRITES}");
-        report(&problem, "increase `trials` instead; each trial draws its own isolated writes");
+        report(
+            &problem,
+            "increase `trials` instead; each trial draws its own isolated writes",
+        );
     }
     if context.edge.is_some() || context.upper.is_some() {
         let help = "remove `isolated_writes`; probes and reads measure visibility behind caches";
-        report("isolated writes need reads directly from replicas, but this namespace has caches", help);
+        report(
+            "isolated writes need reads directly from replicas, but this namespace has caches",
+            help,
+        );
     }
     if !context.policy.is_isolable() {
-        let help = "remove `isolated_writes`; probes and reads measure visibility under this policy";
-        report("this replication policy does not support isolated writes", help);
+        let help =
+            "remove `isolated_writes`; probes and reads measure visibility under this policy";
+        report(
+            "this replication policy does not support isolated writes",
+            help,
+        );
     } else if !context.policy.capabilities().reaches_all {
         let help = "send writes to all replicas (writes_to = \"all\"), or remove `isolated_writes`";
-        report("isolated writes must reach all replicas, but this policy does not send writes to all", help);
+        report(
+            "isolated writes must reach all replicas, but this policy does not send writes to all",
+            help,
+        );
     }
     if context.may_fail {
         let help = "remove `isolated_writes`; they ignore outages, timeouts and quotas";
-        report("isolated writes cannot fail, but requests of this namespace can", help);
+        report(
+            "isolated writes cannot fail, but requests of this namespace can",
+            help,
+        );
     }
     if writes_per_second(context) == 0.0 {
         let help = "add writes to a mix, such as { read = 0.99, write = 0.01 }";
-        report("isolated writes need clients that write, but no client writes to this namespace", help);
+        report(
+            "isolated writes need clients that write, but no client writes to this namespace",
+            help,
+        );
     }
     count
 }
@@ -113,7 +150,11 @@ fn isolated_writes(spec: &VisibilitySpec, context: &VisibilityContext, errors: &
 /// How long an overwritten value is usually still served from caches.
 fn lifetime(context: &VisibilityContext) -> Span {
     let edge = context.edge.map_or(Span::ZERO, cache_lifetime);
-    context.local_ttl + edge + context.upper.map_or(Span::ZERO, |upper| cache_lifetime(&upper.rules))
+    context.local_ttl
+        + edge
+        + context
+            .upper
+            .map_or(Span::ZERO, |upper| cache_lifetime(&upper.rules))
 }
 
 /// A purge usually removes an entry long before its TTL ends.
@@ -135,7 +176,9 @@ fn readers(populations: &[&Population]) -> Vec<LocationIx> {
         readers.extend(&population.at);
     }
     if readers.is_empty() {
-        populations.iter().for_each(|population| readers.extend(&population.at));
+        populations
+            .iter()
+            .for_each(|population| readers.extend(&population.at));
     }
     readers.sort_unstable();
     readers.dedup();
@@ -144,14 +187,17 @@ fn readers(populations: &[&Population]) -> Vec<LocationIx> {
 
 fn pick_evenly(locations: &[LocationIx], max_count: usize) -> Vec<LocationIx> {
     let count = locations.len().min(max_count);
-    (0..count).map(|at| locations[at * locations.len() / count]).collect()
+    (0..count)
+        .map(|at| locations[at * locations.len() / count])
+        .collect()
 }
 
-/// 0, then 1, 2 and 5 of each decade from 1 ms up to twice the lifetime of a cached value, at least up to 10 s; and
-/// tenths of that lifetime, where most changes occur.
+/// 0, then 1, 2 and 5 of each decade from 1 ms up to twice the lifetime of a cached value, at least
+/// up to 10 s; and tenths of that lifetime, where most changes occur.
 fn default_delays(lifetime: Span) -> Vec<Span> {
     let last = Span::from_nanos((2 * lifetime.as_nanos()).max(10_000_000_000));
-    let steps = (0..15).flat_map(|decade| [1u64, 2, 5].map(|step| step * 1_000_000 * 10u64.pow(decade)));
+    let steps =
+        (0..15).flat_map(|decade| [1u64, 2, 5].map(|step| step * 1_000_000 * 10u64.pow(decade)));
     let mut delays = vec![Span::ZERO];
     for nanos in steps {
         delays.push(Span::from_nanos(nanos));
@@ -176,5 +222,9 @@ fn seconds(context: &VisibilityContext) -> f64 {
 
 /// Writes per second over all populations.
 fn writes_per_second(context: &VisibilityContext) -> f64 {
-    context.populations.iter().map(|population| population.writes_per_second()).sum()
+    context
+        .populations
+        .iter()
+        .map(|population| population.writes_per_second())
+        .sum()
 }

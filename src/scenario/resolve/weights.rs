@@ -10,7 +10,8 @@ use edgelag_core::base::{LocationIx, Spanned};
 use edgelag_core::model::topology::metropolitan_area;
 use edgelag_core::model::workload::ArrivalsSpec;
 
-/// The factor for the written rates at each location: 1 without weights, otherwise the location's share.
+/// The factor for the written rates at each location: 1 without weights, otherwise the location's
+/// share.
 pub(crate) fn shares(
     spec: &ClientSpec,
     at: &[LocationIx],
@@ -18,23 +19,34 @@ pub(crate) fn shares(
     errors: &mut Vec<Diagnostic>,
 ) -> Vec<f64> {
     // Without locations there is already an error.
-    let Some(weights) = spec.weights.as_ref().filter(|_| !at.is_empty()) else { return vec![1.0; at.len()] };
+    let Some(weights) = spec.weights.as_ref().filter(|_| !at.is_empty()) else {
+        return vec![1.0; at.len()];
+    };
     let arrivals = spec.arrivals.as_ref().map(Spanned::get_ref);
-    if matches!(arrivals, Some(ArrivalsSpec::Every(_) | ArrivalsSpec::Closed { .. })) {
+    if matches!(
+        arrivals,
+        Some(ArrivalsSpec::Every(_) | ArrivalsSpec::Closed { .. })
+    ) {
         let problem = "`weights` distributes a rate, but these arrivals have no rate";
         let help = "use arrivals.poisson or arrivals.bursts, or remove `weights`";
         errors.push(Diagnostic::at(problem, weights.span(), help));
     }
-    let names: Vec<&str> = at.iter().map(|location| places.used[location.index()].name.as_str()).collect();
+    let names: Vec<&str> = at
+        .iter()
+        .map(|location| places.used[location.index()].name.as_str())
+        .collect();
     let named_weights = match weights.get_ref() {
         WeightsSpec::Population => populations(&names, weights.span()),
-        WeightsSpec::Each(each) => {
-            Ok(each.iter().map(|(name, weight)| (name.get_ref().clone(), *weight, name.span())).collect())
-        }
+        WeightsSpec::Each(each) => Ok(each
+            .iter()
+            .map(|(name, weight)| (name.get_ref().clone(), *weight, name.span()))
+            .collect()),
         WeightsSpec::Csv(path) => read_weights(path, weights.span(), files),
     };
     match named_weights.and_then(|mut named_weights| {
-        named_weights.iter_mut().for_each(|(name, ..)| *name = places.code(name).to_owned());
+        named_weights
+            .iter_mut()
+            .for_each(|(name, ..)| *name = places.code(name).to_owned());
         location_shares(&named_weights, &names, weights.span())
     }) {
         Ok(shares) => shares,
@@ -52,33 +64,55 @@ type NamedWeights = Vec<(String, f64, Range<usize>)>;
 fn populations(names: &[&str], place: Range<usize>) -> Result<NamedWeights, Diagnostic> {
     let weight = |&name: &&str| {
         let Some(area) = metropolitan_area(name) else {
-            let problem = format!("the population of `{name}` is unknown: it is no built-in edge city");
+            let problem =
+                format!("the population of `{name}` is unknown: it is no built-in edge city");
             let help = "set the weights: weights.each = { FRA = 3, SIN = 2 }";
             return Err(Diagnostic::at(problem, place.clone(), help));
         };
-        let in_area = area.locations.iter().filter(|location| names.contains(&location.name)).count();
-        Ok((name.to_owned(), f64::from(area.thousands) / in_area as f64, place.clone()))
+        let in_area = area
+            .locations
+            .iter()
+            .filter(|location| names.contains(&location.name))
+            .count();
+        Ok((
+            name.to_owned(),
+            f64::from(area.thousands) / in_area as f64,
+            place.clone(),
+        ))
     };
     names.iter().map(weight).collect()
 }
 
-fn read_weights(path: &str, place: Range<usize>, files: &Files) -> Result<NamedWeights, Diagnostic> {
+fn read_weights(
+    path: &str,
+    place: Range<usize>,
+    files: &Files,
+) -> Result<NamedWeights, Diagnostic> {
     let bytes = files(path)
         .and_then(|file| file.read_all())
-        .map_err(|reason| Diagnostic::new(format!("cannot read `{path}`: {reason}"), place.clone(), ""))?;
+        .map_err(|reason| {
+            Diagnostic::new(format!("cannot read `{path}`: {reason}"), place.clone(), "")
+        })?;
     let rows = from_csv(&bytes)
         .map_err(|problem| Diagnostic::new(format!("`{path}`: {problem}"), place.clone(), ""))?;
-    Ok(rows.into_iter().map(|(name, weight)| (name, weight, place.clone())).collect())
+    Ok(rows
+        .into_iter()
+        .map(|(name, weight)| (name, weight, place.clone()))
+        .collect())
 }
 
 /// Reads the columns `location` and `weight`; ignores others.
 fn from_csv(bytes: &[u8]) -> Result<Vec<(String, f64)>, String> {
-    let mut reader = csv::ReaderBuilder::new().trim(csv::Trim::All).from_reader(bytes);
+    let mut reader = csv::ReaderBuilder::new()
+        .trim(csv::Trim::All)
+        .from_reader(bytes);
     let headers = reader.headers().map_err(|error| error.to_string())?.clone();
     let column = |name: &str| {
         let position = headers.iter().position(|header| header == name);
         position.ok_or_else(|| {
-            format!("no column `{name}`; the first line must name the columns `location` and `weight`")
+            format!(
+                "no column `{name}`; the first line must name the columns `location` and `weight`"
+            )
         })
     };
     let (location, weight) = (column("location")?, column("weight")?);
@@ -87,8 +121,12 @@ fn from_csv(bytes: &[u8]) -> Result<Vec<(String, f64)>, String> {
         let record = record.map_err(|error| error.to_string())?;
         let line = record.position().map_or(0, csv::Position::line);
         let number = record[weight].parse::<f64>();
-        let number = number
-            .map_err(|_| format!("line {line}: `{}` is not a weight", record[weight].escape_debug()))?;
+        let number = number.map_err(|_| {
+            format!(
+                "line {line}: `{}` is not a weight",
+                record[weight].escape_debug()
+            )
+        })?;
         rows.push((record[location].to_owned(), number));
     }
     Ok(rows)
@@ -116,23 +154,36 @@ fn location_shares(
             return Err(problem.with_help(help));
         }
         if !(0.0..=1e12).contains(weight) {
-            return invalid(format!("the weight of `{name}` is {weight}; it must be from 0 to 1e12"));
+            return invalid(format!(
+                "the weight of `{name}` is {weight}; it must be from 0 to 1e12"
+            ));
         }
         if named_weights[..at].iter().any(|(other, ..)| other == name) {
             return invalid(format!("`{name}` has two weights"));
         }
     }
-    let missing = names.iter().find(|name| !named_weights.iter().any(|(other, ..)| other == *name));
+    let missing = names
+        .iter()
+        .find(|name| !named_weights.iter().any(|(other, ..)| other == *name));
     if let Some(name) = missing {
         let problem = Diagnostic::new(format!("`{name}` has no weight"), place, "");
-        return Err(problem.with_help("give each location a weight; use 0 for locations without traffic"));
+        return Err(
+            problem.with_help("give each location a weight; use 0 for locations without traffic")
+        );
     }
     let total: f64 = named_weights.iter().map(|(_, weight, _)| weight).sum();
     if total <= 0.0 {
-        return Err(Diagnostic::new("at least one weight must be greater than 0", place, ""));
+        return Err(Diagnostic::new(
+            "at least one weight must be greater than 0",
+            place,
+            "",
+        ));
     }
     let weight = |name: &&str| {
-        named_weights.iter().find(|(other, ..)| other == *name).map_or(0.0, |(_, weight, _)| *weight)
+        named_weights
+            .iter()
+            .find(|(other, ..)| other == *name)
+            .map_or(0.0, |(_, weight, _)| *weight)
     };
     Ok(names.iter().map(|name| weight(name) / total).collect())
 }

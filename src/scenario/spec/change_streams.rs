@@ -6,8 +6,8 @@ use serde::Deserialize;
 use edgelag_core::base::{Probability, Span, Spanned};
 use edgelag_core::dist::Dist;
 
-/// A stream of changes from another namespace. Each write that commits there is then written here, changes of a key in
-/// their order. Reads here are judged by the commits there.
+/// A stream of changes from another namespace. Each write that commits there is then written here,
+/// changes of a key in their order. Reads here are judged by the commits there.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SourceSpec {
@@ -15,7 +15,8 @@ pub(crate) struct SourceSpec {
     pub(crate) namespace: Spanned<String>,
     /// Delay from a commit there until the change is sent here; 0s by default.
     pub(crate) lag: Option<Dist<Span>>,
-    /// Changes are collected for this time and then sent together; by default, each is sent at once.
+    /// Changes are collected for this time and then sent together; by default, each is sent at
+    /// once.
     #[serde(default)]
     pub(crate) batch: Span,
     /// Share of the changes that are lost; 0 by default.
@@ -24,7 +25,8 @@ pub(crate) struct SourceSpec {
     /// Changes of a key can overtake one another. By default, each waits for earlier ones.
     #[serde(default)]
     pub(crate) unordered: bool,
-    /// A change that arrives late replaces a newer value. By default, the receiving store compares versions and ignores it.
+    /// A change that arrives late replaces a newer value. By default, the receiving store compares
+    /// versions and ignores it.
     #[serde(default)]
     pub(crate) overwrites: bool,
 }

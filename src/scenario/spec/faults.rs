@@ -16,17 +16,19 @@ pub(crate) struct FaultSpec {
     pub(crate) what: Spanned<FaultKindSpec>,
     /// Start, from the beginning of a trial, the same in all trials. Set either `at` or `rate`.
     pub(crate) at: Option<Spanned<Span>>,
-    /// Rate of random occurrences while the fault is not active, such as `"2/h"`. The times between them are
-    /// exponential and drawn anew in each trial. Set either `at` or `rate`.
+    /// Rate of random occurrences while the fault is not active, such as `"2/h"`. The times between
+    /// them are exponential and drawn anew in each trial. Set either `at` or `rate`.
     pub(crate) rate: Option<Spanned<Rate>>,
     /// Duration; with `rate` also a distribution. Faults end at the horizon at the latest.
     #[serde(rename = "for")]
     pub(crate) lasting: Spanned<Dist<Span>>,
-    /// Each location fails independently instead of all together; only with `rate`. False by default.
+    /// Each location fails independently instead of all together; only with `rate`. False by
+    /// default.
     #[schemars(with = "bool")]
     #[serde(default)]
     pub(crate) each: Option<Spanned<bool>>,
-    /// Delay until others notice the fault and use another location, if the policy allows that; 1s by default.
+    /// Delay until others notice the fault and use another location, if the policy allows that; 1s
+    /// by default.
     pub(crate) noticed_after: Option<Spanned<Span>>,
 }
 
@@ -40,9 +42,11 @@ pub(crate) enum FaultKindSpec {
     LinkSlow(SlowLinkSpec),
     /// A share of the messages between two ends is lost.
     LinkLossy(LossyLinkSpec),
-    /// Network partition: no messages pass between these locations and all others. Messages among them still pass.
+    /// Network partition: no messages pass between these locations and all others. Messages among
+    /// them still pass.
     CutOff(PlacesSpec),
-    /// These locations are down, with their caches, replicas and client endpoints. Caches restart empty.
+    /// These locations are down, with their caches, replicas and client endpoints. Caches restart
+    /// empty.
     SiteDown(SiteDownSpec),
     /// These locations are slow: their servers, the messages that they send, or both.
     SiteSlow(SlowSiteSpec),
@@ -52,11 +56,13 @@ pub(crate) enum FaultKindSpec {
     PurgeLoss(PurgeLossSpec),
     /// All replicas of the namespaces are down; caches keep working.
     StoreDown(StoreSpec),
-    /// The streams that bring changes to the namespaces (`source`) are paused. The changes follow when the fault ends.
+    /// The streams that bring changes to the namespaces (`source`) are paused. The changes follow
+    /// when the fault ends.
     ChangesPaused(PausedChangesSpec),
 }
 
-/// Two ends, each a location, a list, or a group: `"edges"`, `"replicas"` or a region such as `"europe"`.
+/// Two ends, each a location, a list, or a group: `"edges"`, `"replicas"` or a region such as
+/// `"europe"`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct EndsSpec {
@@ -105,7 +111,8 @@ pub(crate) struct LossyLinkSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PlacesSpec {
-    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as `"europe"`.
+    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as
+    /// `"europe"`.
     pub(crate) at: Spanned<LocationNames>,
 }
 
@@ -113,7 +120,8 @@ pub(crate) struct PlacesSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SiteDownSpec {
-    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as `"europe"`.
+    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as
+    /// `"europe"`.
     pub(crate) at: Spanned<LocationNames>,
     /// What happens to the data of replicas there.
     #[serde(default)]
@@ -130,11 +138,13 @@ pub(crate) struct SiteDownSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SlowSiteSpec {
-    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as `"europe"`.
+    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as
+    /// `"europe"`.
     pub(crate) at: Spanned<LocationNames>,
     /// Delay added to all messages that leave these locations, including answers to clients.
     pub(crate) added: Option<Span>,
-    /// Factor by which service times are multiplied, 1 to 1,000,000, for requests that servers start during the fault.
+    /// Factor by which service times are multiplied, 1 to 1,000,000, for requests that servers
+    /// start during the fault.
     pub(crate) factor: Option<f64>,
 }
 
@@ -142,7 +152,8 @@ pub(crate) struct SlowSiteSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ClockFaultSpec {
-    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as `"europe"`.
+    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as
+    /// `"europe"`.
     pub(crate) at: Spanned<LocationNames>,
     /// Step forward: the clocks are immediately ahead by this time.
     pub(crate) ahead: Option<Span>,
@@ -156,8 +167,8 @@ pub(crate) struct ClockFaultSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PurgeLossSpec {
-    /// Locations of the caches whose purges are lost, all by default: one, a list, or a group: `"edges"`, `"replicas"` or a
-    /// region such as `"europe"`.
+    /// Locations of the caches whose purges are lost, all by default: one, a list, or a group:
+    /// `"edges"`, `"replicas"` or a region such as `"europe"`.
     pub(crate) to: Option<Spanned<LocationNames>>,
     /// Share of the purges that is lost; all by default.
     #[serde(default = "defaults::all")]
@@ -170,7 +181,8 @@ pub(crate) struct PurgeLossSpec {
 pub(crate) struct PausedChangesSpec {
     /// The namespaces that receive them.
     pub(crate) namespaces: Vec<Spanned<String>>,
-    /// Meanwhile, the changes of this time before the fault arrive again, in their order; none by default.
+    /// Meanwhile, the changes of this time before the fault arrive again, in their order; none by
+    /// default.
     #[serde(default)]
     pub(crate) replays: Span,
 }

@@ -33,10 +33,12 @@ pub(crate) struct ScenarioFile {
     /// Seed of all random draws; 1 by default. The same seed gives the same results.
     #[serde(default = "defaults::number::<u64, 1>")]
     pub(crate) seed: u64,
-    /// Number of independent trials, 1 to 100,000; 10 by default. Confidence intervals need at least 2.
+    /// Number of independent trials, 1 to 100,000; 10 by default. Confidence intervals need at
+    /// least 2.
     #[serde(default = "default_trials")]
     pub(crate) trials: Spanned<u32>,
-    /// Contents of the caches at the start of each trial. A fault that restarts a cache always empties it.
+    /// Contents of the caches at the start of each trial. A fault that restarts a cache always
+    /// empties it.
     #[serde(default)]
     pub(crate) start: StartSpec,
     /// Time before the measurement; 0s by default. Operations that start earlier are not measured.
@@ -62,8 +64,8 @@ pub(crate) struct ScenarioFile {
     /// Servers, links and cache capacity of locations. The tables can have any name.
     #[serde(default)]
     pub(crate) site: IndexMap<Spanned<String>, SiteSpec>,
-    /// Conditions that the results must meet: a metric of `summary.csv`, a comparison and a value, such as
-    /// `latency{op="read"}.p99 < 50ms`.
+    /// Conditions that the results must meet: a metric of `summary.csv`, a comparison and a value,
+    /// such as `latency{op="read"}.p99 < 50ms`.
     #[serde(default)]
     pub(crate) gates: Vec<Spanned<String>>,
     /// The metric that `edgelag solve` optimises among the points of the sweep that meet all gates.
@@ -85,8 +87,9 @@ fn default_trials() -> Spanned<u32> {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LocationsSpec {
-    /// Locations of the group `edges`, used as `at = "edges"`; `"all"` selects all built-in edge cities, a region such as
-    /// `"europe"` those in it, and `{ top = 40 }` the 40 largest. By default the locations that clients name.
+    /// Locations of the group `edges`, used as `at = "edges"`; `"all"` selects all built-in edge
+    /// cities, a region such as `"europe"` those in it, and `{ top = 40 }` the 40 largest. By
+    /// default the locations that clients name.
     pub(crate) edges: Option<Spanned<EdgesSpec>>,
     /// Your own locations, by name.
     #[serde(default)]
@@ -107,11 +110,11 @@ pub(crate) struct OwnLocation {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct NetworkSpec {
-    /// Round-trip time between two locations; each direction takes half. By default geographic over a backbone, or 0 if
-    /// `legs` is set.
+    /// Round-trip time between two locations; each direction takes half. By default geographic over
+    /// a backbone, or 0 if `legs` is set.
     pub(crate) rtt: Option<Spanned<RttSpec>>,
-    /// Random delay added to each message. By default log-normal with a median of 0.1 ms and sigma 0.9 if the
-    /// round-trip time is geographic, otherwise none.
+    /// Random delay added to each message. By default log-normal with a median of 0.1 ms and sigma
+    /// 0.9 if the round-trip time is geographic, otherwise none.
     pub(crate) jitter: Option<Dist<Span>>,
     /// Delays between any two locations, by leg of an exchange.
     pub(crate) legs: Option<LegsSpec>,
@@ -126,10 +129,11 @@ pub(crate) struct NetworkSpec {
 pub(crate) enum RttSpec {
     /// From the geographic coordinates of the locations.
     Geo(GeoSpec),
-    /// From a CSV file with the columns `from`, `to` and `rtt_ms` or percentiles such as `p50_ms`, or with the locations in
-    /// its first row and column. Its path is relative to the scenario.
+    /// From a CSV file with the columns `from`, `to` and `rtt_ms` or percentiles such as `p50_ms`,
+    /// or with the locations in its first row and column. Its path is relative to the scenario.
     Matrix(String),
-    /// For each pair of locations, in either order: `between.FRA.SIN = "160ms"`. Each message takes half of it.
+    /// For each pair of locations, in either order: `between.FRA.SIN = "160ms"`. Each message takes
+    /// half of it.
     Between(IndexMap<String, IndexMap<String, Dist<Span>>>),
     /// The same between any two different locations; 0 within one location.
     Constant(Span),
@@ -155,11 +159,13 @@ pub(crate) struct NamespaceSpec {
     #[serde(default = "keys_of_traces")]
     #[schemars(with = "Option<Keys>")]
     pub(crate) keys: Spanned<Keys>,
-    /// Locations of the replicas. The list can contain groups: `["aws:us-east-1", "edges"]` places one at each edge, too.
+    /// Locations of the replicas. The list can contain groups: `["aws:us-east-1", "edges"]` places
+    /// one at each edge, too.
     pub(crate) replicas: Spanned<Vec<Spanned<String>>>,
     /// Replication policy: how writes reach the replicas, and how replicas answer reads.
     pub(crate) replication: Spanned<ReplicationSpec>,
-    /// The namespace whose writes arrive here, over a stream of its changes. Clients then only read here.
+    /// The namespace whose writes arrive here, over a stream of its changes. Clients then only read
+    /// here.
     pub(crate) source: Option<Spanned<SourceSpec>>,
     /// Caches in front of the replicas; none by default.
     #[serde(default)]
@@ -167,9 +173,9 @@ pub(crate) struct NamespaceSpec {
     /// How the visibility of writes is measured.
     #[serde(default)]
     pub(crate) visibility: VisibilitySpec,
-    /// Timeout of requests to the replicas, the upper tier, or another location. The default is 5s if a request can
-    /// stay unanswered (outages, bounded queues, faults that lose messages or stop sites or stores, or tokens with `tombstones`),
-    /// otherwise none.
+    /// Timeout of requests to the replicas, the upper tier, or another location. The default is 5s
+    /// if a request can stay unanswered (outages, bounded queues, faults that lose messages or stop
+    /// sites or stores, or tokens with `tombstones`), otherwise none.
     pub(crate) timeout: Option<Spanned<Span>>,
     /// Outages of replicas at fixed times.
     #[serde(default)]
@@ -199,7 +205,8 @@ pub(crate) struct OutageSpec {
     /// Duration.
     #[serde(rename = "for")]
     pub(crate) lasting: Span,
-    /// Delay until others notice the outage and use another replica, if the policy allows that; 1s by default.
+    /// Delay until others notice the outage and use another replica, if the policy allows that; 1s
+    /// by default.
     #[serde(default = "defaults::seconds::<1>")]
     pub(crate) noticed_after: Span,
     /// What happens to their data; kept by default.
@@ -211,18 +218,20 @@ pub(crate) struct OutageSpec {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct CacheSpec {
-    /// Local caches: the hottest keys in the memory of each process, in front of the edge cache of its location.
+    /// Local caches: the hottest keys in the memory of each process, in front of the edge cache of
+    /// its location.
     pub(crate) local: Option<Spanned<LocalSpec>>,
     /// Edge caches, at each location where clients read.
     pub(crate) edge: Option<Spanned<TierSpec>>,
     /// Upper tier: caches between the edges and the replicas.
     pub(crate) upper: Option<Spanned<TierSpec>>,
-    /// Whether caches serve values that have expired (`expires` of clients) as long as they keep them. By default, they
-    /// know when a value expires and then answer "not found", as in Workers KV.
+    /// Whether caches serve values that have expired (`expires` of clients) as long as they keep
+    /// them. By default, they know when a value expires and then answer "not found", as in Workers
+    /// KV.
     #[serde(default)]
     pub(crate) serves_expired: bool,
-    /// How long a location keeps the result of a list (`mix.list` of clients); by default as long as its edge cache
-    /// keeps a value, as in Workers KV. With `0s`, each list asks the replicas.
+    /// How long a location keeps the result of a list (`mix.list` of clients); by default as long
+    /// as its edge cache keeps a value, as in Workers KV. With `0s`, each list asks the replicas.
     pub(crate) lists: Option<Span>,
 }
 
@@ -234,10 +243,12 @@ pub(crate) struct VisibilitySpec {
     pub(crate) delays: Option<Spanned<Vec<Span>>>,
     /// Locations that send probes; by default up to 12 of the locations where clients read.
     pub(crate) from: Option<Spanned<LocationNames>>,
-    /// Share of the writes that are probed and followed. By default chosen so that the cost stays low.
+    /// Share of the writes that are probed and followed. By default chosen so that the cost stays
+    /// low.
     pub(crate) writes: Option<Probability>,
-    /// Number of isolated writes per trial, each with one read from a probing location, drawn from the delays without
-    /// other traffic. If set, `t_visibility` is estimated from them alone. 0 by default.
+    /// Number of isolated writes per trial, each with one read from a probing location, drawn from
+    /// the delays without other traffic. If set, `t_visibility` is estimated from them alone. 0 by
+    /// default.
     pub(crate) isolated_writes: Option<Spanned<u64>>,
 }
 
@@ -245,18 +256,18 @@ pub(crate) struct VisibilitySpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ClientSpec {
-    /// Their locations: one, a list, or a group: `"edges"`, `"replicas"`, or a region such as `"europe"`, which selects
-    /// the edges there.
+    /// Their locations: one, a list, or a group: `"edges"`, `"replicas"`, or a region such as
+    /// `"europe"`, which selects the edges there.
     pub(crate) at: Spanned<LocationNames>,
     /// The namespace that they use.
     pub(crate) namespace: Spanned<String>,
     /// When operations start, at each location.
     pub(crate) arrivals: Option<Spanned<ArrivalsSpec>>,
-    /// A recorded trace to replay, instead of `arrivals`, `mix` and `day`. It also replaces those of an extended
-    /// scenario.
+    /// A recorded trace to replay, instead of `arrivals`, `mix` and `day`. It also replaces those
+    /// of an extended scenario.
     pub(crate) trace: Option<Spanned<TraceSpec>>,
-    /// Share of the traffic at each location. If set, rates are totals over all locations; by default they apply to
-    /// each location.
+    /// Share of the traffic at each location. If set, rates are totals over all locations; by
+    /// default they apply to each location.
     pub(crate) weights: Option<Spanned<WeightsSpec>>,
     /// Daily rate pattern in the local solar time of each location; constant by default.
     pub(crate) day: Option<Spanned<DaySpec>>,
@@ -267,29 +278,35 @@ pub(crate) struct ClientSpec {
     pub(crate) mix: Option<Spanned<Mix>>,
     /// The keys that these clients use; by default those that are popular in the namespace.
     pub(crate) keys: Option<Spanned<ClientKeysSpec>>,
-    /// The keys that these clients write, update and delete; by default as `keys`. With `shuffled = true`, the written
-    /// keys are not the ones that are read most.
+    /// The keys that these clients write, update and delete; by default as `keys`. With
+    /// `shuffled = true`, the written keys are not the ones that are read most.
     pub(crate) write_keys: Option<Spanned<ClientKeysSpec>>,
-    /// Number of keys that each read requests at once, 1 to 100; 1 by default. The answer arrives with the last value.
+    /// Number of keys that each read requests at once, 1 to 100; 1 by default. The answer arrives
+    /// with the last value.
     pub(crate) keys_per_read: Option<Spanned<u16>>,
-    /// Number of keys with the same prefix, 1 to 1,000; 10 by default. A list (`mix.list`) returns all of them.
+    /// Number of keys with the same prefix, 1 to 1,000; 10 by default. A list (`mix.list`) returns
+    /// all of them.
     pub(crate) keys_per_list: Option<Spanned<u16>>,
-    /// Time between the get and the put of an update, such as the time in which a user edits a form; 0 by default. It
-    /// is no part of the latency. `timeout` then applies to the get and to the put separately.
+    /// Time between the get and the put of an update, such as the time in which a user edits a
+    /// form; 0 by default. It is no part of the latency. `timeout` then applies to the get and to
+    /// the put separately.
     pub(crate) think: Option<Spanned<Dist<Span>>>,
-    /// Time to live of the values that these clients write, such as `expirationTtl` of Workers KV. It starts when the
-    /// coordinator accepts the write. After it, replicas answer "not found". By default values do not expire.
+    /// Time to live of the values that these clients write, such as `expirationTtl` of Workers KV.
+    /// It starts when the coordinator accepts the write. After it, replicas answer "not found". By
+    /// default values do not expire.
     pub(crate) expires: Option<Spanned<Dist<Span>>>,
     /// One-way delay between a client and its location; 0 by default.
     pub(crate) access: Option<Dist<Span>>,
-    /// User sessions, for session guarantees, and how users move. By default operations are independent.
+    /// User sessions, for session guarantees, and how users move. By default operations are
+    /// independent.
     pub(crate) sessions: Option<SessionsSpec>,
-    /// Session token: the newest versions that a user has seen or written, so that later reads are not older. None by
-    /// default.
+    /// Session token: the newest versions that a user has seen or written, so that later reads are
+    /// not older. None by default.
     pub(crate) token: Option<Spanned<Token>>,
     /// Retries of operations that were rejected or timed out; none by default.
     pub(crate) retries: Option<Spanned<Retries>>,
-    /// Client timeout. The operation then fails or is retried, but its request continues. None by default.
+    /// Client timeout. The operation then fails or is retried, but its request continues. None by
+    /// default.
     pub(crate) timeout: Option<Spanned<Span>>,
     /// Hedging: resend reads that are not answered yet. Off by default.
     pub(crate) hedge: Option<Spanned<Hedge>>,
@@ -305,8 +322,8 @@ pub(crate) struct LimitsSpec {
     pub(crate) cases: u64,
     /// Maximum memory of a run; 16 GiB by default. A run that exceeds it is stopped.
     pub(crate) memory: Bytes,
-    /// Maximum number of requests that wait for servers at the same time; 2,000,000 by default. A trial that exceeds it
-    /// is stopped.
+    /// Maximum number of requests that wait for servers at the same time; 2,000,000 by default. A
+    /// trial that exceeds it is stopped.
     pub(crate) waiting: u64,
 }
 

@@ -8,18 +8,22 @@ use edgelag_core::base::{Bandwidth, Bytes, Spanned};
 use edgelag_core::model::cache::{AdmissionSpec, EvictionSpec};
 use edgelag_core::model::site::Service;
 
-/// Servers, link and cache capacity of locations. If several tables name a location, only the last one applies there.
+/// Servers, link and cache capacity of locations. If several tables name a location, only the last
+/// one applies there.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SiteSpec {
-    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as `"europe"`.
+    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as
+    /// `"europe"`.
     pub(crate) at: Spanned<LocationNames>,
-    /// Number of requests served at the same time (threads or machines), 1 to 1,000,000; 1 by default.
-    pub(crate) servers: Option<Spanned<u32>>,
-    /// Service time of each kind of request. Kinds without a service time take no time and do not wait.
-    pub(crate) service: Option<Spanned<Service>>,
-    /// Maximum number of waiting requests, without those in service. Further requests are rejected. Unlimited by
+    /// Number of requests served at the same time (threads or machines), 1 to 1,000,000; 1 by
     /// default.
+    pub(crate) servers: Option<Spanned<u32>>,
+    /// Service time of each kind of request. Kinds without a service time take no time and do not
+    /// wait.
+    pub(crate) service: Option<Spanned<Service>>,
+    /// Maximum number of waiting requests, without those in service. Further requests are rejected.
+    /// Unlimited by default.
     pub(crate) queue: Option<Spanned<u32>>,
     /// Bandwidth of the link for values sent to clients, such as `"1Gbit/s"`; unlimited by default.
     pub(crate) bandwidth: Option<Spanned<Bandwidth>>,
@@ -27,13 +31,13 @@ pub(crate) struct SiteSpec {
     pub(crate) cache: Option<Spanned<CacheSpec>>,
 }
 
-/// Capacity of each cache at a location, for edge and upper caches alike. All namespaces cached there share it, and it
-/// is divided equally among sub-caches. Set either `bytes` or `entries`.
+/// Capacity of each cache at a location, for edge and upper caches alike. All namespaces cached
+/// there share it, and it is divided equally among sub-caches. Set either `bytes` or `entries`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct CacheSpec {
-    /// Maximum total size of the cached values, such as `"1GiB"`. Value sizes follow `keys.size`; a cached "not found"
-    /// counts as much as the value would.
+    /// Maximum total size of the cached values, such as `"1GiB"`. Value sizes follow `keys.size`; a
+    /// cached "not found" counts as much as the value would.
     pub(crate) bytes: Option<Spanned<Bytes>>,
     /// Maximum number of entries.
     pub(crate) entries: Option<Spanned<u64>>,

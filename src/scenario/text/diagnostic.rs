@@ -46,12 +46,17 @@ impl Diagnostic {
 
     /// Adds a help line.
     pub fn with_help(mut self, help: impl Into<String>) -> Self {
-        self.help.extend(Some(help.into()).filter(|help| !help.is_empty()));
+        self.help
+            .extend(Some(help.into()).filter(|help| !help.is_empty()));
         self
     }
 
     /// An error without a label at its place. `help` can be empty.
-    pub(crate) fn at(message: impl Into<String>, place: SourceRange, help: impl Into<String>) -> Self {
+    pub(crate) fn at(
+        message: impl Into<String>,
+        place: SourceRange,
+        help: impl Into<String>,
+    ) -> Self {
         Self::new(message, place, "").with_help(help)
     }
 
@@ -89,20 +94,25 @@ impl Diagnostics {
     /// Shifts all places by `offset`.
     pub(crate) fn shifted(self, offset: usize) -> Self {
         let list = self.list.into_iter();
-        Self { list: list.map(|diagnostic| diagnostic.shifted(offset)).collect() }
+        Self {
+            list: list.map(|diagnostic| diagnostic.shifted(offset)).collect(),
+        }
     }
 
     /// Combines these errors with more.
     pub fn and(mut self, more: impl Into<Diagnostics>) -> Self {
         self.list.extend(more.into().list);
-        self.list.sort_by_key(|diagnostic| diagnostic.primary.0.start);
+        self.list
+            .sort_by_key(|diagnostic| diagnostic.primary.0.start);
         self
     }
 }
 
 impl From<Diagnostic> for Diagnostics {
     fn from(diagnostic: Diagnostic) -> Self {
-        Self { list: vec![diagnostic] }
+        Self {
+            list: vec![diagnostic],
+        }
     }
 }
 
@@ -131,7 +141,12 @@ pub fn nearest<'a, C: AsRef<str>>(name: &str, candidates: &'a [C]) -> Option<&'a
         .iter()
         .map(|candidate| candidate.as_ref())
         .filter(|candidate| {
-            candidate.chars().take(length + max_distance + 1).count().abs_diff(length) <= max_distance
+            candidate
+                .chars()
+                .take(length + max_distance + 1)
+                .count()
+                .abs_diff(length)
+                <= max_distance
         })
         .map(|candidate| {
             let distance = strsim::osa_distance(&name, &candidate.to_lowercase());
@@ -146,6 +161,9 @@ pub fn nearest<'a, C: AsRef<str>>(name: &str, candidates: &'a [C]) -> Option<&'a
 pub fn suggestion<C: AsRef<str>>(name: &str, known: &[C], plural: &str) -> String {
     match nearest(name, known) {
         Some(near) => format!("did you mean `{near}`?"),
-        None => format!("available {plural}: {}", known.iter().map(C::as_ref).collect::<Vec<_>>().join(", ")),
+        None => format!(
+            "available {plural}: {}",
+            known.iter().map(C::as_ref).collect::<Vec<_>>().join(", ")
+        ),
     }
 }

@@ -7,29 +7,43 @@ use std::collections::btree_map::Entry;
 /// Maximum length of a name, in characters.
 const LENGTH_LIMIT: usize = 64;
 
-/// Checks a name that appears in tables, charts and pages. It may contain any visible characters: it is escaped on
-/// output, and no file is named after it.
+/// Checks a name that appears in tables, charts and pages. It may contain any visible characters:
+/// it is escaped on output, and no file is named after it.
 pub fn check_name(name: &str) -> Result<(), String> {
     let length = name.chars().count();
     if name.is_empty() {
         return Err("a name cannot be empty".to_owned());
     }
     if length > LENGTH_LIMIT {
-        return Err(format!("a name has at most {LENGTH_LIMIT} characters, but this one has {length}"));
+        return Err(format!(
+            "a name has at most {LENGTH_LIMIT} characters, but this one has {length}"
+        ));
     }
-    if name.split(['/', '\\']).any(|part| matches!(part, "." | "..")) || name.starts_with(['/', '\\']) {
-        return Err(format!("`{}` is a path and cannot be used as a name", escape(name)));
+    if name
+        .split(['/', '\\'])
+        .any(|part| matches!(part, "." | ".."))
+        || name.starts_with(['/', '\\'])
+    {
+        return Err(format!(
+            "`{}` is a path and cannot be used as a name",
+            escape(name)
+        ));
     }
     if name == "*" {
         return Err("`*` stands for all locations and cannot be used as a name".to_owned());
     }
     if name.trim() != name {
-        return Err(format!("the name `{}` starts or ends with a space", escape(name)));
+        return Err(format!(
+            "the name `{}` starts or ends with a space",
+            escape(name)
+        ));
     }
     match name.chars().find_map(|c| Some((c, invalid_kind(c)?))) {
-        Some((c, invalid_kind)) => {
-            Err(format!("{invalid_kind} U+{:04X} in the name `{}`", u32::from(c), escape(name)))
-        }
+        Some((c, invalid_kind)) => Err(format!(
+            "{invalid_kind} U+{:04X} in the name `{}`",
+            u32::from(c),
+            escape(name)
+        )),
         None => Ok(()),
     }
 }
@@ -57,7 +71,8 @@ fn invalid_kind(c: char) -> Option<&'static str> {
     match c {
         _ if c.is_control() => Some("control character"),
         _ if is_invisible(c) => Some("invisible character"),
-        // The same letter can be written with and without it, so two different names would look alike.
+        // The same letter can be written with and without it, so two different names would look
+        // alike.
         '\u{300}'..='\u{36f}' => Some("combining character"),
         _ => None,
     }
@@ -72,7 +87,8 @@ fn is_invisible(c: char) -> bool {
         | '\u{e0000}'..='\u{e007f}')
 }
 
-/// Whether a terminal would interpret the character or not show it, so that a text looks like another one.
+/// Whether a terminal would interpret the character or not show it, so that a text looks like
+/// another one.
 pub fn is_hidden(c: char) -> bool {
     c.is_control() || is_invisible(c)
 }
@@ -95,7 +111,9 @@ mod tests {
 
     #[test]
     fn ordinary_names_are_valid() {
-        for name in ["FRA", "edge 7", "=SUM(A1)", "-1", "Köln", "東京", "$HOME", "a.b", "</b>", "🦊"] {
+        for name in [
+            "FRA", "edge 7", "=SUM(A1)", "-1", "Köln", "東京", "$HOME", "a.b", "</b>", "🦊",
+        ] {
             assert_eq!(check_name(name), Ok(()), "{name}");
         }
         assert_eq!(check_name(&"é".repeat(64)), Ok(()));
@@ -105,14 +123,32 @@ mod tests {
     fn unsafe_names_are_rejected() {
         let message = |name: &str| check_name(name).unwrap_err();
         assert_eq!(message(""), "a name cannot be empty");
-        assert_eq!(message(&"é".repeat(65)), "a name has at most 64 characters, but this one has 65");
+        assert_eq!(
+            message(&"é".repeat(65)),
+            "a name has at most 64 characters, but this one has 65"
+        );
         for path in ["..", ".", "/etc", "\\\\host", "a/../b", "..\\a"] {
-            assert_eq!(message(path), format!("`{path}` is a path and cannot be used as a name"));
+            assert_eq!(
+                message(path),
+                format!("`{path}` is a path and cannot be used as a name")
+            );
         }
-        assert_eq!(message("e\u{301}"), "combining character U+0301 in the name `e\u{301}`");
-        assert_eq!(message("fra\u{202e}"), r"invisible character U+202E in the name `fra\u{202e}`");
-        assert_eq!(message("\u{1b}]0;pwn\u{7}"), r"control character U+001B in the name `\u{1b}]0;pwn\u{7}`");
-        assert_eq!(message("*"), "`*` stands for all locations and cannot be used as a name");
+        assert_eq!(
+            message("e\u{301}"),
+            "combining character U+0301 in the name `e\u{301}`"
+        );
+        assert_eq!(
+            message("fra\u{202e}"),
+            r"invisible character U+202E in the name `fra\u{202e}`"
+        );
+        assert_eq!(
+            message("\u{1b}]0;pwn\u{7}"),
+            r"control character U+001B in the name `\u{1b}]0;pwn\u{7}`"
+        );
+        assert_eq!(
+            message("*"),
+            "`*` stands for all locations and cannot be used as a name"
+        );
         assert_eq!(message(" a"), "the name ` a` starts or ends with a space");
     }
 }

@@ -41,8 +41,7 @@ fn segment(text: &str, range: Range<usize>, base: usize) -> Result<Segment, Diag
     let start = base + range.start + (raw.len() - raw.trim_start().len());
     let span = start..start + key.len();
     let invalid_key = |message: &str| {
-        let help =
-            "separate keys by dots, and quote keys with other characters than letters, digits, `-` and `_`";
+        let help = "separate keys by dots, and quote keys with other characters than letters, digits, `-` and `_`";
         Err(Diagnostic::at(message, span.clone(), help))
     };
     if key.is_empty() {
@@ -50,18 +49,31 @@ fn segment(text: &str, range: Range<usize>, base: usize) -> Result<Segment, Diag
     }
     if key.starts_with(['"', '\'']) {
         return match parse_value(key).ok().as_ref().and_then(Node::as_str) {
-            Some(key) => Ok(Segment { key: key.to_owned(), span }),
+            Some(key) => Ok(Segment {
+                key: key.to_owned(),
+                span,
+            }),
             None => invalid_key("the quoted key is not closed"),
         };
     }
     if key.contains('*') {
         let help = "write each key; to change several keys together, set them in a variant: [variant.NAME]";
-        return Err(Diagnostic::at("wildcards are not supported in keys", span, help));
+        return Err(Diagnostic::at(
+            "wildcards are not supported in keys",
+            span,
+            help,
+        ));
     }
-    if !key.chars().all(|c| c.is_alphanumeric() || matches!(c, '-' | '_')) {
+    if !key
+        .chars()
+        .all(|c| c.is_alphanumeric() || matches!(c, '-' | '_'))
+    {
         return invalid_key("the key needs quotes");
     }
-    Ok(Segment { key: key.to_owned(), span })
+    Ok(Segment {
+        key: key.to_owned(),
+        span,
+    })
 }
 
 /// The position of the first `target` outside quotes.
@@ -132,21 +144,33 @@ pub(crate) fn put(
     let (mut parent_key, mut grandparent_key) = ("", "");
     for segment in parents {
         // Without choices, the keys below a name stay.
-        let choices = if is_choice(grandparent_key, parent_key, choices) { choices } else { &[] };
+        let choices = if is_choice(grandparent_key, parent_key, choices) {
+            choices
+        } else {
+            &[]
+        };
         node = descend(node, segment, parent_key, choices)?;
         (grandparent_key, parent_key) = (parent_key, &segment.key);
     }
-    let choices = if is_choice(grandparent_key, parent_key, choices) { choices } else { &[] };
+    let choices = if is_choice(grandparent_key, parent_key, choices) {
+        choices
+    } else {
+        &[]
+    };
     remove_other_choices(node, last, parent_key, choices);
     if let Value::Table(table) = &mut node.value {
-        table.put(Entry { node: value, ..empty_entry(last) });
+        table.put(Entry {
+            node: value,
+            ..empty_entry(last)
+        });
     } else {
         *descend(node, last, parent_key, choices)? = value;
     }
     Ok(())
 }
 
-/// Below a key in `choices`, removes all alternatives except the one on the path. Percentiles belong together.
+/// Below a key in `choices`, removes all alternatives except the one on the path. Percentiles
+/// belong together.
 fn remove_other_choices(node: &mut Node, segment: &Segment, parent_key: &str, choices: &[&str]) {
     if !choices.contains(&parent_key) {
         return;
@@ -154,7 +178,9 @@ fn remove_other_choices(node: &mut Node, segment: &Segment, parent_key: &str, ch
     let is_percentile = |key: &str| PercentileKey::parse(key).is_some();
     match &mut node.value {
         Value::Table(table) => {
-            table.retain(|key| key == segment.key || is_percentile(key) && is_percentile(&segment.key));
+            table.retain(|key| {
+                key == segment.key || is_percentile(key) && is_percentile(&segment.key)
+            });
         }
         bare_choice @ Value::String(_) => *bare_choice = Value::Table(Table::default()),
         _ => {}
@@ -178,12 +204,14 @@ fn descend<'a>(
         Value::Array(items) => {
             let count = items.len();
             let item = segment.key.parse::<usize>().ok();
-            item.and_then(|i| items.get_mut(i)).ok_or_else(|| missing_element(segment, parent_key, count))
+            item.and_then(|i| items.get_mut(i))
+                .ok_or_else(|| missing_element(segment, parent_key, count))
         }
         other => {
             let message = format!("cannot set `{}` below {}", segment.key, other.kind());
             let label = format!("`{parent_key}` is {}, not a table", other.kind());
-            Err(Diagnostic::new(message, segment.span.clone(), "").with_secondary(node.span.clone(), label))
+            Err(Diagnostic::new(message, segment.span.clone(), "")
+                .with_secondary(node.span.clone(), label))
         }
     }
 }
@@ -192,7 +220,10 @@ fn empty_entry(segment: &Segment) -> Entry {
     Entry {
         key: segment.key.clone(),
         key_span: segment.span.clone(),
-        node: Node { span: segment.span.clone(), value: Value::Table(Table::default()) },
+        node: Node {
+            span: segment.span.clone(),
+            value: Value::Table(Table::default()),
+        },
     }
 }
 

@@ -1,22 +1,29 @@
 //! The question of a scenario, from the comment at its top.
 
-/// The paragraph after `# Question:` in the comment at the top, as one line. Without such a paragraph, the first
-/// sentence of the comment; without a comment, an empty string.
+/// The paragraph after `# Question:` in the comment at the top, as one line. Without such a
+/// paragraph, the first sentence of the comment; without a comment, an empty string.
 pub(super) fn question(text: &str) -> String {
     let comment_lines = text.lines().map_while(|line| line.strip_prefix('#'));
-    let comment: Vec<&str> =
-        comment_lines.filter(|line| !line.starts_with(":schema")).map(str::trim).collect();
+    let comment: Vec<&str> = comment_lines
+        .filter(|line| !line.starts_with(":schema"))
+        .map(str::trim)
+        .collect();
     match comment.iter().position(|line| line.starts_with(LABEL)) {
         Some(at) => {
             let first = comment[at].strip_prefix(LABEL).unwrap_or_default();
-            let rest =
-                comment[at + 1..].iter().copied().take_while(|line| !line.is_empty() && !is_label(line));
+            let rest = comment[at + 1..]
+                .iter()
+                .copied()
+                .take_while(|line| !line.is_empty() && !is_label(line));
             join_lines([first].into_iter().chain(rest))
         }
         None => {
             let paragraph = comment.iter().copied().skip_while(|line| line.is_empty());
             let joined = join_lines(paragraph.take_while(|line| !line.is_empty()));
-            let end = [". ", "? ", "! "].iter().filter_map(|stop| joined.find(stop)).min();
+            let end = [". ", "? ", "! "]
+                .iter()
+                .filter_map(|stop| joined.find(stop))
+                .min();
             end.map_or_else(|| joined.clone(), |end| joined[..=end].to_owned())
         }
     }
@@ -31,7 +38,10 @@ fn is_label(line: &str) -> bool {
 }
 
 fn join_lines<'t>(lines: impl Iterator<Item = &'t str>) -> String {
-    lines.flat_map(str::split_whitespace).collect::<Vec<_>>().join(" ")
+    lines
+        .flat_map(str::split_whitespace)
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 #[cfg(test)]
@@ -47,7 +57,10 @@ mod tests {
 
     #[test]
     fn without_a_label_the_question_is_the_first_sentence() {
-        assert_eq!(question("# My store. It is\n# slow.\nseed = 1\n"), "My store.");
+        assert_eq!(
+            question("# My store. It is\n# slow.\nseed = 1\n"),
+            "My store."
+        );
         assert_eq!(question("# My\n# store\n\nseed = 1\n"), "My store");
         assert_eq!(question("seed = 1 # why not\n"), "");
     }

@@ -6,8 +6,8 @@ use serde::de::{Error, Expected, Unexpected};
 
 use super::diagnostic::{Diagnostic, SourceRange, nearest, suggestion};
 
-/// An error and the path to its node. Each deserialized type passes it on in many places, so it is a single pointer,
-/// and its methods are not inlined: otherwise the program would be much larger.
+/// An error and the path to its node. Each deserialized type passes it on in many places, so it is
+/// a single pointer, and its methods are not inlined: otherwise the program would be much larger.
 #[derive(Debug)]
 pub(crate) struct ReadError(Box<Details>);
 
@@ -51,13 +51,19 @@ pub(crate) enum Kind {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Step {
     pub(crate) index: usize,
-    /// Whether the step goes from an enum to its only alternative. Without it, the enum has no value.
+    /// Whether the step goes from an enum to its only alternative. Without it, the enum has no
+    /// value.
     pub(crate) alternative: bool,
 }
 
 impl ReadError {
     pub(crate) fn new(kind: Kind) -> Self {
-        Self(Box::new(Details { kind, span: None, on_key: false, steps: Vec::new() }))
+        Self(Box::new(Details {
+            kind,
+            span: None,
+            on_key: false,
+            steps: Vec::new(),
+        }))
     }
 
     pub(crate) fn kind(&self) -> &Kind {
@@ -65,7 +71,10 @@ impl ReadError {
     }
 
     pub(crate) fn mismatch(expected: impl Into<String>, found: impl Into<String>) -> Self {
-        Self::new(Kind::Mismatch { expected: expected.into(), found: found.into() })
+        Self::new(Kind::Mismatch {
+            expected: expected.into(),
+            found: found.into(),
+        })
     }
 
     /// Sets the place, unless a more precise one is already set.
@@ -97,9 +106,8 @@ impl ReadError {
     /// The known key that an unknown key probably stands for.
     pub(crate) fn meant(&self) -> Option<&'static str> {
         match &self.0.kind {
-            Kind::UnknownKey { name, known } => {
-                nearest(name, known).and_then(|near| known.iter().copied().find(|known| *known == near))
-            }
+            Kind::UnknownKey { name, known } => nearest(name, known)
+                .and_then(|near| known.iter().copied().find(|known| *known == near)),
             _ => None,
         }
     }
@@ -113,13 +121,15 @@ impl ReadError {
             format!("the value of {place_name}")
         };
         match &self.0.kind {
-            Kind::UnknownKey { name, known } => {
-                Diagnostic::new(format!("unknown key `{name}`"), span, format!("not a key of {parent_name}"))
-                    .with_help(match known.is_empty() {
-                        true => "no keys are allowed here".to_owned(),
-                        false => suggestion(name, known, "keys"),
-                    })
-            }
+            Kind::UnknownKey { name, known } => Diagnostic::new(
+                format!("unknown key `{name}`"),
+                span,
+                format!("not a key of {parent_name}"),
+            )
+            .with_help(match known.is_empty() {
+                true => "no keys are allowed here".to_owned(),
+                false => suggestion(name, known, "keys"),
+            }),
             Kind::UnknownChoice { name, known } => Diagnostic::new(
                 format!("unknown choice `{name}`"),
                 span,
@@ -132,23 +142,29 @@ impl ReadError {
                 format!("`{key}` is required in {place_name}"),
             ),
             Kind::Mismatch { expected, found } => {
-                let diagnostic = Diagnostic::new(format!("expected {expected}, found {found}"), span, label);
+                let diagnostic =
+                    Diagnostic::new(format!("expected {expected}, found {found}"), span, label);
                 match expected.as_str() {
-                    "an array" => {
-                        diagnostic.with_help("write lists in brackets, even with a single value: [ … ]")
-                    }
+                    "an array" => diagnostic
+                        .with_help("write lists in brackets, even with a single value: [ … ]"),
                     _ => diagnostic,
                 }
             }
             Kind::NoTable { keys, found } => {
                 let help = match keys {
                     [] => "write {}".to_owned(),
-                    [first, ..] => format!("write {{ {first} = … }}; available keys: {}", keys.join(", ")),
+                    [first, ..] => format!(
+                        "write {{ {first} = … }}; available keys: {}",
+                        keys.join(", ")
+                    ),
                 };
-                Diagnostic::new(format!("expected a table, found {found}"), span, label).with_help(help)
+                Diagnostic::new(format!("expected a table, found {found}"), span, label)
+                    .with_help(help)
             }
-            Kind::SeveralChoices(first) => Diagnostic::new("more than one choice", span, "a second choice")
-                .with_secondary(first.clone(), format!("already chosen for {place_name}")),
+            Kind::SeveralChoices(first) => {
+                Diagnostic::new("more than one choice", span, "a second choice")
+                    .with_secondary(first.clone(), format!("already chosen for {place_name}"))
+            }
             Kind::Other(text) => Diagnostic::from_text(text, span, label),
         }
     }
@@ -182,11 +198,17 @@ impl Error for ReadError {
     }
 
     fn unknown_variant(variant: &str, expected: &'static [&'static str]) -> Self {
-        Self::new(Kind::UnknownChoice { name: variant.to_owned(), known: expected })
+        Self::new(Kind::UnknownChoice {
+            name: variant.to_owned(),
+            known: expected,
+        })
     }
 
     fn unknown_field(field: &str, expected: &'static [&'static str]) -> Self {
-        Self::new(Kind::UnknownKey { name: field.to_owned(), known: expected })
+        Self::new(Kind::UnknownKey {
+            name: field.to_owned(),
+            known: expected,
+        })
     }
 
     fn missing_field(field: &'static str) -> Self {
@@ -209,7 +231,9 @@ fn kind_of(found: Unexpected<'_>) -> String {
 /// Translates names of Rust types into TOML terms.
 fn plain_expected(expected: &str) -> String {
     let plain = match expected {
-        "i8" | "i16" | "i32" | "i64" | "isize" | "u8" | "u16" | "u32" | "u64" | "usize" => "an integer",
+        "i8" | "i16" | "i32" | "i64" | "isize" | "u8" | "u16" | "u32" | "u64" | "usize" => {
+            "an integer"
+        }
         "f32" | "f64" => "a number",
         "a sequence" => "an array",
         "a map" => "a table",

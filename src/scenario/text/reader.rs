@@ -6,7 +6,8 @@ use serde::Deserializer;
 use serde::de::DeserializeOwned;
 use serde::de::value::{self, StrDeserializer};
 use serde::de::{
-    DeserializeSeed, EnumAccess, IntoDeserializer, MapAccess, SeqAccess, Unexpected, VariantAccess, Visitor,
+    DeserializeSeed, EnumAccess, IntoDeserializer, MapAccess, SeqAccess, Unexpected, VariantAccess,
+    Visitor,
 };
 use serde::forward_to_deserialize_any;
 use serde_spanned::de::{SpannedDeserializer, is_spanned};
@@ -29,12 +30,22 @@ impl<'a> Reader<'a> {
     }
 
     fn entries(self, table: &'a Table) -> Entries<'a> {
-        Entries { table, skipped: self.skipped, next: 0 }
+        Entries {
+            table,
+            skipped: self.skipped,
+            next: 0,
+        }
     }
 
     /// The only entry of a table that selects one of several alternatives.
-    fn alternative(self, table: &'a Table, known: &'static [&'static str]) -> ReadResult<Alternative<'a>> {
-        let mut present = (0..).zip(table).filter(|&(index, _)| !self.skipped.is_lost(index));
+    fn alternative(
+        self,
+        table: &'a Table,
+        known: &'static [&'static str],
+    ) -> ReadResult<Alternative<'a>> {
+        let mut present = (0..)
+            .zip(table)
+            .filter(|&(index, _)| !self.skipped.is_lost(index));
         let Some((index, entry)) = present.next() else {
             let error = ReadError::mismatch(expected_choices(known), "an empty table");
             return Err(error.at(&self.node.span));
@@ -45,7 +56,11 @@ impl<'a> Reader<'a> {
             let error = ReadError::new(Kind::SeveralChoices(entry.key_span.clone()));
             return Err(error.at(&other.key_span));
         }
-        Ok(Alternative { entry, index, skipped: self.skipped.at(index) })
+        Ok(Alternative {
+            entry,
+            index,
+            skipped: self.skipped.at(index),
+        })
     }
 }
 
@@ -62,7 +77,10 @@ fn check_key((index, entry): (usize, &Entry), known: &'static [&'static str]) ->
     if known.contains(&entry.key.as_str()) {
         return Ok(());
     }
-    let error = ReadError::new(Kind::UnknownKey { name: entry.key.clone(), known });
+    let error = ReadError::new(Kind::UnknownKey {
+        name: entry.key.clone(),
+        known,
+    });
     Err(error.at(&entry.key_span).within(index, false))
 }
 
@@ -82,8 +100,15 @@ impl<'de> Deserializer<'de> for Reader<'_> {
             Value::Integer(number) => visitor.visit_i64(*number),
             Value::Float(number) => visitor.visit_f64(*number),
             Value::Boolean(flag) => visitor.visit_bool(*flag),
-            Value::Datetime(_) => Err(serde::de::Error::invalid_type(Unexpected::Other("a date"), &visitor)),
-            Value::Array(items) => visitor.visit_seq(Items { items, skipped: self.skipped, next: 0 }),
+            Value::Datetime(_) => Err(serde::de::Error::invalid_type(
+                Unexpected::Other("a date"),
+                &visitor,
+            )),
+            Value::Array(items) => visitor.visit_seq(Items {
+                items,
+                skipped: self.skipped,
+                next: 0,
+            }),
             Value::Table(table) => visitor.visit_map(self.entries(table)),
         };
         result.map_err(|error| error.at(&self.node.span))
@@ -113,11 +138,19 @@ impl<'de> Deserializer<'de> for Reader<'_> {
         }
         let Value::Table(table) = &self.node.value else {
             let found = self.node.value.kind().to_owned();
-            return Err(ReadError::new(Kind::NoTable { keys: fields, found }).at(&self.node.span));
+            return Err(ReadError::new(Kind::NoTable {
+                keys: fields,
+                found,
+            })
+            .at(&self.node.span));
         };
-        let mut present = (0..).zip(table).filter(|&(index, _)| !self.skipped.is_lost(index));
+        let mut present = (0..)
+            .zip(table)
+            .filter(|&(index, _)| !self.skipped.is_lost(index));
         present.try_for_each(|entry| check_key(entry, fields))?;
-        visitor.visit_map(self.entries(table)).map_err(|error| error.at(&self.node.span))
+        visitor
+            .visit_map(self.entries(table))
+            .map_err(|error| error.at(&self.node.span))
     }
 
     fn deserialize_enum<V: Visitor<'de>>(
@@ -129,7 +162,10 @@ impl<'de> Deserializer<'de> for Reader<'_> {
         let result = match &self.node.value {
             Value::String(text) => visitor.visit_enum(BareChoice(text)),
             Value::Table(table) => visitor.visit_enum(self.alternative(table, variants)?),
-            _ => Err(ReadError::mismatch(expected_choices(variants), self.node.value.kind())),
+            _ => Err(ReadError::mismatch(
+                expected_choices(variants),
+                self.node.value.kind(),
+            )),
         };
         result.map_err(|error| error.at(&self.node.span))
     }
@@ -169,7 +205,10 @@ struct Items<'a> {
 impl<'de> SeqAccess<'de> for Items<'_> {
     type Error = ReadError;
 
-    fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> ReadResult<Option<T::Value>> {
+    fn next_element_seed<T: DeserializeSeed<'de>>(
+        &mut self,
+        seed: T,
+    ) -> ReadResult<Option<T::Value>> {
         while self.skipped.is_lost(self.next) {
             self.next += 1;
         }
@@ -194,7 +233,8 @@ impl<'de> MapAccess<'de> for Entries<'_> {
     type Error = ReadError;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> ReadResult<Option<K::Value>> {
-        let is_missing = |index| self.skipped.is_lost(index) || self.table.entry(index).node.is_off();
+        let is_missing =
+            |index| self.skipped.is_lost(index) || self.table.entry(index).node.is_off();
         let Some(index) = (self.next..self.table.len()).find(|&index| !is_missing(index)) else {
             return Ok(None);
         };
@@ -264,7 +304,10 @@ struct BareChoice<'a>(&'a str);
 
 impl BareChoice<'_> {
     fn needs_value<T>(self) -> ReadResult<T> {
-        let message = format!("the choice `{0}` needs a value\nhelp: write {{ {0} = … }}", self.0);
+        let message = format!(
+            "the choice `{0}` needs a value\nhelp: write {{ {0} = … }}",
+            self.0
+        );
         Err(ReadError::new(Kind::Other(message)))
     }
 }
@@ -274,7 +317,10 @@ impl<'de> EnumAccess<'de> for BareChoice<'_> {
     type Variant = Self;
 
     fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> ReadResult<(V::Value, Self)> {
-        Ok((seed.deserialize(StrDeserializer::<ReadError>::new(self.0))?, self))
+        Ok((
+            seed.deserialize(StrDeserializer::<ReadError>::new(self.0))?,
+            self,
+        ))
     }
 }
 
@@ -312,7 +358,8 @@ struct Alternative<'a> {
 impl<'a> Alternative<'a> {
     fn read<T>(self, read: impl FnOnce(Reader<'a>) -> ReadResult<T>) -> ReadResult<T> {
         let node = &self.entry.node;
-        read(Reader::new(node, self.skipped)).map_err(|error| error.at(&node.span).within(self.index, true))
+        read(Reader::new(node, self.skipped))
+            .map_err(|error| error.at(&node.span).within(self.index, true))
     }
 }
 
@@ -335,7 +382,8 @@ impl<'de> VariantAccess<'de> for Alternative<'_> {
         self.read(|reader| match &reader.node.value {
             Value::Table(table) if table.is_empty() => Ok(()),
             _ => {
-                let message = format!("the choice `{choice}` takes no value\nhelp: write \"{choice}\"");
+                let message =
+                    format!("the choice `{choice}` takes no value\nhelp: write \"{choice}\"");
                 Err(ReadError::new(Kind::Other(message)))
             }
         })
@@ -371,7 +419,11 @@ pub(crate) struct Skipped {
 
 impl Skipped {
     pub(crate) fn at(&self, index: usize) -> &Skipped {
-        static NOTHING: Skipped = Skipped { whole: false, meant: None, below: BTreeMap::new() };
+        static NOTHING: Skipped = Skipped {
+            whole: false,
+            meant: None,
+            below: BTreeMap::new(),
+        };
         self.below.get(&index).unwrap_or(&NOTHING)
     }
 
@@ -381,12 +433,15 @@ impl Skipped {
     }
 
     pub(crate) fn find(&self, path: &[Step]) -> &Skipped {
-        path.iter().fold(self, |skipped, step| skipped.at(step.index))
+        path.iter()
+            .fold(self, |skipped, step| skipped.at(step.index))
     }
 
     /// Marks the node at the path; returns false if it was already marked.
     pub(crate) fn mark(&mut self, path: &[Step], meant: Option<&'static str>) -> bool {
-        let entry = path.iter().fold(self, |skipped, step| skipped.below.entry(step.index).or_default());
+        let entry = path.iter().fold(self, |skipped, step| {
+            skipped.below.entry(step.index).or_default()
+        });
         entry.meant = meant;
         !std::mem::replace(&mut entry.whole, true)
     }

@@ -1,4 +1,5 @@
-//! Finds several errors, although serde stops at the first one: skips the wrong part and deserializes again.
+//! Finds several errors, although serde stops at the first one: skips the wrong part and
+//! deserializes again.
 
 use serde::de::DeserializeOwned;
 
@@ -53,7 +54,8 @@ fn is_consequence(error: &ReadError, root: &Node, skipped: &Skipped, path: &[Ste
     match (error.kind(), &node_at(root, path).value) {
         (Kind::MissingKey(key), Value::Table(table)) => {
             let mut skipped_entries = skipped.below.iter().filter(|(_, entry)| entry.whole);
-            skipped_entries.any(|(&i, entry)| entry.meant == Some(key) || table.entry(i).key == *key)
+            skipped_entries
+                .any(|(&i, entry)| entry.meant == Some(key) || table.entry(i).key == *key)
         }
         (Kind::UnknownKey { .. } | Kind::UnknownChoice { .. }, _) => false,
         _ => true,
@@ -70,12 +72,21 @@ fn node_at<'a>(root: &'a Node, path: &[Step]) -> &'a Node {
 
 fn explain(error: &ReadError, root: &Node, name: &str, path: &[Step]) -> Diagnostic {
     let parent = &path[..path.len().saturating_sub(1)];
-    let problem = error.explain(&dotted_path(root, name, path), &dotted_path(root, name, parent));
-    let Kind::MissingKey(key) = *error.kind() else { return problem };
-    match node_at(root, path).as_table().and_then(|table| table.get(key)) {
-        Some(off) => {
-            Diagnostic { primary: (off.span.clone(), "\"off\" removes this key".to_owned()), ..problem }
-        }
+    let problem = error.explain(
+        &dotted_path(root, name, path),
+        &dotted_path(root, name, parent),
+    );
+    let Kind::MissingKey(key) = *error.kind() else {
+        return problem;
+    };
+    match node_at(root, path)
+        .as_table()
+        .and_then(|table| table.get(key))
+    {
+        Some(off) => Diagnostic {
+            primary: (off.span.clone(), "\"off\" removes this key".to_owned()),
+            ..problem
+        },
         None => problem,
     }
 }

@@ -15,13 +15,24 @@ const TEXT_LIMIT: usize = 300;
 const MAX_RENDERED: usize = 20;
 
 impl Diagnostics {
-    /// Formats the first errors with their source lines, separated by empty lines, and counts the others.
+    /// Formats the first errors with their source lines, separated by empty lines, and counts the
+    /// others.
     pub fn render(&self, sources: &SourceMap, color: bool) -> String {
-        self.render_with(sources, &if color { Renderer::styled() } else { Renderer::plain() })
+        self.render_with(
+            sources,
+            &if color {
+                Renderer::styled()
+            } else {
+                Renderer::plain()
+            },
+        )
     }
 
     fn render_with(&self, sources: &SourceMap, renderer: &Renderer) -> String {
-        let first = self.iter().take(MAX_RENDERED).map(|diagnostic| render(diagnostic, sources, renderer));
+        let first = self
+            .iter()
+            .take(MAX_RENDERED)
+            .map(|diagnostic| render(diagnostic, sources, renderer));
         let mut rendered: Vec<String> = first.collect();
         match self.list.len() - rendered.len() {
             0 => {}
@@ -64,7 +75,10 @@ fn render(diagnostic: &Diagnostic, sources: &SourceMap, renderer: &Renderer) -> 
             group.element(excerpt.to_snippet())
         };
     }
-    let help = diagnostic.help.iter().map(|help| Level::HELP.message(escape_and_shorten(help)));
+    let help = diagnostic
+        .help
+        .iter()
+        .map(|help| Level::HELP.message(escape_and_shorten(help)));
     let mut rendered = renderer.render(&[group.elements(help)]);
     rendered.push('\n');
     rendered
@@ -85,16 +99,30 @@ struct Mark<'a> {
 
 fn excerpts<'a>(diagnostic: &'a Diagnostic, sources: &'a SourceMap) -> Vec<Excerpt<'a>> {
     let primary = std::iter::once((AnnotationKind::Primary, &diagnostic.primary));
-    let secondary = diagnostic.secondary.iter().map(|mark| (AnnotationKind::Context, mark));
+    let secondary = diagnostic
+        .secondary
+        .iter()
+        .map(|mark| (AnnotationKind::Context, mark));
     let mut excerpts: Vec<Excerpt<'a>> = Vec::new();
     for (kind, (place, label)) in primary.chain(secondary) {
         let Some(Located { name, text, range }) = sources.locate(place) else {
             continue;
         };
-        let mark = Mark { range: within_one_line(text, range), kind, label };
-        match excerpts.iter_mut().find(|excerpt| std::ptr::eq(excerpt.text, text)) {
+        let mark = Mark {
+            range: within_one_line(text, range),
+            kind,
+            label,
+        };
+        match excerpts
+            .iter_mut()
+            .find(|excerpt| std::ptr::eq(excerpt.text, text))
+        {
             Some(excerpt) => excerpt.marks.push(mark),
-            None => excerpts.push(Excerpt { name, text, marks: vec![mark] }),
+            None => excerpts.push(Excerpt {
+                name,
+                text,
+                marks: vec![mark],
+            }),
         }
     }
     excerpts
@@ -109,7 +137,11 @@ fn within_one_line(text: &str, range: SourceRange) -> SourceRange {
 fn line_end(text: &str, from: usize) -> usize {
     let line = text[from..].split('\n').next().unwrap_or_default();
     let is_last_line = from + line.len() == text.len();
-    let line = if is_last_line { line } else { line.strip_suffix('\r').unwrap_or(line) };
+    let line = if is_last_line {
+        line
+    } else {
+        line.strip_suffix('\r').unwrap_or(line)
+    };
     from + line.len()
 }
 
@@ -122,7 +154,9 @@ impl<'a> Excerpt<'a> {
         let lines = &self.text[start..line_end(self.text, last)];
         let escaped_offset = |offset: usize| escape_lines(&lines[..offset - start]).len();
         let annotations = self.marks.iter().map(|mark| {
-            let annotation = mark.kind.span(escaped_offset(mark.range.start)..escaped_offset(mark.range.end));
+            let annotation = mark
+                .kind
+                .span(escaped_offset(mark.range.start)..escaped_offset(mark.range.end));
             match mark.label {
                 "" => annotation,
                 label => annotation.label(escape_and_shorten(label)),
@@ -146,5 +180,8 @@ fn escape_and_shorten(text: &str) -> String {
 fn escape_lines(text: &str) -> String {
     let escape_line = |line: &str| line.split('\t').map(escape).collect::<Vec<_>>().join("\t");
     let text = text.replace("\r\n", "\n");
-    text.split('\n').map(escape_line).collect::<Vec<_>>().join("\n")
+    text.split('\n')
+        .map(escape_line)
+        .collect::<Vec<_>>()
+        .join("\n")
 }

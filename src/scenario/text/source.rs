@@ -36,7 +36,11 @@ impl SourceMap {
     /// Adds a text and returns its start offset.
     pub fn add(&mut self, name: impl Into<Arc<str>>, text: impl Into<Arc<str>>) -> usize {
         let base = self.end();
-        self.sources.push(Source { name: name.into(), text: text.into(), base });
+        self.sources.push(Source {
+            name: name.into(),
+            text: text.into(),
+            base,
+        });
         base
     }
 
@@ -44,17 +48,28 @@ impl SourceMap {
     pub fn append(&mut self, other: SourceMap) -> usize {
         let shift = self.end();
         self.sources
-            .extend(other.sources.into_iter().map(|source| Source { base: source.base + shift, ..source }));
+            .extend(other.sources.into_iter().map(|source| Source {
+                base: source.base + shift,
+                ..source
+            }));
         shift
     }
 
     /// Finds the text of a place. Places after the end of a text belong to its end.
     pub fn locate(&self, place: &Range<usize>) -> Option<Located<'_>> {
-        let index = self.sources.partition_point(|source| source.base <= place.start);
+        let index = self
+            .sources
+            .partition_point(|source| source.base <= place.start);
         let source = self.sources.get(index.checked_sub(1)?)?;
         let start = source.text.floor_char_boundary(place.start - source.base);
-        let end = source.text.floor_char_boundary(place.end.saturating_sub(source.base));
-        Some(Located { name: &source.name, text: &source.text, range: start..end.max(start) })
+        let end = source
+            .text
+            .floor_char_boundary(place.end.saturating_sub(source.base));
+        Some(Located {
+            name: &source.name,
+            text: &source.text,
+            range: start..end.max(start),
+        })
     }
 
     /// The texts, the upper layers first.
@@ -62,33 +77,42 @@ impl SourceMap {
         self.sources.iter().map(|source| &*source.text)
     }
 
-    /// One more than the last used offset, so that the end of a text differs from the start of the next.
+    /// One more than the last used offset, so that the end of a text differs from the start of the
+    /// next.
     fn end(&self) -> usize {
-        self.sources.last().map_or(0, |source| source.base + source.text.len() + 1)
+        self.sources
+            .last()
+            .map_or(0, |source| source.base + source.text.len() + 1)
     }
 }
 
-/// Decodes the bytes of a file as UTF-8, without the byte order mark. Rejects texts that are too long or contain
-/// control characters other than line ends and tabs.
+/// Decodes the bytes of a file as UTF-8, without the byte order mark. Rejects texts that are too
+/// long or contain control characters other than line ends and tabs.
 pub(super) fn decode(name: &str, bytes: &[u8]) -> Result<String, Failure> {
     if bytes.len() > SCENARIO_BYTES {
         return Err(Failure::in_text(name, "", too_long(bytes.len())));
     }
-    let text = std::str::from_utf8(bytes).map_err(|error| not_utf8(name, bytes, error.valid_up_to()))?;
+    let text =
+        std::str::from_utf8(bytes).map_err(|error| not_utf8(name, bytes, error.valid_up_to()))?;
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     check_text(text).map_err(|diagnostic| Failure::in_text(name, text, diagnostic))?;
     Ok(text.to_owned())
 }
 
 fn too_long(length: usize) -> Diagnostic {
-    let message = format!("the text has {length} bytes; the limit is {SCENARIO_BYTES} bytes (1 MiB)");
+    let message =
+        format!("the text has {length} bytes; the limit is {SCENARIO_BYTES} bytes (1 MiB)");
     Diagnostic::new(message, 0..0, "")
 }
 
 fn not_utf8(name: &str, bytes: &[u8], offset: usize) -> Failure {
-    let message = format!("byte 0x{:02X} at offset {offset} is not valid UTF-8", bytes[offset]);
+    let message = format!(
+        "byte 0x{:02X} at offset {offset} is not valid UTF-8",
+        bytes[offset]
+    );
     let place = offset..offset + char::REPLACEMENT_CHARACTER.len_utf8();
-    let diagnostic = Diagnostic::new(message, place, "invalid UTF-8").with_help("save the file as UTF-8");
+    let diagnostic =
+        Diagnostic::new(message, place, "invalid UTF-8").with_help("save the file as UTF-8");
     Failure::in_text(name, &String::from_utf8_lossy(bytes), diagnostic)
 }
 
@@ -134,6 +158,9 @@ impl Failure {
     pub fn in_text(name: &str, text: &str, diagnostics: impl Into<Diagnostics>) -> Self {
         let mut sources = SourceMap::default();
         sources.add(name, text);
-        Self { sources, diagnostics: diagnostics.into() }
+        Self {
+            sources,
+            diagnostics: diagnostics.into(),
+        }
     }
 }

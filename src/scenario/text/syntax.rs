@@ -16,7 +16,10 @@ pub(crate) fn parse_document(text: &str) -> Result<Node, Diagnostics> {
     let (root, errors) = DeTable::parse_recoverable(text);
     Diagnostics::check(explain_document(text, &errors))?;
     let mut diagnostics = Vec::new();
-    let root = Node { span: 0..0, value: Value::Table(table(root.into_inner(), &mut diagnostics)) };
+    let root = Node {
+        span: 0..0,
+        value: Value::Table(table(root.into_inner(), &mut diagnostics)),
+    };
     Diagnostics::check(diagnostics)?;
     Ok(root)
 }
@@ -52,7 +55,11 @@ fn node(source: Spanned<DeValue<'_>>, diagnostics: &mut Vec<Diagnostic>) -> Node
             let parsed = i64::from_str_radix(number.as_str(), number.radix());
             let too_large = |_| {
                 let help = format!("integers range from {} to {}", i64::MIN, i64::MAX);
-                diagnostics.push(Diagnostic::at("the integer is too large", span.clone(), help));
+                diagnostics.push(Diagnostic::at(
+                    "the integer is too large",
+                    span.clone(),
+                    help,
+                ));
             };
             Value::Integer(parsed.map_err(too_large).unwrap_or(0))
         }
@@ -60,7 +67,11 @@ fn node(source: Spanned<DeValue<'_>>, diagnostics: &mut Vec<Diagnostic>) -> Node
             let parsed = number.as_str().parse().unwrap_or(f64::INFINITY);
             if parsed.is_infinite() && !number.as_str().contains("inf") {
                 let help = format!("the largest number is {:e}", f64::MAX);
-                diagnostics.push(Diagnostic::at("the number is too large", span.clone(), help));
+                diagnostics.push(Diagnostic::at(
+                    "the number is too large",
+                    span.clone(),
+                    help,
+                ));
             }
             Value::Float(parsed)
         }

@@ -84,7 +84,9 @@ fn explain(text: &str, error: &Error) -> Diagnostic {
     let place = error_range(text, error);
     match split_message(error) {
         _ if is_too_deep(error) => Diagnostic::new("nested too deeply", place, ""),
-        ("string values must be quoted" | "invalid boolean" | "invalid float", _) => bare_value(text, place),
+        ("string values must be quoted" | "invalid boolean" | "invalid float", _) => {
+            bare_value(text, place)
+        }
         (_, Some(quote @ ("`\"`" | "`'`"))) => {
             Diagnostic::new("unclosed string", place, format!("expected {quote}"))
         }
@@ -119,7 +121,9 @@ fn alternatives(list: &str) -> String {
 fn bare_value(text: &str, place: Range<usize>) -> Diagnostic {
     let is_delimiter = |c: char| c.is_whitespace() || ",[]{}#=\"'".contains(c);
     let start = text[..place.start].rfind(is_delimiter);
-    let start = start.map_or(0, |at| at + text[at..].chars().next().map_or(0, char::len_utf8));
+    let start = start.map_or(0, |at| {
+        at + text[at..].chars().next().map_or(0, char::len_utf8)
+    });
     let end = text[place.end..].find(is_delimiter);
     let end = end.map_or(text.len(), |length| place.end + length);
     let value = text[start..end].trim();
@@ -128,8 +132,12 @@ fn bare_value(text: &str, place: Range<usize>) -> Diagnostic {
         return Diagnostic::new("missing value", place, label);
     }
     let plain = value.trim_matches(['“', '”', '„', '‘', '’']);
-    Diagnostic::new(format!("the value `{value}` needs quotes"), start..end, label)
-        .with_help(format!("write \"{plain}\""))
+    Diagnostic::new(
+        format!("the value `{value}` needs quotes"),
+        start..end,
+        label,
+    )
+    .with_help(format!("write \"{plain}\""))
 }
 
 fn line_index(text: &str, offset: usize) -> usize {

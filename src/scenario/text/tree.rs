@@ -45,7 +45,8 @@ pub struct Entry {
     pub node: Node,
 }
 
-/// The value of a key that counts as missing: a sweep, a variant or `--set` can remove a part of the scenario with it.
+/// The value of a key that counts as missing: a sweep, a variant or `--set` can remove a part of
+/// the scenario with it.
 const OFF: &str = "off";
 
 impl Node {
@@ -155,7 +156,8 @@ impl Table {
 
     /// Removes and returns the value of `key`.
     pub(crate) fn take(&mut self, key: &str) -> Option<Node> {
-        self.position(key).map(|index| self.entries.remove(index).node)
+        self.position(key)
+            .map(|index| self.entries.remove(index).node)
     }
 
     pub(crate) fn entry(&self, index: usize) -> &Entry {
@@ -187,15 +189,18 @@ impl Table {
         self.entries.retain(|entry| keep(&entry.key));
     }
 
-    /// Merges `over` into this table. Below a key in `choices`, another alternative in `over` replaces the present one.
+    /// Merges `over` into this table. Below a key in `choices`, another alternative in `over`
+    /// replaces the present one.
     pub(crate) fn merge(&mut self, over: Table, choices: &[&str]) {
         self.merge_below("", over, choices);
     }
 
     /// The same for the table of a key.
     fn merge_below(&mut self, parent: &str, over: Table, choices: &[&str]) {
-        let positions: BTreeMap<String, usize> =
-            (0..).zip(&self.entries).map(|(i, entry)| (entry.key.clone(), i)).collect();
+        let positions: BTreeMap<String, usize> = (0..)
+            .zip(&self.entries)
+            .map(|(i, entry)| (entry.key.clone(), i))
+            .collect();
         for entry in over.entries {
             match positions.get(&entry.key) {
                 Some(&i) => self.entries[i].merge(parent, entry, choices),
@@ -206,9 +211,18 @@ impl Table {
 }
 
 /// Tables whose keys are names that the user chose.
-const NAMED: [&str; 7] = ["client", "namespace", "site", "fault", "variant", "own", "play"];
+const NAMED: [&str; 7] = [
+    "client",
+    "namespace",
+    "site",
+    "fault",
+    "variant",
+    "own",
+    "play",
+];
 
-/// Whether the table of a key holds exactly one of several alternatives. A name is never such a key.
+/// Whether the table of a key holds exactly one of several alternatives. A name is never such a
+/// key.
 pub(super) fn is_choice(parent: &str, key: &str, choices: &[&str]) -> bool {
     choices.contains(&key) && !NAMED.contains(&parent)
 }
@@ -232,7 +246,9 @@ impl Entry {
 
 impl FromIterator<Entry> for Table {
     fn from_iter<I: IntoIterator<Item = Entry>>(entries: I) -> Table {
-        Table { entries: entries.into_iter().collect() }
+        Table {
+            entries: entries.into_iter().collect(),
+        }
     }
 }
 

@@ -59,10 +59,11 @@ struct Unnumbered {
 
 /// How long the simulation may wait while no operation is in progress.
 const IDLE: Duration = Duration::from_millis(100);
-/// Simulated time passes in this many steps of at least this length before the next request is handled.
+/// Simulated time passes in this many steps of at least this length before the next request is
+/// handled.
 const STEPS: (u32, Span) = (100, Span::from_nanos(10_000_000));
-/// With a manual clock, a list or a stale read takes at least this long. Otherwise a loop that waits for a new value would
-/// get the old one from its cache forever.
+/// With a manual clock, a list or a stale read takes at least this long. Otherwise a loop that
+/// waits for a new value would get the old one from its cache forever.
 const POLL: Span = Span::from_nanos(100_000_000);
 
 impl<'s> Store<'s> {
@@ -97,7 +98,9 @@ impl<'s> Store<'s> {
             match request {
                 Ok(request) => self.handle(request)?,
                 Err(RecvTimeoutError::Timeout) => {}
-                Err(RecvTimeoutError::Disconnected) => return self.record().map(|()| self.recorder),
+                Err(RecvTimeoutError::Disconnected) => {
+                    return self.record().map(|()| self.recorder);
+                }
             }
             // Before the answers, so that the files have everything that a client has seen.
             self.record()?;
@@ -111,10 +114,16 @@ impl<'s> Store<'s> {
         if !self.advancing.is_empty() {
             return Duration::ZERO;
         }
-        let is_behind =
-            |next: &Time| *next <= self.horizon() && self.clock.present().is_some_and(|it| *next < it);
-        let next = self.live.next_event().filter(|next| !self.in_progress.is_empty() || is_behind(next));
-        self.clock.until(next.unwrap_or(Time::NEVER)).map_or(Duration::MAX, |until| until.min(IDLE))
+        let is_behind = |next: &Time| {
+            *next <= self.horizon() && self.clock.present().is_some_and(|it| *next < it)
+        };
+        let next = self
+            .live
+            .next_event()
+            .filter(|next| !self.in_progress.is_empty() || is_behind(next));
+        self.clock
+            .until(next.unwrap_or(Time::NEVER))
+            .map_or(Duration::MAX, |until| until.min(IDLE))
     }
 
     fn horizon(&self) -> Time {
@@ -122,15 +131,23 @@ impl<'s> Store<'s> {
     }
 
     fn advance(&mut self, to: Time) -> Result<(), CliError> {
-        self.live.advance(to.min(self.horizon())).map_err(CliError::user)
+        self.live
+            .advance(to.min(self.horizon()))
+            .map_err(CliError::user)
     }
 
     /// Simulates a part of the time that the clock or a request has moved ahead.
     fn catch_up(&mut self) -> Result<(), CliError> {
         let requested = self.advancing.iter().map(|(to, _)| *to).min();
-        let Some(goal) = requested.or(self.clock.present()) else { return Ok(()) };
+        let Some(goal) = requested.or(self.clock.present()) else {
+            return Ok(());
+        };
         for _ in 0..STEPS.0 {
-            self.advance(self.live.next_event().map_or(goal, |next| goal.min(next + STEPS.1)))?;
+            self.advance(
+                self.live
+                    .next_event()
+                    .map_or(goal, |next| goal.min(next + STEPS.1)),
+            )?;
             if self.live.now() >= goal {
                 break;
             }
@@ -138,7 +155,9 @@ impl<'s> Store<'s> {
         if self.live.now() >= self.horizon() {
             // Time stops here, so operations in progress would never end.
             let mut records = self.in_progress.iter().flat_map(|group| &group.operations);
-            records.try_for_each(|(record, ..)| self.live.finish(*record)).map_err(CliError::user)?;
+            records
+                .try_for_each(|(record, ..)| self.live.finish(*record))
+                .map_err(CliError::user)?;
         }
         let now = self.live.now();
         if requested.is_some() {
@@ -185,11 +204,18 @@ impl<'s> Store<'s> {
 
     /// Moves a manual clock to a time, unless it is there.
     fn take_at_least(&mut self, until: Time) -> Result<(), CliError> {
-        if self.clock.pace() == Pace::Manual { self.advance(until) } else { Ok(()) }
+        if self.clock.pace() == Pace::Manual {
+            self.advance(until)
+        } else {
+            Ok(())
+        }
     }
 
     fn clock_state(&self) -> ClockState {
-        ClockState { now: self.live.now().as_secs_f64(), pace: self.clock.pace() }
+        ClockState {
+            now: self.live.now().as_secs_f64(),
+            pace: self.clock.pace(),
+        }
     }
 
     fn record(&mut self) -> Result<(), CliError> {
@@ -201,7 +227,12 @@ impl<'s> Store<'s> {
         for (at, values) in self.values.iter_mut().enumerate() {
             let (namespace, live) = (NamespaceIx::from_position(at), &self.live);
             let replicas = &self.session.case.namespaces[at].placement.at;
-            let held = |key| replicas.iter().map(|&at| live.nearest_version(namespace, at, key)).collect();
+            let held = |key| {
+                replicas
+                    .iter()
+                    .map(|&at| live.nearest_version(namespace, at, key))
+                    .collect()
+            };
             for key in values.release(live.now(), held) {
                 self.live.forget(namespace, key);
             }

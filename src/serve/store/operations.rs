@@ -16,7 +16,8 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::Cause;
 use edgelag_world::{Holder, Outcome, OutsideOperation, Record};
 
-/// A get is compared with this number of the last writes to its key. Older ones have been replaced long before.
+/// A get is compared with this number of the last writes to its key. Older ones have been replaced
+/// long before.
 const COMPARED_WRITES: usize = 1_000;
 
 impl Store<'_> {
@@ -36,8 +37,13 @@ impl Store<'_> {
         let mut begun = Vec::new();
         for (operation, key) in operations.into_iter().zip(keys) {
             let (_, holder) =
-                self.live.would_return(operation.place.namespace, operation.place.location, key);
-            begun.push((self.begin(&operation, key)?, holder != Holder::Replica, operation));
+                self.live
+                    .would_return(operation.place.namespace, operation.place.location, key);
+            begun.push((
+                self.begin(&operation, key)?,
+                holder != Holder::Replica,
+                operation,
+            ));
         }
         if self.clock.pace() == Pace::Manual {
             for &(record, ..) in &begun {
@@ -48,7 +54,10 @@ impl Store<'_> {
                 }
             }
         }
-        self.in_progress.push(Group { operations: begun, reply });
+        self.in_progress.push(Group {
+            operations: begun,
+            reply,
+        });
         Ok(())
     }
 
@@ -58,19 +67,40 @@ impl Store<'_> {
         if now >= self.horizon() {
             return Err(beyond_horizon());
         }
-        let Some(first) = operations.first() else { return Ok(Vec::new()) };
+        let Some(first) = operations.first() else {
+            return Ok(Vec::new());
+        };
         // The operations of a request have one place.
         let at = first.place.namespace.index();
         for Operation { action, .. } in operations {
-            check_limits(action, self.session.case.namespaces[at].limits.as_ref(), unix_seconds())?;
-            bytes += if let Action::Put(value) = action { value.bytes.len() } else { 0 };
+            check_limits(
+                action,
+                self.session.case.namespaces[at].limits.as_ref(),
+                unix_seconds(),
+            )?;
+            bytes += if let Action::Put(value) = action {
+                value.bytes.len()
+            } else {
+                0
+            };
         }
-        let (values, name) = (&mut self.values[at], |it: &Operation| (it.place.name.clone(), it.key.clone()));
-        // A key of a rejected request must get no number: a replay numbers only those that it meets.
+        let (values, name) = (&mut self.values[at], |it: &Operation| {
+            (it.place.name.clone(), it.key.clone())
+        });
+        // A key of a rejected request must get no number: a replay numbers only those that it
+        // meets.
         values.check_room(bytes, operations.iter().map(name).collect())?;
-        let cache_ttl =
-            |it: &Operation| if let Action::Get { cache_ttl } = it.action { cache_ttl } else { None };
-        Ok(operations.iter().map(|it| values.number(name(it), now, cache_ttl(it))).collect())
+        let cache_ttl = |it: &Operation| {
+            if let Action::Get { cache_ttl } = it.action {
+                cache_ttl
+            } else {
+                None
+            }
+        };
+        Ok(operations
+            .iter()
+            .map(|it| values.number(name(it), now, cache_ttl(it)))
+            .collect())
     }
 
     /// Begins an operation. Returns the number of its record.
@@ -85,11 +115,28 @@ impl Store<'_> {
         let expires = content.as_ref().and_then(|(_, expires)| *expires);
         let (population, location) = (self.session.outside[at], place.location);
         self.recorder.name(self.session, place, &operation.key, key);
-        let record = self.live.begin(OutsideOperation { population, location, key, kind, ttl, expires });
+        let record = self.live.begin(OutsideOperation {
+            population,
+            location,
+            key,
+            kind,
+            ttl,
+            expires,
+        });
         if let Some((content, _)) = content {
-            self.recorder.add_value(self.session, self.live.now(), (place, &operation.key), &content)?;
+            self.recorder.add_value(
+                self.session,
+                self.live.now(),
+                (place, &operation.key),
+                &content,
+            )?;
             let content = Arc::new(content);
-            self.unnumbered.push(Unnumbered { record, namespace: place.namespace, key, content });
+            self.unnumbered.push(Unnumbered {
+                record,
+                namespace: place.namespace,
+                key,
+                content,
+            });
         }
         if kind != OpKind::Read {
             let writes = &mut self.writes[at];
@@ -102,24 +149,41 @@ impl Store<'_> {
 
     /// Answers all groups whose operations have ended.
     pub(super) fn answer_ended(&mut self) -> Result<(), CliError> {
-        // Others may read a value before its writer has an answer, so it is stored as soon as its version is known.
+        // Others may read a value before its writer has an answer, so it is stored as soon as its
+        // version is known.
         let (live, values) = (&self.live, &mut self.values);
-        self.unnumbered.retain(|Unnumbered { record, namespace, key, content }| {
-            let Record { version, failure, .. } = live.record(*record);
-            if version.number() > 0 {
-                values[namespace.index()].store(*key, *version, Arc::clone(content));
-            }
-            // After a timeout, the write may still take effect.
-            let may_get_version = matches!(failure, None | Some(Failure::TimedOut | Failure::Unavailable));
-            version.number() == 0 && may_get_version
-        });
+        self.unnumbered.retain(
+            |Unnumbered {
+                 record,
+                 namespace,
+                 key,
+                 content,
+             }| {
+                let Record {
+                    version, failure, ..
+                } = live.record(*record);
+                if version.number() > 0 {
+                    values[namespace.index()].store(*key, *version, Arc::clone(content));
+                }
+                // After a timeout, the write may still take effect.
+                let may_get_version = matches!(
+                    failure,
+                    None | Some(Failure::TimedOut | Failure::Unavailable)
+                );
+                version.number() == 0 && may_get_version
+            },
+        );
         let has_ended = |group: &mut Group| {
-            group.operations.iter().all(|&(record, ..)| live.record(record).ended != Time::NEVER)
+            group
+                .operations
+                .iter()
+                .all(|&(record, ..)| live.record(record).ended != Time::NEVER)
         };
         let ended: Vec<Group> = self.in_progress.extract_if(.., has_ended).collect();
         for Group { operations, reply } in ended {
-            let answers =
-                operations.iter().map(|(record, is_hit, operation)| self.answer(*record, *is_hit, operation));
+            let answers = operations
+                .iter()
+                .map(|(record, is_hit, operation)| self.answer(*record, *is_hit, operation));
             let answers = answers.collect::<Result<_, _>>()?;
             let _ = reply.send(Ok(answers));
         }
@@ -127,9 +191,20 @@ impl Store<'_> {
     }
 
     /// The result of an operation that has ended. Adds it to the log.
-    fn answer(&mut self, number: usize, is_hit: bool, operation: &Operation) -> Result<Answer, CliError> {
+    fn answer(
+        &mut self,
+        number: usize,
+        is_hit: bool,
+        operation: &Operation,
+    ) -> Result<Answer, CliError> {
         let record = *self.live.record(number);
-        let Record { namespace, key, failure, version, .. } = record;
+        let Record {
+            namespace,
+            key,
+            failure,
+            version,
+            ..
+        } = record;
         let content = self.values[namespace.index()].get(key, version).cloned();
         let content = content.filter(|_| failure.is_none() && record.kind == OpKind::Read);
         let case = &self.session.case;
@@ -151,19 +226,33 @@ impl Store<'_> {
             version: version.number(),
             judgement: self.judgement(&record, content.is_some()),
         })?;
-        Ok(Answer { entry, failure, content, is_hit })
+        Ok(Answer {
+            entry,
+            failure,
+            content,
+            is_hit,
+        })
     }
 
     /// Judges a successful get.
     fn judgement(&self, record: &Record, found: bool) -> Option<Judgement> {
-        let Outcome::Read { behind, first_missed } = record.outcome else { return None };
+        let Outcome::Read {
+            behind,
+            first_missed,
+        } = record.outcome
+        else {
+            return None;
+        };
         record.failure.is_none().then(|| Judgement {
             found,
             newest: self.newest_committed(record.namespace, record.key, record.begun),
             stale: behind > 0,
             behind,
             overdue: record.begun.since(first_missed).as_secs_f64(),
-            cause: record.cause.map(Cause::name).map(|name| name.replace('_', "-")),
+            cause: record
+                .cause
+                .map(Cause::name)
+                .map(|name| name.replace('_', "-")),
         })
     }
 
@@ -175,19 +264,32 @@ impl Store<'_> {
             Outcome::Write { committed } => committed <= at,
             Outcome::Read { .. } => false,
         };
-        let committed = last.map(|&write| self.live.record(write)).filter(had_committed);
-        committed.map(|write| write.version.number()).max().unwrap_or(0)
+        let committed = last
+            .map(|&write| self.live.record(write))
+            .filter(had_committed);
+        committed
+            .map(|write| write.version.number())
+            .max()
+            .unwrap_or(0)
     }
 }
 
-/// What a put stores, and after how much simulated time it expires. A Worker computes `expiration` from the real time, also
-/// if the clock of the session has been advanced.
+/// What a put stores, and after how much simulated time it expires. A Worker computes `expiration`
+/// from the real time, also if the clock of the session has been advanced.
 fn content(value: &NewValue) -> (Content, Option<Span>) {
     let now = unix_seconds();
     let expiration = value.expiration.map(|expiration| match expiration {
         Expiration::At(seconds) => seconds,
         Expiration::After(seconds) => now.saturating_add(seconds),
     });
-    let expires = expiration.map(|at| Span::from_nanos(at.saturating_sub(now).saturating_mul(1_000_000_000)));
-    (Content { bytes: value.bytes.clone(), metadata: value.metadata.clone(), expiration }, expires)
+    let expires =
+        expiration.map(|at| Span::from_nanos(at.saturating_sub(now).saturating_mul(1_000_000_000)));
+    (
+        Content {
+            bytes: value.bytes.clone(),
+            metadata: value.metadata.clone(),
+            expiration,
+        },
+        expires,
+    )
 }

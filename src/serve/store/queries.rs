@@ -15,7 +15,12 @@ use edgelag_world::Holder;
 impl Store<'_> {
     /// A stale read, with everything that happened so far.
     pub(super) fn stale_read(&self, id: u64) -> Result<(LogEntry, Recording), Rejection> {
-        let is_stale = |entry: &&LogEntry| entry.judgement.as_ref().is_some_and(|judgement| judgement.stale);
+        let is_stale = |entry: &&LogEntry| {
+            entry
+                .judgement
+                .as_ref()
+                .is_some_and(|judgement| judgement.stale)
+        };
         let entry = self.log.find(id).filter(is_stale).ok_or_else(|| {
             let message = format!("The log has no stale read with the id {id}");
             Rejection::new(StatusCode::NOT_FOUND, message)
@@ -27,7 +32,9 @@ impl Store<'_> {
     pub(super) fn map(&self, place: &Place, key: &str) -> Vec<MapEntry> {
         let namespace = place.namespace;
         let key = self.values[namespace.index()].find(&(place.name.clone(), key.to_owned()));
-        let newest = key.map_or(0, |key| self.newest_committed(namespace, key, self.live.now()));
+        let newest = key.map_or(0, |key| {
+            self.newest_committed(namespace, key, self.live.now())
+        });
         let entry = |(at, place): (usize, &Location)| {
             let location = LocationIx::from_position(at);
             let found = key.map(|key| self.live.would_return(namespace, location, key));
@@ -45,7 +52,13 @@ impl Store<'_> {
                 },
             }
         };
-        self.session.case.locations.iter().enumerate().map(entry).collect()
+        self.session
+            .case
+            .locations
+            .iter()
+            .enumerate()
+            .map(entry)
+            .collect()
     }
 
     /// Lists keys. A Worker gets an earlier list as long as its location keeps it.
@@ -55,24 +68,36 @@ impl Store<'_> {
             return self.list_replica(&query);
         }
         let mut lists = std::mem::take(&mut self.lists);
-        let page = lists.page(query, self.live.now(), ttl, |query| self.list_replica(query));
+        let page = lists.page(query, self.live.now(), ttl, |query| {
+            self.list_replica(query)
+        });
         self.lists = lists;
         page
     }
 
     /// Lists the keys that the replica nearest to a location holds now.
     fn list_replica(&self, query: &ListQuery) -> Page {
-        let ListQuery { place, prefix, after, limit, .. } = query;
+        let ListQuery {
+            place,
+            prefix,
+            after,
+            limit,
+            ..
+        } = query;
         let values = &self.values[place.namespace.index()];
-        let existing = values.list(&place.name, prefix, after.as_deref()).filter_map(|(name, key)| {
-            let version = self.live.nearest_version(place.namespace, place.location, key);
-            let content = values.get(key, version)?;
-            Some(ListedKey {
-                name: name.clone(),
-                expiration: content.expiration,
-                metadata: content.metadata.clone(),
-            })
-        });
+        let existing = values
+            .list(&place.name, prefix, after.as_deref())
+            .filter_map(|(name, key)| {
+                let version = self
+                    .live
+                    .nearest_version(place.namespace, place.location, key);
+                let content = values.get(key, version)?;
+                Some(ListedKey {
+                    name: name.clone(),
+                    expiration: content.expiration,
+                    metadata: content.metadata.clone(),
+                })
+            });
         let mut keys: Vec<ListedKey> = existing.take(limit + 1).collect();
         let is_last = keys.len() <= *limit;
         keys.truncate(*limit);

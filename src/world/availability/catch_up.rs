@@ -11,17 +11,23 @@ use edgelag_core::model::replication::{Applied, Exchange, ExchangeKind, Message,
 /// Time between two requests for missed writes, while older writes are still on their way.
 const REPEAT_AFTER: Span = Span::from_nanos(1_000_000_000);
 
-/// Round trips to open a connection for a log, before missed writes can be requested over it. After a restart, replicas of
-/// Redis 7.0 and PostgreSQL 15 were measured to catch up after five round trips in all (tools/validation).
+/// Round trips to open a connection for a log, before missed writes can be requested over it. After
+/// a restart, replicas of Redis 7.0 and PostgreSQL 15 were measured to catch up after five round
+/// trips in all (tools/validation).
 const ROUND_TRIPS_TO_CONNECT: u64 = 4;
 
 impl NamespaceState<'_> {
-    /// Starts the catch-up of a replica that is up again, if the policy resends missed writes. Without a
-    /// leader, all other replicas request missed writes too: this one may be the only one that has some of them.
+    /// Starts the catch-up of a replica that is up again, if the policy resends missed writes.
+    /// Without a leader, all other replicas request missed writes too: this one may be the only one
+    /// that has some of them.
     pub(crate) fn start_catching_up(&mut self, context: &mut Context, replica: u16) {
         let capabilities = self.spec.capabilities;
         let leader = self.leader();
-        let Some(membership) = self.membership.as_mut().filter(|_| capabilities.resends_missed) else {
+        let Some(membership) = self
+            .membership
+            .as_mut()
+            .filter(|_| capabilities.resends_missed)
+        else {
             return;
         };
         if leader != Some(replica) && self.placement.count() > 1 {
@@ -36,22 +42,28 @@ impl NamespaceState<'_> {
         self.retry_requests_to(context, replica);
     }
 
-    /// Repeats failed requests for missed writes after `replica` has become available. Does nothing if another replica
-    /// is the leader, because only the leader can answer them.
+    /// Repeats failed requests for missed writes after `replica` has become available. Does nothing
+    /// if another replica is the leader, because only the leader can answer them.
     pub(crate) fn retry_requests_to(&mut self, context: &mut Context, replica: u16) {
         let leader = self.leader();
-        let Some(membership) = &self.membership else { return };
+        let Some(membership) = &self.membership else {
+            return;
+        };
         if leader.is_some_and(|leader| leader != replica) {
             return;
         }
         let failed = |&other: &u16| {
-            membership.catching_up[usize::from(other)] && membership.open_requests[usize::from(other)] == 0
+            membership.catching_up[usize::from(other)]
+                && membership.open_requests[usize::from(other)] == 0
         };
         let failed: Vec<u16> = (0..self.placement.count()).filter(failed).collect();
-        failed.into_iter().for_each(|other| self.request_missed(context, other, true));
+        failed
+            .into_iter()
+            .for_each(|other| self.request_missed(context, other, true));
     }
 
-    /// Lets all replicas request missed writes after a link has recovered, if the policy resends them.
+    /// Lets all replicas request missed writes after a link has recovered, if the policy resends
+    /// them.
     pub(crate) fn all_request_missed(&mut self, context: &mut Context) {
         if self.spec.capabilities.resends_missed {
             if let Some(membership) = &mut self.membership {
@@ -63,21 +75,29 @@ impl NamespaceState<'_> {
         }
     }
 
-    /// Sends a request for missed writes to the leader. Without a leader, it goes to the nearest reachable replica.
-    /// `after_restart`: the connection between the two must be opened first.
+    /// Sends a request for missed writes to the leader. Without a leader, it goes to the nearest
+    /// reachable replica. `after_restart`: the connection between the two must be opened first.
     fn request_missed(&mut self, context: &mut Context, replica: u16, after_restart: bool) {
         let source = self.source_for(context, replica);
-        if self.membership.as_ref().is_none_or(|membership| membership.is_down(replica)) {
+        if self
+            .membership
+            .as_ref()
+            .is_none_or(|membership| membership.is_down(replica))
+        {
             return;
         }
         if let Some(source) = source.filter(|&source| source != replica) {
-            let Ok(mut out) = self.connection_delay(context, replica, source) else { return };
+            let Ok(mut out) = self.connection_delay(context, replica, source) else {
+                return;
+            };
             if after_restart && self.keeps_connections() {
-                let round_trip =
-                    self.base_delay(context, replica, source) + self.base_delay(context, source, replica);
+                let round_trip = self.base_delay(context, replica, source)
+                    + self.base_delay(context, source, replica);
                 out += Span::from_nanos(ROUND_TRIPS_TO_CONNECT * round_trip.as_nanos());
             }
-            let Some(membership) = &mut self.membership else { return };
+            let Some(membership) = &mut self.membership else {
+                return;
+            };
             membership.open_requests[usize::from(replica)] += 1;
             context.after(
                 out,
@@ -87,8 +107,8 @@ impl NamespaceState<'_> {
         }
     }
 
-    /// Answers a request for missed writes that has arrived. Without a leader, the response contains the writes of all
-    /// replicas that the answering replica can reach.
+    /// Answers a request for missed writes that has arrived. Without a leader, the response
+    /// contains the writes of all replicas that the answering replica can reach.
     pub(crate) fn send_missed(&mut self, context: &mut Context, replica: u16) {
         let source = self.source_for(context, replica);
         let missed = match (self.leader(), source) {
@@ -98,16 +118,26 @@ impl NamespaceState<'_> {
             }
             (leader, _) => self.missing(replica, leader),
         };
-        let is_up =
-            |&source: &u16| self.membership.as_ref().is_some_and(|membership| !membership.is_down(source));
+        let is_up = |&source: &u16| {
+            self.membership
+                .as_ref()
+                .is_some_and(|membership| !membership.is_down(source))
+        };
         let number_held = |key| self.replicas.version_at(replica, key, Time::NEVER).number();
         let writes = match self.spec.capabilities.orders_writes && self.clocks.is_none() {
-            true => missed.iter().map(|&(key, last)| u64::from(last.number() - number_held(key))).sum(),
+            true => missed
+                .iter()
+                .map(|&(key, last)| u64::from(last.number() - number_held(key)))
+                .sum(),
             false => missed.len() as u64,
         };
         let transfer = self.spec.catch_up.transfer(writes);
-        let back = source.filter(is_up).map(|source| self.connection_delay(context, source, replica));
-        let Some(membership) = &mut self.membership else { return };
+        let back = source
+            .filter(is_up)
+            .map(|source| self.connection_delay(context, source, replica));
+        let Some(membership) = &mut self.membership else {
+            return;
+        };
         let Some(Ok(back)) = back else {
             membership.open_requests[usize::from(replica)] -= 1;
             return;
@@ -120,11 +150,15 @@ impl NamespaceState<'_> {
         );
     }
 
-    /// Lets a new write wait if its replica has not caught up and applies writes in order. Returns whether it waits.
+    /// Lets a new write wait if its replica has not caught up and applies writes in order. Returns
+    /// whether it waits.
     pub(crate) fn hold_back(&mut self, id: ExchangeId, at: Node, message: Message) -> bool {
-        let (Some(membership), Node::Replica(replica)) = (&mut self.membership, at) else { return false };
+        let (Some(membership), Node::Replica(replica)) = (&mut self.membership, at) else {
+            return false;
+        };
         let is_write = matches!(message, Message::Store | Message::Apply);
-        let waits = is_write && self.spec.capabilities.orders_writes && membership.is_behind(replica);
+        let waits =
+            is_write && self.spec.capabilities.orders_writes && membership.is_behind(replica);
         if waits {
             membership.held_back.push((replica, id, message));
         }
@@ -133,9 +167,12 @@ impl NamespaceState<'_> {
 }
 
 impl World<'_> {
-    /// Delivers the new writes that have waited for a replica which has now caught up, or is down again.
+    /// Delivers the new writes that have waited for a replica which has now caught up, or is down
+    /// again.
     pub(crate) fn deliver_held_back(&mut self, namespace: NamespaceIx) {
-        let Some(membership) = &mut self.namespaces[namespace.index()].membership else { return };
+        let Some(membership) = &mut self.namespaces[namespace.index()].membership else {
+            return;
+        };
         let held_back = std::mem::take(&mut membership.held_back);
         for (replica, id, message) in held_back {
             if membership.is_behind(replica) {
@@ -148,11 +185,15 @@ impl World<'_> {
         }
     }
 
-    /// Lets a replica request missed writes again later, if a write that began before its return is still on its way to
-    /// the others. This is possible only if the coordinator of a write does not store it itself.
+    /// Lets a replica request missed writes again later, if a write that began before its return is
+    /// still on its way to the others. This is possible only if the coordinator of a write does not
+    /// store it itself.
     pub(crate) fn repeat_catch_up(&mut self, namespace: NamespaceIx, replica: u16) {
         let state = &mut self.namespaces[namespace.index()];
-        let Some(membership) = state.membership.as_mut().filter(|_| !state.spec.policy.coordinator_stores())
+        let Some(membership) = state
+            .membership
+            .as_mut()
+            .filter(|_| !state.spec.policy.coordinator_stores())
         else {
             return;
         };
@@ -161,7 +202,12 @@ impl World<'_> {
             let Exchange { kind, begun, .. } = running.exchange;
             running.namespace == namespace && kind == ExchangeKind::Write && begun < back_since
         };
-        if self.exchanges.running.iter().any(|(_, running)| is_older(running)) {
+        if self
+            .exchanges
+            .running
+            .iter()
+            .any(|(_, running)| is_older(running))
+        {
             membership.open_requests[usize::from(replica)] += 1;
             let request = Event::Membership(namespace, MembershipChange::RequestsMissed(replica));
             self.context.after(REPEAT_AFTER, priority::WRITE, request);
@@ -169,11 +215,26 @@ impl World<'_> {
     }
 
     /// Stores missed writes at a replica.
-    pub(crate) fn catch_up(&mut self, namespace: NamespaceIx, replica: u16, missed: &[(KeyId, Version)]) {
+    pub(crate) fn catch_up(
+        &mut self,
+        namespace: NamespaceIx,
+        replica: u16,
+        missed: &[(KeyId, Version)],
+    ) {
         let at = self.context.now();
         for &(key, version) in missed {
-            let held = self.namespaces[namespace.index()].replicas.store(replica, key, version, at);
-            self.applied(namespace, Applied { key, replica, held, at });
+            let held = self.namespaces[namespace.index()]
+                .replicas
+                .store(replica, key, version, at);
+            self.applied(
+                namespace,
+                Applied {
+                    key,
+                    replica,
+                    held,
+                    at,
+                },
+            );
         }
     }
 }

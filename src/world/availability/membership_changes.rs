@@ -6,8 +6,8 @@ use crate::trace::{ReplicaChange, StepKind};
 use edgelag_core::base::NamespaceIx;
 
 impl MembershipChange {
-    /// The replica and the change to record in the trace, if any. [`ReplicaChange::Down`] and [`ReplicaChange::Up`] are
-    /// recorded elsewhere, because outages of a replica can overlap.
+    /// The replica and the change to record in the trace, if any. [`ReplicaChange::Down`] and
+    /// [`ReplicaChange::Up`] are recorded elsewhere, because outages of a replica can overlap.
     fn traced_change(self) -> Option<(u16, ReplicaChange)> {
         match self {
             MembershipChange::CaughtUp(replica) => Some((replica, ReplicaChange::CaughtUp)),
@@ -19,19 +19,34 @@ impl MembershipChange {
 
 impl World<'_> {
     /// Applies a change of the state of a replica.
-    pub(crate) fn apply_membership_change(&mut self, namespace: NamespaceIx, change: MembershipChange) {
+    pub(crate) fn apply_membership_change(
+        &mut self,
+        namespace: NamespaceIx,
+        change: MembershipChange,
+    ) {
         let now = self.context.now();
         if let Some((replica, traced)) = change.traced_change() {
-            self.context.note_for_all_keys(namespace, StepKind::Changed { replica, change: traced });
+            self.context.note_for_all_keys(
+                namespace,
+                StepKind::Changed {
+                    replica,
+                    change: traced,
+                },
+            );
         }
         let state = &mut self.namespaces[namespace.index()];
-        let Some(membership) = &mut state.membership else { return };
+        let Some(membership) = &mut state.membership else {
+            return;
+        };
         match change {
             MembershipChange::Down(replica) => {
                 if membership.add_outage(replica) {
                     self.context.note_for_all_keys(
                         namespace,
-                        StepKind::Changed { replica, change: ReplicaChange::Down },
+                        StepKind::Changed {
+                            replica,
+                            change: ReplicaChange::Down,
+                        },
                     );
                     state.elect_if_needed(&mut self.context);
                 }
@@ -64,23 +79,34 @@ impl World<'_> {
                     self.return_to_service(namespace, replica);
                 }
             }
-            MembershipChange::RequestsMissed(replica) => state.send_missed(&mut self.context, replica),
+            MembershipChange::RequestsMissed(replica) => {
+                state.send_missed(&mut self.context, replica)
+            }
             MembershipChange::CaughtUp(replica) => {
-                // A replica that is down again ignores the response. It sends another request when it returns.
+                // A replica that is down again ignores the response. It sends another request when
+                // it returns.
                 if let Some(missed) = membership.receive_missed(replica) {
                     self.catch_up(namespace, replica, &missed);
                     self.namespaces[namespace.index()].prefer_reachable_replicas(now);
                     self.repeat_catch_up(namespace, replica);
                 }
             }
-            MembershipChange::Elected(leader, election) => self.elected(namespace, leader, election),
+            MembershipChange::Elected(leader, election) => {
+                self.elected(namespace, leader, election)
+            }
         }
         self.deliver_held_back(namespace);
     }
 
     /// Returns a replica to service that is up again and has its data.
     fn return_to_service(&mut self, namespace: NamespaceIx, replica: u16) {
-        self.context.note_for_all_keys(namespace, StepKind::Changed { replica, change: ReplicaChange::Up });
+        self.context.note_for_all_keys(
+            namespace,
+            StepKind::Changed {
+                replica,
+                change: ReplicaChange::Up,
+            },
+        );
         let state = &mut self.namespaces[namespace.index()];
         if let Some(membership) = &mut state.membership {
             membership.detected[usize::from(replica)] = false;

@@ -9,9 +9,12 @@ use edgelag_core::model::conflicts::ClockFault;
 use edgelag_core::model::faults::{Disk, FaultEffect, LinkEnds, LinkImpairment, Occurrence};
 
 impl<'a> World<'a> {
-    /// Applies the beginning, the detection or the end of a fault. `at` is the index of the occurrence.
+    /// Applies the beginning, the detection or the end of a fault. `at` is the index of the
+    /// occurrence.
     pub(crate) fn change_fault(&mut self, at: u32, phase: FaultPhase) {
-        let Some(faults) = &mut self.context.faults else { return };
+        let Some(faults) = &mut self.context.faults else {
+            return;
+        };
         let window = faults.windows[at as usize];
         let fault = &self.context.trial.case.faults[usize::from(window.fault)];
         faults.change(at, fault, phase);
@@ -22,7 +25,9 @@ impl<'a> World<'a> {
                     self.end_link_fault(ends, *harm, window);
                 }
             }
-            FaultEffect::Site { at, caches_only, .. } => {
+            FaultEffect::Site {
+                at, caches_only, ..
+            } => {
                 if phase == FaultPhase::Begins {
                     at.iter().for_each(|&site| self.crash(site, *caches_only));
                 }
@@ -33,7 +38,9 @@ impl<'a> World<'a> {
             FaultEffect::Store(namespaces) => {
                 for &namespace in namespaces {
                     let all = 0..self.namespaces[namespace.index()].placement.count();
-                    all.for_each(|replica| self.apply_membership_change(namespace, phase.change_of(replica)));
+                    all.for_each(|replica| {
+                        self.apply_membership_change(namespace, phase.change_of(replica))
+                    });
                 }
             }
             FaultEffect::Replicas(namespace, replicas, disk) => {
@@ -46,11 +53,20 @@ impl<'a> World<'a> {
             }
             FaultEffect::Clock { at, ahead, gained } => {
                 for &location in at {
-                    let fault = ClockFault { location, since: window.from, ahead: *ahead, drift: *gained };
-                    self.namespaces.iter_mut().for_each(|state| state.change_clock_fault(fault, phase));
+                    let fault = ClockFault {
+                        location,
+                        since: window.from,
+                        ahead: *ahead,
+                        drift: *gained,
+                    };
+                    self.namespaces
+                        .iter_mut()
+                        .for_each(|state| state.change_clock_fault(fault, phase));
                 }
             }
-            FaultEffect::Slow { .. } | FaultEffect::Purges { .. } | FaultEffect::ChangeStreams(..) => {}
+            FaultEffect::Slow { .. }
+            | FaultEffect::Purges { .. }
+            | FaultEffect::ChangeStreams(..) => {}
         }
         let is_affected = |&it: &NamespaceIx| {
             fault.effect.can_fail_operations() && fault.effect.affects_namespace(it, false, false)
@@ -65,8 +81,10 @@ impl<'a> World<'a> {
         for namespace in self.all_namespaces() {
             let state = &mut self.namespaces[namespace.index()];
             let replicas = (0..).zip(&state.placement.at);
-            let affected: Vec<u16> =
-                replicas.filter(|(_, location)| at.contains(location)).map(|(replica, _)| replica).collect();
+            let affected: Vec<u16> = replicas
+                .filter(|(_, location)| at.contains(location))
+                .map(|(replica, _)| replica)
+                .collect();
             if let Some(membership) = &mut state.membership
                 && phase != FaultPhase::Detected
             {
@@ -84,8 +102,8 @@ impl<'a> World<'a> {
         }
     }
 
-    /// Applies a link fault. A leader that cannot reach a majority is replaced. Locations avoid replicas that they know
-    /// to be unreachable.
+    /// Applies a link fault. A leader that cannot reach a majority is replaced. Locations avoid
+    /// replicas that they know to be unreachable.
     fn change_links(&mut self, impairment: LinkImpairment, phase: FaultPhase) {
         if matches!(impairment, LinkImpairment::Slow { .. }) {
             return;
@@ -101,17 +119,26 @@ impl<'a> World<'a> {
         }
     }
 
-    /// Lets replicas request missed writes after a link fault. If the link was down, connections that survived it resume
-    /// later.
-    fn end_link_fault(&mut self, ends: &'a LinkEnds, impairment: LinkImpairment, fault: Occurrence) {
+    /// Lets replicas request missed writes after a link fault. If the link was down, connections
+    /// that survived it resume later.
+    fn end_link_fault(
+        &mut self,
+        ends: &'a LinkEnds,
+        impairment: LinkImpairment,
+        fault: Occurrence,
+    ) {
         match impairment {
             LinkImpairment::Slow { .. } => {}
             LinkImpairment::Lossy(_) => self.request_missed(|_| true),
             LinkImpairment::Down => {
                 self.request_missed(|state| !state.keeps_connections());
-                let Some(faults) = &mut self.context.faults else { return };
-                let resume = faults.silence_connections(ends, fault, self.context.trial.case.horizon);
-                self.context.at(resume, priority::WRITE, Event::ConnectionsResume);
+                let Some(faults) = &mut self.context.faults else {
+                    return;
+                };
+                let resume =
+                    faults.silence_connections(ends, fault, self.context.trial.case.horizon);
+                self.context
+                    .at(resume, priority::WRITE, Event::ConnectionsResume);
             }
         }
     }
@@ -145,7 +172,9 @@ impl FaultPhase {
 
 impl NamespaceState<'_> {
     fn change_clock_fault(&mut self, fault: ClockFault, phase: FaultPhase) {
-        let Some(clocks) = &mut self.clocks else { return };
+        let Some(clocks) = &mut self.clocks else {
+            return;
+        };
         match phase {
             FaultPhase::Begins => clocks.begin_fault(fault),
             FaultPhase::Detected => {}
@@ -155,10 +184,15 @@ impl NamespaceState<'_> {
 
     /// Updates which replicas each location knows to be unreachable, and which it prefers.
     fn update_known_links(&mut self, context: &Context) {
-        let Some(faults) = &context.faults else { return };
+        let Some(faults) = &context.faults else {
+            return;
+        };
         let replicas = &self.spec.placement.at;
-        let is_unreachable =
-            |from: LocationIx| replicas.iter().map(move |&at| faults.is_partition_detected(from, at));
+        let is_unreachable = |from: LocationIx| {
+            replicas
+                .iter()
+                .map(move |&at| faults.is_partition_detected(from, at))
+        };
         let locations = (0..context.trial.case.locations.len()).map(LocationIx::from_position);
         let unreachable = match faults.any_partition_detected() {
             true => locations.flat_map(is_unreachable).collect(),

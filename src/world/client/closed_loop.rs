@@ -1,4 +1,5 @@
-//! Clients in a closed loop: each receives the answer to its operation, thinks, and then begins the next operation.
+//! Clients in a closed loop: each receives the answer to its operation, thinks, and then begins the
+//! next operation.
 
 use rustc_hash::FxHashMap;
 
@@ -33,11 +34,14 @@ struct ClosedLoopClient {
 impl ClosedLoopClient {
     /// Draws a think time. Returns the time at which it ends.
     fn draw_think_end(&mut self, now: Time) -> Time {
-        now + Span::from_nanos_f64(self.think.as_nanos() as f64 * standard_exponential(&mut self.rng))
+        now + Span::from_nanos_f64(
+            self.think.as_nanos() as f64 * standard_exponential(&mut self.rng),
+        )
     }
 }
 
-/// The label of the random stream for think times. Operations have their sequence number, from 0, as label.
+/// The label of the random stream for think times. Operations have their sequence number, from 0,
+/// as label.
 const THINKING: u64 = u64::MAX;
 
 impl ClosedLoops {
@@ -62,8 +66,17 @@ impl World<'_> {
         let clients = &case.populations[population.index()];
         let namespace = &case.namespaces[clients.namespace.index()];
         let keys = &self.context.trial.keys[population.index()];
-        let arrival = draw(&clients.mix, None, (namespace, keys), (home, now), rng_stream);
-        self.clients.closed_loops.waiting.insert(rng_stream.bits(), id);
+        let arrival = draw(
+            &clients.mix,
+            None,
+            (namespace, keys),
+            (home, now),
+            rng_stream,
+        );
+        self.clients
+            .closed_loops
+            .waiting
+            .insert(rng_stream.bits(), id);
         let location = match &mut self.recorder {
             Some(recorder) => recorder.begin(case, population, home, &arrival),
             None => home,
@@ -78,15 +91,31 @@ impl ClosedLoops {
         for (index, clients) in context.trial.case.populations.iter().enumerate() {
             let begins = context.trial.case.namespaces[clients.namespace.index()].begins;
             for stream in &clients.streams {
-                let ArrivalProcess::Closed { clients: count, think } = stream.process else { continue };
+                let ArrivalProcess::Closed {
+                    clients: count,
+                    think,
+                } = stream.process
+                else {
+                    continue;
+                };
                 let location = stream.location;
-                let location_stream = context.trial.streams.clients(index, location).named("closed");
+                let location_stream = context
+                    .trial
+                    .streams
+                    .clients(index, location)
+                    .named("closed");
                 for number in 0..count {
                     let rng_stream = location_stream.substream(u64::from(number));
                     let rng = rng_stream.substream(THINKING).rng();
                     let population = PopulationIx::from_position(index);
-                    let mut client =
-                        ClosedLoopClient { population, location, think, rng_stream, begun: 0, rng };
+                    let mut client = ClosedLoopClient {
+                        population,
+                        location,
+                        think,
+                        rng_stream,
+                        begun: 0,
+                        rng,
+                    };
                     let at = client.draw_think_end(begins);
                     self.clients.push(client);
                     self.think_until(context, at, ClosedLoopId(self.clients.len() as u32 - 1));
@@ -101,7 +130,8 @@ impl ClosedLoops {
         }
     }
 
-    /// An operation has ended. If its client is in a closed loop, it thinks before the next operation.
+    /// An operation has ended. If its client is in a closed loop, it thinks before the next
+    /// operation.
     pub(crate) fn think(&mut self, context: &mut Context, rng_stream: RngStream) {
         if self.waiting.is_empty() {
             return;

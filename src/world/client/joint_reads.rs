@@ -1,5 +1,5 @@
-//! Reads of several keys with one request. Each key is read and judged like any other read, but the client has no answer
-//! before the last value arrives. If one key fails, all of them do.
+//! Reads of several keys with one request. Each key is read and judged like any other read, but the
+//! client has no answer before the last value arrives. If one key fails, all of them do.
 
 use rustc_hash::FxHashMap;
 
@@ -31,7 +31,10 @@ impl JointReads {
     fn begin(&mut self, request: RngStream, reads: &[Arrival]) {
         let streams = reads.iter().map(|read| (read.rng_stream.bits(), request));
         self.request_streams.extend(streams);
-        let read = JointRead { in_progress: reads.len(), ended: Vec::with_capacity(reads.len()) };
+        let read = JointRead {
+            in_progress: reads.len(),
+            ended: Vec::with_capacity(reads.len()),
+        };
         self.requests.insert(request.bits(), read);
     }
 
@@ -39,7 +42,11 @@ impl JointReads {
     pub(crate) fn request_of(&self, read: RngStream) -> RngStream {
         match self.request_streams.is_empty() {
             true => read,
-            false => self.request_streams.get(&read.bits()).copied().unwrap_or(read),
+            false => self
+                .request_streams
+                .get(&read.bits())
+                .copied()
+                .unwrap_or(read),
         }
     }
 
@@ -57,21 +64,33 @@ impl JointReads {
 
     /// Ends a read. After the last one of a request, returns all of them.
     fn end(&mut self, read: Operation) -> Vec<Operation> {
-        let Some(request) = self.request_streams.remove(&read.rng_stream.bits()) else { return Vec::new() };
-        let Some(joint_read) = self.requests.get_mut(&request.bits()) else { return Vec::new() };
+        let Some(request) = self.request_streams.remove(&read.rng_stream.bits()) else {
+            return Vec::new();
+        };
+        let Some(joint_read) = self.requests.get_mut(&request.bits()) else {
+            return Vec::new();
+        };
         joint_read.ended.push(read);
         joint_read.in_progress -= 1;
         match joint_read.in_progress {
-            0 => self.requests.remove(&request.bits()).map_or_else(Vec::new, |read| read.ended),
+            0 => self
+                .requests
+                .remove(&request.bits())
+                .map_or_else(Vec::new, |read| read.ended),
             _ => Vec::new(),
         }
     }
 }
 
 impl World<'_> {
-    /// Begins a request for several keys. The first one is that of the arrival, and the others are drawn like it.
+    /// Begins a request for several keys. The first one is that of the arrival, and the others are
+    /// drawn like it.
     pub(crate) fn begin_joint_read(&mut self, first: NextArrival, keys: u16) {
-        let NextArrival { arrival, population, location } = first;
+        let NextArrival {
+            arrival,
+            population,
+            location,
+        } = first;
         let case = self.context.trial.case;
         let clients = &case.populations[population.index()];
         let namespace = &case.namespaces[clients.namespace.index()];
@@ -80,9 +99,18 @@ impl World<'_> {
             let rng_stream = Purpose::JointRead.nth(arrival.rng_stream, nth);
             let key_choice = &self.context.trial.keys[population.index()];
             let place = (location, arrival.at);
-            let read = draw(&clients.mix, None, (namespace, key_choice), place, rng_stream);
+            let read = draw(
+                &clients.mix,
+                None,
+                (namespace, key_choice),
+                place,
+                rng_stream,
+            );
             // The request reaches one cache of its location.
-            reads.push(Arrival { sub: arrival.sub, ..read });
+            reads.push(Arrival {
+                sub: arrival.sub,
+                ..read
+            });
         }
         self.clients.joint_reads.begin(arrival.rng_stream, &reads);
         for (nth, read) in reads.into_iter().enumerate() {
@@ -93,8 +121,8 @@ impl World<'_> {
         }
     }
 
-    /// A read that belongs to a request for several keys was answered or has failed. After the last one, the client has
-    /// all answers, or none.
+    /// A read that belongs to a request for several keys was answered or has failed. After the last
+    /// one, the client has all answers, or none.
     pub(crate) fn end_joint_read(&mut self, read: Operation) {
         let reads = self.clients.joint_reads.end(read);
         let failure = reads.iter().find_map(|read| read.snapshot.failure);

@@ -36,7 +36,8 @@ pub(crate) struct Clients {
     pub(crate) timers: ClientTimers,
     /// Requests for several keys.
     pub(crate) joint_reads: JointReads,
-    /// For each population: whether the end of its reads influences nothing. Always false in the general execution.
+    /// For each population: whether the end of its reads influences nothing. Always false in the
+    /// general execution.
     pub(crate) end_ahead: Vec<bool>,
 }
 

@@ -5,7 +5,9 @@ use crate::client::arrivals::NextArrival;
 use crate::context::Context;
 use crate::event::{Event, NO_WAITER};
 use crate::faults::Dropped;
-use crate::requests::{Arrival, Client, JudgedRead, NO_ANSWER_YET, Operation, Phase, RowTtls, first_phase};
+use crate::requests::{
+    Arrival, Client, JudgedRead, NO_ANSWER_YET, Operation, Phase, RowTtls, first_phase,
+};
 use crate::tier::capacity::CachePlace;
 use crate::trace::{RequestTrace, StepKind, Tier};
 use crate::trial::streams::Purpose;
@@ -28,24 +30,40 @@ impl World<'_> {
         self.enter(next, ttls);
     }
 
-    /// Prefetches what the next operations need at caches of limited capacity, which rarely fit into those of the processor. The
-    /// loops are short, so that it overlaps their loads.
+    /// Prefetches what the next operations need at caches of limited capacity, which rarely fit
+    /// into those of the processor. The loops are short, so that it overlaps their loads.
     fn prefetch_bounded(&mut self) {
-        let World { clients, namespaces, tiers, context, .. } = self;
-        let Some(bounded_caches) = &mut tiers.bounded_caches else { return };
+        let World {
+            clients,
+            namespaces,
+            tiers,
+            context,
+            ..
+        } = self;
+        let Some(bounded_caches) = &mut tiers.bounded_caches else {
+            return;
+        };
         let mut loaded = 0;
         // Most often, one stream has all of them.
         let is_same_cache = |a: &NextArrival, b: &NextArrival| {
             (a.population, a.location, a.arrival.sub) == (b.population, b.location, b.arrival.sub)
         };
         for next in clients.arrivals.just_merged().chunk_by(is_same_cache) {
-            let NextArrival { arrival: Arrival { sub, .. }, population, location: at } = next[0];
+            let NextArrival {
+                arrival: Arrival { sub, .. },
+                population,
+                location: at,
+            } = next[0];
             let (namespace, keys) = (
                 context.trial.case.populations[population.index()].namespace,
                 next.iter().map(|it| it.arrival.key),
             );
             if let Some((cache, _)) = namespaces[namespace.index()].edge_cache(at, sub)
-                && let Some(bounded) = bounded_caches.get_mut(CachePlace { tier: Tier::Edge, at, sub })
+                && let Some(bounded) = bounded_caches.get_mut(CachePlace {
+                    tier: Tier::Edge,
+                    at,
+                    sub,
+                })
             {
                 loaded = keys.fold(loaded, |all, key| {
                     all ^ cache.prefetch(key) ^ bounded.prefetch(Object::new(namespace, key))
@@ -55,11 +73,15 @@ impl World<'_> {
         std::hint::black_box(loaded);
     }
 
-    /// An operation enters at the location of its user. Simple cache hits are answered immediately. `ttls` are the times
-    /// to live that it sets, if any.
+    /// An operation enters at the location of its user. Simple cache hits are answered immediately.
+    /// `ttls` are the times to live that it sets, if any.
     #[inline]
     pub(crate) fn enter(&mut self, next: NextArrival, ttls: Option<RowTtls>) {
-        let NextArrival { arrival, population, location } = next;
+        let NextArrival {
+            arrival,
+            population,
+            location,
+        } = next;
         let location = match &mut self.recorder {
             Some(recorder) if arrival.kind != OpKind::List => {
                 recorder.begin(self.context.trial.case, population, location, &arrival)
@@ -72,13 +94,25 @@ impl World<'_> {
             }
             match self.context.trial.case.populations[population.index()].keys_per_read {
                 1 => self.begin(population, location, arrival),
-                keys => self.begin_joint_read(NextArrival { arrival, population, location }, keys),
+                keys => self.begin_joint_read(
+                    NextArrival {
+                        arrival,
+                        population,
+                        location,
+                    },
+                    keys,
+                ),
             }
         }
     }
 
     /// Begins an operation.
-    pub(crate) fn begin(&mut self, population: PopulationIx, location: LocationIx, arrival: Arrival) {
+    pub(crate) fn begin(
+        &mut self,
+        population: PopulationIx,
+        location: LocationIx,
+        arrival: Arrival,
+    ) {
         self.context.events += 1;
         self.context.pending.advance(arrival.at);
         self.begin_first(self.operation(population, location, arrival));
@@ -104,7 +138,13 @@ impl World<'_> {
         location: LocationIx,
         arrival: Arrival,
     ) -> Operation {
-        let Arrival { at, rng_stream, key, sub, kind } = arrival;
+        let Arrival {
+            at,
+            rng_stream,
+            key,
+            sub,
+            kind,
+        } = arrival;
         let case = self.context.trial.case;
         let namespace = case.populations[population.index()].namespace;
         Operation {
@@ -113,7 +153,11 @@ impl World<'_> {
             key,
             sub,
             phase: first_phase(kind, &case.namespaces[namespace.index()].updates),
-            client: Client { population, kind, measured: at >= case.warmup },
+            client: Client {
+                population,
+                kind,
+                measured: at >= case.warmup,
+            },
             rng_stream,
             invoked: at,
             snapshot: NO_ANSWER_YET,
@@ -123,7 +167,10 @@ impl World<'_> {
     }
 
     pub(crate) fn send_to_location(&mut self, operation: Operation) {
-        match self.clients.access_delay(&self.context, &operation, Purpose::AccessUp, Leg::Request) {
+        match self
+            .clients
+            .access_delay(&self.context, &operation, Purpose::AccessUp, Leg::Request)
+        {
             Err(Dropped) => self.clients.lose_answer(&mut self.context, operation),
             Ok(Some(delay)) => {
                 let op = self.clients.keep(operation);
@@ -131,7 +178,8 @@ impl World<'_> {
                     Phase::Reading => priority::READ_ARRIVES,
                     Phase::Writing => priority::WRITE,
                 };
-                self.context.after(delay, turn, Event::OperationAtLocation(op));
+                self.context
+                    .after(delay, turn, Event::OperationAtLocation(op));
             }
             Ok(None) => self.arrive_at_location(operation),
         }
@@ -139,15 +187,26 @@ impl World<'_> {
 
     /// An operation reaches its location.
     pub(crate) fn arrive_at_location(&mut self, operation: Operation) {
-        if self.context.is_closed(operation.namespace, operation.location) {
+        if self
+            .context
+            .is_closed(operation.namespace, operation.location)
+        {
             return self.redirect(operation);
         }
         if operation.client.kind == OpKind::List {
             return self.list(operation);
         }
-        let Operation { namespace, location: at, key, rng_stream, .. } = operation;
-        self.context
-            .note(namespace, key, || StepKind::Entered { trace_id: RequestTrace::of(rng_stream), at });
+        let Operation {
+            namespace,
+            location: at,
+            key,
+            rng_stream,
+            ..
+        } = operation;
+        self.context.note(namespace, key, || StepKind::Entered {
+            trace_id: RequestTrace::of(rng_stream),
+            at,
+        });
         match operation.phase {
             Phase::Reading => self.read_at_process(operation),
             Phase::Writing => self.write(operation),
@@ -162,12 +221,23 @@ impl World<'_> {
         let state = &self.namespaces[operation.namespace.index()];
         let snapshot = state.without_expired(operation.key, snapshot, self.context.now());
         self.store_locally(&operation, snapshot);
-        let mut served = Operation { snapshot, ..operation };
+        let mut served = Operation {
+            snapshot,
+            ..operation
+        };
         let mut operation = served;
-        let Operation { namespace, location: at, key, rng_stream, .. } = operation;
+        let Operation {
+            namespace,
+            location: at,
+            key,
+            rng_stream,
+            ..
+        } = operation;
         if operation.client.kind != OpKind::List {
-            self.context
-                .note(namespace, key, || StepKind::Served { trace_id: RequestTrace::of(rng_stream), at });
+            self.context.note(namespace, key, || StepKind::Served {
+                trace_id: RequestTrace::of(rng_stream),
+                at,
+            });
         }
         let extra_delay = if self.context.faults.is_some() {
             self.context.return_redirected(&mut operation)
@@ -177,13 +247,20 @@ impl World<'_> {
         let Ok(extra_delay) = extra_delay else {
             return self.clients.lose_answer(&mut self.context, operation);
         };
-        let Ok(mut delay) =
-            self.clients.access_delay(&self.context, &operation, Purpose::AccessDown, Leg::Response)
-        else {
+        let Ok(mut delay) = self.clients.access_delay(
+            &self.context,
+            &operation,
+            Purpose::AccessDown,
+            Leg::Response,
+        ) else {
             return self.clients.lose_answer(&mut self.context, operation);
         };
         if self.stations.owns(served.location) {
-            delay = self.stations.transfer_to_client((&self.context, &self.namespaces), &mut served, delay);
+            delay = self.stations.transfer_to_client(
+                (&self.context, &self.namespaces),
+                &mut served,
+                delay,
+            );
             operation.snapshot = served.snapshot;
         }
         if extra_delay > Span::ZERO {
@@ -196,17 +273,26 @@ impl World<'_> {
             }
             Some(delay) => {
                 let op = self.clients.keep(operation);
-                self.context.after(delay, operation.turn(), Event::AnswerAtClient(op));
+                self.context
+                    .after(delay, operation.turn(), Event::AnswerAtClient(op));
             }
             None => self.receive_answer(operation),
         }
     }
 
-    /// Whether a read can be judged and counted before its client has the answer: nothing else depends on that moment,
-    /// and the returned version has committed. Later commits do not matter, because the read has begun already.
+    /// Whether a read can be judged and counted before its client has the answer: nothing else
+    /// depends on that moment, and the returned version has committed. Later commits do not matter,
+    /// because the read has begun already.
     #[inline]
     fn can_judge_ahead(&self, operation: &Operation) -> bool {
-        let &Operation { namespace, key, client, snapshot, invoked, .. } = operation;
+        let &Operation {
+            namespace,
+            key,
+            client,
+            snapshot,
+            invoked,
+            ..
+        } = operation;
         self.clients.end_ahead[client.population.index()]
             && client.kind == OpKind::Read
             && snapshot.failure.is_none()
@@ -237,25 +323,49 @@ impl World<'_> {
 
     /// A client has a list. Its location has judged the keys.
     fn finish_list(&mut self, operation: &Operation, measured: bool) {
-        let &Operation { namespace, location, rng_stream, invoked, .. } = operation;
-        let since = self.clients.retried.first_attempt_start(rng_stream).unwrap_or(invoked);
+        let &Operation {
+            namespace,
+            location,
+            rng_stream,
+            invoked,
+            ..
+        } = operation;
+        let since = self
+            .clients
+            .retried
+            .first_attempt_start(rng_stream)
+            .unwrap_or(invoked);
         let now = self.context.now();
-        self.namespaces[namespace.index()].tally.listed(location, since, now, measured);
+        self.namespaces[namespace.index()]
+            .tally
+            .listed(location, since, now, measured);
         self.finish_operation(operation, now);
     }
 
-    /// Begins the put of an update after the answer to its get, or schedules it after the think time of the client.
+    /// Begins the put of an update after the answer to its get, or schedules it after the think
+    /// time of the client.
     fn begin_put(&mut self, operation: Operation) {
         let put_stream = Purpose::Put.of(operation.rng_stream);
         let clients = &self.context.trial.case.populations[operation.client.population.index()];
         let think_stream = Purpose::Think.of(operation.rng_stream);
-        let think = clients.think.as_ref().map(|think| think.first_of(think_stream));
+        let think = clients
+            .think
+            .as_ref()
+            .map(|think| think.first_of(think_stream));
         let think_time = think.unwrap_or_default();
         if let Some(recorder) = &mut self.recorder {
-            recorder.put(operation.rng_stream, put_stream, self.context.now() + think_time);
+            recorder.put(
+                operation.rng_stream,
+                put_stream,
+                self.context.now() + think_time,
+            );
         }
-        self.clients.retried.continue_as(operation.rng_stream, put_stream, think_time);
-        self.clients.closed_loops.continue_as(operation.rng_stream, put_stream);
+        self.clients
+            .retried
+            .continue_as(operation.rng_stream, put_stream, think_time);
+        self.clients
+            .closed_loops
+            .continue_as(operation.rng_stream, put_stream);
         if let Some(ttl_overrides) = &mut self.tiers.ttl_overrides {
             ttl_overrides.continue_as(operation.rng_stream, put_stream);
             ttl_overrides.ends(operation.rng_stream);
@@ -263,30 +373,59 @@ impl World<'_> {
         self.judge(&operation, self.context.now());
         // Latency does not include the think time.
         let invoked = operation.invoked + think_time;
-        let put = Operation { phase: Phase::Writing, rng_stream: put_stream, invoked, ..operation };
+        let put = Operation {
+            phase: Phase::Writing,
+            rng_stream: put_stream,
+            invoked,
+            ..operation
+        };
         self.clients.timers.continue_as(operation.rng_stream, &put);
         if think.is_none() {
             return self.send_to_location(put);
         }
         self.clients.timers.stop(put_stream);
         let op = self.clients.keep(put);
-        self.context.after(think_time, priority::WRITE_BEGINS, Event::PutDue(op));
+        self.context
+            .after(think_time, priority::WRITE_BEGINS, Event::PutDue(op));
     }
 
-    /// Determines whether the result of a read, which its client has at `at`, is stale, and counts the read.
+    /// Determines whether the result of a read, which its client has at `at`, is stale, and counts
+    /// the read.
     #[inline]
     fn judge(&mut self, operation: &Operation, at: Time) {
-        let Operation { namespace, location, key, invoked, snapshot, source, client, .. } = *operation;
+        let Operation {
+            namespace,
+            location,
+            key,
+            invoked,
+            snapshot,
+            source,
+            client,
+            ..
+        } = *operation;
         let Client { kind, measured, .. } = client;
-        let since = self.clients.retried.first_attempt_start(operation.rng_stream).unwrap_or(invoked);
-        let read = JudgedRead { kind, invoked, since, measured, snapshot, source, at };
+        let since = self
+            .clients
+            .retried
+            .first_attempt_start(operation.rng_stream)
+            .unwrap_or(invoked);
+        let read = JudgedRead {
+            kind,
+            invoked,
+            since,
+            measured,
+            snapshot,
+            source,
+            at,
+        };
         let state = &mut self.namespaces[namespace.index()];
         let verdict = state.count_read(location, key, &read);
         let own_write = self.recorder.as_mut().and_then(|recorder| {
             let cause = state.cause(key, source, snapshot, verdict);
             recorder.read(operation.rng_stream, &read, (verdict, cause))
         });
-        self.context.note(namespace, key, || operation.answered_step(verdict));
+        self.context
+            .note(namespace, key, || operation.answered_step(verdict));
         if let Some(write) = own_write {
             self.count_read_back(operation, write);
         }
@@ -295,11 +434,14 @@ impl World<'_> {
     /// An attempt has failed. Schedules a retry or ends the operation.
     #[cold]
     fn fail(&mut self, operation: &Operation) {
-        let Some(failure) = operation.snapshot.failure else { return };
-        self.context.note(operation.namespace, operation.key, || StepKind::Failed {
-            trace_id: RequestTrace::of(operation.rng_stream),
-            failure,
-        });
+        let Some(failure) = operation.snapshot.failure else {
+            return;
+        };
+        self.context
+            .note(operation.namespace, operation.key, || StepKind::Failed {
+                trace_id: RequestTrace::of(operation.rng_stream),
+                failure,
+            });
         if self.retry(operation, failure) {
             return;
         }
@@ -312,9 +454,19 @@ impl World<'_> {
     /// An operation has failed for good.
     pub(crate) fn finish_failed(&mut self, operation: &Operation, failure: Failure) {
         let Client { kind, measured, .. } = operation.client;
-        let invoked = self.clients.retried.end(operation.rng_stream).unwrap_or(operation.invoked);
-        self.clients.closed_loops.think(&mut self.context, operation.rng_stream);
-        self.context.count_answer(operation.rng_stream, self.context.now(), operation.snapshot.version);
+        let invoked = self
+            .clients
+            .retried
+            .end(operation.rng_stream)
+            .unwrap_or(operation.invoked);
+        self.clients
+            .closed_loops
+            .think(&mut self.context, operation.rng_stream);
+        self.context.count_answer(
+            operation.rng_stream,
+            self.context.now(),
+            operation.snapshot.version,
+        );
         let tally = &mut self.namespaces[operation.namespace.index()].tally;
         tally.failed(operation.location, kind, invoked, failure, measured);
         if let Some(recorder) = &mut self.recorder {
@@ -324,15 +476,24 @@ impl World<'_> {
 
     fn finish_operation(&mut self, operation: &Operation, at: Time) {
         let Client { kind, measured, .. } = operation.client;
-        self.context.count_answer(operation.rng_stream, at, operation.snapshot.version);
-        let invoked = self.clients.retried.end(operation.rng_stream).unwrap_or(operation.invoked);
-        self.clients.closed_loops.think(&mut self.context, operation.rng_stream);
+        self.context
+            .count_answer(operation.rng_stream, at, operation.snapshot.version);
+        let invoked = self
+            .clients
+            .retried
+            .end(operation.rng_stream)
+            .unwrap_or(operation.invoked);
+        self.clients
+            .closed_loops
+            .think(&mut self.context, operation.rng_stream);
         if let Some(ttl_overrides) = &mut self.tiers.ttl_overrides {
             ttl_overrides.ends(operation.rng_stream);
         }
         if operation.phase == Phase::Writing {
             let state = &mut self.namespaces[operation.namespace.index()];
-            state.tally.written(operation.location, kind, invoked, at, measured);
+            state
+                .tally
+                .written(operation.location, kind, invoked, at, measured);
             if measured {
                 state.count_written_value(operation.key, kind == OpKind::Delete);
             }
@@ -342,7 +503,8 @@ impl World<'_> {
 }
 
 impl Clients {
-    /// The delay of a message between a client and the location that serves it; `None` if it arrives immediately.
+    /// The delay of a message between a client and the location that serves it; `None` if it
+    /// arrives immediately.
     fn access_delay(
         &self,
         context: &Context,
@@ -350,28 +512,47 @@ impl Clients {
         purpose: Purpose,
         leg: Leg,
     ) -> Result<Option<Span>, Dropped> {
-        let Population { access_delay: access, hedge, .. } =
-            &context.trial.case.populations[operation.client.population.index()];
+        let Population {
+            access_delay: access,
+            hedge,
+            ..
+        } = &context.trial.case.populations[operation.client.population.index()];
         // The reads of a request share its delay. Each retry is a request of its own.
         let request = match self.retried.first_attempt_start(operation.rng_stream) {
             Some(_) => operation.rng_stream,
             None => self.joint_reads.request_of(operation.rng_stream),
         };
-        let access = access.as_ref().map(|access| access.first_of(purpose.of(request)));
-        let detour = if hedge.is_some() { self.timers.hedge_detour(context, operation, leg)? } else { None };
+        let access = access
+            .as_ref()
+            .map(|access| access.first_of(purpose.of(request)));
+        let detour = if hedge.is_some() {
+            self.timers.hedge_detour(context, operation, leg)?
+        } else {
+            None
+        };
         Ok(match detour {
             None => access,
             Some(detour) => Some(access.unwrap_or_default() + detour),
         })
     }
 
-    /// A message between a client and another location is lost. The operation fails after the timeout of its namespace.
+    /// A message between a client and another location is lost. The operation fails after the
+    /// timeout of its namespace.
     #[cold]
     pub(crate) fn lose_answer(&mut self, context: &mut Context, operation: Operation) {
-        let timeout = context.trial.case.namespaces[operation.namespace.index()].timeout.unwrap_or_default();
+        let timeout = context.trial.case.namespaces[operation.namespace.index()]
+            .timeout
+            .unwrap_or_default();
         let at = (operation.invoked + timeout).max(context.now());
-        let turn = if operation.phase == Phase::Reading { priority::READ_ANSWER } else { priority::WRITE };
-        let op = self.keep(Operation { snapshot: Snapshot::failed(Failure::TimedOut, at), ..operation });
+        let turn = if operation.phase == Phase::Reading {
+            priority::READ_ANSWER
+        } else {
+            priority::WRITE
+        };
+        let op = self.keep(Operation {
+            snapshot: Snapshot::failed(Failure::TimedOut, at),
+            ..operation
+        });
         context.at(at, turn, Event::AnswerAtClient(op));
     }
 }
@@ -379,7 +560,15 @@ impl Clients {
 impl Operation {
     /// The trace step of an answered read.
     fn answered_step(&self, verdict: Verdict) -> StepKind {
-        let &Operation { location, sub, invoked: begun, source, snapshot, rng_stream, .. } = self;
+        let &Operation {
+            location,
+            sub,
+            invoked: begun,
+            source,
+            snapshot,
+            rng_stream,
+            ..
+        } = self;
         StepKind::Answered {
             trace_id: RequestTrace::of(rng_stream),
             location,

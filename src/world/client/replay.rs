@@ -54,7 +54,11 @@ impl Replay {
     pub(crate) fn of(trial: &Trial, population: PopulationIx) -> Option<Replay> {
         let trace = trial.case.populations[population.index()].trace.as_ref()?;
         let rng_stream = trial.streams.replayed(population.index());
-        Some(Replay { population, rows: RowSource::open(trace), rng_stream })
+        Some(Replay {
+            population,
+            rows: RowSource::open(trace),
+            rng_stream,
+        })
     }
 
     /// Starts to replay some rows of a population's trace.
@@ -64,14 +68,22 @@ impl Replay {
         ChosenRows { rows, numbers }: ChosenRows,
     ) -> Replay {
         let rows = match numbers {
-            Some(numbers) => RowSource::Chosen { rows, numbers, next: 0 },
+            Some(numbers) => RowSource::Chosen {
+                rows,
+                numbers,
+                next: 0,
+            },
             None => RowSource::Memory(CompactReader::new(rows).enumerate()),
         };
-        Replay { population, rows: Some(rows), rng_stream: trial.streams.replayed(population.index()) }
+        Replay {
+            population,
+            rows: Some(rows),
+            rng_stream: trial.streams.replayed(population.index()),
+        }
     }
 
-    /// Reads rows until `block` contains `count` selected operations or the replay ends. `trace_fields` receives the
-    /// additional fields of each operation.
+    /// Reads rows until `block` contains `count` selected operations or the replay ends.
+    /// `trace_fields` receives the additional fields of each operation.
     pub(crate) fn read(
         &mut self,
         trial: &Trial,
@@ -80,7 +92,9 @@ impl Replay {
         trace_fields: &mut Vec<TraceFields>,
     ) {
         let population = &trial.case.populations[self.population.index()];
-        let Some(trace) = &population.trace else { return };
+        let Some(trace) = &population.trace else {
+            return;
+        };
         let namespace = &trial.case.namespaces[population.namespace.index()];
         while block.len() < count
             && let Some(rows) = &mut self.rows
@@ -89,31 +103,52 @@ impl Replay {
                 self.rows = None;
                 return;
             };
-            let ReplayedRow { at, kind, key, ttl, expires, .. } = row;
+            let ReplayedRow {
+                at,
+                kind,
+                key,
+                ttl,
+                expires,
+                ..
+            } = row;
             if !selection.includes(population.namespace, kind, key) {
                 continue;
             }
             let rng_stream = self.rng_stream.substream(number);
             let sub = sub_cache(namespace, rng_stream);
-            block.push(Arrival { at, rng_stream, key, sub, kind });
+            block.push(Arrival {
+                at,
+                rng_stream,
+                key,
+                sub,
+                kind,
+            });
             let location = location_of(&row, trace, rng_stream);
-            let ttls = RowTtls { cache: ttl, value: expires };
+            let ttls = RowTtls {
+                cache: ttl,
+                value: expires,
+            };
             trace_fields.push(TraceFields { location, ttls });
         }
     }
 }
 
 impl RowSource {
-    /// The rows of a trace. If its file has changed or cannot be read any more, returns `None` and marks the trace as
-    /// broken.
+    /// The rows of a trace. If its file has changed or cannot be read any more, returns `None` and
+    /// marks the trace as broken.
     fn open(trace: &Trace) -> Option<RowSource> {
         let Some(rows) = &trace.rows else {
-            let replay = FileReplay { rows: trace.open()?, counts: TraceCounts::default() };
+            let replay = FileReplay {
+                rows: trace.open()?,
+                counts: TraceCounts::default(),
+            };
             return Some(RowSource::File(Box::new(replay)));
         };
         match trace.beside.sha256() {
             Ok(sha256) if sha256 == rows.sha256() => {
-                return Some(RowSource::Memory(CompactReader::new(rows.clone()).enumerate()));
+                return Some(RowSource::Memory(
+                    CompactReader::new(rows.clone()).enumerate(),
+                ));
             }
             Ok(_) => trace.mark_broken(CHANGED.to_owned()),
             Err(reason) => trace.mark_broken(reason),
@@ -126,7 +161,11 @@ impl RowSource {
     fn next(&mut self, trace: &Trace, horizon: Time) -> Option<(u64, ReplayedRow)> {
         match self {
             RowSource::Memory(rows) => rows.next().map(|(number, row)| (number as u64, row)),
-            RowSource::Chosen { rows, numbers, next } => {
+            RowSource::Chosen {
+                rows,
+                numbers,
+                next,
+            } => {
                 let number = *numbers.get(*next)?;
                 *next += 1;
                 Some((number.into(), rows.without_ttls(number)))
@@ -140,8 +179,8 @@ impl RowSource {
 }
 
 impl FileReplay {
-    /// The next row before the horizon. At the end, marks the trace as broken if its rows have changed since the
-    /// scenario was loaded.
+    /// The next row before the horizon. At the end, marks the trace as broken if its rows have
+    /// changed since the scenario was loaded.
     fn next(&mut self, trace: &Trace, horizon: Time) -> Option<ReplayedRow> {
         loop {
             let row = match self.rows.read() {
@@ -163,10 +202,25 @@ impl FileReplay {
                 return None;
             };
             self.counts.replayed(at, row.location, key.0, &row);
-            let Row { location, kind, ttl, expires, .. } = row;
-            return Some(ReplayedRow { at, location, kind, key, ttl, expires });
+            let Row {
+                location,
+                kind,
+                ttl,
+                expires,
+                ..
+            } = row;
+            return Some(ReplayedRow {
+                at,
+                location,
+                kind,
+                key,
+                ttl,
+                expires,
+            });
         }
-        let TraceCounts { rows, fingerprint, .. } = trace.counts;
+        let TraceCounts {
+            rows, fingerprint, ..
+        } = trace.counts;
         if (rows, fingerprint) != (self.counts.rows, self.counts.fingerprint) {
             trace.mark_broken(CHANGED.to_owned());
         }
@@ -186,7 +240,9 @@ pub(crate) fn location_of(row: &ReplayedRow, trace: &Trace, operation: RngStream
 /// Draws the location of an operation whose row names none.
 fn draw_location(trace: &Trace, rng_stream: RngStream) -> LocationIx {
     let point: f64 = Purpose::Placed.of(rng_stream).rng().random();
-    let at = trace.location_shares.partition_point(|&(_, cumulative)| cumulative <= point);
+    let at = trace
+        .location_shares
+        .partition_point(|&(_, cumulative)| cumulative <= point);
     trace.location_shares[at.min(trace.location_shares.len() - 1)].0
 }
 

@@ -28,59 +28,100 @@ struct EarlierAttempts {
 }
 
 impl RetriedOperations {
-    /// The put of an update belongs to the same attempt as its get. The time `think` between them does not count.
+    /// The put of an update belongs to the same attempt as its get. The time `think` between them
+    /// does not count.
     pub(crate) fn continue_as(&mut self, get: RngStream, put: RngStream, think: Span) {
         if !self.0.is_empty()
             && let Some(EarlierAttempts { failed, invoked }) = self.0.remove(&get.bits())
         {
-            self.0.insert(put.bits(), EarlierAttempts { failed, invoked: invoked + think });
+            self.0.insert(
+                put.bits(),
+                EarlierAttempts {
+                    failed,
+                    invoked: invoked + think,
+                },
+            );
         }
     }
 
     /// Start time of the first attempt of an operation; `None` if the current attempt is the first.
     pub(crate) fn first_attempt_start(&self, rng_stream: RngStream) -> Option<Time> {
-        if self.0.is_empty() { None } else { self.0.get(&rng_stream.bits()).map(|it| it.invoked) }
+        if self.0.is_empty() {
+            None
+        } else {
+            self.0.get(&rng_stream.bits()).map(|it| it.invoked)
+        }
     }
 
-    /// Removes an operation that has ended. Returns the start time of its first attempt; `None` if there was only one.
+    /// Removes an operation that has ended. Returns the start time of its first attempt; `None` if
+    /// there was only one.
     pub(crate) fn end(&mut self, rng_stream: RngStream) -> Option<Time> {
-        if self.0.is_empty() { None } else { self.0.remove(&rng_stream.bits()).map(|it| it.invoked) }
+        if self.0.is_empty() {
+            None
+        } else {
+            self.0.remove(&rng_stream.bits()).map(|it| it.invoked)
+        }
     }
 }
 
 impl World<'_> {
     /// Schedules a retry of a failed operation if its client may retry it. Returns whether it did.
     pub(crate) fn retry(&mut self, operation: &Operation, failure: Failure) -> bool {
-        let Client { population, kind, measured } = operation.client;
+        let Client {
+            population,
+            kind,
+            measured,
+        } = operation.client;
         let Some(retries) = retries_of(self.context.trial.case, operation, kind, failure) else {
             return false;
         };
         let failed_stream = operation.rng_stream;
         let earlier = self.clients.retried.0.get(&failed_stream.bits()).copied();
-        let EarlierAttempts { failed, invoked } =
-            earlier.unwrap_or(EarlierAttempts { failed: 0, invoked: operation.invoked });
+        let EarlierAttempts { failed, invoked } = earlier.unwrap_or(EarlierAttempts {
+            failed: 0,
+            invoked: operation.invoked,
+        });
         let retry_stream = Purpose::Retry.of(failed_stream);
         let now = self.context.now();
         let begins = now + backoff(retries, failed, retry_stream);
         if failed >= retries.retries
-            || retries.give_up_after.is_some_and(|limit| begins > invoked + limit)
+            || retries
+                .give_up_after
+                .is_some_and(|limit| begins > invoked + limit)
             || failure != Failure::Conflict
-                && !self.clients.timers.may_retry(self.context.trial.case, population, operation.location)
+                && !self.clients.timers.may_retry(
+                    self.context.trial.case,
+                    population,
+                    operation.location,
+                )
         {
             return false;
         }
         self.clients.retried.0.remove(&failed_stream.bits());
-        self.clients.closed_loops.continue_as(failed_stream, retry_stream);
-        self.clients.joint_reads.continue_as(failed_stream, retry_stream);
+        self.clients
+            .closed_loops
+            .continue_as(failed_stream, retry_stream);
+        self.clients
+            .joint_reads
+            .continue_as(failed_stream, retry_stream);
         if let Some(ttl_overrides) = &mut self.tiers.ttl_overrides {
             ttl_overrides.continue_as(failed_stream, retry_stream);
         }
-        self.clients.retried.0.insert(retry_stream.bits(), EarlierAttempts { failed: failed + 1, invoked });
+        self.clients.retried.0.insert(
+            retry_stream.bits(),
+            EarlierAttempts {
+                failed: failed + 1,
+                invoked,
+            },
+        );
         if measured {
             let tally = &mut self.namespaces[operation.namespace.index()].tally;
             tally.retried(operation.location, kind);
         }
-        let phase = first_phase(kind, &self.namespaces[operation.namespace.index()].spec.updates);
+        let phase = first_phase(
+            kind,
+            &self.namespaces[operation.namespace.index()].spec.updates,
+        );
         if let Some(recorder) = &mut self.recorder {
             recorder.retried(failed_stream, (now, failure), retry_stream, (phase, begins));
         }
@@ -94,7 +135,11 @@ impl World<'_> {
             ..*operation
         };
         let op = self.clients.keep(retry);
-        let turn = if phase == Phase::Reading { priority::READ_BEGINS } else { priority::WRITE_BEGINS };
+        let turn = if phase == Phase::Reading {
+            priority::READ_BEGINS
+        } else {
+            priority::WRITE_BEGINS
+        };
         self.context.at(begins, turn, Event::Retry(op));
         true
     }
@@ -114,18 +159,32 @@ fn backoff(retries: Retries, failed: u8, rng_stream: RngStream) -> Span {
         Growth::Exponential => exp2(f64::from(failed.min(100))),
     };
     let wait = (retries.backoff.as_nanos() as f64 * growth).min(retries.longest.as_nanos() as f64);
-    let jitter =
-        if retries.jitter { 2.0 * Purpose::Backoff.of(rng_stream).rng().random::<f64>() } else { 1.0 };
+    let jitter = if retries.jitter {
+        2.0 * Purpose::Backoff.of(rng_stream).rng().random::<f64>()
+    } else {
+        1.0
+    };
     Span::from_nanos_f64(wait * jitter)
 }
 
 /// How a client retries an operation after this failure; `None` if it does not.
-fn retries_of(case: &Case, operation: &Operation, kind: OpKind, failure: Failure) -> Option<Retries> {
-    match (failure, &case.namespaces[operation.namespace.index()].updates) {
-        (Failure::Conflict, UpdatesSpec::CompareAndSet(retries)) if kind == OpKind::Update => Some(*retries),
-        (Failure::Conflict, _) => None,
-        (Failure::TimedOut | Failure::Throttled | Failure::Unavailable | Failure::Overloaded, _) => {
-            case.populations[operation.client.population.index()].retries
+fn retries_of(
+    case: &Case,
+    operation: &Operation,
+    kind: OpKind,
+    failure: Failure,
+) -> Option<Retries> {
+    match (
+        failure,
+        &case.namespaces[operation.namespace.index()].updates,
+    ) {
+        (Failure::Conflict, UpdatesSpec::CompareAndSet(retries)) if kind == OpKind::Update => {
+            Some(*retries)
         }
+        (Failure::Conflict, _) => None,
+        (
+            Failure::TimedOut | Failure::Throttled | Failure::Unavailable | Failure::Overloaded,
+            _,
+        ) => case.populations[operation.client.population.index()].retries,
     }
 }

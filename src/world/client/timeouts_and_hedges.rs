@@ -1,4 +1,5 @@
-//! Client timeouts, hedged reads and retry budgets. A request continues after its client has stopped waiting.
+//! Client timeouts, hedged reads and retry budgets. A request continues after its client has
+//! stopped waiting.
 
 use rustc_hash::FxHashMap;
 use slab::Slab;
@@ -79,14 +80,26 @@ impl ClientTimers {
         }
     }
 
-    fn refill_budget(&mut self, population: PopulationIx, location: LocationIx, share: Probability) {
-        let budget = self.budgets.entry((population, location)).or_insert(MAX_BUDGET);
+    fn refill_budget(
+        &mut self,
+        population: PopulationIx,
+        location: LocationIx,
+        share: Probability,
+    ) {
+        let budget = self
+            .budgets
+            .entry((population, location))
+            .or_insert(MAX_BUDGET);
         *budget = (*budget + (share.as_f64() * ONE_RETRY as f64).round() as u64).min(MAX_BUDGET);
     }
 
-    /// Takes one retry from the budget of the clients at a location. Returns `false` if the budget does not suffice.
+    /// Takes one retry from the budget of the clients at a location. Returns `false` if the budget
+    /// does not suffice.
     pub(crate) fn spend_retry(&mut self, population: PopulationIx, location: LocationIx) -> bool {
-        let budget = self.budgets.entry((population, location)).or_insert(MAX_BUDGET);
+        let budget = self
+            .budgets
+            .entry((population, location))
+            .or_insert(MAX_BUDGET);
         let is_enough = *budget >= ONE_RETRY;
         *budget -= if is_enough { ONE_RETRY } else { 0 };
         is_enough
@@ -94,15 +107,20 @@ impl ClientTimers {
 
     /// `None` if the attempt has ended.
     fn get(&self, id: TimerId) -> Option<&TimedAttempt> {
-        self.attempts.get(id.place as usize).filter(|attempt| attempt.number == id.number)
+        self.attempts
+            .get(id.place as usize)
+            .filter(|attempt| attempt.number == id.number)
     }
 
     /// Ends an attempt. Later answers to it are ignored.
     fn end(&mut self, id: TimerId) -> Operation {
-        let TimedAttempt { operation, hedges, .. } = self.attempts.remove(id.place as usize);
+        let TimedAttempt {
+            operation, hedges, ..
+        } = self.attempts.remove(id.place as usize);
         self.by_rng_stream.remove(&operation.rng_stream.bits());
         for nth in 0..hedges {
-            self.by_rng_stream.remove(&hedge_stream(operation.rng_stream, nth).bits());
+            self.by_rng_stream
+                .remove(&hedge_stream(operation.rng_stream, nth).bits());
         }
         operation
     }
@@ -127,7 +145,9 @@ impl World<'_> {
     /// Begins an attempt and starts its timers.
     pub(crate) fn begin_attempt(&mut self, operation: Operation) {
         if self.clients.timers.is_used {
-            self.clients.timers.start_timers(&mut self.context, &operation);
+            self.clients
+                .timers
+                .start_timers(&mut self.context, &operation);
         }
         self.send_to_location(operation);
     }
@@ -139,41 +159,78 @@ impl World<'_> {
         }
         let operation = self.clients.timers.end(id);
         let snapshot = Snapshot::failed(Failure::TimedOut, self.context.now());
-        self.handle_answer(Operation { snapshot, ..operation });
+        self.handle_answer(Operation {
+            snapshot,
+            ..operation
+        });
     }
 
-    /// Sends a hedged request for a read that has no answer yet. The request goes to the next nearest location of the
-    /// population, except the location to which the read was redirected. If no other location exists, it goes to the
-    /// client's own.
+    /// Sends a hedged request for a read that has no answer yet. The request goes to the next
+    /// nearest location of the population, except the location to which the read was redirected. If
+    /// no other location exists, it goes to the client's own.
     pub(crate) fn hedge(&mut self, id: TimerId) {
-        let Some(&TimedAttempt { operation, hedges, .. }) = self.clients.timers.get(id) else { return };
-        let Client { population, kind, measured } = operation.client;
+        let Some(&TimedAttempt {
+            operation, hedges, ..
+        }) = self.clients.timers.get(id)
+        else {
+            return;
+        };
+        let Client {
+            population,
+            kind,
+            measured,
+        } = operation.client;
         let case = self.context.trial.case;
         let clients = &case.populations[population.index()];
         let Some(rule) = clients.hedge else { return };
         let home = operation.location;
         let redirected_to = self.context.redirected_to(&operation);
-        let others = self.clients.timers.others.entry((population, home)).or_insert_with(|| {
-            let nearest = case.network.nearest_first(home, &clients.at);
-            nearest.into_iter().filter(|&other| other != home).collect()
-        });
-        let candidates = || others.iter().copied().filter(|&other| Some(other) != redirected_to);
+        let others = self
+            .clients
+            .timers
+            .others
+            .entry((population, home))
+            .or_insert_with(|| {
+                let nearest = case.network.nearest_first(home, &clients.at);
+                nearest.into_iter().filter(|&other| other != home).collect()
+            });
+        let candidates = || {
+            others
+                .iter()
+                .copied()
+                .filter(|&other| Some(other) != redirected_to)
+        };
         let nth = usize::from(hedges) % candidates().count().max(1);
         let location = candidates().nth(nth).unwrap_or(home);
         let attempt = &mut self.clients.timers.attempts[id.place as usize];
         attempt.hedges += 1;
         attempt.in_progress += 1;
         if hedges + 1 < rule.most
-            && let Some(after) = self.clients.timers.measured.hedge_delay((population, home), rule.after)
+            && let Some(after) = self
+                .clients
+                .timers
+                .measured
+                .hedge_delay((population, home), rule.after)
         {
-            self.context.after(after, priority::READ_BEGINS, Event::HedgeTimer(id));
+            self.context
+                .after(after, priority::READ_BEGINS, Event::HedgeTimer(id));
         }
         let copy_stream = hedge_stream(operation.rng_stream, hedges);
-        self.clients.timers.by_rng_stream.insert(copy_stream.bits(), id);
+        self.clients
+            .timers
+            .by_rng_stream
+            .insert(copy_stream.bits(), id);
         if measured {
-            self.namespaces[operation.namespace.index()].tally.hedged(home, kind);
+            self.namespaces[operation.namespace.index()]
+                .tally
+                .hedged(home, kind);
         }
-        let Operation { namespace, key, rng_stream: original_stream, .. } = operation;
+        let Operation {
+            namespace,
+            key,
+            rng_stream: original_stream,
+            ..
+        } = operation;
         let [trace_id, copy] = [original_stream, copy_stream].map(RequestTrace::of);
         self.context.note(namespace, key, || StepKind::Hedged {
             trace_id,
@@ -182,42 +239,71 @@ impl World<'_> {
             from: home,
             to: location,
         });
-        self.send_to_location(Operation { location, rng_stream: copy_stream, ..operation });
+        self.send_to_location(Operation {
+            location,
+            rng_stream: copy_stream,
+            ..operation
+        });
     }
 
-    /// An answer reaches its client. The client ignores it if it has already received another answer or has timed out.
-    /// It ignores a failure while other requests of the attempt are in progress.
+    /// An answer reaches its client. The client ignores it if it has already received another
+    /// answer or has timed out. It ignores a failure while other requests of the attempt are in
+    /// progress.
     pub(crate) fn receive_answer(&mut self, operation: Operation) {
-        let Client { population, kind, .. } = operation.client;
+        let Client {
+            population, kind, ..
+        } = operation.client;
         if self.clients.timers.is_used
             && self.context.trial.case.populations[population.index()].has_timer_for(kind)
         {
-            let Some(&id) = self.clients.timers.by_rng_stream.get(&operation.rng_stream.bits()) else {
+            let Some(&id) = self
+                .clients
+                .timers
+                .by_rng_stream
+                .get(&operation.rng_stream.bits())
+            else {
                 return;
             };
             let has_failed = operation.snapshot.failure.is_some();
             let attempt = &mut self.clients.timers.attempts[id.place as usize];
             if has_failed && attempt.in_progress > 1 {
                 attempt.in_progress -= 1;
-                self.clients.timers.by_rng_stream.remove(&operation.rng_stream.bits());
+                self.clients
+                    .timers
+                    .by_rng_stream
+                    .remove(&operation.rng_stream.bits());
                 return;
             }
             // An attempt at an update continues after the answer to its get.
             if has_failed || kind != OpKind::Update || operation.phase == Phase::Writing {
-                let Operation { rng_stream, location, namespace, key, invoked, .. } =
-                    self.clients.timers.end(id);
+                let Operation {
+                    rng_stream,
+                    location,
+                    namespace,
+                    key,
+                    invoked,
+                    ..
+                } = self.clients.timers.end(id);
                 if kind == OpKind::Read
                     && !has_failed
                     && ClientTimers::hedges_by_quantile(self.context.trial.case, population)
                 {
                     let latency = self.context.now().since(invoked);
-                    self.clients.timers.measured.record((population, location), latency);
+                    self.clients
+                        .timers
+                        .measured
+                        .record((population, location), latency);
                 }
                 if rng_stream != operation.rng_stream {
                     let [trace_id, copy] = [rng_stream, operation.rng_stream].map(RequestTrace::of);
-                    self.context.note(namespace, key, || StepKind::HedgeWon { trace_id, copy });
+                    self.context
+                        .note(namespace, key, || StepKind::HedgeWon { trace_id, copy });
                 }
-                return self.handle_answer(Operation { rng_stream, location, ..operation });
+                return self.handle_answer(Operation {
+                    rng_stream,
+                    location,
+                    ..operation
+                });
             }
         }
         self.handle_answer(operation);
@@ -227,9 +313,16 @@ impl World<'_> {
 impl ClientTimers {
     /// Adds a new operation's share of a retry to the budget of its clients.
     #[inline]
-    pub(crate) fn add_to_budget(&mut self, case: &Case, population: PopulationIx, location: LocationIx) {
+    pub(crate) fn add_to_budget(
+        &mut self,
+        case: &Case,
+        population: PopulationIx,
+        location: LocationIx,
+    ) {
         if self.is_used
-            && let Some(share) = case.populations[population.index()].retries.and_then(|it| it.budget)
+            && let Some(share) = case.populations[population.index()]
+                .retries
+                .and_then(|it| it.budget)
         {
             self.refill_budget(population, location, share);
         }
@@ -237,7 +330,9 @@ impl ClientTimers {
 
     /// Starts the timeout and the hedging timer of an attempt, if its client has them.
     pub(crate) fn start_timers(&mut self, context: &mut Context, operation: &Operation) {
-        let Client { population, kind, .. } = operation.client;
+        let Client {
+            population, kind, ..
+        } = operation.client;
         let Population { timeout, hedge, .. } = context.trial.case.populations[population.index()];
         let hedge = hedge.filter(|_| kind == OpKind::Read);
         if timeout.is_none() && hedge.is_none() {
@@ -245,28 +340,40 @@ impl ClientTimers {
         }
         let number = self.begun;
         self.begun = number.wrapping_add(1);
-        let attempt = TimedAttempt { operation: *operation, number, hedges: 0, in_progress: 1 };
-        let id = TimerId { place: self.attempts.insert(attempt) as u32, number };
+        let attempt = TimedAttempt {
+            operation: *operation,
+            number,
+            hedges: 0,
+            in_progress: 1,
+        };
+        let id = TimerId {
+            place: self.attempts.insert(attempt) as u32,
+            number,
+        };
         self.by_rng_stream.insert(operation.rng_stream.bits(), id);
         if let Some(timeout) = timeout {
             context.after(timeout, priority::READ_BEGINS, Event::ClientTimeout(id));
         }
         if let Some(hedge) = hedge
-            && let Some(after) = self.measured.hedge_delay((population, operation.location), hedge.after)
+            && let Some(after) = self
+                .measured
+                .hedge_delay((population, operation.location), hedge.after)
         {
             context.after(after, priority::READ_BEGINS, Event::HedgeTimer(id));
         }
     }
 
-    /// The delay between a client's own location and the other location that serves a hedged request; `None` for all
-    /// other requests.
+    /// The delay between a client's own location and the other location that serves a hedged
+    /// request; `None` for all other requests.
     pub(crate) fn hedge_detour(
         &self,
         context: &Context,
         operation: &Operation,
         leg: Leg,
     ) -> Result<Option<Span>, Dropped> {
-        let Some(id) = self.by_rng_stream.get(&operation.rng_stream.bits()) else { return Ok(None) };
+        let Some(id) = self.by_rng_stream.get(&operation.rng_stream.bits()) else {
+            return Ok(None);
+        };
         let home = self.attempts[id.place as usize].operation.location;
         let (ends, nth) = match leg {
             Leg::Request => ((home, operation.location), 0),
@@ -277,9 +384,15 @@ impl ClientTimers {
     }
 
     /// Whether the retry budget allows a retry. If so, takes it from the budget.
-    pub(crate) fn may_retry(&mut self, case: &Case, population: PopulationIx, location: LocationIx) -> bool {
+    pub(crate) fn may_retry(
+        &mut self,
+        case: &Case,
+        population: PopulationIx,
+        location: LocationIx,
+    ) -> bool {
         let retries = case.populations[population.index()].retries;
-        retries.is_none_or(|retries| retries.budget.is_none()) || self.spend_retry(population, location)
+        retries.is_none_or(|retries| retries.budget.is_none())
+            || self.spend_retry(population, location)
     }
 
     fn hedges_by_quantile(case: &Case, population: PopulationIx) -> bool {

@@ -1,5 +1,5 @@
-//! Confirmations of the leadership, computed when they begin. Only the answer that completes a majority decides
-//! anything.
+//! Confirmations of the leadership, computed when they begin. Only the answer that completes a
+//! majority decides anything.
 
 use crate::World;
 use crate::event::{Event, ExchangeId};
@@ -9,11 +9,16 @@ use crate::trial::MemberMessage;
 use edgelag_core::model::replication::{ExchangeKind, Message, Node};
 
 impl World<'_> {
-    /// Lets the leader confirm its leadership for a read that it coordinates. Returns false if the read needs no confirmation,
-    /// or if a fault may influence it.
+    /// Lets the leader confirm its leadership for a read that it coordinates. Returns false if the
+    /// read needs no confirmation, or if a fault may influence it.
     pub(crate) fn confirm_ahead(&mut self, id: ExchangeId) -> bool {
         let now = self.context.now();
-        let &RunningExchange { namespace, rng_stream, exchange, .. } = &self.exchanges[id];
+        let &RunningExchange {
+            namespace,
+            rng_stream,
+            exchange,
+            ..
+        } = &self.exchanges[id];
         let state = &self.namespaces[namespace.index()];
         let has_faults = self.context.active_faults().is_some();
         if exchange.kind != ExchangeKind::Read || !state.confirms_ahead || has_faults {
@@ -23,7 +28,9 @@ impl World<'_> {
         let arrives = |voter: u16| {
             let delay = |from, to, message| {
                 let trip = MemberMessage { from, to, message };
-                self.context.trial.leg(state.spec, coordinator, trip, rng_stream)
+                self.context
+                    .trial
+                    .leg(state.spec, coordinator, trip, rng_stream)
             };
             let (leader, voter) = (Node::Coordinator, Node::Replica(voter));
             now + (delay(leader, voter, Message::ConfirmLeader)
@@ -34,7 +41,8 @@ impl World<'_> {
         answers.extend(state.spec.policy.confirming_voters(placement).map(arrives));
         answers.sort_unstable();
         let majority = answers.len().div_ceil(2) + 1;
-        let (Some(&decides), Some(&ends)) = (answers.get(majority.wrapping_sub(2)), answers.last()) else {
+        let (Some(&decides), Some(&ends)) = (answers.get(majority.wrapping_sub(2)), answers.last())
+        else {
             return false;
         };
         if ends >= self.context.steady_until {
@@ -44,7 +52,9 @@ impl World<'_> {
         running.exchange.responses = majority as u16 - 1;
         running.pending += 1;
         let event = Event::MessageAtMember(id, Node::Coordinator, Message::LeaderConfirmed);
-        self.context.pending.at_ranked(decides, priority::READ_ANSWER, (running.rank, 1), event);
+        self.context
+            .pending
+            .at_ranked(decides, priority::READ_ANSWER, (running.rank, 1), event);
         true
     }
 }

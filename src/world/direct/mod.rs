@@ -1,13 +1,13 @@
-//! Direct execution: computes a read immediately if nothing can change its course, and simulates everything else with
-//! events. The results have the same bytes as those of the general execution.
+//! Direct execution: computes a read immediately if nothing can change its course, and simulates
+//! everything else with events. The results have the same bytes as those of the general execution.
 //!
 //! - A read at the replicas is computed when it begins (`reads.rs`).
-//! - A read is judged when its location answers it, unless something depends on the arrival of the answer
-//!   (`World::answer`).
+//! - A read is judged when its location answers it, unless something depends on the arrival of the
+//!   answer (`World::answer`).
 //! - Probes and followed writes whose result is certain are only counted.
 //! - Threads share the locations (`by_location/`), or else groups of keys (`Case::key_groups`).
-//! - Servers are assumed to be free. If a request may have waited, the general execution repeats the trial
-//!   (`service/load.rs`).
+//! - Servers are assumed to be free. If a request may have waited, the general execution repeats
+//!   the trial (`service/load.rs`).
 
 pub(crate) mod by_location;
 pub(crate) mod confirmations;
@@ -40,7 +40,8 @@ pub(crate) struct Ahead {
     services: Vec<Service>,
     /// When the answers to the confirmation computed last arrive.
     confirmations: Vec<Time>,
-    /// Whether a computed read may have come before or after a change of the same instant, or its answers in another order.
+    /// Whether a computed read may have come before or after a change of the same instant, or its
+    /// answers in another order.
     is_ambiguous: bool,
 }
 
@@ -58,7 +59,11 @@ pub(crate) fn run(
         return run_ahead(World::new(trial, Part::Everything), on_progress);
     }
     let parts = parallel::map(&Vec::from_iter(0..count), |&group| {
-        let mut world = World::with_selection(trial, Part::Everything, Selection::KeyGroup { group, count });
+        let mut world = World::with_selection(
+            trial,
+            Part::Everything,
+            Selection::KeyGroup { group, count },
+        );
         world.stations.count_load(|_| true, count);
         run_ahead(world, &|done| on_progress(done / f64::from(count)))
     });
@@ -69,16 +74,29 @@ pub(crate) fn run(
     }
 }
 
-fn run_ahead(mut world: World, on_progress: &OnProgress) -> Result<Option<Observations>, TrialError> {
+fn run_ahead(
+    mut world: World,
+    on_progress: &OnProgress,
+) -> Result<Option<Observations>, TrialError> {
     world.look_ahead();
     world.run(on_progress)?;
     Ok((!world.must_repeat()).then(|| world.finish()))
 }
 
-/// Whether observers find each write of a namespace everywhere from its commit on. Quotas and servers do not affect them.
+/// Whether observers find each write of a namespace everywhere from its commit on. Quotas and
+/// servers do not affect them.
 fn is_always_fresh(namespace: &Namespace) -> bool {
-    let Namespace { capabilities, local, edge, upper, timeout, has_faults, change_stream, conflicts, .. } =
-        namespace;
+    let Namespace {
+        capabilities,
+        local,
+        edge,
+        upper,
+        timeout,
+        has_faults,
+        change_stream,
+        conflicts,
+        ..
+    } = namespace;
     let has_caches = local.is_some() || edge.is_some() || upper.is_some();
     let has_one_order = change_stream.is_none() && !conflicts.merges();
     capabilities.reads_are_fresh && has_one_order && !has_caches && !has_faults && timeout.is_none()
@@ -93,25 +111,43 @@ impl World<'_> {
     /// From now on, computes reads immediately where possible.
     fn look_ahead(&mut self) {
         let case = self.context.trial.case;
-        // Rows with TTLs change what caches store. And a write that is lost later changes why a read was stale.
+        // Rows with TTLs change what caches store. And a write that is lost later changes why a
+        // read was stale.
         let is_plain = self.tiers.ttl_overrides.is_none() && !case.loses_writes();
-        self.clients.end_ahead =
-            case.populations.iter().map(|clients| is_plain && !clients.acts_on_answers()).collect();
+        self.clients.end_ahead = case
+            .populations
+            .iter()
+            .map(|clients| is_plain && !clients.acts_on_answers())
+            .collect();
         for state in &mut self.namespaces {
-            state.confirms_ahead = state.spec.capabilities.coupled == Some(Coupling::SharedConfirmations);
+            state.confirms_ahead =
+                state.spec.capabilities.coupled == Some(Coupling::SharedConfirmations);
             state.reads_ahead = !state.confirms_ahead && Obstacle::of(case, state.spec).is_none();
             state.is_always_fresh = is_always_fresh(state.spec);
         }
         let ahead = self.namespaces.iter().filter(|state| state.reads_ahead);
-        self.stations.count_load(|at| ahead.clone().any(|state| state.spec.placement.at.contains(&at)), 1);
+        self.stations.count_load(
+            |at| {
+                ahead
+                    .clone()
+                    .any(|state| state.spec.placement.at.contains(&at))
+            },
+            1,
+        );
         self.update_steady();
     }
 
-    /// Determines until when faults affect reads in the same way, after something about the faults has changed.
+    /// Determines until when faults affect reads in the same way, after something about the faults
+    /// has changed.
     pub(crate) fn update_steady(&mut self) {
         let now = self.context.now();
-        let Some(faults) = &mut self.context.faults else { return };
+        let Some(faults) = &mut self.context.faults else {
+            return;
+        };
         let expiries = self.namespaces.iter().map(|state| state.steady_until(now));
-        self.context.steady_until = expiries.chain([faults.next_change(now)]).min().unwrap_or(Time::NEVER);
+        self.context.steady_until = expiries
+            .chain([faults.next_change(now)])
+            .min()
+            .unwrap_or(Time::NEVER);
     }
 }

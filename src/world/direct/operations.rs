@@ -1,5 +1,6 @@
-//! Reads of clients that influence nothing: they store nothing, and no client acts on their answers. Such a read is computed
-//! when it begins, and judged when everything that could influence it has happened.
+//! Reads of clients that influence nothing: they store nothing, and no client acts on their
+//! answers. Such a read is computed when it begins, and judged when everything that could influence
+//! it has happened.
 
 use std::collections::VecDeque;
 
@@ -37,10 +38,15 @@ pub(crate) struct ComputedRead {
 pub(crate) type ComputedReads = VecDeque<ComputedRead>;
 
 impl World<'_> {
-    /// Computes a read that begins, or brings it to its location at once. Returns false if its client acts on the answer.
+    /// Computes a read that begins, or brings it to its location at once. Returns false if its
+    /// client acts on the answer.
     #[inline]
     pub(crate) fn compute(&mut self, next: NextArrival, location: LocationIx) -> bool {
-        let NextArrival { arrival, population, .. } = next;
+        let NextArrival {
+            arrival,
+            population,
+            ..
+        } = next;
         if arrival.kind != OpKind::Read || !self.clients.end_ahead[population.index()] {
             return false;
         }
@@ -55,7 +61,11 @@ impl World<'_> {
         self.context.events += 1;
         if up.is_some() && !self.happens_next(reached) {
             let op = self.clients.keep(operation);
-            self.context.at(reached, priority::READ_ARRIVES, Event::OperationAtLocation(op));
+            self.context.at(
+                reached,
+                priority::READ_ARRIVES,
+                Event::OperationAtLocation(op),
+            );
         } else {
             self.context.pending.advance(reached);
             if !self.serve_ahead(&operation) {
@@ -78,18 +88,39 @@ impl World<'_> {
     /// Whether no other operation or event comes before `at`.
     #[inline]
     fn happens_next(&self, at: Time) -> bool {
-        self.clients.arrivals.next().is_none_or(|(next, _)| next > at)
-            && self.context.pending.next().is_none_or(|(next, _)| next > at)
+        self.clients
+            .arrivals
+            .next()
+            .is_none_or(|(next, _)| next > at)
+            && self
+                .context
+                .pending
+                .next()
+                .is_none_or(|(next, _)| next > at)
     }
 
-    /// Answers a read from an entry of its edge cache, if there is one that needs no refresh, and judges it. Returns whether it did.
+    /// Answers a read from an entry of its edge cache, if there is one that needs no refresh, and
+    /// judges it. Returns whether it did.
     #[inline(always)]
     pub(crate) fn serve_ahead(&mut self, operation: &Operation) -> bool {
-        let &Operation { namespace, location, key, sub, rng_stream, client, invoked, .. } = operation;
+        let &Operation {
+            namespace,
+            location,
+            key,
+            sub,
+            rng_stream,
+            client,
+            invoked,
+            ..
+        } = operation;
         if !self.clients.end_ahead[client.population.index()]
             || client.kind != OpKind::Read
             || self.stations.delays_hits(location)
-            || self.clients.retried.first_attempt_start(rng_stream).is_some()
+            || self
+                .clients
+                .retried
+                .first_attempt_start(rng_stream)
+                .is_some()
             || self
                 .context
                 .faults
@@ -104,16 +135,30 @@ impl World<'_> {
         if state.spec.local.is_some() {
             return false;
         }
-        let Some((cache, rules)) = state.edge_cache(location, sub) else { return false };
-        let Lookup::Hit(snapshot) = cache.look_up(key, now, rules) else { return false };
+        let Some((cache, rules)) = state.edge_cache(location, sub) else {
+            return false;
+        };
+        let Lookup::Hit(snapshot) = cache.look_up(key, now, rules) else {
+            return false;
+        };
         let snapshot = state.as_edge_hit(location, key, state.without_expired(key, snapshot, now));
-        let access = self.context.trial.case.populations[client.population.index()].access_delay.as_ref();
+        let access = self.context.trial.case.populations[client.population.index()]
+            .access_delay
+            .as_ref();
         // A write may still commit in the instant in which the read began.
         if access.is_some() && invoked == now || !state.has_settled(key, snapshot.version) {
             return false;
         }
         if let Some(bounded_caches) = &mut self.tiers.bounded_caches {
-            bounded_caches.record_use(CachePlace { tier: Tier::Edge, at: location, sub }, namespace, key);
+            bounded_caches.record_use(
+                CachePlace {
+                    tier: Tier::Edge,
+                    at: location,
+                    sub,
+                },
+                namespace,
+                key,
+            );
         }
         let down = access.map(|access| access.first_of(Purpose::AccessDown.of(rng_stream)));
         let at = now + down.unwrap_or_default();
@@ -121,7 +166,15 @@ impl World<'_> {
             self.count_sent(operation.request(), (location, now), snapshot.version);
         }
         let (kind, source, measured) = (OpKind::Read, Source::Hit, client.measured);
-        let read = JudgedRead { kind, invoked, since: invoked, measured, snapshot, source, at };
+        let read = JudgedRead {
+            kind,
+            invoked,
+            since: invoked,
+            measured,
+            snapshot,
+            source,
+            at,
+        };
         self.count_ahead((namespace, location, key), rng_stream, &read);
         true
     }
@@ -140,25 +193,63 @@ impl World<'_> {
             let cause = state.cause(key, read.source, read.snapshot, verdict);
             recorder.read(rng_stream, read, (verdict, cause));
         }
-        self.context.count_answer(rng_stream, read.at, read.snapshot.version);
+        self.context
+            .count_answer(rng_stream, read.at, read.snapshot.version);
     }
 
     /// Computes a read that only asks the replicas. Returns false if its course is uncertain.
-    fn compute_at_replicas(&mut self, next: NextArrival, location: LocationIx, reached: Time) -> bool {
-        let NextArrival { arrival: Arrival { at: invoked, rng_stream, key, .. }, population, .. } = next;
+    fn compute_at_replicas(
+        &mut self,
+        next: NextArrival,
+        location: LocationIx,
+        reached: Time,
+    ) -> bool {
+        let NextArrival {
+            arrival:
+                Arrival {
+                    at: invoked,
+                    rng_stream,
+                    key,
+                    ..
+                },
+            population,
+            ..
+        } = next;
         let clients = &self.context.trial.case.populations[population.index()];
-        let request = Request { namespace: clients.namespace, from: location, key, rng_stream };
+        let request = Request {
+            namespace: clients.namespace,
+            from: location,
+            key,
+            rng_stream,
+        };
         self.context.pending.advance(invoked);
         let access = clients.access_delay.as_ref();
         let down = access.map(|access| access.first_of(Purpose::AccessDown.of(rng_stream)));
         let down = down.unwrap_or_default();
-        let Some(course) = self.compute_read(NOBODY, request, (reached, down)) else { return false };
-        let Course { snapshot, replied, at: answered, .. } = course;
+        let Some(course) = self.compute_read(NOBODY, request, (reached, down)) else {
+            return false;
+        };
+        let Course {
+            snapshot,
+            replied,
+            at: answered,
+            ..
+        } = course;
         self.context.events += 1;
         let ended = answered + down;
         // A read is judged after all that began before it, also those of other namespaces.
-        self.namespaces.iter_mut().for_each(|state| state.keep_changes(ended.since(invoked)));
-        let read = ComputedRead { request, invoked, reached, snapshot, replied, answered, ended };
+        self.namespaces
+            .iter_mut()
+            .for_each(|state| state.keep_changes(ended.since(invoked)));
+        let read = ComputedRead {
+            request,
+            invoked,
+            reached,
+            snapshot,
+            replied,
+            answered,
+            ended,
+        };
         match ended > invoked {
             true => self.ahead.computed.push_back(read),
             // Writes that commit later in the same instant do not concern it.
@@ -167,10 +258,15 @@ impl World<'_> {
         true
     }
 
-    /// Judges the computed reads that ended before `until`, except those that began after one that has not.
+    /// Judges the computed reads that ended before `until`, except those that began after one that
+    /// has not.
     #[inline]
     pub(crate) fn judge_computed(&mut self, until: Time) {
-        while self.ahead.computed.front().is_some_and(|read| read.ended < until)
+        while self
+            .ahead
+            .computed
+            .front()
+            .is_some_and(|read| read.ended < until)
             && let Some(read) = self.ahead.computed.pop_front()
         {
             self.judge_computed_read(read);
@@ -178,8 +274,21 @@ impl World<'_> {
     }
 
     fn judge_computed_read(&mut self, read: ComputedRead) {
-        let ComputedRead { request, invoked, reached, snapshot, replied, answered, ended } = read;
-        let Request { namespace, from: location, key, rng_stream } = request;
+        let ComputedRead {
+            request,
+            invoked,
+            reached,
+            snapshot,
+            replied,
+            answered,
+            ended,
+        } = read;
+        let Request {
+            namespace,
+            from: location,
+            key,
+            rng_stream,
+        } = request;
         let snapshot = self.confirmed(request, (invoked, reached), (snapshot, Some(replied)));
         let served = self.namespaces[namespace.index()].without_expired(key, snapshot, answered);
         if self.stations.are_any() {
@@ -193,8 +302,15 @@ impl World<'_> {
             state.count_origin_answer(location, key, snapshot);
         }
         let (kind, source) = (OpKind::Read, Source::Fetched);
-        let read =
-            JudgedRead { kind, invoked, since: invoked, measured, snapshot: served, source, at: ended };
+        let read = JudgedRead {
+            kind,
+            invoked,
+            since: invoked,
+            measured,
+            snapshot: served,
+            source,
+            at: ended,
+        };
         self.count_ahead((namespace, location, key), rng_stream, &read);
     }
 }

@@ -1,6 +1,7 @@
-//! Reads at the replicas, computed when they begin. All delays are drawn at once, so the time of the answer is known.
-//! Which versions the replicas have when the read reaches them is known only when the answer arrives: if a write has
-//! reached a replica meanwhile, the read is computed again from the recorded changes.
+//! Reads at the replicas, computed when they begin. All delays are drawn at once, so the time of
+//! the answer is known. Which versions the replicas have when the read reaches them is known only
+//! when the answer arrives: if a write has reached a replica meanwhile, the read is computed again
+//! from the recorded changes.
 
 use crate::World;
 use crate::direct::late_answers::{ReplicaAnswer, UnfinishedRead};
@@ -16,7 +17,9 @@ use crate::trial::{MemberMessage, Trial};
 use edgelag_core::base::{LocationIx, RngStream, Span, Time, Version};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Node, ReadPath, RecentChanges};
+use edgelag_core::model::replication::{
+    Exchange, ExchangeKind, Message, Node, ReadPath, RecentChanges,
+};
 use edgelag_core::model::site::ServiceKind;
 
 /// The course of a read at the replicas.
@@ -37,8 +40,9 @@ pub(crate) struct Course {
 pub(super) const NOBODY: Requester = Requester::Operation(OpId(u32::MAX));
 
 impl World<'_> {
-    /// Computes a read at the replicas that begins at `begun`, now or later, and whose answer is used until `then` after its
-    /// arrival. Returns `None` if it times out, or if a fault may change its course.
+    /// Computes a read at the replicas that begins at `begun`, now or later, and whose answer is
+    /// used until `then` after its arrival. Returns `None` if it times out, or if a fault may
+    /// change its course.
     pub(crate) fn compute_read(
         &mut self,
         requester: Requester,
@@ -51,12 +55,16 @@ impl World<'_> {
         let course = self.course(request, begun)?;
         let Course { at, ends, .. } = course;
         let state = &self.namespaces[request.namespace.index()];
-        let times_out = state.spec.timeout.map_or(Time::NEVER, |timeout| begun + timeout);
+        let times_out = state
+            .spec
+            .timeout
+            .map_or(Time::NEVER, |timeout| begun + timeout);
         if at >= times_out || (at + then).max(ends) >= self.context.steady_until {
             return None;
         }
         let is_local = state.spec.capabilities.reads == ReadPath::Local;
-        let may_differ = !is_local && (state.repairs || self.stations.are_any() && !state.always_has_values);
+        let may_differ =
+            !is_local && (state.repairs || self.stations.are_any() && !state.always_has_values);
         if may_differ && !self.agree(request) {
             return None;
         }
@@ -68,28 +76,50 @@ impl World<'_> {
             self.count_replies(request, (Time::MIN, Time::NEVER), true);
         }
         if may_differ {
-            self.await_answer(UnfinishedRead::new(requester, request, (now, begun)), course.needed.max(2));
+            self.await_answer(
+                UnfinishedRead::new(requester, request, (now, begun)),
+                course.needed.max(2),
+            );
         }
         Some(course)
     }
 
     /// Whether the only replica that a read asks has at least this version, and will keep it.
     pub(crate) fn has_version(&self, request: Request, required: Version) -> bool {
-        let Request { namespace, from, key, rng_stream } = request;
-        let NamespaceState { spec, placement, replicas, .. } = &self.namespaces[namespace.index()];
+        let Request {
+            namespace,
+            from,
+            key,
+            rng_stream,
+        } = request;
+        let NamespaceState {
+            spec,
+            placement,
+            replicas,
+            ..
+        } = &self.namespaces[namespace.index()];
         let coordinator = spec.policy.coordinator(ExchangeKind::Read, from, placement);
-        let exchange = Exchange::new(key, ExchangeKind::Read, coordinator, Purpose::Policy.of(rng_stream));
-        let mut has_version = spec.capabilities.reads == ReadPath::Local && !spec.policy.forgets_deletes();
+        let exchange = Exchange::new(
+            key,
+            ExchangeKind::Read,
+            coordinator,
+            Purpose::Policy.of(rng_stream),
+        );
+        let mut has_version =
+            spec.capabilities.reads == ReadPath::Local && !spec.policy.forgets_deletes();
         spec.policy.asked(&exchange, placement, |replica| {
             has_version &= replicas.version_at(replica, key, Time::NEVER) >= required;
         });
         has_version
     }
 
-    /// Computes a read at the replicas and schedules its answer. Returns false if a fault may change its course.
+    /// Computes a read at the replicas and schedules its answer. Returns false if a fault may
+    /// change its course.
     pub(crate) fn read_ahead(&mut self, requester: Requester, request: Request) -> bool {
         let now = self.context.now();
-        let Some(course) = self.compute_read(requester, request, (now, Span::ZERO)) else { return false };
+        let Some(course) = self.compute_read(requester, request, (now, Span::ZERO)) else {
+            return false;
+        };
         let Course { snapshot, at, .. } = course;
         match requester {
             Requester::Operation(op) => self.clients.ops[op].snapshot = snapshot,
@@ -97,7 +127,9 @@ impl World<'_> {
             Requester::Change(_) => {}
         }
         let (rank, event) = (self.exchanges.requests, Event::ReadAnswered(requester, now));
-        self.context.pending.at_ranked(at, priority::READ_ANSWER, (rank, 0), event);
+        self.context
+            .pending
+            .at_ranked(at, priority::READ_ANSWER, (rank, 0), event);
         true
     }
 
@@ -114,8 +146,9 @@ impl World<'_> {
         self.return_answer(requester);
     }
 
-    /// The answer to a read that began at `begun` and has ended: the one computed at `at`, or another if a write has
-    /// reached a replica since. `replied`: when the coordinator has answered, if this is known.
+    /// The answer to a read that began at `begun` and has ended: the one computed at `at`, or
+    /// another if a write has reached a replica since. `replied`: when the coordinator has
+    /// answered, if this is known.
     pub(super) fn confirmed(
         &mut self,
         request: Request,
@@ -127,14 +160,25 @@ impl World<'_> {
         if !has_changed && !self.stations.are_any() {
             return computed;
         }
-        let coordinator = state.spec.policy.coordinator(ExchangeKind::Read, request.from, &state.placement);
+        let coordinator =
+            state
+                .spec
+                .policy
+                .coordinator(ExchangeKind::Read, request.from, &state.placement);
         let sends_value = coordinator != request.from && self.stations.owns(coordinator);
         if !has_changed && !sends_value {
             return computed;
         }
-        let known = replied.filter(|_| !has_changed).map(|replied| (computed, replied));
-        let again = || self.course(request, begun).map(|course| (course.snapshot, course.replied));
-        let Some((snapshot, replied)) = known.or_else(again) else { return computed };
+        let known = replied
+            .filter(|_| !has_changed)
+            .map(|replied| (computed, replied));
+        let again = || {
+            self.course(request, begun)
+                .map(|course| (course.snapshot, course.replied))
+        };
+        let Some((snapshot, replied)) = known.or_else(again) else {
+            return computed;
+        };
         if sends_value {
             self.count_sent(request, (coordinator, replied), snapshot.version);
         }
@@ -143,28 +187,48 @@ impl World<'_> {
 
     /// `None` if the coordinator cannot answer.
     pub(super) fn course(&mut self, request: Request, begun: Time) -> Option<Course> {
-        let (trial, state) = (self.context.trial, &self.namespaces[request.namespace.index()]);
+        let (trial, state) = (
+            self.context.trial,
+            &self.namespaces[request.namespace.index()],
+        );
         let faults = self.context.active_faults();
         let services = &mut self.ahead.services;
         services.clear();
         self.ahead.answers.clear();
-        let way = Way { trial, stations: &self.stations, faults, state, request, services, ends: begun };
+        let way = Way {
+            trial,
+            stations: &self.stations,
+            faults,
+            state,
+            request,
+            services,
+            ends: begun,
+        };
         let course = way.course(begun, &mut self.ahead.answers);
         let changed_late = |recent: &RecentChanges| {
-            self.ahead.answers.iter().any(|it| recent.is_late(it.replica, request.key, it.read_at))
+            self.ahead
+                .answers
+                .iter()
+                .any(|it| recent.is_late(it.replica, request.key, it.read_at))
         };
         self.ahead.is_ambiguous |= state.replicas.recent().is_some_and(changed_late);
         // Services change the order of simultaneous answers.
         let held = |it: &ReplicaAnswer| state.replicas.read(it.replica, request.key, it.read_at);
-        let are_tied =
-            |[a, b]: &[ReplicaAnswer; 2]| (a.at, a.read_at) == (b.at, b.read_at) && held(a) != held(b);
+        let are_tied = |[a, b]: &[ReplicaAnswer; 2]| {
+            (a.at, a.read_at) == (b.at, b.read_at) && held(a) != held(b)
+        };
         self.ahead.is_ambiguous |=
             self.stations.are_any() && self.ahead.answers.array_windows().any(are_tied);
         course
     }
 
     /// Counts a value that a location sends to another one or to a client.
-    pub(super) fn count_sent(&mut self, request: Request, (from, at): (LocationIx, Time), version: Version) {
+    pub(super) fn count_sent(
+        &mut self,
+        request: Request,
+        (from, at): (LocationIx, Time),
+        version: Version,
+    ) {
         let state = &self.namespaces[request.namespace.index()];
         if !version.is_absent()
             && let Some(station) = self.stations.at(from)
@@ -190,13 +254,34 @@ struct Way<'w> {
 impl Way<'_> {
     #[inline(always)]
     fn course(mut self, begun: Time, answers: &mut Vec<ReplicaAnswer>) -> Option<Course> {
-        let NamespaceState { spec, placement, replicas, .. } = self.state;
-        let Request { from, key, rng_stream, .. } = self.request;
+        let NamespaceState {
+            spec,
+            placement,
+            replicas,
+            ..
+        } = self.state;
+        let Request {
+            from,
+            key,
+            rng_stream,
+            ..
+        } = self.request;
         let coordinator = spec.policy.coordinator(ExchangeKind::Read, from, placement);
-        let mut exchange =
-            Exchange::new(key, ExchangeKind::Read, coordinator, Purpose::Policy.of(rng_stream));
-        let up = self.hop(Leg::Request, (from, coordinator), Purpose::CoordinatorUp, begun);
-        let Some(reached) = up else { return Some(Course::LOST) };
+        let mut exchange = Exchange::new(
+            key,
+            ExchangeKind::Read,
+            coordinator,
+            Purpose::Policy.of(rng_stream),
+        );
+        let up = self.hop(
+            Leg::Request,
+            (from, coordinator),
+            Purpose::CoordinatorUp,
+            begun,
+        );
+        let Some(reached) = up else {
+            return Some(Course::LOST);
+        };
         if self.faults.is_some()
             && (!self.state.is_up(Node::Coordinator, coordinator)
                 || self.state.lease_expired(&exchange, reached)
@@ -213,25 +298,46 @@ impl Way<'_> {
         self.ends = asked;
         let needed = spec.policy.asked(&exchange, placement, |replica| {
             if is_local {
-                return answers.push(ReplicaAnswer { at: asked, read_at: asked, replica });
+                return answers.push(ReplicaAnswer {
+                    at: asked,
+                    read_at: asked,
+                    replica,
+                });
             }
-            let Some(read_at) = self.ask(coordinator, replica, asked) else { return };
+            let Some(read_at) = self.ask(coordinator, replica, asked) else {
+                return;
+            };
             self.ends = self.ends.max(read_at);
-            let Some(at) = self.answer(coordinator, replica, read_at) else { return };
-            answers.push(ReplicaAnswer { at, read_at, replica });
+            let Some(at) = self.answer(coordinator, replica, read_at) else {
+                return;
+            };
+            answers.push(ReplicaAnswer {
+                at,
+                read_at,
+                replica,
+            });
         });
         answers.sort_unstable();
         let mut course = Course {
-            ends: answers.last().map_or(self.ends, |last| last.at.max(self.ends)),
+            ends: answers
+                .last()
+                .map_or(self.ends, |last| last.at.max(self.ends)),
             needed,
             ..Course::LOST
         };
-        let Some(first) = answers.get(..usize::from(needed)) else { return Some(course) };
-        let version = first.iter().map(|it| replicas.read(it.replica, key, it.read_at)).max();
+        let Some(first) = answers.get(..usize::from(needed)) else {
+            return Some(course);
+        };
+        let version = first
+            .iter()
+            .map(|it| replicas.read(it.replica, key, it.read_at))
+            .max();
         let read_at = first.iter().map(|it| it.read_at).min().unwrap_or(asked);
         let replied = first.last().map_or(asked, |last| last.at);
         course.replied = replied;
-        let down = self.trial.way_back(Purpose::CoordinatorDown, Leg::Response, (coordinator, from));
+        let down =
+            self.trial
+                .way_back(Purpose::CoordinatorDown, Leg::Response, (coordinator, from));
         if let Some(at) = self.hop(Leg::Response, (coordinator, from), down, replied) {
             course.at = at;
             course.snapshot = Snapshot::of_replica(version.unwrap_or(exchange.version), read_at);
@@ -239,23 +345,50 @@ impl Way<'_> {
         Some(course)
     }
 
-    /// When a message between the requester and the coordinator arrives that is sent at `at`; `None` if it is lost.
+    /// When a message between the requester and the coordinator arrives that is sent at `at`;
+    /// `None` if it is lost.
     #[inline]
-    fn hop(&self, leg: Leg, ends: (LocationIx, LocationIx), purpose: Purpose, at: Time) -> Option<Time> {
+    fn hop(
+        &self,
+        leg: Leg,
+        ends: (LocationIx, LocationIx),
+        purpose: Purpose,
+        at: Time,
+    ) -> Option<Time> {
         if ends.0 == ends.1 && self.faults.is_none() {
             return Some(at);
         }
         let rng_stream = purpose.of(self.request.rng_stream);
-        self.arrives(Hop { ends, delay: self.trial.hop(leg, ends.0, ends.1, rng_stream), rng_stream }, at)
+        self.arrives(
+            Hop {
+                ends,
+                delay: self.trial.hop(leg, ends.0, ends.1, rng_stream),
+                rng_stream,
+            },
+            at,
+        )
     }
 
     /// When a message arrives that is sent at `at`; `None` if it is lost.
     #[inline]
     fn arrives(&self, hop: Hop, at: Time) -> Option<Time> {
-        let Hop { ends: (from, to), delay, rng_stream } = hop;
+        let Hop {
+            ends: (from, to),
+            delay,
+            rng_stream,
+        } = hop;
         let delay = delay.unwrap_or_default();
-        let Some(faults) = self.faults else { return Some(at + delay) };
-        let sent = Transmission { from, to, at, delay, rng_stream, patience: patience(self.state.spec) };
+        let Some(faults) = self.faults else {
+            return Some(at + delay);
+        };
+        let sent = Transmission {
+            from,
+            to,
+            at,
+            delay,
+            rng_stream,
+            patience: patience(self.state.spec),
+        };
         Some(at + (delay + faults.extra_delay(sent).ok()?))
     }
 
@@ -265,13 +398,27 @@ impl Way<'_> {
         let Request { rng_stream, .. } = self.request;
         let spec = self.state.spec;
         let to = spec.placement.at[usize::from(replica)];
-        let delay = self.trial.delay_out(spec, Leg::ReadRequest, coordinator, replica, rng_stream);
+        let delay = self
+            .trial
+            .delay_out(spec, Leg::ReadRequest, coordinator, replica, rng_stream);
         let mut reached = at + delay;
         if self.faults.is_some() {
             let (from, message) = (Node::Coordinator, Message::Read);
-            let trip = MemberMessage { from, to: Node::Replica(replica), message };
-            let (ends, delay, rng_stream) = ((coordinator, to), Some(delay), trip.draws(rng_stream));
-            reached = self.arrives(Hop { ends, delay, rng_stream }, at)?;
+            let trip = MemberMessage {
+                from,
+                to: Node::Replica(replica),
+                message,
+            };
+            let (ends, delay, rng_stream) =
+                ((coordinator, to), Some(delay), trip.draws(rng_stream));
+            reached = self.arrives(
+                Hop {
+                    ends,
+                    delay,
+                    rng_stream,
+                },
+                at,
+            )?;
             // The replica may be up by then.
             self.ends = self.ends.max(reached);
             if !self.state.is_up(trip.to, coordinator) {
@@ -282,7 +429,11 @@ impl Way<'_> {
             return Some(reached);
         }
         let rng_stream = Purpose::Service.nth(rng_stream, replica);
-        Some(self.serve(to, reached, rng_stream.substream(ServiceKind::ReplicaRead as u64)))
+        Some(self.serve(
+            to,
+            reached,
+            rng_stream.substream(ServiceKind::ReplicaRead as u64),
+        ))
     }
 
     /// When the answer of a replica reaches the coordinator; `None` if it is lost.
@@ -290,28 +441,52 @@ impl Way<'_> {
     fn answer(&self, coordinator: LocationIx, replica: u16, read_at: Time) -> Option<Time> {
         let Request { rng_stream, .. } = self.request;
         let spec = self.state.spec;
-        let delay = self.trial.delay_back(spec, Leg::ReadResponse, replica, coordinator, rng_stream);
+        let delay =
+            self.trial
+                .delay_back(spec, Leg::ReadResponse, replica, coordinator, rng_stream);
         if self.faults.is_none() {
             return Some(read_at + delay);
         }
-        let message = Message::ReadReply { by: replica, version: Version::new(0, true), read_at };
-        let trip = MemberMessage { from: Node::Replica(replica), to: Node::Coordinator, message };
+        let message = Message::ReadReply {
+            by: replica,
+            version: Version::new(0, true),
+            read_at,
+        };
+        let trip = MemberMessage {
+            from: Node::Replica(replica),
+            to: Node::Coordinator,
+            message,
+        };
         let ends = (spec.placement.at[usize::from(replica)], coordinator);
-        self.arrives(Hop { ends, delay: Some(delay), rng_stream: trip.draws(rng_stream) }, read_at)
+        self.arrives(
+            Hop {
+                ends,
+                delay: Some(delay),
+                rng_stream: trip.draws(rng_stream),
+            },
+            read_at,
+        )
     }
 
-    /// The time at which a server at a location has read the value, if a request arrives at `at` and does not wait.
+    /// The time at which a server at a location has read the value, if a request arrives at `at`
+    /// and does not wait.
     fn serve(&mut self, location: LocationIx, at: Time, rng_stream: RngStream) -> Time {
-        let Some(normal) = self.stations.service_time(location, ServiceKind::ReplicaRead, rng_stream) else {
+        let Some(normal) =
+            self.stations
+                .service_time(location, ServiceKind::ReplicaRead, rng_stream)
+        else {
             return at;
         };
-        let duration = self.faults.map_or(normal, |faults| faults.slowed_service(location, normal));
+        let duration = self
+            .faults
+            .map_or(normal, |faults| faults.slowed_service(location, normal));
         self.services.push((location, at, at + duration));
         at + duration
     }
 }
 
-/// A message between a location and the coordinator. Without a delay, both are at the same location.
+/// A message between a location and the coordinator. Without a delay, both are at the same
+/// location.
 #[derive(Clone, Copy)]
 struct Hop {
     ends: (LocationIx, LocationIx),
@@ -322,6 +497,11 @@ struct Hop {
 
 impl Course {
     /// No answer.
-    pub(super) const LOST: Course =
-        Course { snapshot: NO_ANSWER_YET, replied: Time::NEVER, at: Time::NEVER, needed: 0, ends: Time::MIN };
+    pub(super) const LOST: Course = Course {
+        snapshot: NO_ANSWER_YET,
+        replied: Time::NEVER,
+        at: Time::NEVER,
+        needed: 0,
+        ends: Time::MIN,
+    };
 }

@@ -1,12 +1,14 @@
-//! Connections between locations. Like TCP, they send a lost message again after a timeout that doubles each time. So a
-//! connection that survives a link failure stays silent until its first retry after the end of the failure.
+//! Connections between locations. Like TCP, they send a lost message again after a timeout that
+//! doubles each time. So a connection that survives a link failure stays silent until its first
+//! retry after the end of the failure.
 
 use super::Faults;
 use edgelag_core::base::{LocationIx, Span, Time};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::faults::{LinkEnds, Occurrence};
 
-/// Time until a connection retransmits a lost message: the minimum of TCP on Linux. It doubles with each further loss.
+/// Time until a connection retransmits a lost message: the minimum of TCP on Linux. It doubles with
+/// each further loss.
 const RETRANSMISSION_TIMEOUT: Span = Span::from_nanos(200_000_000);
 /// After this number of doublings, the retransmission timeout stays constant, at about 100 s.
 const MAX_DOUBLINGS: u32 = 9;
@@ -32,12 +34,12 @@ pub(crate) fn patience(namespace: &Namespace) -> Span {
     namespace.timeout.unwrap_or(STREAM_PATIENCE)
 }
 
-/// After this time without an answer, replicas open a new connection. It is the default of Redis (`repl-timeout`) and
-/// PostgreSQL (`wal_sender_timeout`).
+/// After this time without an answer, replicas open a new connection. It is the default of Redis
+/// (`repl-timeout`) and PostgreSQL (`wal_sender_timeout`).
 const REPLACED_AFTER: Span = Span::from_nanos(60_000_000_000);
 
-/// The time at which connections that lost a message at the beginning of a link failure work again: at their first retry
-/// after its end, or when they are replaced.
+/// The time at which connections that lost a message at the beginning of a link failure work again:
+/// at their first retry after its end, or when they are replaced.
 fn resumes_after(failure: Occurrence) -> Time {
     let mut retry = failure.from;
     let mut losses = 0;
@@ -49,8 +51,8 @@ fn resumes_after(failure: Occurrence) -> Time {
 }
 
 impl<'a> Faults<'a> {
-    /// Keeps connections silent after a link failure that ends now. Returns the time at which they resume, at most the
-    /// horizon.
+    /// Keeps connections silent after a link failure that ends now. Returns the time at which they
+    /// resume, at most the horizon.
     pub(crate) fn silence_connections(
         &mut self,
         ends: &'a LinkEnds,
@@ -68,11 +70,19 @@ impl<'a> Faults<'a> {
         self.active.is_empty() && self.silent.iter().all(|silent| silent.until <= now)
     }
 
-    /// The time until connections from one location to another resume, during or after a link failure.
+    /// The time until connections from one location to another resume, during or after a link
+    /// failure.
     pub(crate) fn remaining_silence(&self, from: LocationIx, to: LocationIx, now: Time) -> Span {
-        let affected = self.silent.iter().filter(|silent| silent.ends.affects(from, to));
+        let affected = self
+            .silent
+            .iter()
+            .filter(|silent| silent.ends.affects(from, to));
         let cuts = self.active.iter().filter(|active| active.cuts(from, to));
         let resume = cuts.map(|active| resumes_after(self.windows[active.window as usize]));
-        affected.map(|silent| silent.until).chain(resume).fold(now, Time::max).since(now)
+        affected
+            .map(|silent| silent.until)
+            .chain(resume)
+            .fold(now, Time::max)
+            .since(now)
     }
 }

@@ -1,5 +1,6 @@
-//! Message loss and extra delay because of faults. Both are decided when a message is sent. Connections resend lost
-//! messages. If one is lost for good, neither its sender nor its receiver is notified.
+//! Message loss and extra delay because of faults. Both are decided when a message is sent.
+//! Connections resend lost messages. If one is lost for good, neither its sender nor its receiver
+//! is notified.
 
 use super::connections::retransmission_timeout;
 use super::{ActiveFault, Faults};
@@ -32,14 +33,22 @@ impl Faults<'_> {
             return Err(Dropped);
         }
         // A slow site delays only messages to other locations.
-        let site_delay = if sent.from == sent.to { Span::ZERO } else { self.added_delay(sent.from) };
+        let site_delay = if sent.from == sent.to {
+            Span::ZERO
+        } else {
+            self.added_delay(sent.from)
+        };
         Ok(site_delay + self.link_delay(sent)?)
     }
 
     /// The delay that link faults add to a message. Ignores faults of the sending site.
     pub(crate) fn link_delay(&self, sent: Transmission) -> Result<Span, Dropped> {
         let (mut waited, mut losses) = (Span::ZERO, 0);
-        while self.active.iter().any(|active| self.loses(active, &sent, (losses, waited))) {
+        while self
+            .active
+            .iter()
+            .any(|active| self.loses(active, &sent, (losses, waited)))
+        {
             waited += retransmission_timeout(losses);
             losses += 1;
             if waited > sent.patience {
@@ -47,9 +56,10 @@ impl Faults<'_> {
             }
         }
         let slowed = self.active.iter().map(|active| match &active.fault.effect {
-            FaultEffect::Link { ends, harm: LinkImpairment::Slow { added, factor } }
-                if ends.affects(sent.from, sent.to) =>
-            {
+            FaultEffect::Link {
+                ends,
+                harm: LinkImpairment::Slow { added, factor },
+            } if ends.affects(sent.from, sent.to) => {
                 *added + Span::from_nanos_f64(sent.delay.as_nanos() as f64 * (factor - 1.0))
             }
             _ => Span::ZERO,
@@ -57,10 +67,17 @@ impl Faults<'_> {
         Ok(slowed.fold(waited, |all, extra| all + extra))
     }
 
-    /// Whether an active fault loses a message that was lost `losses` times before and is sent again after `waited`. The
-    /// fault may have ended by then.
-    fn loses(&self, active: &ActiveFault, sent: &Transmission, (losses, waited): (u32, Span)) -> bool {
-        let FaultEffect::Link { ends, harm } = &active.fault.effect else { return false };
+    /// Whether an active fault loses a message that was lost `losses` times before and is sent
+    /// again after `waited`. The fault may have ended by then.
+    fn loses(
+        &self,
+        active: &ActiveFault,
+        sent: &Transmission,
+        (losses, waited): (u32, Span),
+    ) -> bool {
+        let FaultEffect::Link { ends, harm } = &active.fault.effect else {
+            return false;
+        };
         let window = active.window as usize;
         let has_ended = self.windows[window].until <= sent.at + waited;
         match *harm {
@@ -70,19 +87,33 @@ impl Faults<'_> {
             LinkImpairment::Lossy(share) => {
                 let [from, to] = [sent.from, sent.to].map(|end| self.sites[end.index()].label);
                 let stream = Purpose::Loss.of(sent.rng_stream).substream(sent.at.label());
-                let stream = stream.substream(self.labels[window]).substream(from).substream(to);
+                let stream = stream
+                    .substream(self.labels[window])
+                    .substream(from)
+                    .substream(to);
                 share.occurs(stream.substream(losses.into()).bits())
             }
         }
     }
 
-    /// Whether a purge-loss fault drops a purge of the caches at a location. Link faults are separate.
+    /// Whether a purge-loss fault drops a purge of the caches at a location. Link faults are
+    /// separate.
     pub(crate) fn loses_purge(&self, to: LocationIx, rng_stream: RngStream) -> bool {
         self.active.iter().any(|active| match &active.fault.effect {
-            FaultEffect::Purges { to: affected, share } => {
-                let is_affected = affected.as_ref().is_none_or(|affected| affected.contains(&to));
+            FaultEffect::Purges {
+                to: affected,
+                share,
+            } => {
+                let is_affected = affected
+                    .as_ref()
+                    .is_none_or(|affected| affected.contains(&to));
                 is_affected
-                    && share.occurs(Purpose::Loss.of(rng_stream).substream(active.window.into()).bits())
+                    && share.occurs(
+                        Purpose::Loss
+                            .of(rng_stream)
+                            .substream(active.window.into())
+                            .bits(),
+                    )
             }
             _ => false,
         })

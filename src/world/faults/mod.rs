@@ -34,8 +34,8 @@ pub(crate) struct Faults<'a> {
     silent: Vec<SilentConnections<'a>>,
     /// The state of each location.
     pub(crate) sites: Vec<LocationHealth>,
-    /// Operations that another location serves. Maps the random stream of an operation to the location where it
-    /// entered.
+    /// Operations that another location serves. Maps the random stream of an operation to the
+    /// location where it entered.
     pub(crate) redirected: FxHashMap<u64, LocationIx>,
 }
 
@@ -82,14 +82,23 @@ impl<'a> Faults<'a> {
         let stream = trial.rng_stream.named("fault");
         let windows = (0..).zip(&case.faults).flat_map(|(at, fault)| {
             let stream = stream.named(&fault.name);
-            let stream = fault.location.map_or(stream, |at| stream.named(&case.locations[at.index()].name));
+            let stream = fault
+                .location
+                .map_or(stream, |at| stream.named(&case.locations[at.index()].name));
             let occurrences = fault.occurrences(at, stream, case.horizon).into_iter();
             occurrences.map(move |window| (window, stream.substream(window.from.label()).bits()))
         });
         let (windows, labels): (Vec<Occurrence>, Vec<u64>) = windows.unzip();
-        let labels_of_sites = case.locations.iter().map(|at| stream.named(&at.name).bits());
-        let sites =
-            labels_of_sites.map(|label| LocationHealth { label, ..LocationHealth::HEALTHY }).collect();
+        let labels_of_sites = case
+            .locations
+            .iter()
+            .map(|at| stream.named(&at.name).bits());
+        let sites = labels_of_sites
+            .map(|label| LocationHealth {
+                label,
+                ..LocationHealth::HEALTHY
+            })
+            .collect();
         let times = |window: &Occurrence| [window.from, window.detected, window.until];
         let mut changes: Vec<Time> = windows.iter().flat_map(times).collect();
         changes.sort_unstable_by_key(|&at| Reverse(at));
@@ -117,7 +126,11 @@ impl<'a> Faults<'a> {
     pub(crate) fn occurrences(&self) -> Vec<FaultPeriod> {
         let period = |window: &Occurrence| {
             let (from, until) = (window.from.as_nanos(), window.until.as_nanos());
-            FaultPeriod { fault: window.fault, from, until }
+            FaultPeriod {
+                fault: window.fault,
+                from,
+                until,
+            }
         };
         let mut periods: Vec<FaultPeriod> = self.windows.iter().map(period).collect();
         periods.sort_by_key(|period| (period.from, period.fault));
@@ -132,23 +145,36 @@ impl<'a> Faults<'a> {
     /// The next time, now or later, at which a whole location goes down.
     pub(crate) fn goes_down(&self, location: LocationIx, now: Time) -> Option<Time> {
         self.next_start(now, Span::ZERO, |effect| match effect {
-            FaultEffect::Site { at, caches_only: false, .. } => at.contains(&location),
+            FaultEffect::Site {
+                at,
+                caches_only: false,
+                ..
+            } => at.contains(&location),
             _ => false,
         })
     }
 
-    /// The next time, now or later, at which a fault with one of the effects begins that lasts at least this long.
+    /// The next time, now or later, at which a fault with one of the effects begins that lasts at
+    /// least this long.
     pub(crate) fn next_start(
         &self,
         now: Time,
         lasting: Span,
         is_meant: impl Fn(&FaultEffect) -> bool,
     ) -> Option<Time> {
-        let faults = (0..).zip(self.all).filter(|(_, fault)| is_meant(&fault.effect));
+        let faults = (0..)
+            .zip(self.all)
+            .filter(|(_, fault)| is_meant(&fault.effect));
         let next = faults.filter_map(|(index, _)| {
-            let next = self.windows.partition_point(|window| (window.fault, window.from) < (index, now));
-            let mut windows = self.windows[next..].iter().take_while(|window| window.fault == index);
-            windows.find(|window| window.until.since(window.from) >= lasting).map(|window| window.from)
+            let next = self
+                .windows
+                .partition_point(|window| (window.fault, window.from) < (index, now));
+            let mut windows = self.windows[next..]
+                .iter()
+                .take_while(|window| window.fault == index);
+            windows
+                .find(|window| window.until.since(window.from) >= lasting)
+                .map(|window| window.from)
         });
         next.min()
     }
@@ -161,27 +187,44 @@ impl<'a> Faults<'a> {
         })
     }
 
-    /// When something can happen that is due at `at`, but not during faults with one of the effects.
+    /// When something can happen that is due at `at`, but not during faults with one of the
+    /// effects.
     pub(crate) fn after_pauses(&self, at: Time, pauses: impl Fn(&FaultEffect) -> bool) -> Time {
-        let pauses = self.windows.iter().filter(|window| pauses(&self.all[usize::from(window.fault)].effect));
+        let pauses = self
+            .windows
+            .iter()
+            .filter(|window| pauses(&self.all[usize::from(window.fault)].effect));
         let mut pauses: Vec<&Occurrence> = pauses.collect();
         pauses.sort_by_key(|pause| pause.from);
-        pauses.into_iter().fold(at, |at, pause| if pause.from <= at { pause.until.max(at) } else { at })
+        pauses.into_iter().fold(at, |at, pause| {
+            if pause.from <= at {
+                pause.until.max(at)
+            } else {
+                at
+            }
+        })
     }
 
-    /// When the stream of changes to a namespace sends a change again that it has sent at `at`: in the next fault that
-    /// reaches back so far, if any.
+    /// When the stream of changes to a namespace sends a change again that it has sent at `at`: in
+    /// the next fault that reaches back so far, if any.
     pub(crate) fn sends_change_again(&self, to: NamespaceIx, at: Time) -> Option<Time> {
         let again = |window: &Occurrence| match &self.all[usize::from(window.fault)].effect {
-            FaultEffect::ChangeStreams(namespaces, last) if namespaces.contains(&to) && at < window.from => {
+            FaultEffect::ChangeStreams(namespaces, last)
+                if namespaces.contains(&to) && at < window.from =>
+            {
                 let age = window.from.since(at);
                 let rest = age.as_secs_f64() / last.as_secs_f64()
                     * window.until.since(window.from).as_nanos() as f64;
-                (age <= *last).then(|| (window.from, window.until.before(Span::from_nanos_f64(rest))))
+                (age <= *last)
+                    .then(|| (window.from, window.until.before(Span::from_nanos_f64(rest))))
             }
             _ => None,
         };
-        self.windows.iter().filter_map(again).min().map(|(_, at)| at)
+        self.windows
+            .iter()
+            .filter_map(again)
+            .min()
+            .map(|(_, at)| at)
     }
 
     /// Whether the caches of a location are down.
@@ -195,13 +238,15 @@ impl<'a> Faults<'a> {
         self.active.iter().any(|active| active.cuts(from, to))
     }
 
-    /// Whether a detected link fault drops all messages between two locations in at least one direction.
+    /// Whether a detected link fault drops all messages between two locations in at least one
+    /// direction.
     pub(crate) fn is_partition_detected(&self, one: LocationIx, other: LocationIx) -> bool {
         let mut detected = self.active.iter().filter(|active| active.is_detected);
         detected.any(|active| active.cuts(one, other) || active.cuts(other, one))
     }
 
-    /// Whether the location `from` avoids the caches at `location`, because it knows that they are down or unreachable.
+    /// Whether the location `from` avoids the caches at `location`, because it knows that they are
+    /// down or unreachable.
     pub(crate) fn is_avoided(&self, from: LocationIx, location: LocationIx) -> bool {
         self.sites[location.index()].detected > 0 || self.is_partition_detected(from, location)
     }
@@ -215,9 +260,17 @@ impl<'a> Faults<'a> {
     /// Whether a detected link fault drops all messages between any two locations.
     pub(crate) fn any_partition_detected(&self) -> bool {
         let is_partition = |active: &ActiveFault| {
-            matches!(active.fault.effect, FaultEffect::Link { harm: LinkImpairment::Down, .. })
+            matches!(
+                active.fault.effect,
+                FaultEffect::Link {
+                    harm: LinkImpairment::Down,
+                    ..
+                }
+            )
         };
-        self.active.iter().any(|active| active.is_detected && is_partition(active))
+        self.active
+            .iter()
+            .any(|active| active.is_detected && is_partition(active))
     }
 
     /// Delay added to every message that leaves a location.
@@ -238,22 +291,34 @@ impl ActiveFault<'_> {
     /// Whether the fault drops all messages from one location to another.
     pub(crate) fn cuts(&self, from: LocationIx, to: LocationIx) -> bool {
         match &self.fault.effect {
-            FaultEffect::Link { ends, harm: LinkImpairment::Down } => ends.affects(from, to),
+            FaultEffect::Link {
+                ends,
+                harm: LinkImpairment::Down,
+            } => ends.affects(from, to),
             _ => false,
         }
     }
 }
 
 impl Slowness {
-    const NONE: Slowness = Slowness { added: Span::ZERO, factor: 1.0 };
+    const NONE: Slowness = Slowness {
+        added: Span::ZERO,
+        factor: 1.0,
+    };
 }
 
 impl LocationHealth {
-    const HEALTHY: LocationHealth =
-        LocationHealth { label: 0, down: 0, caches_down: 0, detected: 0, slowness: Slowness::NONE };
+    const HEALTHY: LocationHealth = LocationHealth {
+        label: 0,
+        down: 0,
+        caches_down: 0,
+        detected: 0,
+        slowness: Slowness::NONE,
+    };
 }
 
-/// The offsets and drifts of all clock faults of a case. Their locations and start times are placeholders.
+/// The offsets and drifts of all clock faults of a case. Their locations and start times are
+/// placeholders.
 pub(crate) fn wrong_clocks(case: &Case) -> impl Iterator<Item = ClockFault> + '_ {
     case.faults.iter().filter_map(|fault| match fault.effect {
         FaultEffect::Clock { ahead, gained, .. } => Some(ClockFault {
@@ -269,30 +334,45 @@ pub(crate) fn wrong_clocks(case: &Case) -> impl Iterator<Item = ClockFault> + '_
 impl<'a> Faults<'a> {
     /// Updates the current effects when a fault begins, is detected, or ends.
     pub(crate) fn change(&mut self, window: u32, fault: &'a Fault, phase: FaultPhase) {
-        let at = self.active.iter().position(|active| active.window == window);
+        let at = self
+            .active
+            .iter()
+            .position(|active| active.window == window);
         let was_noticed = at.is_some_and(|at| self.active[at].is_detected);
         match (phase, at) {
-            (FaultPhase::Begins, _) => self.active.push(ActiveFault { window, fault, is_detected: false }),
+            (FaultPhase::Begins, _) => self.active.push(ActiveFault {
+                window,
+                fault,
+                is_detected: false,
+            }),
             (FaultPhase::Detected, Some(at)) => self.active[at].is_detected = true,
             (FaultPhase::Ends, Some(at)) => drop(self.active.remove(at)),
             (_, None) => {}
         }
         match &fault.effect {
-            FaultEffect::Site { at, caches_only, .. } => {
+            FaultEffect::Site {
+                at, caches_only, ..
+            } => {
                 for at in at {
                     let site = &mut self.sites[at.index()];
-                    let down = if *caches_only { &mut site.caches_down } else { &mut site.down };
+                    let down = if *caches_only {
+                        &mut site.caches_down
+                    } else {
+                        &mut site.down
+                    };
                     match phase {
                         FaultPhase::Begins => *down += 1,
                         FaultPhase::Detected => site.detected += 1,
                         FaultPhase::Ends => {
-                            (*down, site.detected) = (*down - 1, site.detected - u16::from(was_noticed))
+                            (*down, site.detected) =
+                                (*down - 1, site.detected - u16::from(was_noticed))
                         }
                     }
                 }
             }
             FaultEffect::Slow { at, .. } if phase != FaultPhase::Detected => {
-                at.iter().for_each(|at| self.sites[at.index()].slowness = self.slowness(*at));
+                at.iter()
+                    .for_each(|at| self.sites[at.index()].slowness = self.slowness(*at));
             }
             _ => {}
         }
@@ -300,11 +380,14 @@ impl<'a> Faults<'a> {
 
     /// The total slowdown of a location: added delays add up, factors multiply.
     pub(crate) fn slowness(&self, location: LocationIx) -> Slowness {
-        self.active.iter().fold(Slowness::NONE, |all, active| match &active.fault.effect {
-            FaultEffect::Slow { at, added, factor } if at.contains(&location) => {
-                Slowness { added: all.added + *added, factor: all.factor * factor }
-            }
-            _ => all,
-        })
+        self.active
+            .iter()
+            .fold(Slowness::NONE, |all, active| match &active.fault.effect {
+                FaultEffect::Slow { at, added, factor } if at.contains(&location) => Slowness {
+                    added: all.added + *added,
+                    factor: all.factor * factor,
+                },
+                _ => all,
+            })
     }
 }

@@ -29,10 +29,18 @@ impl<'a> NamespaceState<'a> {
         for (slot, location) in locations.iter().enumerate() {
             self.edge_places[location.index()] = slot as u16;
         }
-        let subs = self.spec.edge.as_ref().map_or(0, |rules| usize::from(rules.sub_caches));
+        let subs = self
+            .spec
+            .edge
+            .as_ref()
+            .map_or(0, |rules| usize::from(rules.sub_caches));
         let caches = locations.len() * subs;
-        self.edge.resize_with(caches.max(self.edge.len()), Cache::default);
-        self.edge.iter_mut().chain(&mut self.upper).for_each(Cache::clear);
+        self.edge
+            .resize_with(caches.max(self.edge.len()), Cache::default);
+        self.edge
+            .iter_mut()
+            .chain(&mut self.upper)
+            .for_each(Cache::clear);
         if let Some(rules) = &self.spec.local {
             self.local.clear();
             let caches = locations.len() * usize::from(rules.sub_caches);
@@ -43,12 +51,21 @@ impl<'a> NamespaceState<'a> {
         }
     }
 
-    /// Gives the caches that serve a location their random streams, if their entries have random times to live.
+    /// Gives the caches that serve a location their random streams, if their entries have random
+    /// times to live.
     fn set_ttl_streams(&mut self, trial: &Trial, location: LocationIx) {
         let upper = self.spec.upper.as_ref().map(|upper| &upper.rules);
         for (tier, rules) in [(Tier::Edge, self.spec.edge.as_ref()), (Tier::Upper, upper)] {
-            for sub in 0..rules.filter(|rules| rules.ttl.is_random()).map_or(0, |rules| rules.sub_caches) {
-                let id = CacheId { namespace: self.index, tier, location, sub };
+            for sub in 0..rules
+                .filter(|rules| rules.ttl.is_random())
+                .map_or(0, |rules| rules.sub_caches)
+            {
+                let id = CacheId {
+                    namespace: self.index,
+                    tier,
+                    location,
+                    sub,
+                };
                 if let Some((cache, _)) = self.cache_mut(tier, location, sub) {
                     cache.rng_stream = trial.cache_stream(id, Purpose::Ttl);
                 }
@@ -56,10 +73,13 @@ impl<'a> NamespaceState<'a> {
         }
     }
 
-    /// Empties all caches. From now on, each keeps only the entry stored last. This suffices if keys are simulated one
-    /// after another.
+    /// Empties all caches. From now on, each keeps only the entry stored last. This suffices if
+    /// keys are simulated one after another.
     pub(crate) fn keep_one(&mut self) {
-        self.edge.iter_mut().chain(&mut self.upper).for_each(Cache::keep_one);
+        self.edge
+            .iter_mut()
+            .chain(&mut self.upper)
+            .for_each(Cache::keep_one);
     }
 
     /// An edge cache of a location, and its rules; `None` without an edge tier.
@@ -71,12 +91,19 @@ impl<'a> NamespaceState<'a> {
     ) -> Option<(&mut Cache<FetchId>, &'a TierSpec)> {
         let rules = self.spec.edge.as_ref()?;
         let slot = usize::from(self.edge_places[location.index()]);
-        Some((&mut self.edge[slot * usize::from(rules.sub_caches) + usize::from(sub)], rules))
+        Some((
+            &mut self.edge[slot * usize::from(rules.sub_caches) + usize::from(sub)],
+            rules,
+        ))
     }
 
     /// The local caches of a location; empty if the namespace has none.
     pub(crate) fn local_caches(&self, location: LocationIx) -> &[LocalCache<LocalValue>] {
-        let subs = self.spec.local.as_ref().map_or(0, |rules| usize::from(rules.sub_caches));
+        let subs = self
+            .spec
+            .local
+            .as_ref()
+            .map_or(0, |rules| usize::from(rules.sub_caches));
         if subs == 0 {
             &[]
         } else {
@@ -92,7 +119,10 @@ impl<'a> NamespaceState<'a> {
     ) -> Option<(&mut LocalCache<LocalValue>, &'a LocalSpec)> {
         let rules = self.spec.local.as_ref()?;
         let slot = usize::from(self.edge_places[location.index()]);
-        Some((&mut self.local[slot * usize::from(rules.sub_caches) + usize::from(sub)], rules))
+        Some((
+            &mut self.local[slot * usize::from(rules.sub_caches) + usize::from(sub)],
+            rules,
+        ))
     }
 
     /// As [`Self::cache`], to change it.
@@ -114,7 +144,8 @@ impl<'a> NamespaceState<'a> {
 
     /// All sub-caches of a group.
     pub(crate) fn caches_mut(&mut self, caches: CacheGroup) -> &mut [Cache<FetchId>] {
-        let subs = |rules: Option<&TierSpec>| rules.map_or(0, |rules| usize::from(rules.sub_caches));
+        let subs =
+            |rules: Option<&TierSpec>| rules.map_or(0, |rules| usize::from(rules.sub_caches));
         match caches {
             CacheGroup::Edge(location) => {
                 let subs = subs(self.spec.edge.as_ref());
@@ -128,12 +159,18 @@ impl<'a> NamespaceState<'a> {
     }
 
     pub(crate) fn edge_caches(&self, location: LocationIx) -> &[Cache<FetchId>] {
-        let subs = self.spec.edge.as_ref().map_or(0, |rules| usize::from(rules.sub_caches));
+        let subs = self
+            .spec
+            .edge
+            .as_ref()
+            .map_or(0, |rules| usize::from(rules.sub_caches));
         &self.edge[usize::from(self.edge_places[location.index()]) * subs..][..subs]
     }
 
     pub(crate) fn upper_caches(&self, location: LocationIx) -> &[Cache<FetchId>] {
-        let Some(upper) = &self.spec.upper else { return &[] };
+        let Some(upper) = &self.spec.upper else {
+            return &[];
+        };
         let subs = usize::from(upper.rules.sub_caches);
         &self.upper[usize::from(upper.serving[location.index()]) * subs..][..subs]
     }
@@ -155,7 +192,8 @@ impl<'a> NamespaceState<'a> {
         }
     }
 
-    /// A sub-cache of the tier that serves a location, and its rules; `None` if there is no such tier.
+    /// A sub-cache of the tier that serves a location, and its rules; `None` if there is no such
+    /// tier.
     pub(crate) fn cache(
         &self,
         tier: Tier,
@@ -163,36 +201,60 @@ impl<'a> NamespaceState<'a> {
     ) -> Option<(&Cache<FetchId>, &'a TierSpec)> {
         let (caches, rules) = match tier {
             Tier::Edge => (self.edge_caches(location), self.spec.edge.as_ref()?),
-            Tier::Upper => (self.upper_caches(location), &self.spec.upper.as_ref()?.rules),
+            Tier::Upper => (
+                self.upper_caches(location),
+                &self.spec.upper.as_ref()?.rules,
+            ),
         };
         Some((&caches[usize::from(sub)], rules))
     }
 
-    /// The answer from an entry of an edge cache, which records whether a purge has removed the value from the upper cache
-    /// since. An upper cache that served the value past its TTL remains the cause.
+    /// The answer from an entry of an edge cache, which records whether a purge has removed the
+    /// value from the upper cache since. An upper cache that served the value past its TTL remains
+    /// the cause.
     #[inline(always)]
-    pub(crate) fn as_edge_hit(&self, location: LocationIx, key: KeyId, snapshot: Snapshot) -> Snapshot {
-        let is_purged = self.spec.upper.as_ref().is_some_and(|upper| upper.rules.purge.is_some());
+    pub(crate) fn as_edge_hit(
+        &self,
+        location: LocationIx,
+        key: KeyId,
+        snapshot: Snapshot,
+    ) -> Snapshot {
+        let is_purged = self
+            .spec
+            .upper
+            .as_ref()
+            .is_some_and(|upper| upper.rules.purge.is_some());
         if !is_purged || snapshot.relayed_at <= snapshot.read_at || snapshot.past_ttl {
             return snapshot;
         }
         let holds = |cache: &Cache<_>| {
-            cache.entry(key).is_some_and(|entry| entry.snapshot.version == snapshot.version)
+            cache
+                .entry(key)
+                .is_some_and(|entry| entry.snapshot.version == snapshot.version)
         };
-        Snapshot { outlives_upper: !self.upper_caches(location).iter().any(holds), ..snapshot }
+        Snapshot {
+            outlives_upper: !self.upper_caches(location).iter().any(holds),
+            ..snapshot
+        }
     }
 
     /// Empties the caches of all tiers at a location.
     pub(crate) fn clear_caches_at(&mut self, location: LocationIx) {
         if self.spec.edge.is_some() && self.simulates(location) {
-            self.caches_mut(CacheGroup::Edge(location)).iter_mut().for_each(Cache::clear);
+            self.caches_mut(CacheGroup::Edge(location))
+                .iter_mut()
+                .for_each(Cache::clear);
             for sub in 0..self.spec.local.as_ref().map_or(0, |rules| rules.sub_caches) {
-                self.local_cache(location, sub).into_iter().for_each(|(cache, _)| cache.clear());
+                self.local_cache(location, sub)
+                    .into_iter()
+                    .for_each(|(cache, _)| cache.clear());
             }
         }
         let upper = self.spec.upper.as_ref();
         if let Some(at) = upper.and_then(|upper| upper.at.iter().position(|&at| at == location)) {
-            self.caches_mut(CacheGroup::Upper(at as u16)).iter_mut().for_each(Cache::clear);
+            self.caches_mut(CacheGroup::Upper(at as u16))
+                .iter_mut()
+                .for_each(Cache::clear);
         }
     }
 }

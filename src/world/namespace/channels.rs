@@ -1,5 +1,5 @@
-//! Connections between the participants of exchanges. Messages over a connection arrive in the order in which they were
-//! sent.
+//! Connections between the participants of exchanges. Messages over a connection arrive in the
+//! order in which they were sent.
 
 use rustc_hash::FxHashMap;
 
@@ -19,23 +19,31 @@ enum Endpoint {
 pub(crate) struct Channels {
     /// The arrival time of the last message.
     last_arrival: FxHashMap<(Endpoint, Endpoint), Time>,
-    /// The arrival time of the last commit notice. A notice waits for earlier messages, but later messages do not wait
-    /// for a delayed notice.
+    /// The arrival time of the last commit notice. A notice waits for earlier messages, but later
+    /// messages do not wait for a delayed notice.
     last_notice: FxHashMap<(Endpoint, Endpoint), Time>,
     /// The earliest departure of the next paced message.
     next_departure: FxHashMap<(Endpoint, Endpoint), Time>,
 }
 
 impl Channels {
-    /// Registers a message and returns its arrival time: `at`, or later if an earlier message has not arrived by then.
-    pub(crate) fn arrive(&mut self, coordinator: LocationIx, from: Node, to: Node, at: Time) -> Time {
+    /// Registers a message and returns its arrival time: `at`, or later if an earlier message has
+    /// not arrived by then.
+    pub(crate) fn arrive(
+        &mut self,
+        coordinator: LocationIx,
+        from: Node,
+        to: Node,
+        at: Time,
+    ) -> Time {
         let connection = connection(coordinator, from, to);
         let last = self.last_arrival.entry(connection).or_insert(Time::MIN);
         *last = (*last).max(at);
         *last
     }
 
-    /// The arrival time of an observer's message. It waits for earlier messages, but later messages do not wait for it.
+    /// The arrival time of an observer's message. It waits for earlier messages, but later messages
+    /// do not wait for it.
     pub(crate) fn would_arrive(
         &self,
         coordinator: LocationIx,
@@ -45,23 +53,38 @@ impl Channels {
     ) -> Time {
         match delivery {
             Delivery::InOrder => {
-                let last = self.last_arrival.get(&connection(coordinator, message.from, message.to)).copied();
+                let last = self
+                    .last_arrival
+                    .get(&connection(coordinator, message.from, message.to))
+                    .copied();
                 last.map_or(at, |last| last.max(at))
             }
             Delivery::Independent | Delivery::Batched(_) | Delivery::Paced(_) => at,
         }
     }
 
-    /// Registers a commit notice, by which a replica may apply a write, and returns its arrival time.
-    pub(crate) fn notice(&mut self, coordinator: LocationIx, from: Node, to: Node, at: Time) -> Time {
+    /// Registers a commit notice, by which a replica may apply a write, and returns its arrival
+    /// time.
+    pub(crate) fn notice(
+        &mut self,
+        coordinator: LocationIx,
+        from: Node,
+        to: Node,
+        at: Time,
+    ) -> Time {
         let connection = connection(coordinator, from, to);
-        let last_arrival = self.last_arrival.get(&connection).copied().unwrap_or(Time::MIN);
+        let last_arrival = self
+            .last_arrival
+            .get(&connection)
+            .copied()
+            .unwrap_or(Time::MIN);
         let last = self.last_notice.entry(connection).or_insert(Time::MIN);
         *last = (*last).max(at).max(last_arrival);
         *last
     }
 
-    /// Registers a paced message that is ready at `at`. Returns when it leaves: at least `gap` after the previous one.
+    /// Registers a paced message that is ready at `at`. Returns when it leaves: at least `gap`
+    /// after the previous one.
     pub(crate) fn leave(
         &mut self,
         coordinator: LocationIx,
@@ -70,8 +93,10 @@ impl Channels {
         at: Time,
         gap: Span,
     ) -> Time {
-        let next_departure =
-            self.next_departure.entry(connection(coordinator, from, to)).or_insert(Time::MIN);
+        let next_departure = self
+            .next_departure
+            .entry(connection(coordinator, from, to))
+            .or_insert(Time::MIN);
         let departure = (*next_departure).max(at);
         *next_departure = departure + gap;
         departure

@@ -11,14 +11,17 @@ impl NamespaceState<'_> {
         self.replicas.expirations().of(key, version)
     }
 
-    /// The answer of a location that has this value at `now`: "not found" if the value has expired, unless caches serve
-    /// expired values.
+    /// The answer of a location that has this value at `now`: "not found" if the value has expired,
+    /// unless caches serve expired values.
     #[inline]
     pub(crate) fn without_expired(&self, key: KeyId, snapshot: Snapshot, now: Time) -> Snapshot {
         match self.spec.serves_expired {
             true => snapshot,
             false => Snapshot {
-                version: self.replicas.expirations().found(key, snapshot.version, now),
+                version: self
+                    .replicas
+                    .expirations()
+                    .found(key, snapshot.version, now),
                 ..snapshot
             },
         }

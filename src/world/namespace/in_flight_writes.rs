@@ -1,10 +1,12 @@
-//! Writes in progress: the replica that orders writes has accepted them, and they can still take effect.
+//! Writes in progress: the replica that orders writes has accepted them, and they can still take
+//! effect.
 
 use rustc_hash::FxHashMap;
 
 use edgelag_core::base::{KeyId, Version};
 
-/// For each key, the versions in progress. The replica that orders writes may not have stored them yet.
+/// For each key, the versions in progress. The replica that orders writes may not have stored them
+/// yet.
 #[derive(Default)]
 pub(crate) struct InFlightWrites(FxHashMap<KeyId, Vec<Version>>);
 

@@ -14,20 +14,30 @@ use edgelag_core::observe::{AnswerKind, Fraction, ReadOutcome};
 use edgelag_core::truth::{Cause, Source, Verdict, cause};
 
 impl NamespaceState<'_> {
-    /// Whether the verdict on reads that have begun and return this version can no longer change: the version has
-    /// committed, and replicas do not merge.
+    /// Whether the verdict on reads that have begun and return this version can no longer change:
+    /// the version has committed, and replicas do not merge.
     #[inline]
     pub(crate) fn has_settled(&self, key: KeyId, version: Version) -> bool {
-        let Truth::Live(ledger) = &self.truth else { return matches!(self.truth, Truth::Past(_)) };
+        let Truth::Live(ledger) = &self.truth else {
+            return matches!(self.truth, Truth::Past(_));
+        };
         ledger.has_committed(key, version)
     }
 
     /// Judges a read of `key` that began at `invoked` and returns a version at `at`.
     #[inline(always)]
-    pub(crate) fn verdict(&mut self, key: KeyId, version: Version, invoked: Time, at: Time) -> Verdict {
+    pub(crate) fn verdict(
+        &mut self,
+        key: KeyId,
+        version: Version,
+        invoked: Time,
+        at: Time,
+    ) -> Verdict {
         let verdict = match &mut self.truth {
             Truth::Live(ledger) => ledger.judge(key, version, invoked, at),
-            Truth::Merged(ledger) => ledger.judge(key, self.replicas.included(version), invoked, at),
+            Truth::Merged(ledger) => {
+                ledger.judge(key, self.replicas.included(version), invoked, at)
+            }
             Truth::Past(commit_reader) => commit_reader.judge(key, version, invoked, at),
         };
         match self.spec.serves_expired {
@@ -38,20 +48,42 @@ impl NamespaceState<'_> {
 
     /// Judges a read of `key`, or the read of an update, and counts it.
     #[inline]
-    pub(crate) fn count_read(&mut self, location: LocationIx, key: KeyId, read: &JudgedRead) -> Verdict {
-        let &JudgedRead { kind, invoked, since, measured, snapshot, source, at } = read;
+    pub(crate) fn count_read(
+        &mut self,
+        location: LocationIx,
+        key: KeyId,
+        read: &JudgedRead,
+    ) -> Verdict {
+        let &JudgedRead {
+            kind,
+            invoked,
+            since,
+            measured,
+            snapshot,
+            source,
+            at,
+        } = read;
         if measured
-            && matches!((&self.truth, &self.spec.conflicts), (Truth::Merged(_), ConflictsSpec::Siblings))
+            && matches!(
+                (&self.truth, &self.spec.conflicts),
+                (Truth::Merged(_), ConflictsSpec::Siblings)
+            )
         {
-            self.tally.siblings(kind, self.replicas.siblings(snapshot.version));
+            self.tally
+                .siblings(kind, self.replicas.siblings(snapshot.version));
         }
         if measured {
             self.tally.answered_bytes += self.bytes_answered(key, snapshot);
         }
         let verdict = self.verdict(key, snapshot.version, invoked, at);
         if measured && kind == OpKind::Read {
-            let read = Fraction { hits: u64::from(verdict.is_stale()), of: 1 };
-            self.tally.answers.count(self.answer_kind(key, snapshot), read);
+            let read = Fraction {
+                hits: u64::from(verdict.is_stale()),
+                of: 1,
+            };
+            self.tally
+                .answers
+                .count(self.answer_kind(key, snapshot), read);
         }
         let cause = self.cause(key, source, snapshot, verdict);
         let reached_edge = self.spec.edge.is_some() && !matches!(source, Source::Local(_));
@@ -60,9 +92,22 @@ impl NamespaceState<'_> {
         if measured && edge.is_some() && self.bounded_edges.get(location.index()) == Some(&true) {
             let bytes = self.size(key).as_u64();
             let is_hit = matches!(source, Source::Hit | Source::Revalidating);
-            self.tally.bounded_cache(Tier::Edge as usize, location).count(bytes, is_hit);
+            self.tally
+                .bounded_cache(Tier::Edge as usize, location)
+                .count(bytes, is_hit);
         }
-        self.tally.read(location, &ReadOutcome { kind, invoked, verdict, edge, cause, latency, measured });
+        self.tally.read(
+            location,
+            &ReadOutcome {
+                kind,
+                invoked,
+                verdict,
+                edge,
+                cause,
+                latency,
+                measured,
+            },
+        );
         verdict
     }
 
@@ -75,12 +120,18 @@ impl NamespaceState<'_> {
         snapshot: Snapshot,
         verdict: Verdict,
     ) -> Option<Cause> {
-        let cause = verdict.is_stale().then(|| cause(source, snapshot, verdict.first_missed))?;
+        let cause = verdict
+            .is_stale()
+            .then(|| cause(source, snapshot, verdict.first_missed))?;
         let lacks = |it: &ReceivedChanges| !it.has_newer(key, snapshot.version, snapshot.read_at);
         let is_lost = |it: &Membership| it.lost_writes.follow(key, snapshot.version);
         Some(match cause {
-            Cause::ReplicaBehind if self.received.as_ref().is_some_and(lacks) => Cause::ChangeStream,
-            Cause::ReplicaBehind if self.membership.as_ref().is_some_and(is_lost) => Cause::LostWrite,
+            Cause::ReplicaBehind if self.received.as_ref().is_some_and(lacks) => {
+                Cause::ChangeStream
+            }
+            Cause::ReplicaBehind if self.membership.as_ref().is_some_and(is_lost) => {
+                Cause::LostWrite
+            }
             _ => cause,
         })
     }
@@ -88,10 +139,14 @@ impl NamespaceState<'_> {
     /// How a read of `key` with this answer is counted.
     #[inline]
     pub(crate) fn answer_kind(&self, key: KeyId, snapshot: Snapshot) -> AnswerKind {
-        AnswerKind { is_absent: snapshot.version.is_absent(), is_hot: key.0 < self.hot_keys }
+        AnswerKind {
+            is_absent: snapshot.version.is_absent(),
+            is_hot: key.0 < self.hot_keys,
+        }
     }
 
-    /// The size of an answer to a client; 0 if it contains no value, or if the bytes of answers are not counted.
+    /// The size of an answer to a client; 0 if it contains no value, or if the bytes of answers are
+    /// not counted.
     #[inline]
     pub(crate) fn bytes_answered(&self, key: KeyId, snapshot: Snapshot) -> u64 {
         match self.counts_answer_bytes && !snapshot.version.is_absent() {
@@ -105,8 +160,14 @@ impl NamespaceState<'_> {
         self.tally.location(location).origin_requests += 1;
     }
 
-    /// Counts the bytes of the replicas' answer to a read of a location. Failures and "not found" have none.
-    pub(crate) fn count_origin_answer(&mut self, location: LocationIx, key: KeyId, answer: Snapshot) {
+    /// Counts the bytes of the replicas' answer to a read of a location. Failures and "not found"
+    /// have none.
+    pub(crate) fn count_origin_answer(
+        &mut self,
+        location: LocationIx,
+        key: KeyId,
+        answer: Snapshot,
+    ) {
         if answer.failure.is_none() && !answer.version.is_absent() {
             let bytes = self.size(key).as_u64();
             self.tally.location(location).origin_bytes += bytes;
@@ -118,9 +179,15 @@ impl NamespaceState<'_> {
 
     /// Counts the size of a billed write or delete.
     pub(crate) fn count_written_value(&mut self, key: KeyId, is_delete: bool) {
-        let Some(price) = &self.spec.price else { return };
+        let Some(price) = &self.spec.price else {
+            return;
+        };
         let bytes = self.size(key).as_u64();
-        let (at, item) = if is_delete { (2, CostItem::Deletes) } else { (1, CostItem::Writes) };
+        let (at, item) = if is_delete {
+            (2, CostItem::Deletes)
+        } else {
+            (1, CostItem::Writes)
+        };
         self.tally.further_units[at] += price.further_units(item, bytes);
         self.tally.written_bytes += if is_delete { 0 } else { bytes };
     }

@@ -1,4 +1,5 @@
-//! Committed writes that a destroyed disk takes with it, because no other replica had received them yet.
+//! Committed writes that a destroyed disk takes with it, because no other replica had received them
+//! yet.
 
 use rustc_hash::FxHashMap;
 
@@ -22,13 +23,17 @@ struct LostRange {
 }
 
 impl LostWrites {
-    /// A disk with version `up_to` is destroyed; the newest version that another replica has is `after`.
+    /// A disk with version `up_to` is destroyed; the newest version that another replica has is
+    /// `after`.
     fn add(&mut self, key: KeyId, after: Version, up_to: Version) {
         let ranges = self.ranges_by_key.entry(key).or_default();
         match ranges.last_mut() {
             // Another disk was destroyed before, with versions on both sides.
             Some(last) if after < last.up_to => {
-                *last = LostRange { after: last.after.min(after), up_to: last.up_to.max(up_to) };
+                *last = LostRange {
+                    after: last.after.min(after),
+                    up_to: last.up_to.max(up_to),
+                };
             }
             _ => ranges.push(LostRange { after, up_to }),
         }
@@ -37,8 +42,13 @@ impl LostWrites {
     /// A replica has stored a version. It may have been on its way when the disk was destroyed.
     #[inline]
     pub(crate) fn stored(&mut self, key: KeyId, version: Version) {
-        let Some(ranges) = self.ranges_by_key.get_mut(&key) else { return };
-        for range in ranges.iter_mut().filter(|range| range.after < version && version <= range.up_to) {
+        let Some(ranges) = self.ranges_by_key.get_mut(&key) else {
+            return;
+        };
+        for range in ranges
+            .iter_mut()
+            .filter(|range| range.after < version && version <= range.up_to)
+        {
             range.after = version;
         }
     }
@@ -46,24 +56,38 @@ impl LostWrites {
     /// Whether the first write that a read of `version` misses is lost.
     pub(crate) fn follow(&self, key: KeyId, version: Version) -> bool {
         let ranges = self.ranges_by_key.get(&key).map_or(&[][..], Vec::as_slice);
-        ranges.iter().any(|range| range.after <= version && version < range.up_to)
+        ranges
+            .iter()
+            .any(|range| range.after <= version && version < range.up_to)
     }
 
     /// The number of lost writes that had committed, at `since` or later.
     fn count(&self, ledger: &Ledger, since: Time) -> u64 {
-        let ranges =
-            self.ranges_by_key.iter().flat_map(|(&key, ranges)| ranges.iter().map(move |it| (key, it)));
-        ranges.map(|(key, range)| ledger.count_commits(key, (range.after, range.up_to), since)).sum()
+        let ranges = self
+            .ranges_by_key
+            .iter()
+            .flat_map(|(&key, ranges)| ranges.iter().map(move |it| (key, it)));
+        ranges
+            .map(|(key, range)| ledger.count_commits(key, (range.after, range.up_to), since))
+            .sum()
     }
 }
 
 impl NamespaceState<'_> {
     /// Resets a replica to the data from the start of the trial.
     pub(crate) fn lose_disk(&mut self, replica: u16) {
-        let NamespaceState { spec, stream, replicas, membership, .. } = self;
+        let NamespaceState {
+            spec,
+            stream,
+            replicas,
+            membership,
+            ..
+        } = self;
         let keys = (0..spec.catalogue.count() as u32).map(KeyId);
-        let held: Vec<Version> =
-            keys.clone().map(|key| replicas.version_at(replica, key, Time::NEVER)).collect();
+        let held: Vec<Version> = keys
+            .clone()
+            .map(|key| replicas.version_at(replica, key, Time::NEVER))
+            .collect();
         for (key, first) in keys.clone().zip(initial_versions(spec, *stream)) {
             replicas.replace(replica, key, first);
         }
@@ -97,16 +121,21 @@ mod tests {
 
     fn ranges(lost: &LostWrites) -> Vec<(u32, u32)> {
         let ranges = lost.ranges_by_key[&KEY].iter();
-        ranges.map(|range| (range.after.number(), range.up_to.number())).collect()
+        ranges
+            .map(|range| (range.after.number(), range.up_to.number()))
+            .collect()
     }
 
-    /// Versions 3 to 5 are only on the destroyed disk, but version 3 is on its way to a replica. Version 6 is new.
+    /// Versions 3 to 5 are only on the destroyed disk, but version 3 is on its way to a replica.
+    /// Version 6 is new.
     #[test]
     fn a_version_that_was_on_its_way_is_not_lost() {
         let mut lost = LostWrites::default();
         lost.add(KEY, version(2), version(5));
         assert!(
-            !lost.follow(KEY, version(1)) && lost.follow(KEY, version(2)) && lost.follow(KEY, version(4))
+            !lost.follow(KEY, version(1))
+                && lost.follow(KEY, version(2))
+                && lost.follow(KEY, version(4))
         );
         lost.stored(KEY, version(3));
         lost.stored(KEY, version(6));
@@ -114,7 +143,8 @@ mod tests {
         assert!(!lost.follow(KEY, version(2)) && !lost.follow(KEY, version(5)));
     }
 
-    /// The disk of the next primary is destroyed, too: with version 2 and with version 7, which followed the lost ones.
+    /// The disk of the next primary is destroyed, too: with version 2 and with version 7, which
+    /// followed the lost ones.
     #[test]
     fn no_version_is_lost_twice() {
         let mut lost = LostWrites::default();

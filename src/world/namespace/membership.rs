@@ -13,7 +13,8 @@ use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Node, Ti
 pub(crate) struct Membership {
     /// For each replica, the number of active faults that take it down.
     pub(crate) down: Vec<u16>,
-    /// For each replica, whether it has lost its disk and not yet copied the data of others. Until then it is down.
+    /// For each replica, whether it has lost its disk and not yet copied the data of others. Until
+    /// then it is down.
     pub(crate) lost_disk: Vec<bool>,
     /// For each replica, how often it has lost its disk.
     pub(crate) losses: Vec<u16>,
@@ -31,8 +32,8 @@ pub(crate) struct Membership {
     pub(crate) open_requests: Vec<u16>,
     /// For each replica, when a fault that made it miss writes last ended.
     pub(crate) back_since: Vec<Time>,
-    /// For each location and each replica, whether the location knows that it cannot reach the replica. Empty if no
-    /// failed link is known.
+    /// For each location and each replica, whether the location knows that it cannot reach the
+    /// replica. Empty if no failed link is known.
     pub(crate) unreachable: Vec<bool>,
     /// The time since which the leader has been unable to reach a majority.
     pub(crate) without_majority_since: Option<Time>,
@@ -59,7 +60,8 @@ impl Membership {
         self.catching_up[usize::from(replica)] && !self.is_down(replica)
     }
 
-    /// Whether a replica catches up or copies data, or a leader is elected. Reads may soon take another way.
+    /// Whether a replica catches up or copies data, or a leader is elected. Reads may soon take
+    /// another way.
     fn is_changing(&self) -> bool {
         self.election.is_some()
             || !self.missed.is_empty()
@@ -107,7 +109,11 @@ impl Membership {
     /// Adds a fault that takes locations down, or removes it if it `ends`.
     pub(crate) fn set_location_down(&mut self, at: &[LocationIx], ends: bool) {
         for location in at {
-            match self.locations_down.iter().position(|other| other == location) {
+            match self
+                .locations_down
+                .iter()
+                .position(|other| other == location)
+            {
                 Some(index) if ends => drop(self.locations_down.remove(index)),
                 _ if ends => {}
                 _ => self.locations_down.push(*location),
@@ -137,15 +143,19 @@ impl Membership {
 }
 
 impl NamespaceState<'_> {
-    /// Whether a participant of an exchange is up. A coordinator is down if its location is down, or if its location
-    /// has replicas and all of them are down.
+    /// Whether a participant of an exchange is up. A coordinator is down if its location is down,
+    /// or if its location has replicas and all of them are down.
     pub(crate) fn is_up(&self, node: Node, coordinator: LocationIx) -> bool {
-        let Some(membership) = &self.membership else { return true };
+        let Some(membership) = &self.membership else {
+            return true;
+        };
         match node {
             Node::Replica(replica) => !membership.is_down(replica),
             Node::Coordinator if membership.locations_down.contains(&coordinator) => false,
             Node::Coordinator => {
-                let replicas = (0..).zip(&self.placement.at).filter(|(_, at)| **at == coordinator);
+                let replicas = (0..)
+                    .zip(&self.placement.at)
+                    .filter(|(_, at)| **at == coordinator);
                 let (mut has_replicas, mut any_up) = (false, false);
                 for (replica, _) in replicas {
                     has_replicas = true;
@@ -157,23 +167,39 @@ impl NamespaceState<'_> {
     }
 
     /// Whether a participant of an exchange handles a message that has reached it.
-    pub(crate) fn responds_to(&self, at: Node, message: Message, coordinator: LocationIx, now: Time) -> bool {
+    pub(crate) fn responds_to(
+        &self,
+        at: Node,
+        message: Message,
+        coordinator: LocationIx,
+        now: Time,
+    ) -> bool {
         match message {
             // These timers also run while a node is down, but the node then sends nothing.
             Message::Timer(Timer::Contact | Timer::HandOff(_) | Timer::AckTimeout) => true,
             Message::ReadIndex if self.lease_expired_at(at, now) => false,
-            Message::CaughtUp => self.is_up(at, coordinator) && self.is_up(Node::Coordinator, coordinator),
+            Message::CaughtUp => {
+                self.is_up(at, coordinator) && self.is_up(Node::Coordinator, coordinator)
+            }
             _ => self.is_up(at, coordinator),
         }
     }
 
-    /// Updates which replicas each location knows to be unavailable, and makes it prefer the others.
+    /// Updates which replicas each location knows to be unavailable, and makes it prefer the
+    /// others.
     pub(crate) fn prefer_reachable_replicas(&mut self, now: Time) {
-        let Some(membership) = &self.membership else { return };
+        let Some(membership) = &self.membership else {
+            return;
+        };
         let placement = self.placement.to_mut();
         let (count, locations) = (placement.at.len(), placement.nearest.len());
-        placement.down_since.resize_with(locations, || vec![Time::NEVER; count]);
-        let orders = placement.nearest.iter_mut().zip(&self.spec.placement.nearest);
+        placement
+            .down_since
+            .resize_with(locations, || vec![Time::NEVER; count]);
+        let orders = placement
+            .nearest
+            .iter_mut()
+            .zip(&self.spec.placement.nearest);
         for (at, ((order, preferred), since)) in orders.zip(&mut placement.down_since).enumerate() {
             for (replica, since) in (0..).zip(since.iter_mut()) {
                 let is_down = membership.is_known_down(LocationIx::from_position(at), replica);
@@ -184,41 +210,68 @@ impl NamespaceState<'_> {
             }
             order.clone_from(preferred);
             order.sort_by_key(|&replica| {
-                let refuses = membership.catching_up[usize::from(replica)] && !self.spec.catch_up.serves;
+                let refuses =
+                    membership.catching_up[usize::from(replica)] && !self.spec.catch_up.serves;
                 refuses || membership.is_known_down(LocationIx::from_position(at), replica)
             });
         }
     }
 
-    /// Whether the sender of a read knows that too few replicas can answer it now. `is_lost`: whether it knows that a
-    /// coordinator is down or unreachable.
+    /// Whether the sender of a read knows that too few replicas can answer it now. `is_lost`:
+    /// whether it knows that a coordinator is down or unreachable.
     pub(crate) fn knows_outage(
         &self,
         request: Request,
         now: Time,
         is_lost: impl Fn(LocationIx) -> bool,
     ) -> bool {
-        let Some(membership) = &self.membership else { return false };
-        let Request { from, key, rng_stream, .. } = request;
-        let coordinator = self.spec.policy.coordinator(ExchangeKind::Read, from, &self.placement);
-        let exchange = Exchange::new(key, ExchangeKind::Read, coordinator, Purpose::Policy.of(rng_stream));
+        let Some(membership) = &self.membership else {
+            return false;
+        };
+        let Request {
+            from,
+            key,
+            rng_stream,
+            ..
+        } = request;
+        let coordinator = self
+            .spec
+            .policy
+            .coordinator(ExchangeKind::Read, from, &self.placement);
+        let exchange = Exchange::new(
+            key,
+            ExchangeKind::Read,
+            coordinator,
+            Purpose::Policy.of(rng_stream),
+        );
         let mut able = 0;
-        let needed = self.spec.policy.asked(&exchange, &self.placement, |replica| {
-            able += u16::from(!membership.is_known_down(coordinator, replica));
-        });
+        let needed = self
+            .spec
+            .policy
+            .asked(&exchange, &self.placement, |replica| {
+                able += u16::from(!membership.is_known_down(coordinator, replica));
+            });
         able < needed || is_lost(coordinator) || self.lease_expired(&exchange, now)
     }
 
-    /// The new coordinator of an exchange that was requested at `from`, if the old one is no longer responsible.
-    pub(crate) fn new_coordinator(&self, from: LocationIx, exchange: &Exchange) -> Option<LocationIx> {
+    /// The new coordinator of an exchange that was requested at `from`, if the old one is no longer
+    /// responsible.
+    pub(crate) fn new_coordinator(
+        &self,
+        from: LocationIx,
+        exchange: &Exchange,
+    ) -> Option<LocationIx> {
         self.membership.as_ref()?;
-        let &Exchange { coordinator, kind, .. } = exchange;
+        let &Exchange {
+            coordinator, kind, ..
+        } = exchange;
         let coordinator_for = |from| self.spec.policy.coordinator(kind, from, &self.placement);
         let new = coordinator_for(from);
         (new != coordinator && coordinator_for(coordinator) != coordinator).then_some(new)
     }
 
-    /// Whether a read is at a leader whose lease has expired. Such a leader may not answer reads alone.
+    /// Whether a read is at a leader whose lease has expired. Such a leader may not answer reads
+    /// alone.
     pub(crate) fn lease_expired(&self, exchange: &Exchange, now: Time) -> bool {
         exchange.kind == ExchangeKind::Read
             && self.leader_lease_expired(now)
@@ -227,38 +280,64 @@ impl NamespaceState<'_> {
 
     /// Whether the leader is at a location.
     pub(crate) fn leads(&self, at: LocationIx) -> bool {
-        self.leader().is_some_and(|leader| self.placement.at[usize::from(leader)] == at)
+        self.leader()
+            .is_some_and(|leader| self.placement.at[usize::from(leader)] == at)
     }
 
-    /// Whether a node is a leader whose lease has expired. Such a leader cannot be sure what has committed.
+    /// Whether a node is a leader whose lease has expired. Such a leader cannot be sure what has
+    /// committed.
     pub(crate) fn lease_expired_at(&self, node: Node, now: Time) -> bool {
         self.leader().map(Node::Replica) == Some(node) && self.leader_lease_expired(now)
     }
 
     /// Until when the state of the replicas stays as it is, unless a fault changes it.
     pub(crate) fn steady_until(&self, now: Time) -> Time {
-        let Some(membership) = &self.membership else { return Time::NEVER };
-        let lease = self.spec.capabilities.election.and_then(|election| election.lease);
-        let expires = lease.zip(membership.without_majority_since).map(|(lease, since)| since + lease);
+        let Some(membership) = &self.membership else {
+            return Time::NEVER;
+        };
+        let lease = self
+            .spec
+            .capabilities
+            .election
+            .and_then(|election| election.lease);
+        let expires = lease
+            .zip(membership.without_majority_since)
+            .map(|(lease, since)| since + lease);
         match membership.is_changing() {
             true => Time::MIN,
-            false => expires.filter(|&expires| expires > now).unwrap_or(Time::NEVER),
+            false => expires
+                .filter(|&expires| expires > now)
+                .unwrap_or(Time::NEVER),
         }
     }
 
     /// Whether the leader has been without a majority for the duration of its lease.
     pub(crate) fn leader_lease_expired(&self, now: Time) -> bool {
-        let lease = self.spec.capabilities.election.and_then(|election| election.lease);
-        let alone_since = self.membership.as_ref().and_then(|membership| membership.without_majority_since);
-        lease.zip(alone_since).is_some_and(|(lease, since)| now >= since + lease)
+        let lease = self
+            .spec
+            .capabilities
+            .election
+            .and_then(|election| election.lease);
+        let alone_since = self
+            .membership
+            .as_ref()
+            .and_then(|membership| membership.without_majority_since);
+        lease
+            .zip(alone_since)
+            .is_some_and(|(lease, since)| now >= since + lease)
     }
 }
 
 impl Membership {
     /// Returns the missed writes that have reached a replica; `None` if the replica is down again.
     pub(crate) fn receive_missed(&mut self, replica: u16) -> Option<Vec<(KeyId, Version)>> {
-        let index = self.missed.iter().position(|(receiver, _)| *receiver == replica);
-        let missed = index.map(|index| self.missed.remove(index).1).unwrap_or_default();
+        let index = self
+            .missed
+            .iter()
+            .position(|(receiver, _)| *receiver == replica);
+        let missed = index
+            .map(|index| self.missed.remove(index).1)
+            .unwrap_or_default();
         self.open_requests[usize::from(replica)] -= 1;
         if self.is_down(replica) {
             return None;

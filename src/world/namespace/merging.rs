@@ -1,5 +1,5 @@
-//! Writes to replicas that merge. The coordinating replica immediately merges a write into its own state, and sends the
-//! whole state to the others.
+//! Writes to replicas that merge. The coordinating replica immediately merges a write into its own
+//! state, and sends the whole state to the others.
 
 use crate::namespace::{NamespaceState, Truth};
 use crate::requests::NewValue;
@@ -28,30 +28,50 @@ impl NamespaceState<'_> {
             (ConflictsSpec::Siblings | ConflictsSpec::Set, NewValue { absent: true, .. }) => {
                 ReplacedWrites::Held
             }
-            (ConflictsSpec::Siblings, NewValue { base: Some(read), .. }) => ReplacedWrites::Read(read),
+            (
+                ConflictsSpec::Siblings,
+                NewValue {
+                    base: Some(read), ..
+                },
+            ) => ReplacedWrites::Read(read),
             _ => ReplacedWrites::Nothing,
         }
     }
 
-    /// Merges a write into the state of its coordinating replica. Returns the version of the new state.
-    pub(crate) fn write_merged(&mut self, key: KeyId, coordinator: LocationIx, value: NewValue) -> Version {
+    /// Merges a write into the state of its coordinating replica. Returns the version of the new
+    /// state.
+    pub(crate) fn write_merged(
+        &mut self,
+        key: KeyId,
+        coordinator: LocationIx,
+        value: NewValue,
+    ) -> Version {
         let own = self.replica_at(coordinator);
         let replaced = self.replaced_writes(value);
-        self.causal_ledger().issue(key, usize::from(own), value.base.is_some());
+        self.causal_ledger()
+            .issue(key, usize::from(own), value.base.is_some());
         self.replicas.write(own, key, replaced, value.absent)
     }
 
-    /// Counts the committed updates that the join of all replicas includes at the end, and all committed updates.
-    /// `None` if replicas do not merge.
+    /// Counts the committed updates that the join of all replicas includes at the end, and all
+    /// committed updates. `None` if replicas do not merge.
     pub(crate) fn count_kept_updates(&mut self) -> Option<(u64, u64)> {
-        let NamespaceState { replicas, truth: Truth::Merged(ledger), .. } = self else { return None };
+        let NamespaceState {
+            replicas,
+            truth: Truth::Merged(ledger),
+            ..
+        } = self
+        else {
+            return None;
+        };
         Some(ledger.kept(|key| {
             let join = replicas.join_of_all(key);
             replicas.included(join).to_vec()
         }))
     }
 
-    /// Commits a write. The base of an update is outdated if it lacks a committed write. Merging loses no update.
+    /// Commits a write. The base of an update is outdated if it lacks a committed write. Merging
+    /// loses no update.
     pub(crate) fn commit_merged(
         &mut self,
         key: KeyId,
@@ -62,13 +82,22 @@ impl NamespaceState<'_> {
     ) -> UpdateConflict {
         let own = usize::from(self.replica_at(coordinator));
         let number = self.replicas.included(version)[own];
-        let NamespaceState { replicas, truth: Truth::Merged(ledger), .. } = self else {
+        let NamespaceState {
+            replicas,
+            truth: Truth::Merged(ledger),
+            ..
+        } = self
+        else {
             return UpdateConflict::default();
         };
         let missed = base.map(|base| ledger.judge(key, replicas.included(base), now, now));
         ledger.commit(key, own, number, now);
         let has_outdated_base = missed.is_some_and(|missed| missed.is_stale());
-        UpdateConflict { is_update: base.is_some(), has_outdated_base, lost: Vec::new() }
+        UpdateConflict {
+            is_update: base.is_some(),
+            has_outdated_base,
+            lost: Vec::new(),
+        }
     }
 }
 
@@ -85,9 +114,15 @@ mod tests {
 
     /// A random scenario with three or four replicas that merge, and clients at the same locations.
     fn scenario(index: u64) -> Scenario {
-        let mut rng = RngStream::of_trial(20_263, 0).named("merging").substream(index).rng();
+        let mut rng = RngStream::of_trial(20_263, 0)
+            .named("merging")
+            .substream(index)
+            .rng();
         let mut one_of = |choices: &[&str]| choices[rng.random_range(0..choices.len())].to_owned();
-        let replicas = one_of(&[r#"["FRA", "IAD", "SIN"]"#, r#"["FRA", "IAD", "SIN", "GRU"]"#]);
+        let replicas = one_of(&[
+            r#"["FRA", "IAD", "SIN"]"#,
+            r#"["FRA", "IAD", "SIN", "GRU"]"#,
+        ]);
         let policy = one_of(&[
             "multi-primary = {}",
             r#"multi-primary = { fan_out = "log", lag.exponential.mean = "1s" }"#,
@@ -110,7 +145,10 @@ mod tests {
         };
         let (rule, mix) = [
             ("siblings", "{ read = 1, update = 1 }"),
-            ("siblings", "{ read = 2, update = 2, write = 1, delete = 1 }"),
+            (
+                "siblings",
+                "{ read = 2, update = 2, write = 1, delete = 1 }",
+            ),
             ("counter", "{ read = 1, write = 1, update = 1 }"),
             ("set", "{ read = 1, write = 2, delete = 1 }"),
         ][index as usize % 4];
@@ -118,7 +156,11 @@ mod tests {
         // These policies resend the writes that a replica misses.
         let outage = "outages = [{ replicas = [\"IAD\"], at = \"3s\", for = \"2s\" }]\n";
         let resends = policy.starts_with("multi-primary") || policy.starts_with("gossip");
-        let outages = if resends { one_of(&["", outage]) } else { String::new() };
+        let outages = if resends {
+            one_of(&["", outage])
+        } else {
+            String::new()
+        };
         let cache = one_of(&["", "cache.edge.ttl = \"1s\"\n"]);
         let access = one_of(&["", "access.exponential.mean = \"30ms\"\n"]);
         // A cold start: writes before time zero would be part of the state, but are not counted.
@@ -128,11 +170,12 @@ mod tests {
              namespace = \"kv\"\narrivals.poisson = \"8/s\"\n{access}mix = {mix}\n"
         );
         let no_files = |_: &str| Err("there are no files here".to_owned());
-        load("case", text.as_bytes(), &[], &no_files).unwrap_or_else(|failure| panic!("{failure:?}\n{text}"))
+        load("case", text.as_bytes(), &[], &no_files)
+            .unwrap_or_else(|failure| panic!("{failure:?}\n{text}"))
     }
 
-    /// After the last message, all replicas have the same state. It includes as many writes as have committed. This
-    /// number is the value of a counter.
+    /// After the last message, all replicas have the same state. It includes as many writes as have
+    /// committed. This number is the value of a counter.
     #[test]
     fn all_replicas_converge_to_the_same_state() {
         let mut concurrent = 0;
@@ -150,11 +193,18 @@ mod tests {
                     (1..state.placement.count()).all(|replica| held(replica) == first),
                     "scenario {index}"
                 );
-                included +=
-                    state.replicas.included(first).iter().map(|&writes| u64::from(writes)).sum::<u64>();
+                included += state
+                    .replicas
+                    .included(first)
+                    .iter()
+                    .map(|&writes| u64::from(writes))
+                    .sum::<u64>();
                 concurrent += u32::from(state.replicas.siblings(first) > 1);
             }
-            assert!(included > 0 && included == state.tally.commits, "scenario {index}");
+            assert!(
+                included > 0 && included == state.tally.commits,
+                "scenario {index}"
+            );
             let (kept, all) = state.count_kept_updates().expect("they merge");
             assert_eq!(kept, all, "scenario {index}");
             if matches!(state.spec.conflicts, ConflictsSpec::Counter) {
@@ -164,15 +214,17 @@ mod tests {
         assert!(concurrent > 100, "{concurrent}");
     }
 
-    /// All clients read and write at one replica without delay. Each update has seen all earlier ones, so there are no
-    /// siblings and no outdated bases.
+    /// All clients read and write at one replica without delay. Each update has seen all earlier
+    /// ones, so there are no siblings and no outdated bases.
     #[test]
     fn updates_at_one_replica_create_no_siblings() {
         for index in (0..40).step_by(4) {
             let scenario = scenario(index);
             let mut case = scenario.cases[0].clone();
             case.populations[0].at = vec![LocationIx(0)];
-            case.populations[0].streams.retain(|stream| stream.location == LocationIx(0));
+            case.populations[0]
+                .streams
+                .retain(|stream| stream.location == LocationIx(0));
             case.populations[0].access_delay = None;
             case.namespaces[0].edge = None;
             if case.namespaces[0].policy.capabilities().reads != ReadPath::Local {
@@ -183,8 +235,19 @@ mod tests {
             assert_eq!(world.run(&|_| true), Ok(()));
             let tally = &mut world.namespaces[0].tally;
             tally.finish();
-            assert!(tally.siblings.iter().all(|siblings| siblings.reads > 0 && siblings.several == 0));
-            assert!(tally.locations.iter().flatten().all(|place| place.updates.blind == 0));
+            assert!(
+                tally
+                    .siblings
+                    .iter()
+                    .all(|siblings| siblings.reads > 0 && siblings.several == 0)
+            );
+            assert!(
+                tally
+                    .locations
+                    .iter()
+                    .flatten()
+                    .all(|place| place.updates.blind == 0)
+            );
         }
     }
 }

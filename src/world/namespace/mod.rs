@@ -51,11 +51,13 @@ pub(crate) struct NamespaceState<'a> {
     /// The random stream for draws that belong to no operation.
     pub(crate) stream: RngStream,
     pub(crate) replicas: Replicas,
-    /// Whether reads at the replicas are computed when they begin. Always false in the general execution.
+    /// Whether reads at the replicas are computed when they begin. Always false in the general
+    /// execution.
     pub(crate) reads_ahead: bool,
     /// Whether confirmations of the leadership are computed when they begin.
     pub(crate) confirms_ahead: bool,
-    /// Whether observers count each location as fresh without simulating it. Always false in the general execution.
+    /// Whether observers count each location as fresh without simulating it. Always false in the
+    /// general execution.
     pub(crate) is_always_fresh: bool,
     /// Whether reads send writes to replicas that lack them.
     pub(crate) repairs: bool,
@@ -64,8 +66,8 @@ pub(crate) struct NamespaceState<'a> {
     pub(crate) truth: Truth,
     /// The changes that have arrived, if the writes come from another namespace.
     pub(crate) received: Option<ReceivedChanges>,
-    /// For each location, its index among the simulated locations, by which `local` and `edge` are ordered; otherwise
-    /// [`NOT_SIMULATED`].
+    /// For each location, its index among the simulated locations, by which `local` and `edge` are
+    /// ordered; otherwise [`NOT_SIMULATED`].
     pub(crate) edge_places: Vec<u16>,
     /// The local caches of the simulated locations. Those of a location are adjacent.
     pub(crate) local: Vec<LocalCache<LocalValue>>,
@@ -126,13 +128,23 @@ impl<'a> NamespaceState<'a> {
     pub(crate) fn new(trial: &Trial<'a>, index: NamespaceIx, part: Part) -> NamespaceState<'a> {
         let namespace = &trial.case.namespaces[index.index()];
         let initial = initial_versions(namespace, trial.stream(namespace));
-        let replicas =
-            Replicas::new(namespace.placement.count(), initial, namespace.capabilities.keeps_history);
+        let replicas = Replicas::new(
+            namespace.placement.count(),
+            initial,
+            namespace.capabilities.keeps_history,
+        );
         let keys = namespace.catalogue.count();
         let (replicas, truth) = match namespace.conflicts.merges() {
             false => {
-                let overwrites = namespace.change_stream.as_ref().is_some_and(|stream| stream.overwrites);
-                let replicas = if overwrites { replicas.with_arrivals() } else { replicas };
+                let overwrites = namespace
+                    .change_stream
+                    .as_ref()
+                    .is_some_and(|stream| stream.overwrites);
+                let replicas = if overwrites {
+                    replicas.with_arrivals()
+                } else {
+                    replicas
+                };
                 (replicas, Truth::Live(Ledger::new(keys)))
             }
             true => {
@@ -142,35 +154,60 @@ impl<'a> NamespaceState<'a> {
         };
         let mut state = NamespaceState::empty(trial, index, replicas, truth);
         if part == Part::Everything {
-            let everywhere: Vec<LocationIx> =
-                (0..trial.case.locations.len()).map(LocationIx::from_position).collect();
+            let everywhere: Vec<LocationIx> = (0..trial.case.locations.len())
+                .map(LocationIx::from_position)
+                .collect();
             state.enter(trial, &everywhere);
         }
         state
     }
 
     /// Creates the state to simulate only the reads, based on the log of the writes.
-    pub(crate) fn from_log(trial: &Trial<'a>, index: NamespaceIx, log: &NamespaceLog) -> NamespaceState<'a> {
+    pub(crate) fn from_log(
+        trial: &Trial<'a>,
+        index: NamespaceIx,
+        log: &NamespaceLog,
+    ) -> NamespaceState<'a> {
         let replicas = Replicas::Past(log.replicas.clone());
         let truth = Truth::Past(CommitReader::new(log.commit_history.clone()));
         let state = NamespaceState::empty(trial, index, replicas, truth);
-        NamespaceState { write_throughs: log.write_throughs.clone(), ..state }
+        NamespaceState {
+            write_throughs: log.write_throughs.clone(),
+            ..state
+        }
     }
 
-    fn empty(trial: &Trial<'a>, index: NamespaceIx, replicas: Replicas, truth: Truth) -> NamespaceState<'a> {
+    fn empty(
+        trial: &Trial<'a>,
+        index: NamespaceIx,
+        replicas: Replicas,
+        truth: Truth,
+    ) -> NamespaceState<'a> {
         let case = trial.case;
         let namespace = &case.namespaces[index.index()];
-        let subs = namespace.upper.as_ref().map_or(0, |u| u.at.len() * usize::from(u.rules.sub_caches));
+        let subs = namespace
+            .upper
+            .as_ref()
+            .map_or(0, |u| u.at.len() * usize::from(u.rules.sub_caches));
         let clients = case.clients(index);
-        let updates = clients.clone().any(|population| population.mix.share(OpKind::Update) > 0.0);
+        let updates = clients
+            .clone()
+            .any(|population| population.mix.share(OpKind::Update) > 0.0);
         let compares = !matches!(namespace.updates, UpdatesSpec::ReadThenWrite);
         let clock = trial.rng_stream.named("clock");
         let times = (case.begins(), case.horizon);
         let clocks = case.locations.iter().map(|place| clock.named(&place.name));
-        let (stream, keys) = (trial.stream(namespace), (0..namespace.catalogue.count() as u32).map(KeyId));
+        let (stream, keys) = (
+            trial.stream(namespace),
+            (0..namespace.catalogue.count() as u32).map(KeyId),
+        );
         let mut tally = NamespaceTally::new(
             case.locations.len(),
-            clients.clone().flat_map(|clients| &clients.at).chain(&namespace.visibility.from).copied(),
+            clients
+                .clone()
+                .flat_map(|clients| &clients.at)
+                .chain(&namespace.visibility.from)
+                .copied(),
             case.horizon,
         );
         if namespace.has_faults {
@@ -180,7 +217,9 @@ impl<'a> NamespaceState<'a> {
             index,
             spec: namespace,
             placement: Cow::Borrowed(&namespace.placement),
-            membership: namespace.has_faults.then(|| Membership::new(namespace.placement.at.len())),
+            membership: namespace
+                .has_faults
+                .then(|| Membership::new(namespace.placement.at.len())),
             stream,
             replicas,
             reads_ahead: false,
@@ -212,7 +251,10 @@ impl<'a> NamespaceState<'a> {
             purged_caches: case.purged_caches(index),
             bounded_edges: bounded_edges(case),
             hot_keys: case.hot_keys(index),
-            sizes: keys.take(KEPT_SIZES).map(|key| namespace.catalogue.size(key, stream)).collect(),
+            sizes: keys
+                .take(KEPT_SIZES)
+                .map(|key| namespace.catalogue.size(key, stream))
+                .collect(),
             tally,
             counts_answer_bytes: namespace
                 .price
@@ -224,7 +266,10 @@ impl<'a> NamespaceState<'a> {
     /// The size of a key's value.
     #[inline]
     pub(crate) fn size(&self, key: KeyId) -> Bytes {
-        self.sizes.get(key.index()).copied().unwrap_or_else(|| self.spec.catalogue.size(key, self.stream))
+        self.sizes
+            .get(key.index())
+            .copied()
+            .unwrap_or_else(|| self.spec.catalogue.size(key, self.stream))
     }
 
     /// The current leader, if the policy has one.
@@ -238,26 +283,37 @@ impl<'a> NamespaceState<'a> {
         self.edge_places[location.index()] != NOT_SIMULATED
     }
 
-    /// Loads the recorded history of a key into the processor's cache, for a read that soon begins at a location.
+    /// Loads the recorded history of a key into the processor's cache, for a read that soon begins
+    /// at a location.
     #[inline]
     pub(crate) fn prefetch_past(&self, location: LocationIx, key: KeyId) -> u64 {
-        let Truth::Past(commit_reader) = &self.truth else { return 0 };
-        commit_reader.prefetch(key) ^ self.replicas.prefetch(self.placement.nearest_to(location), key)
+        let Truth::Past(commit_reader) = &self.truth else {
+            return 0;
+        };
+        commit_reader.prefetch(key)
+            ^ self
+                .replicas
+                .prefetch(self.placement.nearest_to(location), key)
     }
 
     /// The version at the nearest replica that may store a key.
     pub(crate) fn version_near(&self, location: LocationIx, key: KeyId, now: Time) -> Version {
         let mut nearest = self.placement.nearest[location.index()].iter().copied();
-        let replica = nearest.find(|&replica| self.spec.policy.stores(replica, key, &self.placement));
+        let replica =
+            nearest.find(|&replica| self.spec.policy.stores(replica, key, &self.placement));
         self.replicas.read(replica.unwrap_or(0), key, now)
     }
 
     /// The newest version that the replica which orders writes has stored or is about to store.
     pub(crate) fn newest(&self, key: KeyId, now: Time) -> Version {
-        let Some(in_flight_writes) = &self.in_flight_writes else { return Version::new(0, true) };
+        let Some(in_flight_writes) = &self.in_flight_writes else {
+            return Version::new(0, true);
+        };
         let leader = self.leader().unwrap_or(0);
         let held = self.replicas.read(leader, key, now);
-        in_flight_writes.newest(key).map_or(held, |newest| newest.max(held))
+        in_flight_writes
+            .newest(key)
+            .map_or(held, |newest| newest.max(held))
     }
 
     /// The ledger that numbers writes and records their commits.
@@ -282,7 +338,9 @@ impl<'a> NamespaceState<'a> {
     /// Whether any replica has changed its version of a key since a moment.
     #[inline]
     pub(crate) fn has_changed(&self, key: KeyId, since: Time) -> bool {
-        self.replicas.recent().is_some_and(|recent| recent.any_since(key, since))
+        self.replicas
+            .recent()
+            .is_some_and(|recent| recent.any_since(key, since))
     }
 
     /// Returns the measurements at the end of the trial.
@@ -326,11 +384,18 @@ pub(crate) fn initial_versions(
     rng_stream: RngStream,
 ) -> impl Iterator<Item = Version> + Clone + '_ {
     let catalogue = &namespace.catalogue;
-    (0..catalogue.count() as u32).map(move |key| Version::new(0, !catalogue.exists(KeyId(key), rng_stream)))
+    (0..catalogue.count() as u32)
+        .map(move |key| Version::new(0, !catalogue.exists(KeyId(key), rng_stream)))
 }
 
 /// For each location, whether its edge caches have a limited capacity. Empty if none has.
 fn bounded_edges(case: &Case) -> Vec<bool> {
-    let locations = 0..if case.limits_caches() { case.locations.len() } else { 0 };
-    locations.map(|at| case.limited_edge(LocationIx::from_position(at)).is_some()).collect()
+    let locations = 0..if case.limits_caches() {
+        case.locations.len()
+    } else {
+        0
+    };
+    locations
+        .map(|at| case.limited_edge(LocationIx::from_position(at)).is_some())
+        .collect()
 }

@@ -1,4 +1,5 @@
-//! Which writes a replica has missed, which replicas can supply them, and which replica can become the leader.
+//! Which writes a replica has missed, which replicas can supply them, and which replica can become
+//! the leader.
 
 use crate::context::Context;
 use crate::namespace::NamespaceState;
@@ -6,16 +7,20 @@ use edgelag_core::base::{KeyId, Span, Time, Version};
 use edgelag_core::model::replication::Election;
 
 impl NamespaceState<'_> {
-    /// The versions that a replica lacks and `source` has. Without a source: those that any replica has.
+    /// The versions that a replica lacks and `source` has. Without a source: those that any replica
+    /// has.
     pub(crate) fn missing(&mut self, replica: u16, source: Option<u16>) -> Vec<(KeyId, Version)> {
         let all: Vec<u16> = (0..self.placement.count()).collect();
         self.missing_from(replica, source.as_ref().map_or(&all, std::slice::from_ref))
     }
 
-    /// The versions that a replica lacks and any of `sources` has: the newest of each key; the join if replicas merge.
+    /// The versions that a replica lacks and any of `sources` has: the newest of each key; the join
+    /// if replicas merge.
     pub(crate) fn missing_from(&mut self, replica: u16, sources: &[u16]) -> Vec<(KeyId, Version)> {
         let replicas = &mut self.replicas;
-        let NamespaceState { spec, placement, .. } = self;
+        let NamespaceState {
+            spec, placement, ..
+        } = self;
         let keys = (0..spec.catalogue.count() as u32).map(KeyId);
         let keys = keys.filter(|&key| spec.policy.stores(replica, key, placement));
         let missed = keys.filter_map(|key| {
@@ -29,41 +34,58 @@ impl NamespaceState<'_> {
         missed.collect()
     }
 
-    /// The replica that supplies missed writes: the leader; without a leader, the nearest other replica that is up and
-    /// reachable.
+    /// The replica that supplies missed writes: the leader; without a leader, the nearest other
+    /// replica that is up and reachable.
     pub(crate) fn source_for(&self, context: &Context, replica: u16) -> Option<u16> {
         let placement = &self.placement;
-        let mut others = placement.nearest[placement.at[usize::from(replica)].index()].iter().copied();
+        let mut others = placement.nearest[placement.at[usize::from(replica)].index()]
+            .iter()
+            .copied();
         let can_supply = |&other: &u16| {
             other != replica && self.is_replica_up(other) && self.reaches(context, replica, other)
         };
-        self.spec.policy.leader(placement).or_else(|| others.find(can_supply))
+        self.spec
+            .policy
+            .leader(placement)
+            .or_else(|| others.find(can_supply))
     }
 
     /// The replicas that are up and that a replica can reach, including itself.
     pub(crate) fn within_reach(&self, context: &Context, replica: u16) -> Vec<u16> {
         let all = 0..self.placement.count();
-        all.filter(|&other| self.is_replica_up(other) && self.reaches(context, replica, other)).collect()
+        all.filter(|&other| self.is_replica_up(other) && self.reaches(context, replica, other))
+            .collect()
     }
 
     fn is_replica_up(&self, replica: u16) -> bool {
-        self.membership.as_ref().is_none_or(|membership| !membership.is_down(replica))
+        self.membership
+            .as_ref()
+            .is_none_or(|membership| !membership.is_down(replica))
     }
 
-    /// The replica that stands for election after the loss of the leader, and the time until a majority has voted.
-    pub(crate) fn candidate(&self, context: &Context, lost: u16, election: Election) -> Option<(u16, Span)> {
+    /// The replica that stands for election after the loss of the leader, and the time until a
+    /// majority has voted.
+    pub(crate) fn candidate(
+        &self,
+        context: &Context,
+        lost: u16,
+        election: Election,
+    ) -> Option<(u16, Span)> {
         let placement = &self.placement;
         let membership = self.membership.as_ref()?;
         // Sets of replicas are bit masks.
         let is_up_in = |replicas: u64| {
             move |&replica: &u16| {
-                replicas.checked_shr(replica.into()).is_some_and(|bits| bits & 1 == 1)
+                replicas
+                    .checked_shr(replica.into())
+                    .is_some_and(|bits| bits & 1 == 1)
                     && !membership.is_down(replica)
             }
         };
         let nearest = &self.spec.placement.nearest[placement.at[usize::from(lost)].index()];
         let is_eligible = |&replica: &u16| {
-            is_up_in(election.electable)(&replica) && !self.lacks_majority(context, replica, election)
+            is_up_in(election.electable)(&replica)
+                && !self.lacks_majority(context, replica, election)
         };
         let candidate = nearest.iter().copied().find(is_eligible)?;
         if election.is_promotion() {
@@ -76,14 +98,26 @@ impl NamespaceState<'_> {
         });
         let mut round_trips: Vec<Span> = round_trips.collect();
         round_trips.sort_unstable();
-        round_trips.get(majority(election) - 1).map(|&round_trip| (candidate, round_trip))
+        round_trips
+            .get(majority(election) - 1)
+            .map(|&round_trip| (candidate, round_trip))
     }
 
     /// Whether faults prevent a replica from reaching a majority of the voters.
-    pub(crate) fn lacks_majority(&self, context: &Context, replica: u16, election: Election) -> bool {
-        let Some(membership) = &self.membership else { return false };
+    pub(crate) fn lacks_majority(
+        &self,
+        context: &Context,
+        replica: u16,
+        election: Election,
+    ) -> bool {
+        let Some(membership) = &self.membership else {
+            return false;
+        };
         let reachable = (0..self.placement.count()).filter(|&voter| {
-            let can_vote = election.voters.checked_shr(voter.into()).is_some_and(|bits| bits & 1 == 1)
+            let can_vote = election
+                .voters
+                .checked_shr(voter.into())
+                .is_some_and(|bits| bits & 1 == 1)
                 && !membership.is_down(voter);
             can_vote && self.reaches(context, replica, voter)
         });

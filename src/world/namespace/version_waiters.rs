@@ -5,8 +5,8 @@ use rustc_hash::FxHashMap;
 use edgelag_core::base::{KeyId, Version};
 use edgelag_core::model::replication::{Applied, Replicas};
 
-/// A waiting exchange, and the replica and version for which it waits. `T` is the id of the exchange, or of an
-/// observer's read.
+/// A waiting exchange, and the replica and version for which it waits. `T` is the id of the
+/// exchange, or of an observer's read.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Waiter<T> {
     pub(crate) replica: u16,
@@ -28,13 +28,19 @@ impl<T> VersionWaiters<T> {
         self.0.entry(key).or_default().push(waiter);
     }
 
-    /// Removes and returns the exchanges whose version has arrived, in the order in which they began to wait.
+    /// Removes and returns the exchanges whose version has arrived, in the order in which they
+    /// began to wait.
     pub(crate) fn take_satisfied(&mut self, applied: &Applied, replicas: &Replicas) -> Vec<T> {
-        let Some(waiters) = self.0.get_mut(&applied.key) else { return Vec::new() };
+        let Some(waiters) = self.0.get_mut(&applied.key) else {
+            return Vec::new();
+        };
         let is_satisfied = |waiter: &mut Waiter<T>| {
             waiter.replica == applied.replica && replicas.covers(applied.held, waiter.version)
         };
-        let satisfied = waiters.extract_if(.., is_satisfied).map(|waiter| waiter.item).collect();
+        let satisfied = waiters
+            .extract_if(.., is_satisfied)
+            .map(|waiter| waiter.item)
+            .collect();
         if waiters.is_empty() {
             self.0.remove(&applied.key);
         }

@@ -1,5 +1,6 @@
-//! The exchange of an observer's read with the replicas. The replication policy runs as for a client's read, but with
-//! read-only access to the replicas. Messages have the usual delays but do not wait for servers, and nothing is stored.
+//! The exchange of an observer's read with the replicas. The replication policy runs as for a
+//! client's read, but with read-only access to the replicas. Messages have the usual delays but do
+//! not wait for servers, and nothing is stored.
 
 use super::Observers;
 use super::read::ReadStep;
@@ -18,68 +19,108 @@ use edgelag_core::model::replication::{
 impl Observers {
     /// Starts the exchange of a read with the replicas, from the read's current location.
     pub(super) fn ask_replicas(&mut self, world: &World, id: ReadId) {
-        let Some(read) = self.reads.get_mut(id) else { return };
+        let Some(read) = self.reads.get_mut(id) else {
+            return;
+        };
         if read.fails_at_once(world) {
             return self.receive_answer(world, id, None);
         }
         let from = read.current_location(world);
-        read.exchange =
-            Some(Exchange::new(read.key, ExchangeKind::Read, from, Purpose::Policy.of(read.stream)));
+        read.exchange = Some(Exchange::new(
+            read.key,
+            ExchangeKind::Read,
+            from,
+            Purpose::Policy.of(read.stream),
+        ));
         if let Some(timeout) = world.namespaces[read.namespace.index()].spec.timeout {
             self.at(world.context.now() + timeout, id, ReadStep::Expired);
         }
         self.send_to_coordinator(world, id);
     }
 
-    /// Sends a read to its current coordinator. If the message is lost, the read waits for its timeout.
+    /// Sends a read to its current coordinator. If the message is lost, the read waits for its
+    /// timeout.
     fn send_to_coordinator(&mut self, world: &World, id: ReadId) {
-        let Some(read) = self.reads.get_mut(id) else { return };
+        let Some(read) = self.reads.get_mut(id) else {
+            return;
+        };
         let from = read.current_location(world);
-        let Some(exchange) = &mut read.exchange else { return };
+        let Some(exchange) = &mut read.exchange else {
+            return;
+        };
         let state = &world.namespaces[read.namespace.index()];
-        exchange.coordinator = state.spec.policy.coordinator(ExchangeKind::Read, from, &state.placement);
+        exchange.coordinator =
+            state
+                .spec
+                .policy
+                .coordinator(ExchangeKind::Read, from, &state.placement);
         let stream = Purpose::CoordinatorUp.of(read.stream);
         let ends = (from, exchange.coordinator);
-        if let Ok(delay) = world.context.message_delay(read.namespace, Leg::Request, ends, stream) {
+        if let Ok(delay) = world
+            .context
+            .message_delay(read.namespace, Leg::Request, ends, stream)
+        {
             self.after(world, delay, id, ReadStep::AtCoordinator);
         }
     }
 
-    /// Handles a read that has reached its coordinator. The read waits there if the coordinator cannot answer now, and
-    /// is forwarded if another node has become the coordinator.
+    /// Handles a read that has reached its coordinator. The read waits there if the coordinator
+    /// cannot answer now, and is forwarded if another node has become the coordinator.
     pub(super) fn coordinate(&mut self, world: &World, id: ReadId) {
-        let Some(read) = self.reads.get_mut(id) else { return };
+        let Some(read) = self.reads.get_mut(id) else {
+            return;
+        };
         let from = read.current_location(world);
-        let Some(exchange) = &mut read.exchange else { return };
+        let Some(exchange) = &mut read.exchange else {
+            return;
+        };
         let state = &world.namespaces[read.namespace.index()];
         let at = exchange.coordinator;
-        if !state.is_up(Node::Coordinator, at) || state.lease_expired(exchange, world.context.now()) {
+        if !state.is_up(Node::Coordinator, at) || state.lease_expired(exchange, world.context.now())
+        {
             return self.parked.push(id);
         }
         let Some(new_coordinator) = state.new_coordinator(from, exchange) else {
-            return self.handle(world, id, |policy, exchange, context| policy.begin(exchange, context));
+            return self.handle(world, id, |policy, exchange, context| {
+                policy.begin(exchange, context)
+            });
         };
         exchange.coordinator = new_coordinator;
         let stream = Purpose::CoordinatorUp.of(Purpose::Rerouted.of(read.stream));
         let ends = (at, new_coordinator);
-        if let Ok(delay) = world.context.message_delay(read.namespace, Leg::Request, ends, stream) {
+        if let Ok(delay) = world
+            .context
+            .message_delay(read.namespace, Leg::Request, ends, stream)
+        {
             self.after(world, delay, id, ReadStep::AtCoordinator);
         }
     }
 
     /// Sends the parked reads of a namespace to its current coordinators.
     pub(crate) fn coordinators_change(&mut self, world: &World, namespace: NamespaceIx) {
-        let is_affected = |&id: &ReadId| self.reads.get(id).is_none_or(|read| read.namespace == namespace);
-        let (affected, parked) = std::mem::take(&mut self.parked).into_iter().partition(is_affected);
+        let is_affected = |&id: &ReadId| {
+            self.reads
+                .get(id)
+                .is_none_or(|read| read.namespace == namespace)
+        };
+        let (affected, parked) = std::mem::take(&mut self.parked)
+            .into_iter()
+            .partition(is_affected);
         self.parked = parked;
         let affected: Vec<ReadId> = affected;
-        affected.into_iter().for_each(|id| self.send_to_coordinator(world, id));
+        affected
+            .into_iter()
+            .for_each(|id| self.send_to_coordinator(world, id));
     }
 
     /// Handles a message that has reached a participant of a read's exchange.
     pub(super) fn deliver(&mut self, world: &World, id: ReadId, at: Node, message: Message) {
-        let Some(read) = self.reads.get_mut(id) else { return };
-        let Some(exchange) = &mut read.exchange else { return };
+        let Some(read) = self.reads.get_mut(id) else {
+            return;
+        };
+        let Some(exchange) = &mut read.exchange else {
+            return;
+        };
         exchange.delivered(at, message);
         if world.namespaces[read.namespace.index()].responds_to(
             at,
@@ -100,8 +141,12 @@ impl Observers {
         id: ReadId,
         call: impl FnOnce(&Policy, &mut Exchange, &mut PolicyContext),
     ) {
-        let Some(read) = self.reads.get_mut(id) else { return };
-        let Some(exchange) = &mut read.exchange else { return };
+        let Some(read) = self.reads.get_mut(id) else {
+            return;
+        };
+        let Some(exchange) = &mut read.exchange else {
+            return;
+        };
         let state = &world.namespaces[read.namespace.index()];
         let mut effects = std::mem::take(&mut self.effects);
         let mut context = PolicyContext {
@@ -123,30 +168,55 @@ impl Observers {
 
     fn carry_out(&mut self, world: &World, id: ReadId, effect: Effect) {
         let now = world.context.now();
-        let Some(read) = self.reads.get_mut(id) else { return };
+        let Some(read) = self.reads.get_mut(id) else {
+            return;
+        };
         let location = read.current_location(world);
         let (namespace, stream) = (read.namespace, read.stream);
-        let Some(exchange) = &mut read.exchange else { return };
+        let Some(exchange) = &mut read.exchange else {
+            return;
+        };
         match effect {
-            Effect::Send { from, to, message, extra_delay, delivery } => {
+            Effect::Send {
+                from,
+                to,
+                message,
+                extra_delay,
+                delivery,
+            } => {
                 let trip = MemberMessage { from, to, message };
-                let outgoing =
-                    OutgoingMessage { coordinator: exchange.coordinator, trip, delivery, rng_stream: stream };
-                let Some(Ok(delay)) = world.namespaces[namespace.index()].transmit(&world.context, outgoing)
+                let outgoing = OutgoingMessage {
+                    coordinator: exchange.coordinator,
+                    trip,
+                    delivery,
+                    rng_stream: stream,
+                };
+                let Some(Ok(delay)) =
+                    world.namespaces[namespace.index()].transmit(&world.context, outgoing)
                 else {
                     return;
                 };
                 exchange.sent(to, message);
                 let channels = &world.namespaces[namespace.index()].channels;
-                let at =
-                    channels.would_arrive(exchange.coordinator, trip, delivery, now + (extra_delay + delay));
+                let at = channels.would_arrive(
+                    exchange.coordinator,
+                    trip,
+                    delivery,
+                    now + (extra_delay + delay),
+                );
                 self.messages += 1;
                 self.at(at, id, ReadStep::AtMember(to, message));
             }
             Effect::StartTimer { at, after, timer } => {
-                self.at(now + after, id, ReadStep::AtMember(at, Message::Timer(timer)));
+                self.at(
+                    now + after,
+                    id,
+                    ReadStep::AtMember(at, Message::Timer(timer)),
+                );
             }
-            Effect::AwaitVersion { replica, version } => self.await_version(world, id, replica, version),
+            Effect::AwaitVersion { replica, version } => {
+                self.await_version(world, id, replica, version)
+            }
             Effect::Redirect { to } => {
                 let new = world.namespaces[namespace.index()].placement.at[usize::from(to)];
                 let way = [exchange.coordinator, location, new];
@@ -159,8 +229,16 @@ impl Observers {
             Effect::Reply { version, .. } => {
                 let ends = (exchange.coordinator, location);
                 let answer = Purpose::CoordinatorDown;
-                let stream = world.context.trial.way_back(answer, Leg::Response, ends).of(stream);
-                if let Ok(delay) = world.context.message_delay(namespace, Leg::Response, ends, stream) {
+                let stream = world
+                    .context
+                    .trial
+                    .way_back(answer, Leg::Response, ends)
+                    .of(stream);
+                if let Ok(delay) =
+                    world
+                        .context
+                        .message_delay(namespace, Leg::Response, ends, stream)
+                {
                     self.after(world, delay, id, ReadStep::FromCoordinator(version));
                 }
             }
@@ -171,16 +249,27 @@ impl Observers {
 
     /// Notifies the replica as soon as it has the version that the read needs.
     fn await_version(&mut self, world: &World, id: ReadId, replica: u16, version: Version) {
-        let Some(read) = self.reads.get(id) else { return };
+        let Some(read) = self.reads.get(id) else {
+            return;
+        };
         let replicas = &world.namespaces[read.namespace.index()].replicas;
-        match replicas.covers(replicas.version_at(replica, read.key, world.context.now()), version) {
+        match replicas.covers(
+            replicas.version_at(replica, read.key, world.context.now()),
+            version,
+        ) {
             true => self.at(
                 world.context.now(),
                 id,
                 ReadStep::AtMember(Node::Replica(replica), Message::CaughtUp),
             ),
-            false => self.version_waiters[read.namespace.index()]
-                .insert(read.key, Waiter { replica, version, item: id }),
+            false => self.version_waiters[read.namespace.index()].insert(
+                read.key,
+                Waiter {
+                    replica,
+                    version,
+                    item: id,
+                },
+            ),
         }
     }
 

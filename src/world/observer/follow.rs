@@ -1,4 +1,5 @@
-//! Measures how writes spread. A sample of the writes is followed until all locations that read would serve them.
+//! Measures how writes spread. A sample of the writes is followed until all locations that read
+//! would serve them.
 
 use super::followed_writes::{
     FollowedWrite, FollowedWrites, NOT_CHECKED, ReaderState, ServedSince, StartedWrite,
@@ -18,26 +19,51 @@ impl Observers {
     pub(crate) fn write_begins(&mut self, world: &World, id: ExchangeId) {
         let now = world.context.now();
         let &RunningExchange {
-            exchange, rng_stream: stream, from, namespace, requester, is_answered, ..
+            exchange,
+            rng_stream: stream,
+            from,
+            namespace,
+            requester,
+            is_answered,
+            ..
         } = &world.exchanges[id];
         let Exchange { key, version, .. } = exchange;
         let began = match requester {
             Requester::Operation(op) if !is_answered => world.clients.ops[op].invoked,
             _ => now,
         };
-        self.follow(world, namespace, StartedWrite { key, version, stream, from, began });
+        self.follow(
+            world,
+            namespace,
+            StartedWrite {
+                key,
+                version,
+                stream,
+                from,
+                began,
+            },
+        );
     }
 
     /// Follows a write from now on, if it belongs to the sample.
     pub(crate) fn follow(&mut self, world: &World, namespace: NamespaceIx, write: StartedWrite) {
         let now = world.context.now();
         let spec = &world.context.trial.case.namespaces[namespace.index()];
-        let sampled = spec.visibility.followed_share.occurs(Purpose::Sample.nth(write.stream, 1).bits());
-        if !sampled || now < world.context.trial.case.warmup || now >= spec.visibility.follow_until {
+        let sampled = spec
+            .visibility
+            .followed_share
+            .occurs(Purpose::Sample.nth(write.stream, 1).bits());
+        if !sampled || now < world.context.trial.case.warmup || now >= spec.visibility.follow_until
+        {
             return;
         }
         let applied = vec![Time::NEVER; usize::from(spec.placement.count())];
-        let followed = FollowedWrite { write, committed: Time::NEVER, applied, readers: Vec::new() };
+        let followed = FollowedWrite {
+            write,
+            committed: Time::NEVER,
+            applied,
+            readers: Vec::new(),
+        };
         let followed_writes = &mut self.followed_writes[namespace.index()];
         let id = followed_writes.insert(followed);
         followed_writes.add_to_key(id);
@@ -46,7 +72,12 @@ impl Observers {
     /// Handles a version that a replica has received.
     pub(crate) fn applied(&mut self, world: &World, namespace: NamespaceIx, applied: &Applied) {
         self.wake(world, namespace, applied);
-        let &Applied { key, replica, held, at } = applied;
+        let &Applied {
+            key,
+            replica,
+            held,
+            at,
+        } = applied;
         self.recheck_own_writes(world, namespace, key, |_| true);
         let FollowedWrites { writes, by_key, .. } = &mut self.followed_writes[namespace.index()];
         let Some(ids) = by_key.get(&key) else { return };
@@ -60,8 +91,8 @@ impl Observers {
         self.release_applied(world, namespace, key);
     }
 
-    /// Handles the commit of a write that was sent from `from`. Checks all watched locations if the write is followed,
-    /// and probes it if it belongs to the sample of probed writes.
+    /// Handles the commit of a write that was sent from `from`. Checks all watched locations if the
+    /// write is followed, and probes it if it belongs to the sample of probed writes.
     pub(crate) fn committed(
         &mut self,
         world: &World,
@@ -76,7 +107,11 @@ impl Observers {
             let (now, followed) = (world.context.now(), &mut writes[write as usize]);
             followed.committed = now;
             if world.namespaces[namespace.index()].is_always_fresh {
-                followed.readers.fill(ReaderState { since: now, settled: true, ..NOT_CHECKED });
+                followed.readers.fill(ReaderState {
+                    since: now,
+                    settled: true,
+                    ..NOT_CHECKED
+                });
                 self.finish_if_settled(world, FollowedWriteId { namespace, write });
             } else {
                 self.schedule_checks(world, FollowedWriteId { namespace, write }, |_| true);
@@ -86,8 +121,8 @@ impl Observers {
         self.probe(world, namespace, (key, version), from, stream);
     }
 
-    /// If only writes are simulated: a committed write that all replicas have is recorded completely, so changes of its
-    /// key no longer matter.
+    /// If only writes are simulated: a committed write that all replicas have is recorded
+    /// completely, so changes of its key no longer matter.
     fn release_applied(&mut self, world: &World, namespace: NamespaceIx, key: KeyId) {
         if world.context.part != Part::Writes {
             return;
@@ -102,8 +137,8 @@ impl Observers {
         }
     }
 
-    /// Adds recorded writes, which keep their indices, and an event for the commit of each. Does nothing if no location
-    /// is watched.
+    /// Adds recorded writes, which keep their indices, and an event for the commit of each. Does
+    /// nothing if no location is watched.
     pub(super) fn follow_recorded(
         &mut self,
         namespace: NamespaceIx,
@@ -111,24 +146,39 @@ impl Observers {
         events: &mut Vec<ScheduledEvent>,
     ) {
         let followed_writes = &mut self.followed_writes[namespace.index()];
-        let recorded = if followed_writes.watched.is_empty() { &[] } else { recorded };
+        let recorded = if followed_writes.watched.is_empty() {
+            &[]
+        } else {
+            recorded
+        };
         for followed in recorded {
             let write = followed_writes.insert(followed.clone());
             let event = ObserverEvent::Follow(FollowedWriteId { namespace, write });
-            events.push(scheduled_event(namespace, followed.write.key, followed.committed, event));
+            events.push(scheduled_event(
+                namespace,
+                followed.write.key,
+                followed.committed,
+                event,
+            ));
         }
     }
 
-    /// Handles the commit of a recorded write. Schedules checks of all watched locations for the commit and for each
-    /// time at which a replica receives the write.
+    /// Handles the commit of a recorded write. Schedules checks of all watched locations for the
+    /// commit and for each time at which a replica receives the write.
     pub(super) fn follow_from_commit(&mut self, id: FollowedWriteId) {
         let FollowedWriteId { namespace, write } = id;
         let followed_writes = &mut self.followed_writes[namespace.index()];
         followed_writes.add_to_key(write);
         let followed = &followed_writes.writes[write as usize];
-        for &at in followed.applied.iter().chain([&followed.committed]).filter(|&&at| at != Time::NEVER) {
+        for &at in followed
+            .applied
+            .iter()
+            .chain([&followed.committed])
+            .filter(|&&at| at != Time::NEVER)
+        {
             let readers = 0..followed_writes.watched.len() as u16;
-            self.new_events.extend(readers.map(|reader| (at, ObserverEvent::CheckVisibility(id, reader))));
+            self.new_events
+                .extend(readers.map(|reader| (at, ObserverEvent::CheckVisibility(id, reader))));
         }
     }
 
@@ -147,10 +197,13 @@ impl Observers {
         self.recheck_own_writes(world, namespace, key, changed);
     }
 
-    /// Schedules checks of all locations after a fault or a change of membership: caches may be empty, locations may read
-    /// other replicas, and replicas may have lost their disks.
+    /// Schedules checks of all locations after a fault or a change of membership: caches may be
+    /// empty, locations may read other replicas, and replicas may have lost their disks.
     pub(crate) fn faults_change(&mut self, world: &World, namespace: NamespaceIx) {
-        let (now, replicas) = (world.context.now(), &world.namespaces[namespace.index()].replicas);
+        let (now, replicas) = (
+            world.context.now(),
+            &world.namespaces[namespace.index()].replicas,
+        );
         for (_, followed) in &mut self.followed_writes[namespace.index()].writes {
             for replica in 0..followed.applied.len() as u16 {
                 followed.update(
@@ -162,19 +215,34 @@ impl Observers {
             }
         }
         let followed = self.followed_writes[namespace.index()].by_key.keys();
-        let mut keys: Vec<KeyId> =
-            followed.chain(self.missed_writes[namespace.index()].keys()).copied().collect();
+        let mut keys: Vec<KeyId> = followed
+            .chain(self.missed_writes[namespace.index()].keys())
+            .copied()
+            .collect();
         keys.sort_unstable();
         keys.dedup();
-        keys.into_iter().for_each(|key| self.serving_changed(world, namespace, key, |_| true));
+        keys.into_iter()
+            .for_each(|key| self.serving_changed(world, namespace, key, |_| true));
     }
 
-    /// Schedules checks of a followed write at some locations, after all other events of the current instant.
-    fn schedule_checks(&mut self, world: &World, id: FollowedWriteId, changed: impl Fn(LocationIx) -> bool) {
-        let readers = &world.context.trial.case.namespaces[id.namespace.index()].visibility.readers;
+    /// Schedules checks of a followed write at some locations, after all other events of the
+    /// current instant.
+    fn schedule_checks(
+        &mut self,
+        world: &World,
+        id: FollowedWriteId,
+        changed: impl Fn(LocationIx) -> bool,
+    ) {
+        let readers = &world.context.trial.case.namespaces[id.namespace.index()]
+            .visibility
+            .readers;
         let now = world.context.now();
         let changed = |position: u16| changed(readers[usize::from(position)]);
-        let Observers { followed_writes, new_events, .. } = self;
+        let Observers {
+            followed_writes,
+            new_events,
+            ..
+        } = self;
         let schedule = |reader| new_events.push((now, ObserverEvent::CheckVisibility(id, reader)));
         followed_writes[id.namespace.index()].mark_due(id.write, now, changed, schedule);
     }
@@ -185,16 +253,27 @@ impl Observers {
         let FollowedWriteId { namespace, write } = id;
         let state = &world.namespaces[namespace.index()];
         let followed_writes = &mut self.followed_writes[namespace.index()];
-        let Some(followed) = followed_writes.writes.get_mut(write as usize) else { return };
+        let Some(followed) = followed_writes.writes.get_mut(write as usize) else {
+            return;
+        };
         followed.readers[usize::from(reader)].is_due = false;
-        let (StartedWrite { key, version, stream, .. }, is_applied) =
-            (followed.write, followed.is_applied(now));
+        let (
+            StartedWrite {
+                key,
+                version,
+                stream,
+                ..
+            },
+            is_applied,
+        ) = (followed.write, followed.is_applied(now));
         if followed.committed > now || followed.readers[usize::from(reader)].settled {
             return;
         }
         let position = followed_writes.watched[usize::from(reader)];
         let location = state.spec.visibility.readers[usize::from(position)];
-        let stream = Purpose::Follow.of(stream).substream(world.context.trial.streams.location(location));
+        let stream = Purpose::Follow
+            .of(stream)
+            .substream(world.context.trial.streams.location(location));
         let serving = state.would_serve(location, key, version, now, stream);
         let settled = serving.settled && is_applied;
         let state = &mut followed.readers[usize::from(reader)];
@@ -211,7 +290,8 @@ impl Observers {
         let is_scheduled = state.next_check > now && state.next_check <= next_expiry;
         if next_expiry != Time::NEVER && !is_scheduled {
             state.next_check = next_expiry;
-            self.new_events.push((next_expiry, ObserverEvent::CheckVisibility(id, reader)));
+            self.new_events
+                .push((next_expiry, ObserverEvent::CheckVisibility(id, reader)));
         }
     }
 
@@ -219,13 +299,21 @@ impl Observers {
     fn finish_if_settled(&mut self, world: &World, id: FollowedWriteId) {
         let FollowedWriteId { namespace, write } = id;
         let followed_writes = &mut self.followed_writes[namespace.index()];
-        if !followed_writes.writes[write as usize].readers.iter().all(|reader| reader.settled) {
+        if !followed_writes.writes[write as usize]
+            .readers
+            .iter()
+            .all(|reader| reader.settled)
+        {
             return;
         }
         followed_writes.remove_from_key(write);
         let followed = followed_writes.writes.remove(write as usize);
         if world.context.part == Part::Reads {
-            let FollowedWrites { watched, served_since, .. } = followed_writes;
+            let FollowedWrites {
+                watched,
+                served_since,
+                ..
+            } = followed_writes;
             let readers = watched.iter().zip(&followed.readers);
             served_since.extend(readers.map(|(&reader, state)| ServedSince {
                 write,
@@ -235,7 +323,12 @@ impl Observers {
         } else {
             let since: Vec<Time> = followed.readers.iter().map(|reader| reader.since).collect();
             let spec = &world.context.trial.case.namespaces[namespace.index()];
-            world.context.trial.spread(spec, &followed, &since, &mut self.tallies[namespace.index()]);
+            world.context.trial.spread(
+                spec,
+                &followed,
+                &since,
+                &mut self.tallies[namespace.index()],
+            );
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The writes that are followed, with the replicas that have them and the locations that serve them.
+//! The writes that are followed, with the replicas that have them and the locations that serve
+//! them.
 
 use rustc_hash::FxHashMap;
 use slab::Slab;
@@ -37,8 +38,8 @@ pub(crate) struct StartedWrite {
     pub(crate) stream: RngStream,
     /// The location that sent the write to the coordinator.
     pub(crate) from: LocationIx,
-    /// Start of the client's operation. If the client had already timed out, the time at which the coordinator started
-    /// the write.
+    /// Start of the client's operation. If the client had already timed out, the time at which the
+    /// coordinator started the write.
     pub(crate) began: Time,
 }
 
@@ -57,9 +58,11 @@ pub(crate) struct FollowedWrite {
 /// Whether a location serves a followed write.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ReaderState {
-    /// Since when it serves the write without interruption; [`Time::NEVER`] if it does not serve it now.
+    /// Since when it serves the write without interruption; [`Time::NEVER`] if it does not serve it
+    /// now.
     pub(super) since: Time,
-    /// Whether all replicas have the write, and no cache on its way an older version. It is then no longer checked.
+    /// Whether all replicas have the write, and no cache on its way an older version. It is then no
+    /// longer checked.
     pub(super) settled: bool,
     /// Whether a check is scheduled for the current instant.
     pub(super) is_due: bool,
@@ -67,14 +70,27 @@ pub(super) struct ReaderState {
     pub(super) next_check: Time,
 }
 
-pub(super) const NOT_CHECKED: ReaderState =
-    ReaderState { since: Time::NEVER, settled: false, is_due: false, next_check: Time::NEVER };
+pub(super) const NOT_CHECKED: ReaderState = ReaderState {
+    since: Time::NEVER,
+    settled: false,
+    is_due: false,
+    next_check: Time::NEVER,
+};
 
 impl FollowedWrite {
-    /// Records the version that a replica holds now. Returns whether it has received or lost the write.
-    pub(super) fn update(&mut self, replica: u16, held: Version, replicas: &Replicas, now: Time) -> bool {
-        let (since, has_it) =
-            (&mut self.applied[usize::from(replica)], replicas.covers(held, self.write.version));
+    /// Records the version that a replica holds now. Returns whether it has received or lost the
+    /// write.
+    pub(super) fn update(
+        &mut self,
+        replica: u16,
+        held: Version,
+        replicas: &Replicas,
+        now: Time,
+    ) -> bool {
+        let (since, has_it) = (
+            &mut self.applied[usize::from(replica)],
+            replicas.covers(held, self.write.version),
+        );
         let has_changed = has_it == (*since == Time::NEVER);
         *since = if has_it { now.min(*since) } else { Time::NEVER };
         has_changed
@@ -88,10 +104,18 @@ impl FollowedWrite {
 
 impl FollowedWrites {
     /// Watches the reading locations that `is_watched` selects.
-    pub(super) fn watch(&mut self, visibility: &Visibility, is_watched: impl Fn(LocationIx) -> bool) {
+    pub(super) fn watch(
+        &mut self,
+        visibility: &Visibility,
+        is_watched: impl Fn(LocationIx) -> bool,
+    ) {
         self.watched.clear();
         let readers = visibility.readers.iter().enumerate();
-        self.watched.extend(readers.filter(|&(_, &reader)| is_watched(reader)).map(|(at, _)| at as u16));
+        self.watched.extend(
+            readers
+                .filter(|&(_, &reader)| is_watched(reader))
+                .map(|(at, _)| at as u16),
+        );
     }
 
     /// Removes all writes.
@@ -102,11 +126,17 @@ impl FollowedWrites {
 
     /// Number of writes that have committed, but have not spread to all watched locations.
     pub(super) fn unfinished(&self) -> u64 {
-        self.writes.iter().filter(|(_, followed)| followed.committed != Time::NEVER).count() as u64
+        self.writes
+            .iter()
+            .filter(|(_, followed)| followed.committed != Time::NEVER)
+            .count() as u64
     }
 
     pub(super) fn into_writes(self) -> Vec<FollowedWrite> {
-        self.writes.into_iter().map(|(_, followed)| followed).collect()
+        self.writes
+            .into_iter()
+            .map(|(_, followed)| followed)
+            .collect()
     }
 
     /// Removes and returns the results for writes that were simulated before the reads.
@@ -123,8 +153,9 @@ impl FollowedWrites {
         self.by_key.get(&key).map_or(&[], Vec::as_slice)
     }
 
-    /// Calls `schedule` for each watched location that must be checked because the version it serves may have
-    /// `changed`. Skips locations that are settled or already due, and writes that have not committed.
+    /// Calls `schedule` for each watched location that must be checked because the version it
+    /// serves may have `changed`. Skips locations that are settled or already due, and writes that
+    /// have not committed.
     pub(super) fn mark_due(
         &mut self,
         write: u32,
@@ -132,7 +163,9 @@ impl FollowedWrites {
         changed: impl Fn(u16) -> bool,
         mut schedule: impl FnMut(u16),
     ) {
-        let FollowedWrites { writes, watched, .. } = self;
+        let FollowedWrites {
+            writes, watched, ..
+        } = self;
         let followed = &mut writes[write as usize];
         if followed.committed > now {
             return;
@@ -152,7 +185,10 @@ impl FollowedWrites {
 
     /// From now on, changes of its key affect the write.
     pub(super) fn add_to_key(&mut self, id: u32) {
-        self.by_key.entry(self.writes[id as usize].write.key).or_default().push(id);
+        self.by_key
+            .entry(self.writes[id as usize].write.key)
+            .or_default()
+            .push(id);
     }
 
     /// From now on, changes of its key no longer affect the write.

@@ -1,6 +1,6 @@
-//! Isolated writes: pairs of one write and one read that meet no other operation. They are drawn directly from the
-//! network delays and the replication policy, without simulated traffic. This is the Monte Carlo method of PBS (Bailis
-//! et al., PVLDB 5(8), 2012, section 5.1).
+//! Isolated writes: pairs of one write and one read that meet no other operation. They are drawn
+//! directly from the network delays and the replication policy, without simulated traffic. This is
+//! the Monte Carlo method of PBS (Bailis et al., PVLDB 5(8), 2012, section 5.1).
 
 use std::collections::BTreeMap;
 
@@ -22,26 +22,44 @@ const PAIRS_BETWEEN_CHECKS: u64 = 1 << 14;
 /// Number of pairs that take as much computing time as one operation of simulated traffic.
 const PAIRS_PER_OPERATION: f64 = 10.0;
 
-/// The share of a trial's computing time that its traffic takes, 0 to 1. Isolated writes take the rest.
+/// The share of a trial's computing time that its traffic takes, 0 to 1. Isolated writes take the
+/// rest.
 pub(crate) fn share_of_traffic(case: &Case) -> f64 {
-    let rates = case.populations.iter().map(Population::operations_per_second);
+    let rates = case
+        .populations
+        .iter()
+        .map(Population::operations_per_second);
     let operations = rates.sum::<f64>() * case.simulated().as_secs_f64();
-    let pairs = case.namespaces.iter().map(|namespace| namespace.visibility.isolated_writes as f64);
+    let pairs = case
+        .namespaces
+        .iter()
+        .map(|namespace| namespace.visibility.isolated_writes as f64);
     let traffic = operations * PAIRS_PER_OPERATION;
     traffic / (traffic + pairs.sum::<f64>()).max(1.0)
 }
 
 /// Draws the isolated writes of all namespaces. Returns `false` if the trial was cancelled.
-pub(crate) fn draw(trial: &Trial, observations: &mut Observations, on_progress: &OnProgress) -> bool {
+pub(crate) fn draw(
+    trial: &Trial,
+    observations: &mut Observations,
+    on_progress: &OnProgress,
+) -> bool {
     let pairs = |namespace: &Namespace| namespace.visibility.isolated_writes as f64;
     let total: f64 = trial.case.namespaces.iter().map(pairs).sum();
     let on_progress = |pairs| on_progress(pairs as f64 / total);
-    let thresholds = observations.namespaces.iter_mut().map(|tally| &mut tally.thresholds);
-    for ((index, namespace), thresholds) in trial.case.namespaces.iter().enumerate().zip(thresholds) {
+    let thresholds = observations
+        .namespaces
+        .iter_mut()
+        .map(|tally| &mut tally.thresholds);
+    for ((index, namespace), thresholds) in trial.case.namespaces.iter().enumerate().zip(thresholds)
+    {
         if namespace.visibility.isolated_writes == 0 {
             continue;
         }
-        if Pairing::new(trial, namespace, index).draw(thresholds, on_progress).is_none() {
+        if Pairing::new(trial, namespace, index)
+            .draw(thresholds, on_progress)
+            .is_none()
+        {
             return false;
         }
     }
@@ -75,42 +93,75 @@ impl<'a> Pairing<'a> {
     /// Each coordinator writes at the rate at which the populations' writes reach it.
     fn new(trial: &'a Trial, namespace: &'a Namespace, index: usize) -> Pairing<'a> {
         let rng_stream = trial.stream(namespace).named("isolated writes");
-        let coordinator_of =
-            |kind, location| namespace.policy.coordinator(kind, location, &namespace.placement);
+        let coordinator_of = |kind, location| {
+            namespace
+                .policy
+                .coordinator(kind, location, &namespace.placement)
+        };
         let mut rates: BTreeMap<LocationIx, f64> = BTreeMap::new();
-        for population in trial.case.populations.iter().filter(|p| p.namespace.index() == index) {
+        for population in trial
+            .case
+            .populations
+            .iter()
+            .filter(|p| p.namespace.index() == index)
+        {
             for stream in &population.streams {
-                let rate = rates.entry(coordinator_of(ExchangeKind::Write, stream.location)).or_default();
+                let rate = rates
+                    .entry(coordinator_of(ExchangeKind::Write, stream.location))
+                    .or_default();
                 *rate += stream.writes_per_second();
             }
         }
         let coordinator = |at, legs, rng_stream: RngStream| {
-            let replicas = namespace.placement.at.iter().zip(0..).map(|(&to, replica)| {
-                DrawnRoundTrips::new(trial, legs, [at, to], rng_stream.substream(replica))
-            });
-            Coordinator { at, replicas: replicas.collect() }
+            let replicas = namespace
+                .placement
+                .at
+                .iter()
+                .zip(0..)
+                .map(|(&to, replica)| {
+                    DrawnRoundTrips::new(trial, legs, [at, to], rng_stream.substream(replica))
+                });
+            Coordinator {
+                at,
+                replicas: replicas.collect(),
+            }
         };
         rates.retain(|_, rate| *rate > 0.0);
         let writers = rates.keys().map(|&at| {
-            let rng_stream = rng_stream.named("writers").substream(trial.streams.location(at));
+            let rng_stream = rng_stream
+                .named("writers")
+                .substream(trial.streams.location(at));
             coordinator(at, [Leg::WriteRequest, Leg::WriteAck], rng_stream)
         });
         let choice = || WeightedAliasIndex::new(rates.values().copied().collect());
         let writer_choice = (rates.len() > 1).then(|| choice().expect("all rates are positive"));
         let readers = namespace.visibility.from.iter().map(|&location| {
             let at = coordinator_of(ExchangeKind::Read, location);
-            let rng_stream = rng_stream.named("readers").substream(trial.streams.location(location));
+            let rng_stream = rng_stream
+                .named("readers")
+                .substream(trial.streams.location(location));
             Reader {
                 coordinator: coordinator(at, [Leg::ReadRequest, Leg::ReadResponse], rng_stream),
                 hop: (location != at).then(|| trial.links.delay_of(Leg::Request, location, at)),
             }
         });
         let (writers, readers) = (writers.collect(), readers.collect());
-        Pairing { namespace, writers, writer_choice, readers, rng_stream }
+        Pairing {
+            namespace,
+            writers,
+            writer_choice,
+            readers,
+            rng_stream,
+        }
     }
 
-    /// Draws all pairs; the reading locations take turns. Returns `None` if the trial was cancelled.
-    fn draw(mut self, thresholds: &mut Thresholds, on_progress: impl Fn(u64) -> bool) -> Option<()> {
+    /// Draws all pairs; the reading locations take turns. Returns `None` if the trial was
+    /// cancelled.
+    fn draw(
+        mut self,
+        thresholds: &mut Thresholds,
+        on_progress: impl Fn(u64) -> bool,
+    ) -> Option<()> {
         let mut write = IsolatedWrite::new(self.namespace.placement.count());
         let mut answers = Vec::new();
         let mut rng = self.rng_stream.named("pairs").rng();
@@ -120,15 +171,38 @@ impl<'a> Pairing<'a> {
                 return None;
             }
             let rng_stream = self.rng_stream.substream(pair);
-            let writer = self.writer_choice.as_ref().map_or(0, |choice| choice.sample(&mut rng));
-            draw_write(self.namespace, &mut self.writers[writer], rng_stream, &mut write);
-            next_reader = if next_reader + 1 < self.readers.len() { next_reader + 1 } else { 0 };
+            let writer = self
+                .writer_choice
+                .as_ref()
+                .map_or(0, |choice| choice.sample(&mut rng));
+            draw_write(
+                self.namespace,
+                &mut self.writers[writer],
+                rng_stream,
+                &mut write,
+            );
+            next_reader = if next_reader + 1 < self.readers.len() {
+                next_reader + 1
+            } else {
+                0
+            };
             let Reader { coordinator, hop } = &mut self.readers[next_reader];
-            let read = exchange(ExchangeKind::Read, coordinator.at, Purpose::Threshold.of(rng_stream));
-            let at_coordinator = write.committed + hop.map_or(Span::ZERO, |hop| hop.delay(&mut rng));
+            let read = exchange(
+                ExchangeKind::Read,
+                coordinator.at,
+                Purpose::Threshold.of(rng_stream),
+            );
+            let at_coordinator =
+                write.committed + hop.map_or(Span::ZERO, |hop| hop.delay(&mut rng));
             let round_trip = |replica| coordinator.replicas[usize::from(replica)].next();
-            let threshold =
-                threshold(self.namespace, &read, at_coordinator, &write.applied, &mut answers, round_trip);
+            let threshold = threshold(
+                self.namespace,
+                &read,
+                at_coordinator,
+                &write.applied,
+                &mut answers,
+                round_trip,
+            );
             thresholds.record(threshold, &self.namespace.visibility.delays);
         }
         Some(())
@@ -142,12 +216,19 @@ fn draw_write(
     rng_stream: RngStream,
     write: &mut IsolatedWrite,
 ) {
-    let exchange = exchange(ExchangeKind::Write, coordinator.at, Purpose::Policy.of(rng_stream));
+    let exchange = exchange(
+        ExchangeKind::Write,
+        coordinator.at,
+        Purpose::Policy.of(rng_stream),
+    );
     let round_trip = |replica| coordinator.replicas[usize::from(replica)].next();
-    namespace.policy.isolated_write(&exchange, &namespace.placement, write, round_trip);
+    namespace
+        .policy
+        .isolated_write(&exchange, &namespace.placement, write, round_trip);
 }
 
-/// The exchange of an isolated operation. Its key has no influence, because the operation meets no other.
+/// The exchange of an isolated operation. Its key has no influence, because the operation meets no
+/// other.
 fn exchange(kind: ExchangeKind, coordinator: LocationIx, stream: RngStream) -> Exchange {
     Exchange::new(KeyId(0), kind, coordinator, stream)
 }

@@ -1,9 +1,10 @@
-//! Observers measure a trial without influencing it. They probe whether writes are visible, follow how writes spread,
-//! and answer what a read of a key would return.
+//! Observers measure a trial without influencing it. They probe whether writes are visible, follow
+//! how writes spread, and answer what a read of a key would return.
 //!
-//! Observers get only a shared reference to the [`World`], so the compiler guarantees that they change no replica,
-//! cache, queue, quota, budget or count. They keep their own state and counts, and schedule only events of their own
-//! ([`ObserverEvent`]). The simulation notifies them only through [`World::notify_observers`].
+//! Observers get only a shared reference to the [`World`], so the compiler guarantees that they
+//! change no replica, cache, queue, quota, budget or count. They keep their own state and counts,
+//! and schedule only events of their own ([`ObserverEvent`]). The simulation notifies them only
+//! through [`World::notify_observers`].
 
 pub(crate) mod exchange;
 pub(crate) mod follow;
@@ -70,7 +71,8 @@ pub(crate) struct Observers {
     new_events: Vec<(Time, ObserverEvent)>,
 }
 
-/// The writes that observers recorded while only writes were simulated. The simulation of reads continues from them.
+/// The writes that observers recorded while only writes were simulated. The simulation of reads
+/// continues from them.
 #[derive(Default)]
 pub(crate) struct ObservedWrites {
     probes: Vec<ProbedWrite>,
@@ -81,17 +83,28 @@ pub(crate) struct ObservedWrites {
 impl ObservedWrites {
     /// The followed writes of a namespace.
     pub(crate) fn followed(&self, namespace: NamespaceIx) -> &[FollowedWrite] {
-        self.followed.get(namespace.index()).map_or(&[], Vec::as_slice)
+        self.followed
+            .get(namespace.index())
+            .map_or(&[], Vec::as_slice)
     }
 }
 
 impl Observers {
-    /// Creates the observers of a case; `None` if it observes no writes and users do not read back theirs.
+    /// Creates the observers of a case; `None` if it observes no writes and users do not read back
+    /// theirs.
     pub(crate) fn of_case(case: &Case, part: Part) -> Option<Box<Observers>> {
         let is_positive = |share: Probability| share != Probability::ZERO;
-        let visibility = || case.namespaces.iter().map(|namespace| &namespace.visibility);
-        let has_read_backs = case.populations.iter().any(|clients| clients.read_backs_per_second() > 0.0);
-        let is_observed = |it: &Visibility| is_positive(it.probed_share) || is_positive(it.followed_share);
+        let visibility = || {
+            case.namespaces
+                .iter()
+                .map(|namespace| &namespace.visibility)
+        };
+        let has_read_backs = case
+            .populations
+            .iter()
+            .any(|clients| clients.read_backs_per_second() > 0.0);
+        let is_observed =
+            |it: &Visibility| is_positive(it.probed_share) || is_positive(it.followed_share);
         if !has_read_backs && !visibility().any(is_observed) {
             return None;
         }
@@ -113,9 +126,21 @@ impl Observers {
     fn idle(case: &Case) -> Observers {
         let tally = || NamespaceTally::new(case.locations.len(), [].into_iter(), case.horizon);
         Observers {
-            followed_writes: case.namespaces.iter().map(|_| FollowedWrites::default()).collect(),
-            missed_writes: case.namespaces.iter().map(|_| MissedWrites::default()).collect(),
-            version_waiters: case.namespaces.iter().map(|_| VersionWaiters::default()).collect(),
+            followed_writes: case
+                .namespaces
+                .iter()
+                .map(|_| FollowedWrites::default())
+                .collect(),
+            missed_writes: case
+                .namespaces
+                .iter()
+                .map(|_| MissedWrites::default())
+                .collect(),
+            version_waiters: case
+                .namespaces
+                .iter()
+                .map(|_| VersionWaiters::default())
+                .collect(),
             tallies: case.namespaces.iter().map(|_| tally()).collect(),
             ..Observers::default()
         }
@@ -125,8 +150,12 @@ impl Observers {
         match event {
             ObserverEvent::ProbeDue(probe, delay) => self.send_probes(world, probe, delay),
             ObserverEvent::Follow(write) => self.follow_from_commit(write),
-            ObserverEvent::CheckVisibility(write, reader) => self.check_visibility(world, write, reader),
-            ObserverEvent::CheckOwnWrites(namespace, key) => self.check_own_writes(world, namespace, key),
+            ObserverEvent::CheckVisibility(write, reader) => {
+                self.check_visibility(world, write, reader)
+            }
+            ObserverEvent::CheckOwnWrites(namespace, key) => {
+                self.check_own_writes(world, namespace, key)
+            }
             ObserverEvent::AskQuestion => self.send_question(world),
             ObserverEvent::ReadStep(index) => {
                 let (read, step) = self.steps.remove(index as usize);
@@ -140,8 +169,8 @@ impl Observers {
         self.followed_writes[namespace.index()].follows(key)
     }
 
-    /// Prepares the observers for the reads of another group of locations, from the start of the trial. Returns the
-    /// events that let them observe the recorded writes there.
+    /// Prepares the observers for the reads of another group of locations, from the start of the
+    /// trial. Returns the events that let them observe the recorded writes there.
     pub(crate) fn enter(
         &mut self,
         world: &World,
@@ -163,11 +192,19 @@ impl Observers {
 
     /// The observed writes, after a simulation of writes only.
     pub(crate) fn into_observed_writes(self) -> ObservedWrites {
-        let followed = self.followed_writes.into_iter().map(FollowedWrites::into_writes).collect();
-        ObservedWrites { probes: self.probes, followed }
+        let followed = self
+            .followed_writes
+            .into_iter()
+            .map(FollowedWrites::into_writes)
+            .collect();
+        ObservedWrites {
+            probes: self.probes,
+            followed,
+        }
     }
 
-    /// Removes the followed writes of each namespace, and returns since when the watched locations serve them.
+    /// Removes the followed writes of each namespace, and returns since when the watched locations
+    /// serve them.
     pub(crate) fn take_served_since(&mut self) -> impl Iterator<Item = Vec<ServedSince>> {
         self.followed_writes.iter_mut().map(|writes| {
             let served_since = writes.take_served_since();
@@ -189,18 +226,32 @@ impl Observers {
 }
 
 /// An observers' event that follows from an earlier write of `key`.
-fn scheduled_event(namespace: NamespaceIx, key: KeyId, at: Time, event: ObserverEvent) -> ScheduledEvent {
-    ScheduledEvent { namespace, key, at, turn: priority::OBSERVER, event: Event::Observer(event) }
+fn scheduled_event(
+    namespace: NamespaceIx,
+    key: KeyId,
+    at: Time,
+    event: ObserverEvent,
+) -> ScheduledEvent {
+    ScheduledEvent {
+        namespace,
+        key,
+        at,
+        turn: priority::OBSERVER,
+        event: Event::Observer(event),
+    }
 }
 
 impl World<'_> {
     /// Notifies the observers, if there are any, and schedules the events that they request.
     #[inline]
     pub(crate) fn notify_observers(&mut self, notify: impl FnOnce(&mut Observers, &World)) {
-        let Some(mut observers) = self.observers.take() else { return };
+        let Some(mut observers) = self.observers.take() else {
+            return;
+        };
         notify(&mut observers, self);
         for (at, event) in observers.new_events.drain(..) {
-            self.context.at(at, priority::OBSERVER, Event::Observer(event));
+            self.context
+                .at(at, priority::OBSERVER, Event::Observer(event));
         }
         self.observers = Some(observers);
     }
@@ -210,7 +261,8 @@ impl World<'_> {
         self.notify_observers(|observers, world| observers.handle_event(world, event));
     }
 
-    /// Notifies the observers that the locations selected by `changed` may now serve another version of a key.
+    /// Notifies the observers that the locations selected by `changed` may now serve another
+    /// version of a key.
     #[inline]
     pub(crate) fn serving_changed(
         &mut self,
@@ -218,6 +270,8 @@ impl World<'_> {
         key: KeyId,
         changed: impl Fn(LocationIx) -> bool,
     ) {
-        self.notify_observers(|observers, world| observers.serving_changed(world, namespace, key, changed));
+        self.notify_observers(|observers, world| {
+            observers.serving_changed(world, namespace, key, changed)
+        });
     }
 }

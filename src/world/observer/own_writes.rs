@@ -1,5 +1,5 @@
-//! Measures how long users miss their own writes: from the answer to a write that a read-back has missed until its
-//! location returns it.
+//! Measures how long users miss their own writes: from the answer to a write that a read-back has
+//! missed until its location returns it.
 
 use rustc_hash::FxHashMap;
 
@@ -40,9 +40,19 @@ impl Observers {
         stream: RngStream,
     ) {
         let missed = self.missed_writes[namespace.index()].entry(key);
-        let missed = missed.or_insert(MissedKey { writes: Vec::new(), next_check: Time::NEVER });
-        missed.writes.push(MissedWrite { write, location, stream });
-        self.new_events.push((world.context.now(), ObserverEvent::CheckOwnWrites(namespace, key)));
+        let missed = missed.or_insert(MissedKey {
+            writes: Vec::new(),
+            next_check: Time::NEVER,
+        });
+        missed.writes.push(MissedWrite {
+            write,
+            location,
+            stream,
+        });
+        self.new_events.push((
+            world.context.now(),
+            ObserverEvent::CheckOwnWrites(namespace, key),
+        ));
     }
 
     /// Schedules a check if users at the locations selected by `changed` miss writes of this key.
@@ -55,7 +65,10 @@ impl Observers {
     ) {
         let missed = self.missed_writes[namespace.index()].get(&key);
         if missed.is_some_and(|missed| missed.writes.iter().any(|write| changed(write.location))) {
-            self.new_events.push((world.context.now(), ObserverEvent::CheckOwnWrites(namespace, key)));
+            self.new_events.push((
+                world.context.now(),
+                ObserverEvent::CheckOwnWrites(namespace, key),
+            ));
         }
     }
 
@@ -65,21 +78,36 @@ impl Observers {
         let state = &world.namespaces[namespace.index()];
         let lags = &mut self.tallies[namespace.index()].session_times.read_back_lag;
         let missed_writes = &mut self.missed_writes[namespace.index()];
-        let Some(missed) = missed_writes.get_mut(&key) else { return };
+        let Some(missed) = missed_writes.get_mut(&key) else {
+            return;
+        };
         let mut next_expiry = Time::NEVER;
-        missed.writes.retain(|&MissedWrite { write, location, stream }| {
-            let serving = state.would_serve(location, key, write.version, now, Purpose::Follow.of(stream));
-            match serving.fresh {
-                true => lags.record(now.since(write.answered).as_nanos()),
-                false => next_expiry = next_expiry.min(serving.next_expiry),
-            }
-            !serving.fresh
-        });
+        missed.writes.retain(
+            |&MissedWrite {
+                 write,
+                 location,
+                 stream,
+             }| {
+                let serving = state.would_serve(
+                    location,
+                    key,
+                    write.version,
+                    now,
+                    Purpose::Follow.of(stream),
+                );
+                match serving.fresh {
+                    true => lags.record(now.since(write.answered).as_nanos()),
+                    false => next_expiry = next_expiry.min(serving.next_expiry),
+                }
+                !serving.fresh
+            },
+        );
         if missed.writes.is_empty() {
             missed_writes.remove(&key);
         } else if next_expiry != Time::NEVER && next_expiry != missed.next_check {
             missed.next_check = next_expiry;
-            self.new_events.push((next_expiry, ObserverEvent::CheckOwnWrites(namespace, key)));
+            self.new_events
+                .push((next_expiry, ObserverEvent::CheckOwnWrites(namespace, key)));
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Probes: additional reads at fixed delays after a commit. They measure whether the write is visible.
+//! Probes: additional reads at fixed delays after a commit. They measure whether the write is
+//! visible.
 
 use super::reads::ReadKind;
 use super::{Observers, scheduled_event};
@@ -33,30 +34,62 @@ impl Observers {
     ) {
         let committed = world.context.now();
         let visibility = &world.context.trial.case.namespaces[namespace.index()].visibility;
-        let sampled = visibility.probed_share.occurs(Purpose::Sample.nth(stream, 0).bits());
+        let sampled = visibility
+            .probed_share
+            .occurs(Purpose::Sample.nth(stream, 0).bits());
         if !sampled || committed < world.context.trial.case.warmup || visibility.from.is_empty() {
             return;
         }
         let stream = Purpose::Probe.of(stream);
         let id = ProbedWriteId(self.probes.len() as u32);
-        self.probes.push(ProbedWrite { namespace, key, version, writer, stream, committed });
+        self.probes.push(ProbedWrite {
+            namespace,
+            key,
+            version,
+            writer,
+            stream,
+            committed,
+        });
         if world.context.part == Part::Everything {
-            self.new_events.extend(self.probes[id.0 as usize].events(world, id));
+            self.new_events
+                .extend(self.probes[id.0 as usize].events(world, id));
         }
     }
 
     /// Adds the events that probe a recorded write.
-    pub(super) fn probe_recorded(&self, world: &World, id: ProbedWriteId, events: &mut Vec<ScheduledEvent>) {
+    pub(super) fn probe_recorded(
+        &self,
+        world: &World,
+        id: ProbedWriteId,
+        events: &mut Vec<ScheduledEvent>,
+    ) {
         let probe = &self.probes[id.0 as usize];
         let (namespace, key) = (probe.namespace, probe.key);
-        events.extend(probe.events(world, id).map(|(at, event)| scheduled_event(namespace, key, at, event)));
+        events.extend(
+            probe
+                .events(world, id)
+                .map(|(at, event)| scheduled_event(namespace, key, at, event)),
+        );
     }
 
-    /// Sends a probe from each probing location. `delay` is the index of the delay that has passed since the commit.
+    /// Sends a probe from each probing location. `delay` is the index of the delay that has passed
+    /// since the commit.
     pub(super) fn send_probes(&mut self, world: &World, id: ProbedWriteId, delay: u16) {
-        let ProbedWrite { namespace, key, stream, writer, .. } = self.probes[id.0 as usize];
+        let ProbedWrite {
+            namespace,
+            key,
+            stream,
+            writer,
+            ..
+        } = self.probes[id.0 as usize];
         let state = &world.namespaces[namespace.index()];
-        for &location in state.spec.visibility.from.iter().filter(|&&at| is_simulated(world, at)) {
+        for &location in state
+            .spec
+            .visibility
+            .from
+            .iter()
+            .filter(|&&at| is_simulated(world, at))
+        {
             if state.is_always_fresh {
                 self.tallies[namespace.index()].location(location).probed(
                     usize::from(delay),
@@ -67,7 +100,12 @@ impl Observers {
                 let stream = stream
                     .substream(u64::from(delay))
                     .substream(world.context.trial.streams.location(location));
-                self.begin(world, ReadKind::Probe(id, delay), (namespace, location, key), stream);
+                self.begin(
+                    world,
+                    ReadKind::Probe(id, delay),
+                    (namespace, location, key),
+                    stream,
+                );
             }
         }
     }
@@ -80,8 +118,17 @@ impl Observers {
         location: LocationIx,
         (answer, joins): (Version, &Joins),
     ) {
-        let ProbedWrite { namespace, version, writer, .. } = self.probes[id.0 as usize];
-        let fresh = joins.covers(&world.namespaces[namespace.index()].replicas, answer, version);
+        let ProbedWrite {
+            namespace,
+            version,
+            writer,
+            ..
+        } = self.probes[id.0 as usize];
+        let fresh = joins.covers(
+            &world.namespaces[namespace.index()].replicas,
+            answer,
+            version,
+        );
         let tally = self.tallies[namespace.index()].location(location);
         tally.probed(usize::from(delay), location == writer, fresh);
     }
@@ -96,15 +143,26 @@ impl ProbedWrite {
     ) -> impl Iterator<Item = (Time, ObserverEvent)> + use<'a> {
         let (case, committed) = (world.context.trial.case, self.committed);
         let visibility = &case.namespaces[self.namespace.index()].visibility;
-        let is_probed = visibility.from.iter().any(|&location| is_simulated(world, location));
-        let delays = if is_probed { &visibility.delays[..] } else { &[] };
-        let events =
-            (0..).zip(delays).map(move |(at, &delay)| (committed + delay, ObserverEvent::ProbeDue(id, at)));
+        let is_probed = visibility
+            .from
+            .iter()
+            .any(|&location| is_simulated(world, location));
+        let delays = if is_probed {
+            &visibility.delays[..]
+        } else {
+            &[]
+        };
+        let events = (0..)
+            .zip(delays)
+            .map(move |(at, &delay)| (committed + delay, ObserverEvent::ProbeDue(id, at)));
         events.filter(|&(at, _)| at < case.horizon)
     }
 }
 
 /// Whether this part of the trial simulates a location.
 fn is_simulated(world: &World, location: LocationIx) -> bool {
-    world.namespaces.first().is_some_and(|state| state.simulates(location))
+    world
+        .namespaces
+        .first()
+        .is_some_and(|state| state.simulates(location))
 }

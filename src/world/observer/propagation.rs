@@ -1,4 +1,5 @@
-//! Records the results of followed writes: when each location serves them, and from when on reads are fresh.
+//! Records the results of followed writes: when each location serves them, and from when on reads
+//! are fresh.
 
 use super::followed_writes::StartedWrite;
 use super::threshold::threshold;
@@ -12,8 +13,8 @@ use edgelag_core::model::replication::{Exchange, ExchangeKind, ReadPath, RoundTr
 use edgelag_core::observe::{NamespaceTally, SpreadWrite, Thresholds};
 
 impl Trial<'_> {
-    /// Records a followed write that has spread to all reading locations. `since` contains the time from which each of
-    /// them serves it.
+    /// Records a followed write that has spread to all reading locations. `since` contains the time
+    /// from which each of them serves it.
     pub(crate) fn spread(
         &self,
         namespace: &Namespace,
@@ -21,16 +22,36 @@ impl Trial<'_> {
         since: &[Time],
         tally: &mut NamespaceTally,
     ) {
-        let StartedWrite { key, version, stream, from, began } = followed.write;
+        let StartedWrite {
+            key,
+            version,
+            stream,
+            from,
+            began,
+        } = followed.write;
         let (order, committed, since) = (stream.bits(), followed.committed, since.to_vec());
-        let write = SpreadWrite { order, key, version, from, began, committed, since };
+        let write = SpreadWrite {
+            order,
+            key,
+            version,
+            from,
+            began,
+            committed,
+            since,
+        };
         tally.spread(&namespace.visibility.readers, write);
         self.draw_thresholds(namespace, followed, &mut tally.thresholds);
     }
 
-    /// If reads go straight to the replicas: draws one read from each probing location and records the time after the
-    /// commit from which it is fresh. So each write contributes to the whole t-visibility curve.
-    fn draw_thresholds(&self, spec: &Namespace, followed: &FollowedWrite, thresholds: &mut Thresholds) {
+    /// If reads go straight to the replicas: draws one read from each probing location and records
+    /// the time after the commit from which it is fresh. So each write contributes to the whole
+    /// t-visibility curve.
+    fn draw_thresholds(
+        &self,
+        spec: &Namespace,
+        followed: &FollowedWrite,
+        thresholds: &mut Thresholds,
+    ) {
         let reads = spec.capabilities.reads;
         let has_thresholds = matches!(reads, ReadPath::Collected | ReadPath::Local)
             && spec.visibility.isolated_writes == 0
@@ -40,10 +61,18 @@ impl Trial<'_> {
         }
         let mut answers = Vec::new();
         for &location in &spec.visibility.from {
-            let stream =
-                Purpose::Threshold.of(followed.write.stream).substream(self.streams.location(location));
-            let coordinator = spec.policy.coordinator(ExchangeKind::Read, location, &spec.placement);
-            let hop = self.hop(Leg::Request, location, coordinator, Purpose::CoordinatorUp.of(stream));
+            let stream = Purpose::Threshold
+                .of(followed.write.stream)
+                .substream(self.streams.location(location));
+            let coordinator =
+                spec.policy
+                    .coordinator(ExchangeKind::Read, location, &spec.placement);
+            let hop = self.hop(
+                Leg::Request,
+                location,
+                coordinator,
+                Purpose::CoordinatorUp.of(stream),
+            );
             let read = Exchange::new(
                 followed.write.key,
                 ExchangeKind::Read,
@@ -51,12 +80,22 @@ impl Trial<'_> {
                 Purpose::Policy.of(stream),
             );
             let at_coordinator = followed.committed + hop.unwrap_or(Span::ZERO);
-            let threshold =
-                threshold(spec, &read, at_coordinator, &followed.applied, &mut answers, |replica| {
+            let threshold = threshold(
+                spec,
+                &read,
+                at_coordinator,
+                &followed.applied,
+                &mut answers,
+                |replica| {
                     let out = self.delay_out(spec, Leg::ReadRequest, coordinator, replica, stream);
-                    let back = self.delay_back(spec, Leg::ReadResponse, replica, coordinator, stream);
-                    RoundTrip { out, total: out + back }
-                });
+                    let back =
+                        self.delay_back(spec, Leg::ReadResponse, replica, coordinator, stream);
+                    RoundTrip {
+                        out,
+                        total: out + back,
+                    }
+                },
+            );
             thresholds.record(threshold, &spec.visibility.delays);
         }
     }

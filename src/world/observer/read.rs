@@ -1,6 +1,7 @@
-//! An observer's read on its way through the cache tiers. Like a client's read, it is answered by a cache, joins a
-//! fetch in progress, or goes on to the replicas. Unlike a client's read, it creates no cache entry and no fetch, and
-//! puts no load on servers and links. It never moves to another location: if its own location is down, it fails.
+//! An observer's read on its way through the cache tiers. Like a client's read, it is answered by a
+//! cache, joins a fetch in progress, or goes on to the replicas. Unlike a client's read, it creates
+//! no cache entry and no fetch, and puts no load on servers and links. It never moves to another
+//! location: if its own location is down, it fails.
 
 use super::Observers;
 use super::reads::{ObserverRead, ReadId, ReadKind};
@@ -38,14 +39,20 @@ impl ObserverRead {
     pub(super) fn current_location(&self, world: &World) -> LocationIx {
         match self.tier {
             Tier::Edge => self.location,
-            Tier::Upper => {
-                world.context.upper_location(self.namespace, self.location).unwrap_or(self.location)
-            }
+            Tier::Upper => world
+                .context
+                .upper_location(self.namespace, self.location)
+                .unwrap_or(self.location),
         }
     }
 
-    /// The cache of a tier that serves the read, with its rules; `None` if the namespace has no such tier.
-    fn cache<'w>(&self, world: &'w World, tier: Tier) -> Option<(&'w Cache<FetchId>, &'w TierSpec)> {
+    /// The cache of a tier that serves the read, with its rules; `None` if the namespace has no
+    /// such tier.
+    fn cache<'w>(
+        &self,
+        world: &'w World,
+        tier: Tier,
+    ) -> Option<(&'w Cache<FetchId>, &'w TierSpec)> {
         let state = &world.namespaces[self.namespace.index()];
         let sub = match tier {
             Tier::Edge => sub_cache(state.spec, self.stream),
@@ -57,16 +64,31 @@ impl ObserverRead {
     /// The version of an expired entry that a tier can serve if a fetch fails.
     fn stale_if_error(&self, world: &World, tier: Tier) -> Option<Version> {
         let (cache, rules) = self.cache(world, tier)?;
-        cache.stale_if_error(self.key, world.context.now(), rules).map(|expired| expired.version)
+        cache
+            .stale_if_error(self.key, world.context.now(), rules)
+            .map(|expired| expired.version)
     }
 
-    /// Whether the read fails at once at the replicas, like the fetch of a cache, because an outage is known and a tier
-    /// can serve an expired entry.
+    /// Whether the read fails at once at the replicas, like the fetch of a cache, because an outage
+    /// is known and a tier can serve an expired entry.
     pub(super) fn fails_at_once(&self, world: &World) -> bool {
-        let &ObserverRead { namespace, key, stream: rng_stream, tier, .. } = self;
-        let request = Request { namespace, from: self.current_location(world), key, rng_stream };
+        let &ObserverRead {
+            namespace,
+            key,
+            stream: rng_stream,
+            tier,
+            ..
+        } = self;
+        let request = Request {
+            namespace,
+            from: self.current_location(world),
+            key,
+            rng_stream,
+        };
         world.knows_outage(request)
-            && [tier, Tier::Edge].iter().any(|&tier| self.stale_if_error(world, tier).is_some())
+            && [tier, Tier::Edge]
+                .iter()
+                .any(|&tier| self.stale_if_error(world, tier).is_some())
     }
 }
 
@@ -75,7 +97,9 @@ fn local_version(world: &World, read: &ObserverRead) -> Option<Version> {
     let state = &world.namespaces[read.namespace.index()];
     let sub = local_sub_cache(state.spec, read.stream);
     let cache = state.local_caches(read.location).get(usize::from(sub))?;
-    cache.entry(read.key, world.context.now()).map(|(value, _)| value.snapshot.version)
+    cache
+        .entry(read.key, world.context.now())
+        .map(|(value, _)| value.snapshot.version)
 }
 
 impl Observers {
@@ -116,7 +140,8 @@ impl Observers {
         (namespace, location, key): (NamespaceIx, LocationIx, KeyId),
         stream: RngStream,
     ) -> ReadId {
-        let (begun, tier, exchange, joins) = (world.context.now(), Tier::Edge, None, Joins::default());
+        let (begun, tier, exchange, joins) =
+            (world.context.now(), Tier::Edge, None, Joins::default());
         self.reads.insert(ObserverRead {
             kind,
             namespace,
@@ -132,12 +157,17 @@ impl Observers {
 
     /// Carries out the next step of a read, unless the read has ended.
     pub(super) fn continue_read(&mut self, world: &World, id: ReadId, step: ReadStep) {
-        let Some(read) = self.reads.get_mut(id) else { return };
+        let Some(read) = self.reads.get_mut(id) else {
+            return;
+        };
         match step {
             ReadStep::AtUpper => {
                 let upper = world.context.upper_location(read.namespace, read.location);
                 let faults = world.context.faults.as_ref();
-                if faults.zip(upper).is_some_and(|(faults, upper)| faults.are_caches_down(upper)) {
+                if faults
+                    .zip(upper)
+                    .is_some_and(|(faults, upper)| faults.are_caches_down(upper))
+                {
                     return self.await_upper_timeout(world, id);
                 }
                 read.tier = Tier::Upper;
@@ -176,10 +206,13 @@ impl Observers {
         self.new_events.push((at, ObserverEvent::ReadStep(index)));
     }
 
-    /// Looks a read up in the cache of its tier. The cache answers it, lets it join a fetch, or sends it on.
+    /// Looks a read up in the cache of its tier. The cache answers it, lets it join a fetch, or
+    /// sends it on.
     fn look_up(&mut self, world: &World, id: ReadId) {
         let read = &self.reads[id];
-        let Some((cache, rules)) = read.cache(world, read.tier) else { return self.ask_replicas(world, id) };
+        let Some((cache, rules)) = read.cache(world, read.tier) else {
+            return self.ask_replicas(world, id);
+        };
         match evaluate_lookup(
             cache.look_up(read.key, world.context.now(), rules),
             || cache.fetch(read.key),
@@ -196,38 +229,57 @@ impl Observers {
         }
     }
 
-    /// Sends a read to the upper tier, or to the replicas if there is no upper tier or it is known to be unreachable.
+    /// Sends a read to the upper tier, or to the replicas if there is no upper tier or it is known
+    /// to be unreachable.
     fn ask_upper(&mut self, world: &World, id: ReadId) {
-        let &ObserverRead { namespace, location, stream, .. } = &self.reads[id];
+        let &ObserverRead {
+            namespace,
+            location,
+            stream,
+            ..
+        } = &self.reads[id];
         let Some(upper) = world.context.upper_to_ask(namespace, location) else {
             return self.ask_replicas(world, id);
         };
         let stream = Purpose::UpperUp.of(stream);
-        match world.context.message_delay(namespace, Leg::Request, (location, upper), stream) {
+        match world
+            .context
+            .message_delay(namespace, Leg::Request, (location, upper), stream)
+        {
             Ok(delay) => self.after(world, delay, id, ReadStep::AtUpper),
             Err(Dropped) => self.await_upper_timeout(world, id),
         }
     }
 
-    /// Handles the answer to a request that the current tier has sent; `None` if the request failed. Then the tier may
-    /// serve an expired entry (stale-if-error).
+    /// Handles the answer to a request that the current tier has sent; `None` if the request
+    /// failed. Then the tier may serve an expired entry (stale-if-error).
     pub(super) fn receive_answer(&mut self, world: &World, id: ReadId, answer: Option<Version>) {
         let read = &self.reads[id];
         let answer = answer.or_else(|| read.stale_if_error(world, read.tier));
         self.serve(world, id, answer);
     }
 
-    /// Answers a read from its current tier: an edge ends the read, and an upper tier sends the answer to the edge.
+    /// Answers a read from its current tier: an edge ends the read, and an upper tier sends the
+    /// answer to the edge.
     fn serve(&mut self, world: &World, id: ReadId, answer: Option<Version>) {
-        let Some(read) = self.reads.get_mut(id) else { return };
+        let Some(read) = self.reads.get_mut(id) else {
+            return;
+        };
         if read.tier == Tier::Edge {
             return self.end(world, id, answer);
         }
         let upper = read.current_location(world);
         read.tier = Tier::Edge;
         let ends = (upper, read.location);
-        let stream = world.context.trial.way_back(Purpose::UpperDown, Leg::Response, ends).of(read.stream);
-        match world.context.message_delay(read.namespace, Leg::Response, ends, stream) {
+        let stream = world
+            .context
+            .trial
+            .way_back(Purpose::UpperDown, Leg::Response, ends)
+            .of(read.stream);
+        match world
+            .context
+            .message_delay(read.namespace, Leg::Response, ends, stream)
+        {
             Ok(delay) => self.after(world, delay, id, ReadStep::FromUpper(answer)),
             Err(Dropped) => self.await_upper_timeout(world, id),
         }
@@ -235,16 +287,29 @@ impl Observers {
 
     /// Lets the request to the upper tier fail at its timeout, because no answer will arrive.
     fn await_upper_timeout(&mut self, world: &World, id: ReadId) {
-        let Some(read) = self.reads.get_mut(id) else { return };
+        let Some(read) = self.reads.get_mut(id) else {
+            return;
+        };
         read.tier = Tier::Edge;
-        let timeout = world.namespaces[read.namespace.index()].spec.timeout.unwrap_or_default();
+        let timeout = world.namespaces[read.namespace.index()]
+            .spec
+            .timeout
+            .unwrap_or_default();
         let at = (read.begun + timeout).max(world.context.now());
         self.at(at, id, ReadStep::FromUpper(None));
     }
 
     /// Ends a read and reports its answer; `None` if it failed. Failed probes are not counted.
     fn end(&mut self, world: &World, id: ReadId, answer: Option<Version>) {
-        let Some(ObserverRead { kind, namespace, location, key, begun, joins, .. }) = self.reads.remove(id)
+        let Some(ObserverRead {
+            kind,
+            namespace,
+            location,
+            key,
+            begun,
+            joins,
+            ..
+        }) = self.reads.remove(id)
         else {
             return;
         };
@@ -265,19 +330,34 @@ impl Observers {
         if self.fetch_waiters.is_empty() {
             return;
         }
-        let answer = fetch.snapshot.failure.is_none().then_some(fetch.snapshot.version);
+        let answer = fetch
+            .snapshot
+            .failure
+            .is_none()
+            .then_some(fetch.snapshot.version);
         for read in self.fetch_waiters.remove(&id).unwrap_or_default() {
             self.serve(world, read, answer);
         }
     }
 
-    /// Handles the failure of a namespace's caches at a site. Reads that they handle now fail or time out.
-    pub(crate) fn site_goes_down(&mut self, world: &World, namespace: NamespaceIx, site: LocationIx) {
-        let affected =
-            self.reads.ids_where(|read| read.namespace == namespace && read.current_location(world) == site);
-        self.fetch_waiters.values_mut().for_each(|ids| ids.retain(|id| !affected.contains(id)));
+    /// Handles the failure of a namespace's caches at a site. Reads that they handle now fail or
+    /// time out.
+    pub(crate) fn site_goes_down(
+        &mut self,
+        world: &World,
+        namespace: NamespaceIx,
+        site: LocationIx,
+    ) {
+        let affected = self
+            .reads
+            .ids_where(|read| read.namespace == namespace && read.current_location(world) == site);
+        self.fetch_waiters
+            .values_mut()
+            .for_each(|ids| ids.retain(|id| !affected.contains(id)));
         for id in affected {
-            let Some(read) = self.reads.get_mut(id) else { continue };
+            let Some(read) = self.reads.get_mut(id) else {
+                continue;
+            };
             match read.tier {
                 Tier::Edge => self.end(world, id, None),
                 Tier::Upper => {

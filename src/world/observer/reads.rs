@@ -1,4 +1,5 @@
-//! The observers' reads in progress. Ids are not reused, so a late message for a completed read finds nothing.
+//! The observers' reads in progress. Ids are not reused, so a late message for a completed read
+//! finds nothing.
 
 use std::ops::Index;
 
@@ -51,17 +52,26 @@ impl ObserverReads {
     pub(super) fn insert(&mut self, read: ObserverRead) -> ReadId {
         let number = self.next_number;
         self.next_number = self.next_number.wrapping_add(1);
-        ReadId { slot: self.slots.insert((number, read)) as u32, number }
+        ReadId {
+            slot: self.slots.insert((number, read)) as u32,
+            number,
+        }
     }
 
     #[inline]
     pub(super) fn get(&self, id: ReadId) -> Option<&ObserverRead> {
-        self.slots.get(id.slot as usize).filter(|(number, _)| *number == id.number).map(|(_, read)| read)
+        self.slots
+            .get(id.slot as usize)
+            .filter(|(number, _)| *number == id.number)
+            .map(|(_, read)| read)
     }
 
     #[inline]
     pub(super) fn get_mut(&mut self, id: ReadId) -> Option<&mut ObserverRead> {
-        self.slots.get_mut(id.slot as usize).filter(|(number, _)| *number == id.number).map(|(_, read)| read)
+        self.slots
+            .get_mut(id.slot as usize)
+            .filter(|(number, _)| *number == id.number)
+            .map(|(_, read)| read)
     }
 
     pub(super) fn remove(&mut self, id: ReadId) -> Option<ObserverRead> {
@@ -72,8 +82,12 @@ impl ObserverReads {
     /// The reads that satisfy a condition, in the order of their start.
     pub(super) fn ids_where(&self, condition: impl Fn(&ObserverRead) -> bool) -> Vec<ReadId> {
         let matching = self.slots.iter().filter(|(_, (_, read))| condition(read));
-        let mut ids: Vec<ReadId> =
-            matching.map(|(slot, &(number, _))| ReadId { slot: slot as u32, number }).collect();
+        let mut ids: Vec<ReadId> = matching
+            .map(|(slot, &(number, _))| ReadId {
+                slot: slot as u32,
+                number,
+            })
+            .collect();
         ids.sort_unstable_by_key(|id| id.number);
         ids
     }

@@ -1,4 +1,5 @@
-//! Round trips of isolated writes and reads. They are drawn in blocks, which is faster than one after the other.
+//! Round trips of isolated writes and reads. They are drawn in blocks, which is faster than one
+//! after the other.
 
 use crate::trial::Trial;
 use edgelag_core::base::{LocationIx, Rng, RngStream, Span};
@@ -51,7 +52,10 @@ impl<'a> DrawnRoundTrips<'a> {
         }
         let [out, back] = [self.out[self.used], self.back[self.used]].map(Span::from_nanos_f64);
         self.used += 1;
-        RoundTrip { out, total: out + back }
+        RoundTrip {
+            out,
+            total: out + back,
+        }
     }
 
     /// Draws the next block.

@@ -1,4 +1,5 @@
-//! Whether a location would serve a write, according to the present content of its caches and the replicas.
+//! Whether a location would serve a write, according to the present content of its caches and the
+//! replicas.
 
 use crate::event::FetchId;
 use crate::namespace::NamespaceState;
@@ -14,12 +15,14 @@ pub(super) struct Serving {
     pub(super) fresh: bool,
     /// Whether no older version is left that it could serve later.
     pub(super) settled: bool,
-    /// The next expiry of a cache entry, which may change the result; [`Time::NEVER`] if there is no entry.
+    /// The next expiry of a cache entry, which may change the result; [`Time::NEVER`] if there is
+    /// no entry.
     pub(super) next_expiry: Time,
 }
 
 impl Serving {
-    /// Takes the caches of one tier into account. Returns whether each of them would answer from an entry.
+    /// Takes the caches of one tier into account. Returns whether each of them would answer from an
+    /// entry.
     fn add_tier(
         &mut self,
         caches: &[Cache<FetchId>],
@@ -62,14 +65,16 @@ impl Serving {
         let are_fresh = entries().all(|(value, _)| is_fresh(value.snapshot.version));
         self.fresh = are_fresh && (all_answer || self.fresh);
         self.settled &= are_fresh;
-        self.next_expiry = entries().map(|(_, expires)| expires).fold(self.next_expiry, Time::min);
+        self.next_expiry = entries()
+            .map(|(_, expires)| expires)
+            .fold(self.next_expiry, Time::min);
     }
 }
 
 impl NamespaceState<'_> {
-    /// Whether a read that starts now at a location would return `version` or a newer one. Considers what the caches
-    /// and the replicas on its way contain at this instant. `stream` selects the replicas if the policy chooses them at
-    /// random.
+    /// Whether a read that starts now at a location would return `version` or a newer one.
+    /// Considers what the caches and the replicas on its way contain at this instant. `stream`
+    /// selects the replicas if the policy chooses them at random.
     pub(super) fn would_serve(
         &self,
         location: LocationIx,
@@ -79,12 +84,17 @@ impl NamespaceState<'_> {
         stream: RngStream,
     ) -> Serving {
         let (edge, upper) = (self.spec.edge.as_ref(), self.spec.upper.as_ref());
-        let mut serving = Serving { fresh: true, settled: true, next_expiry: Time::NEVER };
+        let mut serving = Serving {
+            fresh: true,
+            settled: true,
+            next_expiry: Time::NEVER,
+        };
         let mut from_upper = serving;
         let is_fresh = |held| self.replicas.covers(held, version);
         let edge_answers = serving.add_tier(self.edge_caches(location), edge, key, is_fresh, now);
         let upper = upper.map(|upper| &upper.rules);
-        let upper_answers = from_upper.add_tier(self.upper_caches(location), upper, key, is_fresh, now);
+        let upper_answers =
+            from_upper.add_tier(self.upper_caches(location), upper, key, is_fresh, now);
         let holds_fresh = |replica| is_fresh(self.replicas.version_at(replica, key, now));
         let are_replicas_fresh = self.is_fresh_at_nearest((location, key), stream, holds_fresh);
         if !edge_answers {
@@ -96,8 +106,8 @@ impl NamespaceState<'_> {
         serving
     }
 
-    /// Whether one of the R nearest replicas that a read from a location asks has a fresh version. R is the number of answers
-    /// that it waits for.
+    /// Whether one of the R nearest replicas that a read from a location asks has a fresh version.
+    /// R is the number of answers that it waits for.
     fn is_fresh_at_nearest(
         &self,
         (location, key): (LocationIx, KeyId),
@@ -109,14 +119,24 @@ impl NamespaceState<'_> {
             Some(upper) => upper.at[usize::from(upper.serving[location.index()])],
             None => location,
         };
-        let coordinator = self.spec.policy.coordinator(ExchangeKind::Read, at, placement);
+        let coordinator = self
+            .spec
+            .policy
+            .coordinator(ExchangeKind::Read, at, placement);
         let exchange = Exchange::new(key, ExchangeKind::Read, coordinator, stream);
         let (mut asked, mut fresh) = (0, 0);
         let r = self.spec.policy.asked(&exchange, placement, |replica| {
             (asked, fresh) = (asked + 1, fresh + u16::from(is_fresh(replica)));
         });
         // Which replicas are nearest rarely matters.
-        let nearest = || self.spec.policy.read_plan(&exchange, placement).0.into_iter().take(usize::from(r));
+        let nearest = || {
+            self.spec
+                .policy
+                .read_plan(&exchange, placement)
+                .0
+                .into_iter()
+                .take(usize::from(r))
+        };
         fresh > 0 && (asked - fresh < r || nearest().any(&is_fresh))
     }
 }

@@ -1,5 +1,5 @@
-//! The threshold of a randomly drawn read: the time after a commit from which the read is fresh. One draw thus
-//! contributes to the whole t-visibility curve.
+//! The threshold of a randomly drawn read: the time after a commit from which the read is fresh.
+//! One draw thus contributes to the whole t-visibility curve.
 
 use edgelag_core::base::{Span, Time};
 use edgelag_core::case::Namespace;
@@ -15,9 +15,9 @@ pub(super) struct Answer {
     replica: u16,
 }
 
-/// The shortest time after a commit from which a read that goes straight to the replicas is fresh. A read that begins t
-/// after the commit is stale if each of the first R replicas to answer is asked before it has the write (PBS, section
-/// 5.1).
+/// The shortest time after a commit from which a read that goes straight to the replicas is fresh.
+/// A read that begins t after the commit is stale if each of the first R replicas to answer is
+/// asked before it has the write (PBS, section 5.1).
 ///
 /// - `at_coordinator`: when a read that begins at the commit reaches its coordinator.
 /// - `applied`: when each replica has the write.
@@ -33,13 +33,22 @@ pub(super) fn threshold(
 ) -> Span {
     let is_local = namespace.capabilities.reads == ReadPath::Local;
     answers.clear();
-    let awaited = namespace.policy.asked(read, &namespace.placement, |replica| {
-        let RoundTrip { out, total } = match is_local {
-            true => RoundTrip { out: Span::ZERO, total: Span::ZERO },
-            false => round_trip(replica),
-        };
-        answers.push(Answer { answered: total, asked: out, replica });
-    });
+    let awaited = namespace
+        .policy
+        .asked(read, &namespace.placement, |replica| {
+            let RoundTrip { out, total } = match is_local {
+                true => RoundTrip {
+                    out: Span::ZERO,
+                    total: Span::ZERO,
+                },
+                false => round_trip(replica),
+            };
+            answers.push(Answer {
+                answered: total,
+                asked: out,
+                replica,
+            });
+        });
     let fresh_from =
         |answer: &Answer| applied[usize::from(answer.replica)].since(at_coordinator + answer.asked);
     let threshold = match usize::from(awaited) {

@@ -24,8 +24,8 @@ pub struct Question {
     pub at: Time,
     /// The locations.
     pub from: Vec<LocationIx>,
-    /// Whether the reads go directly to the replicas, like the fetches of a cache. Then a location can be repeated, and
-    /// each read has network delays of its own.
+    /// Whether the reads go directly to the replicas, like the fetches of a cache. Then a location
+    /// can be repeated, and each read has network delays of its own.
     pub skips_caches: bool,
 }
 
@@ -38,36 +38,65 @@ pub struct HypotheticalRead {
     pub result: Option<ReadResult>,
 }
 
-/// Runs one trial of a case until a question is answered. Like probes, the reads fill no cache and start no fetch that
-/// others could join, but they can join a fetch in progress.
+/// Runs one trial of a case until a question is answered. Like probes, the reads fill no cache and
+/// start no fetch that others could join, but they can join a fetch in progress.
 pub fn ask(case: &Case, trial: u32, question: Question) -> Vec<HypotheticalRead> {
     let trial = Trial::new(case, trial, &|_| true);
     let mut world = World::of_key(&trial, question.namespace, question.key);
     let (at, wanted) = (question.at, question.from.len());
     // Replaces the observers of the case, which have no influence on the answer.
-    world.observers = Some(Box::new(Observers { question: Some(question), ..Observers::idle(case) }));
-    world.context.pending.at(at, priority::OBSERVER, Event::Observer(ObserverEvent::AskQuestion));
-    let answers = |world: &mut World| world.observers.as_mut().map_or(0, |observers| observers.answers.len());
+    world.observers = Some(Box::new(Observers {
+        question: Some(question),
+        ..Observers::idle(case)
+    }));
+    world.context.pending.at(
+        at,
+        priority::OBSERVER,
+        Event::Observer(ObserverEvent::AskQuestion),
+    );
+    let answers = |world: &mut World| {
+        world
+            .observers
+            .as_mut()
+            .map_or(0, |observers| observers.answers.len())
+    };
     while answers(&mut world) < wanted && world.step() {}
-    world.observers.map_or_else(Vec::new, |observers| observers.answers)
+    world
+        .observers
+        .map_or_else(Vec::new, |observers| observers.answers)
 }
 
 impl Observers {
     /// Starts a read at each location of the question.
     pub(super) fn send_question(&mut self, world: &World) {
-        let Some(Question { namespace, key, from, skips_caches, .. }) = self.question.clone() else { return };
+        let Some(Question {
+            namespace,
+            key,
+            from,
+            skips_caches,
+            ..
+        }) = self.question.clone()
+        else {
+            return;
+        };
         let stream = Purpose::Probe.of(world.namespaces[namespace.index()].stream);
         for (number, location) in (0..).zip(from) {
             let stream = stream.substream(world.context.trial.streams.location(location));
             let place = (namespace, location, key);
             match skips_caches {
-                true => self.begin_at_replicas(world, ReadKind::Question, place, stream.substream(number)),
+                true => self.begin_at_replicas(
+                    world,
+                    ReadKind::Question,
+                    place,
+                    stream.substream(number),
+                ),
                 false => self.begin(world, ReadKind::Question, place, stream),
             }
         }
     }
 
-    /// Records the answer of one location to a read that began at `begun`; `None` if the read failed.
+    /// Records the answer of one location to a read that began at `begun`; `None` if the read
+    /// failed.
     pub(super) fn question_answered(
         &mut self,
         world: &World,
@@ -78,7 +107,11 @@ impl Observers {
         let state = &world.namespaces[namespace.index()];
         let result = answer.map(|(version, joins)| {
             let verdict = verdict(state, key, (version, joins), (begun, world.context.now()));
-            ReadResult { version, verdict, begun }
+            ReadResult {
+                version,
+                verdict,
+                begun,
+            }
         });
         self.answers.push(HypotheticalRead { location, result });
     }
@@ -92,7 +125,9 @@ fn verdict(
 ) -> Verdict {
     match &state.truth {
         Truth::Live(ledger) => ledger.judge(key, version, begun, now),
-        Truth::Merged(ledger) => ledger.judge(key, joins.included(&state.replicas, version), begun, now),
+        Truth::Merged(ledger) => {
+            ledger.judge(key, joins.included(&state.replicas, version), begun, now)
+        }
         // Judging moves the search hints, which belong to the clients' reads. So it uses a copy.
         Truth::Past(commit_reader) => commit_reader.clone().judge(key, version, begun, now),
     }

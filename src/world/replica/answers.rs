@@ -1,4 +1,5 @@
-//! The answers of the replicas to reads, and what waits for them: operations of clients and fetches of caches.
+//! The answers of the replicas to reads, and what waits for them: operations of clients and fetches
+//! of caches.
 
 use crate::World;
 use crate::event::Requester;
@@ -16,7 +17,10 @@ impl World<'_> {
 
     /// Counts the response of the replicas to a read, and stores it in the state of the requester.
     pub(crate) fn set_answer(&mut self, requester: Requester, snapshot: Snapshot) {
-        if let Some(location) = self.measured_reader(requester).filter(|_| !self.asks_for_list(requester)) {
+        if let Some(location) = self
+            .measured_reader(requester)
+            .filter(|_| !self.asks_for_list(requester))
+        {
             let Request { namespace, key, .. } = self.request_of(requester);
             self.namespaces[namespace.index()].count_origin_answer(location, key, snapshot);
         }

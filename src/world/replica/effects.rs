@@ -28,7 +28,13 @@ impl World<'_> {
         let running = &mut self.exchanges[id];
         let no_other_delivery = running.pending == u32::from(running.exchange.pulls);
         let NamespaceState {
-            spec, placement, replicas, contacts, read_latencies, stream: rng_stream, ..
+            spec,
+            placement,
+            replicas,
+            contacts,
+            read_latencies,
+            stream: rng_stream,
+            ..
         } = &mut self.namespaces[running.namespace.index()];
         let (placement, rng_stream, buffer) = (&**placement, *rng_stream, &mut effects);
         let replicas = Access::ReadWrite(replicas);
@@ -44,7 +50,9 @@ impl World<'_> {
         };
         handle(&spec.policy, &mut running.exchange, &mut context);
         if self.context.reads_begun == now
-            && let Some(recent) = self.namespaces[running.namespace.index()].replicas.recent_mut()
+            && let Some(recent) = self.namespaces[running.namespace.index()]
+                .replicas
+                .recent_mut()
         {
             recent.note_late(now);
         }
@@ -52,12 +60,24 @@ impl World<'_> {
     }
 
     pub(crate) fn carry_out_effects(&mut self, id: ExchangeId, mut effects: Vec<Effect>) {
-        // Prevents the removal of the exchange: a response may arrive immediately, before the last message is sent.
+        // Prevents the removal of the exchange: a response may arrive immediately, before the last
+        // message is sent.
         self.exchanges[id].pending += 1;
         for &effect in &effects {
             match effect {
-                Effect::Send { from, to, message, extra_delay, delivery } => {
-                    self.send(id, MemberMessage { from, to, message }, extra_delay, delivery);
+                Effect::Send {
+                    from,
+                    to,
+                    message,
+                    extra_delay,
+                    delivery,
+                } => {
+                    self.send(
+                        id,
+                        MemberMessage { from, to, message },
+                        extra_delay,
+                        delivery,
+                    );
                 }
                 Effect::StartTimer { at, after, timer } => {
                     let running = &mut self.exchanges[id];
@@ -77,7 +97,15 @@ impl World<'_> {
                 Effect::Applied { replica, key, held } => {
                     let namespace = self.exchanges[id].namespace;
                     let at = self.context.now();
-                    self.applied(namespace, Applied { key, replica, held, at });
+                    self.applied(
+                        namespace,
+                        Applied {
+                            key,
+                            replica,
+                            held,
+                            at,
+                        },
+                    );
                 }
                 Effect::Commit => self.commit(id),
                 Effect::Reply { version, read_at } => {
@@ -97,13 +125,21 @@ impl World<'_> {
         let (subject, exchange, put) = (running.subject(), running.exchange, running.put);
         let coordinator = exchange.coordinator;
         let state = &self.namespaces[subject.0.index()];
-        let mut delay = match state
-            .transmit(&self.context, OutgoingMessage { coordinator, trip, delivery, rng_stream: subject.2 })
-        {
+        let mut delay = match state.transmit(
+            &self.context,
+            OutgoingMessage {
+                coordinator,
+                trip,
+                delivery,
+                rng_stream: subject.2,
+            },
+        ) {
             None => return,
             Some(Ok(delay)) => delay,
             Some(Err(Dropped)) => {
-                return self.context.note_lost(subject, state.endpoints_of(trip, coordinator));
+                return self
+                    .context
+                    .note_lost(subject, state.endpoints_of(trip, coordinator));
             }
         };
         if self.stations.are_any()
@@ -112,8 +148,14 @@ impl World<'_> {
             let ends = state.endpoints_of(trip, coordinator);
             let value = SentValue::new(subject.0, subject.1, version);
             let is_name = put.absent && matches!(message, Message::ReadReply { .. });
-            let value = SentValue { is_absent: value.is_absent || is_name, ..value };
-            match self.stations.send_value((&self.context, &self.namespaces), ends, value) {
+            let value = SentValue {
+                is_absent: value.is_absent || is_name,
+                ..value
+            };
+            match self
+                .stations
+                .send_value((&self.context, &self.namespaces), ends, value)
+            {
                 Ok(transfer) => delay += transfer,
                 Err(Dropped) => return self.context.note_lost(subject, ends),
             }
@@ -122,8 +164,11 @@ impl World<'_> {
         let state = &mut self.namespaces[subject.0.index()];
         let holds_value = matches!(message, Message::Store | Message::Relay | Message::Spread);
         let at = state.location_of(from, coordinator);
-        let wait =
-            if holds_value { state.wait_to_send(&self.context, at, extra_delay) } else { Some(extra_delay) };
+        let wait = if holds_value {
+            state.wait_to_send(&self.context, at, extra_delay)
+        } else {
+            Some(extra_delay)
+        };
         let Some(extra_delay) = wait else { return };
         let mut at = now + (extra_delay + delay);
         match delivery {
@@ -132,24 +177,34 @@ impl World<'_> {
             }
             Delivery::InOrder => at = state.channels.arrive(coordinator, from, to, at),
             Delivery::Paced(gap) => {
-                at = state.channels.leave(coordinator, from, to, now + extra_delay, gap) + delay
+                at = state
+                    .channels
+                    .leave(coordinator, from, to, now + extra_delay, gap)
+                    + delay
             }
             Delivery::Independent | Delivery::Batched(_) => {}
         }
         let running = &mut self.exchanges[id];
         running.pending += 1;
         running.exchange.sent(to, message);
-        let (turn, event) = (priority::of(exchange.kind), Event::MessageAtMember(id, to, message));
+        let (turn, event) = (
+            priority::of(exchange.kind),
+            Event::MessageAtMember(id, to, message),
+        );
         match (message, delivery, from) {
-            // The direct execution schedules these earlier, so their order must not depend on when they are scheduled.
+            // The direct execution schedules these earlier, so their order must not depend on when
+            // they are scheduled.
             (Message::LeaderConfirmed, Delivery::Independent, Node::Replica(voter)) => {
-                self.context.pending.at_ranked(at, turn, (running.rank, 1 + voter as u8), event);
+                self.context
+                    .pending
+                    .at_ranked(at, turn, (running.rank, 1 + voter as u8), event);
             }
             _ => self.context.at(at, turn, event),
         }
         if self.context.tracer.is_some() {
             let ends = state.endpoints_of(trip, coordinator);
-            self.context.note_sent(subject, ends, Some(at.since(now)), Payload::Member(message));
+            self.context
+                .note_sent(subject, ends, Some(at.since(now)), Payload::Member(message));
         }
     }
 
@@ -160,9 +215,19 @@ impl World<'_> {
         running.pending += 1;
         let key = running.exchange.key;
         let state = &mut self.namespaces[running.namespace.index()];
-        match state.replicas.covers(state.replicas.version_at(replica, key, now), version) {
+        match state
+            .replicas
+            .covers(state.replicas.version_at(replica, key, now), version)
+        {
             true => self.wake(id, replica),
-            false => state.waiters.insert(key, Waiter { replica, version, item: id }),
+            false => state.waiters.insert(
+                key,
+                Waiter {
+                    replica,
+                    version,
+                    item: id,
+                },
+            ),
         }
     }
 
@@ -173,10 +238,12 @@ impl World<'_> {
         self.context.after(Span::ZERO, priority, event);
     }
 
-    /// Processes a version that a replica has received: wakes the exchanges that wait for it, and updates the clock of
-    /// the replica, the trace and the observers.
+    /// Processes a version that a replica has received: wakes the exchanges that wait for it, and
+    /// updates the clock of the replica, the trace and the observers.
     pub(crate) fn applied(&mut self, namespace: NamespaceIx, applied: Applied) {
-        let NamespaceState { waiters, replicas, .. } = &mut self.namespaces[namespace.index()];
+        let NamespaceState {
+            waiters, replicas, ..
+        } = &mut self.namespaces[namespace.index()];
         for exchange in waiters.take_satisfied(&applied, replicas) {
             self.wake(exchange, applied.replica);
         }
@@ -188,10 +255,11 @@ impl World<'_> {
         if let Some(membership) = &mut state.membership {
             membership.lost_writes.stored(applied.key, applied.held);
         }
-        self.context.note(namespace, applied.key, || StepKind::Applied {
-            replica: applied.replica,
-            held: applied.held,
-        });
+        self.context
+            .note(namespace, applied.key, || StepKind::Applied {
+                replica: applied.replica,
+                held: applied.held,
+            });
         if self.context.part == Part::Writes {
             self.namespaces[namespace.index()].log.applied.push(applied);
         }
@@ -203,7 +271,12 @@ impl World<'_> {
         let now = self.context.now();
         let running = &self.exchanges[id];
         let (namespace, from) = (running.namespace, running.from);
-        let Exchange { key, version, coordinator, .. } = running.exchange;
+        let Exchange {
+            key,
+            version,
+            coordinator,
+            ..
+        } = running.exchange;
         let rng_stream = running.rng_stream;
         let base = running.put.base;
         let is_measured = now >= self.context.trial.case.warmup;
@@ -216,7 +289,10 @@ impl World<'_> {
             }
             false => {
                 state.ledger().commit(key, version, now);
-                state.updates.as_mut().map(|updates| updates.commit(key, version, is_measured))
+                state
+                    .updates
+                    .as_mut()
+                    .map(|updates| updates.commit(key, version, is_measured))
             }
         };
         if is_measured {
@@ -224,13 +300,24 @@ impl World<'_> {
             if state.received.is_some() {
                 state.count_written_value(key, version.is_absent());
             }
-            conflict.iter().for_each(|conflict| state.tally.count_update_conflict(from, conflict));
+            conflict
+                .iter()
+                .for_each(|conflict| state.tally.count_update_conflict(from, conflict));
         }
-        let write = CommittedWrite { at: now, key, coordinator, rng_stream };
+        let write = CommittedWrite {
+            at: now,
+            key,
+            coordinator,
+            rng_stream,
+        };
         state.send_purges(&mut self.context, write);
         let is_received = state.received.is_some();
-        let record = self.recorder.as_mut().and_then(|recorder| recorder.committed(rng_stream, now));
-        self.context.note(namespace, key, || StepKind::Committed { version });
+        let record = self
+            .recorder
+            .as_mut()
+            .and_then(|recorder| recorder.committed(rng_stream, now));
+        self.context
+            .note(namespace, key, || StepKind::Committed { version });
         if !is_received {
             self.notify_observers(|observers, world| {
                 observers.committed(world, namespace, (key, version), from, rng_stream);

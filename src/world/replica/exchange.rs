@@ -1,4 +1,5 @@
-//! Exchanges with the replicas: requests to coordinators, messages to participants, responses to requesters.
+//! Exchanges with the replicas: requests to coordinators, messages to participants, responses to
+//! requesters.
 
 use crate::event::{Event, ExchangeId, OpId, Requester};
 use crate::id_slab::IdSlab;
@@ -40,9 +41,19 @@ pub(crate) struct RunningExchange {
 impl RunningExchange {
     /// A read before it reaches its coordinator.
     pub(crate) fn new(requester: Requester, request: Request) -> RunningExchange {
-        let Request { namespace, from, key, rng_stream } = request;
+        let Request {
+            namespace,
+            from,
+            key,
+            rng_stream,
+        } = request;
         RunningExchange {
-            exchange: Exchange::new(key, ExchangeKind::Read, from, Purpose::Policy.of(rng_stream)),
+            exchange: Exchange::new(
+                key,
+                ExchangeKind::Read,
+                from,
+                Purpose::Policy.of(rng_stream),
+            ),
             namespace,
             from,
             requester,
@@ -72,21 +83,28 @@ impl RunningExchange {
 const _: () = assert!(size_of::<RunningExchange>() == 136);
 
 impl World<'_> {
-    /// Starts a read or write at the replicas. Reads that are computed ahead need no exchange; all other requests go to
-    /// their coordinator.
+    /// Starts a read or write at the replicas. Reads that are computed ahead need no exchange; all
+    /// other requests go to their coordinator.
     pub(crate) fn request(&mut self, requester: Requester, kind: ExchangeKind, request: Request) {
-        let Request { namespace, from, .. } = request;
+        let Request {
+            namespace, from, ..
+        } = request;
         if kind == ExchangeKind::Read && !self.asks_for_list(requester) {
             let now = self.context.now();
-            self.namespaces[namespace.index()].tally.count_origin_request(now);
+            self.namespaces[namespace.index()]
+                .tally
+                .count_origin_request(now);
             if let Some(location) = self.measured_reader(requester) {
                 self.namespaces[namespace.index()].count_origin_request(location);
             }
         }
         let spec = self.namespaces[namespace.index()].spec;
         self.exchanges.requests = self.exchanges.requests.wrapping_add(1);
-        let token_requirement =
-            if kind == ExchangeKind::Read { self.requirement_of(requester) } else { None };
+        let token_requirement = if kind == ExchangeKind::Read {
+            self.requirement_of(requester)
+        } else {
+            None
+        };
         let is_ahead = kind == ExchangeKind::Read
             && self.namespaces[namespace.index()].reads_ahead
             && token_requirement.is_none_or(|it| self.has_version(request, it.version))
@@ -107,7 +125,8 @@ impl World<'_> {
         let id = self.exchanges.running.insert(running);
         if let Some(timeout) = spec.timeout {
             self.exchanges[id].pending += 1;
-            self.context.after(timeout, priority::of(kind), Event::RequestTimeout(id));
+            self.context
+                .after(timeout, priority::of(kind), Event::RequestTimeout(id));
         }
         if !self.awaits_confirmation(id, Entry::Replica(from)) {
             self.send_to_coordinator(id);
@@ -116,8 +135,13 @@ impl World<'_> {
 
     /// Sends a request to its current coordinator.
     pub(crate) fn send_to_coordinator(&mut self, id: ExchangeId) {
-        let RunningExchange { namespace, from, rng_stream, exchange: Exchange { kind, .. }, .. } =
-            self.exchanges[id];
+        let RunningExchange {
+            namespace,
+            from,
+            rng_stream,
+            exchange: Exchange { kind, .. },
+            ..
+        } = self.exchanges[id];
         let state = &self.namespaces[namespace.index()];
         let coordinator = state.spec.policy.coordinator(kind, from, &state.placement);
         self.send_request(id, (from, coordinator), rng_stream);
@@ -125,25 +149,46 @@ impl World<'_> {
 
     /// Sends a request, with the value of a write, to the location that coordinates it from now on.
     #[inline]
-    pub(super) fn send_request(&mut self, id: ExchangeId, ends: (LocationIx, LocationIx), stream: RngStream) {
+    pub(super) fn send_request(
+        &mut self,
+        id: ExchangeId,
+        ends: (LocationIx, LocationIx),
+        stream: RngStream,
+    ) {
         let running = &mut self.exchanges[id];
         running.exchange.coordinator = ends.1;
         let (subject @ (namespace, key, _), kind) = (running.subject(), running.exchange.kind);
-        let value = SentValue { namespace, key, is_absent: running.put.absent };
+        let value = SentValue {
+            namespace,
+            key,
+            is_absent: running.put.absent,
+        };
         let stream = Purpose::CoordinatorUp.of(stream);
-        let mut delay = self.context.message_delay(namespace, Leg::Request, ends, stream);
+        let mut delay = self
+            .context
+            .message_delay(namespace, Leg::Request, ends, stream);
         if kind == ExchangeKind::Write {
-            delay = self.stations.add_transfer((&self.context, &self.namespaces), ends, delay, value);
+            delay =
+                self.stations
+                    .add_transfer((&self.context, &self.namespaces), ends, delay, value);
         }
-        let Ok(delay) = delay else { return self.drop_request(id, subject, ends) };
+        let Ok(delay) = delay else {
+            return self.drop_request(id, subject, ends);
+        };
         self.exchanges[id].pending += 1;
-        self.context.note_sent(subject, ends, delay, Payload::ToCoordinator);
+        self.context
+            .note_sent(subject, ends, delay, Payload::ToCoordinator);
         self.after(delay, priority::of(kind), Event::RequestAtCoordinator(id));
     }
 
     /// Records that a request or its response is lost. The requester is not notified.
     #[cold]
-    pub(crate) fn drop_request(&mut self, id: ExchangeId, subject: Subject, ends: (LocationIx, LocationIx)) {
+    pub(crate) fn drop_request(
+        &mut self,
+        id: ExchangeId,
+        subject: Subject,
+        ends: (LocationIx, LocationIx),
+    ) {
         self.context.note_lost(subject, ends);
         self.end_exchange(id);
     }
@@ -191,7 +236,10 @@ impl World<'_> {
             return self.park(namespace, id);
         }
         if let Some(new_coordinator) = state.forwards_to(running) {
-            let (ends, stream) = ((running.exchange.coordinator, new_coordinator), running.rng_stream);
+            let (ends, stream) = (
+                (running.exchange.coordinator, new_coordinator),
+                running.rng_stream,
+            );
             return self.send_request(id, ends, Purpose::Rerouted.of(stream));
         }
         if !running.is_accepted {
@@ -213,13 +261,17 @@ impl World<'_> {
             if let (Requester::Change(_), Exchange { key, version, .. }) =
                 (running.requester, running.exchange)
             {
-                self.namespaces[running.namespace.index()].replicas.accept(key, version);
+                self.namespaces[running.namespace.index()]
+                    .replicas
+                    .accept(key, version);
             } else {
                 self.issue_version(id);
             }
         }
         if !self.confirm_ahead(id) {
-            self.handle(id, |policy, exchange, context| policy.begin(exchange, context));
+            self.handle(id, |policy, exchange, context| {
+                policy.begin(exchange, context)
+            });
         }
     }
 
@@ -239,18 +291,24 @@ impl World<'_> {
             .of(running.rng_stream);
         let state = &mut self.namespaces[running.namespace.index()];
         if is_read && state.spec.policy.hedges_by_quantile() {
-            state.read_latencies.record(coordinator, self.context.now().since(running.exchange.begun));
+            state.read_latencies.record(
+                coordinator,
+                self.context.now().since(running.exchange.begun),
+            );
         }
         let entry = state.confirming_entry(running.exchange.kind, from);
         if entry == Some(Entry::Leader) {
             self.end_confirmation(id);
         }
-        self.context.note(subject.0, subject.1, || StepKind::Replied {
-            trace_id: RequestTrace::of(subject.2),
-            at: coordinator,
-            snapshot,
-        });
-        let mut delay = self.context.message_delay(subject.0, Leg::Response, (coordinator, from), stream);
+        self.context
+            .note(subject.0, subject.1, || StepKind::Replied {
+                trace_id: RequestTrace::of(subject.2),
+                at: coordinator,
+                snapshot,
+            });
+        let mut delay =
+            self.context
+                .message_delay(subject.0, Leg::Response, (coordinator, from), stream);
         if is_read && returns_value {
             let value = SentValue::new(subject.0, subject.1, snapshot.version);
             delay = self.stations.add_transfer(
@@ -284,7 +342,8 @@ impl World<'_> {
         }
     }
 
-    /// Delivers a message to a participant of an exchange. A participant that is down does not respond.
+    /// Delivers a message to a participant of an exchange. A participant that is down does not
+    /// respond.
     pub(crate) fn deliver(&mut self, id: ExchangeId, at: Node, message: Message) {
         let running = &mut self.exchanges[id];
         if self.namespaces[running.namespace.index()].hold_back(id, at, message) {
@@ -296,10 +355,15 @@ impl World<'_> {
         if !state.responds_to(at, message, coordinator, self.context.now()) {
             self.end_exchange(id);
         } else if message == Message::CaughtUp && running.token_requirement.is_some() {
-            // The replica now has the version that the session token requires, so the read can start.
-            self.handle(id, |policy, exchange, context| policy.begin(exchange, context));
+            // The replica now has the version that the session token requires, so the read can
+            // start.
+            self.handle(id, |policy, exchange, context| {
+                policy.begin(exchange, context)
+            });
         } else {
-            self.handle(id, |policy, exchange, context| policy.receive(at, message, exchange, context));
+            self.handle(id, |policy, exchange, context| {
+                policy.receive(at, message, exchange, context)
+            });
         }
     }
 
@@ -317,7 +381,12 @@ impl World<'_> {
     pub(crate) fn return_to_requester(&mut self, id: ExchangeId) {
         let running = &mut self.exchanges[id];
         running.is_answered = true;
-        let RunningExchange { snapshot, requester, exchange, .. } = *running;
+        let RunningExchange {
+            snapshot,
+            requester,
+            exchange,
+            ..
+        } = *running;
         self.end_confirmation(id);
         self.end_exchange(id);
         match (requester, exchange.kind) {
@@ -334,7 +403,11 @@ impl World<'_> {
     pub(crate) fn end_exchange(&mut self, id: ExchangeId) {
         let is_finished = |running: &RunningExchange| running.is_answered && running.pending == 0;
         if self.exchanges.running.get(id).is_some_and(is_finished) {
-            let RunningExchange { exchange, namespace, .. } = self.exchanges.running.remove(id);
+            let RunningExchange {
+                exchange,
+                namespace,
+                ..
+            } = self.exchanges.running.remove(id);
             if exchange.kind == ExchangeKind::Write
                 && let Some(in_flight) = &mut self.namespaces[namespace.index()].in_flight_writes
             {
@@ -346,13 +419,32 @@ impl World<'_> {
 
 impl NewValue {
     /// Fetches write nothing.
-    const NONE: NewValue = NewValue { by: PopulationIx(0), absent: false, base: None };
+    const NONE: NewValue = NewValue {
+        by: PopulationIx(0),
+        absent: false,
+        base: None,
+    };
 
     pub(crate) fn of(requester: Requester, ops: &IdSlab<OpId, Operation>) -> NewValue {
-        let Requester::Operation(op) = requester else { return NewValue::NONE };
-        let Operation { client: Client { kind, population: by, .. }, snapshot, .. } = ops[op];
+        let Requester::Operation(op) = requester else {
+            return NewValue::NONE;
+        };
+        let Operation {
+            client:
+                Client {
+                    kind,
+                    population: by,
+                    ..
+                },
+            snapshot,
+            ..
+        } = ops[op];
         // Lists return names, not values.
         let absent = matches!(kind, OpKind::Delete | OpKind::List);
-        NewValue { by, absent, base: (kind == OpKind::Update).then_some(snapshot.version) }
+        NewValue {
+            by,
+            absent,
+            base: (kind == OpKind::Update).then_some(snapshot.version),
+        }
     }
 }

@@ -35,12 +35,15 @@ impl World<'_> {
     /// Fails all operations that wait at a site for a response of the replicas.
     pub(crate) fn fail_waiting(&mut self, namespace: NamespaceIx, site: LocationIx) {
         let waits = |(id, running): (ExchangeId, &RunningExchange)| {
-            let is_waiting = running.namespace == namespace && running.from == site && !running.is_answered;
+            let is_waiting =
+                running.namespace == namespace && running.from == site && !running.is_answered;
             let is_operation = matches!(running.requester, Requester::Operation(_));
             (is_waiting && is_operation).then_some(id)
         };
-        let mut waiting: Vec<ExchangeId> = self.exchanges.running.iter().filter_map(waits).collect();
-        // Ids depend on the execution. The order decides which operations may still retry within their budget.
+        let mut waiting: Vec<ExchangeId> =
+            self.exchanges.running.iter().filter_map(waits).collect();
+        // Ids depend on the execution. The order decides which operations may still retry within
+        // their budget.
         waiting.sort_by_key(|&id| self.exchanges[id].rng_stream.bits());
         for id in waiting {
             let now = self.context.now();
@@ -51,11 +54,17 @@ impl World<'_> {
 }
 
 impl NamespaceState<'_> {
-    /// The new coordinator of a request that has reached a former one: a replica that no longer leads, or that has not
-    /// caught up. Reads that were redirected because of a session token stay where they are.
+    /// The new coordinator of a request that has reached a former one: a replica that no longer
+    /// leads, or that has not caught up. Reads that were redirected because of a session token stay
+    /// where they are.
     pub(crate) fn forwards_to(&self, running: &RunningExchange) -> Option<LocationIx> {
-        let is_redirected =
-            running.token_requirement.is_some_and(|token_requirement| token_requirement.has_moved());
-        if is_redirected { None } else { self.new_coordinator(running.from, &running.exchange) }
+        let is_redirected = running
+            .token_requirement
+            .is_some_and(|token_requirement| token_requirement.has_moved());
+        if is_redirected {
+            None
+        } else {
+            self.new_coordinator(running.from, &running.exchange)
+        }
     }
 }

@@ -7,17 +7,30 @@ use edgelag_core::base::RngStream;
 use edgelag_core::model::replication::ExchangeKind;
 
 impl World<'_> {
-    /// Sends a read from its coordinator back to its requester, and from there to the location of another replica.
+    /// Sends a read from its coordinator back to its requester, and from there to the location of
+    /// another replica.
     pub(crate) fn ask_other_replica(&mut self, id: ExchangeId, replica: u16, stream: RngStream) {
         let running = &mut self.exchanges[id];
-        let (subject, from, old) = (running.subject(), running.from, running.exchange.coordinator);
+        let (subject, from, old) = (
+            running.subject(),
+            running.from,
+            running.exchange.coordinator,
+        );
         let new = self.namespaces[running.namespace.index()].placement.at[usize::from(replica)];
         running.exchange.coordinator = new;
-        let Ok(delay) = self.context.redirection_delay(subject.0, [old, from, new], stream) else {
+        let Ok(delay) = self
+            .context
+            .redirection_delay(subject.0, [old, from, new], stream)
+        else {
             return self.drop_request(id, subject, (old, new));
         };
         self.exchanges[id].pending += 1;
-        self.context.note_sent(subject, (old, new), Some(delay), Payload::ToCoordinator);
-        self.context.after(delay, priority::of(ExchangeKind::Read), Event::RequestAtCoordinator(id));
+        self.context
+            .note_sent(subject, (old, new), Some(delay), Payload::ToCoordinator);
+        self.context.after(
+            delay,
+            priority::of(ExchangeKind::Read),
+            Event::RequestAtCoordinator(id),
+        );
     }
 }

@@ -1,5 +1,5 @@
-//! Reads with a session token. If a replica lacks the version that the token requires, the read waits or goes to
-//! another replica.
+//! Reads with a session token. If a replica lacks the version that the token requires, the read
+//! waits or goes to another replica.
 
 use crate::event::{Event, ExchangeId};
 use crate::replica::exchange::RunningExchange;
@@ -10,13 +10,17 @@ use edgelag_core::case::WhenBehind;
 use edgelag_core::model::replication::{Exchange, ExchangeKind};
 
 impl World<'_> {
-    /// Defers a read if its replica lacks the version that the session token requires: the read then waits, or goes to
-    /// another replica. Returns whether it was deferred.
+    /// Defers a read if its replica lacks the version that the session token requires: the read
+    /// then waits, or goes to another replica. Returns whether it was deferred.
     pub(crate) fn defer_for_token(&mut self, id: ExchangeId) -> bool {
         let now = self.context.now();
         let running = &mut self.exchanges[id];
         let RunningExchange {
-            namespace, from, rng_stream, token_requirement: Some(token_requirement), ..
+            namespace,
+            from,
+            rng_stream,
+            token_requirement: Some(token_requirement),
+            ..
         } = *running
         else {
             return false;
@@ -31,12 +35,17 @@ impl World<'_> {
             return false;
         }
         if token_requirement.tried == 0
-            && let Some(timeout) = self.context.trial.case.populations[token_requirement.population.index()]
-                .token
-                .and_then(|it| it.timeout)
+            && let Some(timeout) = self.context.trial.case.populations
+                [token_requirement.population.index()]
+            .token
+            .and_then(|it| it.timeout)
         {
             running.pending += 1;
-            self.context.after(timeout, priority::of(ExchangeKind::Read), Event::RequestTimeout(id));
+            self.context.after(
+                timeout,
+                priority::of(ExchangeKind::Read),
+                Event::RequestTimeout(id),
+            );
         }
         let next = match token_requirement.when_behind {
             // Prevents an overflow of `tried`.
@@ -48,23 +57,36 @@ impl World<'_> {
                 let serves_reads = |other: &u16| {
                     let coordinator = state.placement.at[usize::from(*other)];
                     let mut is_asked = false;
-                    let moved = Exchange { coordinator, ..exchange };
-                    policy.asked(&moved, &state.placement, |asked| is_asked |= asked == *other);
+                    let moved = Exchange {
+                        coordinator,
+                        ..exchange
+                    };
+                    policy.asked(&moved, &state.placement, |asked| {
+                        is_asked |= asked == *other
+                    });
                     is_asked
                 };
                 nearest
                     .filter(|other| *other != replica && serves_reads(other))
                     .nth(usize::from(token_requirement.tried))
             }
-            WhenBehind::Primary => policy.leader(&state.placement).filter(|&leader| leader != replica),
+            WhenBehind::Primary => policy
+                .leader(&state.placement)
+                .filter(|&leader| leader != replica),
         };
         let Some(next) = next else {
             self.wait(id, replica, token_requirement.version);
             return true;
         };
-        self.exchanges[id].token_requirement =
-            Some(TokenRequirement { tried: token_requirement.tried + 1, ..token_requirement });
-        self.ask_other_replica(id, next, Purpose::Rerouted.nth(rng_stream, token_requirement.tried.into()));
+        self.exchanges[id].token_requirement = Some(TokenRequirement {
+            tried: token_requirement.tried + 1,
+            ..token_requirement
+        });
+        self.ask_other_replica(
+            id,
+            next,
+            Purpose::Rerouted.nth(rng_stream, token_requirement.tried.into()),
+        );
         true
     }
 }

@@ -1,4 +1,5 @@
-//! Reads that wait at a member of a consensus group until they can share the next confirmation of the leadership.
+//! Reads that wait at a member of a consensus group until they can share the next confirmation of
+//! the leadership.
 
 use crate::World;
 use crate::event::ExchangeId;
@@ -6,7 +7,8 @@ use crate::namespace::confirmations::Entry;
 use edgelag_core::model::replication::Coupling;
 
 impl World<'_> {
-    /// Whether a request that has reached `entry` must wait there until the confirmation in progress ends.
+    /// Whether a request that has reached `entry` must wait there until the confirmation in
+    /// progress ends.
     pub(crate) fn awaits_confirmation(&mut self, id: ExchangeId, entry: Entry) -> bool {
         let now = self.context.now();
         let running = &mut self.exchanges[id];
@@ -17,9 +19,9 @@ impl World<'_> {
         waits
     }
 
-    /// Ends the confirmation that a read has requested, when its answer leaves the confirming member or has timed out.
-    /// The reads that have waited share the next one: each is simulated as an exchange of its own, but the answer to the
-    /// first ends the confirmation.
+    /// Ends the confirmation that a read has requested, when its answer leaves the confirming
+    /// member or has timed out. The reads that have waited share the next one: each is simulated as
+    /// an exchange of its own, but the answer to the first ends the confirmation.
     #[inline]
     pub(crate) fn end_confirmation(&mut self, id: ExchangeId) {
         let spec = self.namespaces[self.exchanges[id].namespace.index()].spec;
@@ -35,8 +37,12 @@ impl World<'_> {
         let running = &self.exchanges[id];
         let namespace = running.namespace.index();
         let state = &mut self.namespaces[namespace];
-        let Some((entry, mut waiting)) = state.confirmations.end(id) else { return false };
-        let timed_out: Vec<_> = waiting.extract_if(.., |id| self.exchanges[*id].is_answered).collect();
+        let Some((entry, mut waiting)) = state.confirmations.end(id) else {
+            return false;
+        };
+        let timed_out: Vec<_> = waiting
+            .extract_if(.., |id| self.exchanges[*id].is_answered)
+            .collect();
         if let Some(&first) = waiting.first() {
             state.confirmations.begin(entry, first, now);
         }

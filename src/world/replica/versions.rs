@@ -12,8 +12,8 @@ use edgelag_core::model::conflicts::UpdatesSpec;
 use edgelag_core::model::replication::{Applied, Exchange, ExchangeKind};
 
 impl NamespaceState<'_> {
-    /// Why the coordinator rejects a request: a quota, too few available replicas or a failed compare-and-set. `None`
-    /// if it accepts the request.
+    /// Why the coordinator rejects a request: a quota, too few available replicas or a failed
+    /// compare-and-set. `None` if it accepts the request.
     pub(crate) fn rejection(&mut self, now: Time, running: &RunningExchange) -> Option<Failure> {
         let Exchange { key, kind, .. } = running.exchange;
         if let Some(quota) = &mut self.quota
@@ -33,7 +33,10 @@ impl NamespaceState<'_> {
         if kind == ExchangeKind::Read {
             return None;
         }
-        let base = running.put.base.filter(|_| matches!(self.spec.updates, UpdatesSpec::CompareAndSet(_)))?;
+        let base = running
+            .put
+            .base
+            .filter(|_| matches!(self.spec.updates, UpdatesSpec::CompareAndSet(_)))?;
         (self.newest(key, now) != base).then_some(Failure::Conflict)
     }
 
@@ -41,7 +44,9 @@ impl NamespaceState<'_> {
     fn assign_version(&mut self, context: &Context, running: &mut RunningExchange) {
         let now = context.now();
         let RunningExchange { from, put, .. } = *running;
-        let Exchange { key, coordinator, .. } = running.exchange;
+        let Exchange {
+            key, coordinator, ..
+        } = running.exchange;
         if self.replicas.merge() {
             running.exchange.version = self.write_merged(key, coordinator, put);
             return;
@@ -84,8 +89,17 @@ impl World<'_> {
         self.namespaces[namespace.index()].assign_version(&self.context, running);
         self.set_expiry(id);
         self.notify_observers(|observers, world| observers.write_begins(world, id));
-        let RunningExchange { rng_stream, exchange, .. } = self.exchanges[id];
-        let Exchange { key, version, coordinator: at, .. } = exchange;
+        let RunningExchange {
+            rng_stream,
+            exchange,
+            ..
+        } = self.exchanges[id];
+        let Exchange {
+            key,
+            version,
+            coordinator: at,
+            ..
+        } = exchange;
         if let Some(ttl_overrides) = &mut self.tiers.ttl_overrides {
             ttl_overrides.issued(rng_stream, (namespace, key), version);
         }
@@ -102,24 +116,59 @@ impl World<'_> {
         }
     }
 
-    /// Sets when the value of a write expires, if its client wants that. The time to live begins now, when the
-    /// coordinator accepts the write.
+    /// Sets when the value of a write expires, if its client wants that. The time to live begins
+    /// now, when the coordinator accepts the write.
     fn set_expiry(&mut self, id: ExchangeId) {
-        let RunningExchange { exchange: Exchange { key, version, .. }, namespace, rng_stream, put, .. } =
-            self.exchanges[id];
+        let RunningExchange {
+            exchange: Exchange { key, version, .. },
+            namespace,
+            rng_stream,
+            put,
+            ..
+        } = self.exchanges[id];
         let clients = &self.context.trial.case.populations[put.by.index()];
-        let of_row = self.tiers.ttl_overrides.as_ref().and_then(|it| it.of_value(rng_stream));
-        let of_clients = || Some(clients.expires.as_ref()?.first_of(Purpose::Expiry.of(rng_stream)));
+        let of_row = self
+            .tiers
+            .ttl_overrides
+            .as_ref()
+            .and_then(|it| it.of_value(rng_stream));
+        let of_clients = || {
+            Some(
+                clients
+                    .expires
+                    .as_ref()?
+                    .first_of(Purpose::Expiry.of(rng_stream)),
+            )
+        };
         if let Some(ttl) = of_row.or_else(of_clients).filter(|_| !version.is_absent()) {
             let expires = self.context.now() + ttl;
-            self.namespaces[namespace.index()].replicas.set_expiry(key, version, expires);
+            self.namespaces[namespace.index()]
+                .replicas
+                .set_expiry(key, version, expires);
         }
     }
 
     /// Reports that the replica at the coordinator already stores the merged result of a write.
     fn apply_merged(&mut self, namespace: NamespaceIx, id: ExchangeId) {
-        let RunningExchange { exchange: Exchange { key, version, coordinator, .. }, .. } = self.exchanges[id];
+        let RunningExchange {
+            exchange:
+                Exchange {
+                    key,
+                    version,
+                    coordinator,
+                    ..
+                },
+            ..
+        } = self.exchanges[id];
         let replica = self.namespaces[namespace.index()].replica_at(coordinator);
-        self.applied(namespace, Applied { key, replica, held: version, at: self.context.now() });
+        self.applied(
+            namespace,
+            Applied {
+                key,
+                replica,
+                held: version,
+                at: self.context.now(),
+            },
+        );
     }
 }

@@ -15,7 +15,8 @@ use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Node, ReadPath};
 use edgelag_core::model::site::ServiceKind;
 
-/// Minimum time until a rejected write is sent again: the minimum retransmission timeout of TCP on Linux.
+/// Minimum time until a rejected write is sent again: the minimum retransmission timeout of TCP on
+/// Linux.
 const MIN_RETRANSMISSION_TIMEOUT: Span = Span::from_nanos(200_000_000);
 
 impl World<'_> {
@@ -26,12 +27,22 @@ impl World<'_> {
         if !self.stations.owns(operation.location) {
             return self.answer(operation, snapshot);
         }
-        let operation = Operation { snapshot, ..operation };
+        let operation = Operation {
+            snapshot,
+            ..operation
+        };
         let op = self.clients.keep(operation);
         let rng_stream = Purpose::Service.of(operation.rng_stream);
-        let task =
-            Task { work: ServiceKind::Hit, rng_stream, turn: priority::READ_REQUEST, job: Job::Hit(op) };
-        let snapshot = match self.stations.submit(&mut self.context, operation.location, task) {
+        let task = Task {
+            work: ServiceKind::Hit,
+            rng_stream,
+            turn: priority::READ_REQUEST,
+            job: Job::Hit(op),
+        };
+        let snapshot = match self
+            .stations
+            .submit(&mut self.context, operation.location, task)
+        {
             Submission::Accepted => return,
             Submission::Immediate => snapshot,
             Submission::Rejected => Snapshot::failed(Failure::Overloaded, self.context.now()),
@@ -48,7 +59,12 @@ impl World<'_> {
 
     /// The upper cache answers an edge cache from an entry. This may take service time.
     pub(crate) fn relay_hit(&mut self, id: FetchId, snapshot: Snapshot) {
-        let Fetch { namespace, location, rng_stream, .. } = self.tiers.fetches[id];
+        let Fetch {
+            namespace,
+            location,
+            rng_stream,
+            ..
+        } = self.tiers.fetches[id];
         let Some(at) = self.context.upper_location(namespace, location) else {
             return self.answer_edge(id, snapshot);
         };
@@ -62,21 +78,33 @@ impl World<'_> {
         match self.stations.submit(&mut self.context, at, task) {
             Submission::Accepted => {}
             Submission::Immediate => self.answer_edge(id, snapshot),
-            Submission::Rejected => {
-                self.answer_edge(id, Snapshot::failed(Failure::Overloaded, self.context.now()))
-            }
+            Submission::Rejected => self.answer_edge(
+                id,
+                Snapshot::failed(Failure::Overloaded, self.context.now()),
+            ),
         }
     }
 
     /// The result of a fetch reaches its cache. Storing it may take service time.
     pub(crate) fn fill(&mut self, id: FetchId) {
-        let fetch @ &Fetch { location, rng_stream, tier, is_forgotten, snapshot, .. } =
-            &self.tiers.fetches[id];
+        let fetch @ &Fetch {
+            location,
+            rng_stream,
+            tier,
+            is_forgotten,
+            snapshot,
+            ..
+        } = &self.tiers.fetches[id];
         if self.stations.are_any() && !is_forgotten && snapshot.failure.is_none() {
             let at = self.context.location_of_cache(fetch).unwrap_or(location);
-            let rng_stream = Purpose::Service.nth(rng_stream, ServiceKind::Fill as u16 + 10 * tier as u16);
-            let task =
-                Task { work: ServiceKind::Fill, rng_stream, turn: priority::READ_ANSWER, job: Job::Fill(id) };
+            let rng_stream =
+                Purpose::Service.nth(rng_stream, ServiceKind::Fill as u16 + 10 * tier as u16);
+            let task = Task {
+                work: ServiceKind::Fill,
+                rng_stream,
+                turn: priority::READ_ANSWER,
+                job: Job::Fill(id),
+            };
             match self.stations.submit(&mut self.context, at, task) {
                 Submission::Accepted => return,
                 Submission::Immediate => {}
@@ -89,12 +117,22 @@ impl World<'_> {
         self.complete_fetch(id);
     }
 
-    /// A request reaches its coordinator. This takes service time if the coordinator reads or stores locally.
+    /// A request reaches its coordinator. This takes service time if the coordinator reads or
+    /// stores locally.
     pub(crate) fn reach_coordinator(&mut self, id: ExchangeId) {
         if let Some((at, work)) = self.work_of_coordinator(id) {
-            let RunningExchange { rng_stream, exchange, .. } = self.exchanges[id];
+            let RunningExchange {
+                rng_stream,
+                exchange,
+                ..
+            } = self.exchanges[id];
             let rng_stream = Purpose::Service.of(rng_stream);
-            let task = Task { work, rng_stream, turn: priority::of(exchange.kind), job: Job::Coordinate(id) };
+            let task = Task {
+                work,
+                rng_stream,
+                turn: priority::of(exchange.kind),
+                job: Job::Coordinate(id),
+            };
             match self.stations.submit(&mut self.context, at, task) {
                 Submission::Accepted => return,
                 Submission::Immediate => {}
@@ -126,13 +164,25 @@ impl World<'_> {
         needs_server.then_some((at, work))
     }
 
-    /// A message reaches a member of an exchange. This takes service time if a replica reads or stores.
+    /// A message reaches a member of an exchange. This takes service time if a replica reads or
+    /// stores.
     pub(crate) fn reach_member(&mut self, id: ExchangeId, node: Node, message: Message) {
         if let Some((at, replica, work)) = self.work_of_member(id, node, message) {
-            let RunningExchange { rng_stream, exchange, .. } = self.exchanges[id];
-            let rng_stream = Purpose::Service.nth(rng_stream, replica).substream(work as u64);
+            let RunningExchange {
+                rng_stream,
+                exchange,
+                ..
+            } = self.exchanges[id];
+            let rng_stream = Purpose::Service
+                .nth(rng_stream, replica)
+                .substream(work as u64);
             let job = Job::Member(id, node, message);
-            let task = Task { work, rng_stream, turn: priority::of(exchange.kind), job };
+            let task = Task {
+                work,
+                rng_stream,
+                turn: priority::of(exchange.kind),
+                job,
+            };
             match self.stations.submit(&mut self.context, at, task) {
                 Submission::Accepted => return,
                 Submission::Immediate => {}
@@ -152,7 +202,9 @@ impl World<'_> {
         if !self.stations.are_any() {
             return None;
         }
-        let Node::Replica(replica) = node else { return None };
+        let Node::Replica(replica) = node else {
+            return None;
+        };
         let work = match message {
             Message::Store | Message::Relay => ServiceKind::ReplicaWrite,
             Message::Read | Message::ReadIndex => ServiceKind::ReplicaRead,
@@ -165,29 +217,46 @@ impl World<'_> {
         is_up.then(|| (state.placement.at[usize::from(replica)], replica, work))
     }
 
-    /// The queue of a replica is full. The replica ignores the message, as if it were down, with two exceptions: writes
-    /// to followers are sent again later, and a read that asks no other replica receives a rejection.
+    /// The queue of a replica is full. The replica ignores the message, as if it were down, with
+    /// two exceptions: writes to followers are sent again later, and a read that asks no other
+    /// replica receives a rejection.
     fn refuse_at_replica(&mut self, id: ExchangeId, replica: u16, message: Message) {
         let now = self.context.now();
         let running = &mut self.exchanges[id];
         let policy = &self.namespaces[running.namespace.index()].spec.policy;
         if running.exchange.kind == ExchangeKind::Write && policy.resends_writes() {
-            let delay = now.since(running.exchange.begun).max(MIN_RETRANSMISSION_TIMEOUT);
+            let delay = now
+                .since(running.exchange.begun)
+                .max(MIN_RETRANSMISSION_TIMEOUT);
             let event = Event::MessageAtMember(id, Node::Replica(replica), message);
-            return self.context.after(delay, priority::of(ExchangeKind::Write), event);
+            return self
+                .context
+                .after(delay, priority::of(ExchangeKind::Write), event);
         }
         running.arrives(Node::Replica(replica), message);
-        let RunningExchange { exchange, from, rng_stream, is_answered, .. } = *running;
+        let RunningExchange {
+            exchange,
+            from,
+            rng_stream,
+            is_answered,
+            ..
+        } = *running;
         let spec = self.namespaces[running.namespace.index()].spec;
-        if exchange.kind != ExchangeKind::Read || is_answered || !asks_one_replica(spec, &exchange) {
+        if exchange.kind != ExchangeKind::Read || is_answered || !asks_one_replica(spec, &exchange)
+        {
             return self.end_exchange(id);
         }
         running.snapshot = Snapshot::failed(Failure::Overloaded, now);
         let of = running.subject();
         let at = self.namespaces[of.0.index()].placement.at[usize::from(replica)];
         let coordinator = exchange.coordinator;
-        let mut to_coordinator =
-            self.context.trial.delay_back(spec, Leg::ReadResponse, replica, coordinator, rng_stream);
+        let mut to_coordinator = self.context.trial.delay_back(
+            spec,
+            Leg::ReadResponse,
+            replica,
+            coordinator,
+            rng_stream,
+        );
         if let Some(faults) = &self.context.faults {
             let rng_stream = Purpose::Service.nth(rng_stream, replica);
             let sent = Transmission {
@@ -209,13 +278,15 @@ impl World<'_> {
             .way_back(Purpose::CoordinatorDown, Leg::Response, (coordinator, from))
             .of(rng_stream);
         let Ok(to_requester) =
-            self.context.message_delay(of.0, Leg::Response, (coordinator, from), rng_stream)
+            self.context
+                .message_delay(of.0, Leg::Response, (coordinator, from), rng_stream)
         else {
             return self.drop_request(id, of, (coordinator, from));
         };
         self.exchanges[id].pending += 1;
         let delay = to_coordinator + to_requester.unwrap_or_default();
-        self.context.after(delay, priority::READ_ANSWER, Event::ReplyAtRequester(id));
+        self.context
+            .after(delay, priority::READ_ANSWER, Event::ReplyAtRequester(id));
     }
 
     /// A server has finished a task: carries out its job.

@@ -10,8 +10,8 @@ use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::workload::OpKind;
 
 impl Stations<'_> {
-    /// Sends a value from one location to another. Returns the time until the link has sent it, which adds to the
-    /// network delay. The value is lost if its sender goes down before.
+    /// Sends a value from one location to another. Returns the time until the link has sent it,
+    /// which adds to the network delay. The value is lost if its sender goes down before.
     #[inline]
     pub(crate) fn send_value(
         &mut self,
@@ -22,11 +22,12 @@ impl Stations<'_> {
         if from == to || !self.owns(from) {
             return Ok(Span::ZERO);
         }
-        self.transfer((context, namespaces), from, value).map_err(|_| Dropped)
+        self.transfer((context, namespaces), from, value)
+            .map_err(|_| Dropped)
     }
 
-    /// Sends a value with a message, and adds the time of [`Stations::send_value`] to the message's delay. A message
-    /// within one location has no delay and does not use the link.
+    /// Sends a value with a message, and adds the time of [`Stations::send_value`] to the message's
+    /// delay. A message within one location has no delay and does not use the link.
     #[inline]
     pub(crate) fn add_transfer(
         &mut self,
@@ -35,11 +36,13 @@ impl Stations<'_> {
         delay: Result<Option<Span>, Dropped>,
         value: SentValue,
     ) -> Result<Option<Span>, Dropped> {
-        delay?.map(|delay| Ok(delay + self.send_value((context, namespaces), ends, value)?)).transpose()
+        delay?
+            .map(|delay| Ok(delay + self.send_value((context, namespaces), ends, value)?))
+            .transpose()
     }
 
-    /// Sends a value to another location or to a client. Returns the time until the link has sent it. If the location
-    /// goes down before, returns the time at which it does.
+    /// Sends a value to another location or to a client. Returns the time until the link has sent
+    /// it. If the location goes down before, returns the time at which it does.
     fn transfer(
         &mut self,
         (context, namespaces): (&Context, &[NamespaceState]),
@@ -48,11 +51,16 @@ impl Stations<'_> {
     ) -> Result<Span, Time> {
         let now = context.now();
         let state = &namespaces[value.namespace.index()];
-        let Some(station) = self.at(from).filter(|_| !value.is_absent) else { return Ok(Span::ZERO) };
+        let Some(station) = self.at(from).filter(|_| !value.is_absent) else {
+            return Ok(Span::ZERO);
+        };
         let bytes: Bytes = state.size(value.key);
         if let Some(bandwidth) = station.spec.bandwidth {
             station.link_free = station.link_free.max(now) + bandwidth.transmission_time(bytes);
-            let goes_down = context.faults.as_ref().and_then(|faults| faults.goes_down(from, now));
+            let goes_down = context
+                .faults
+                .as_ref()
+                .and_then(|faults| faults.goes_down(from, now));
             if let Some(at) = goes_down.filter(|&at| at < station.link_free) {
                 return Err(at);
             }
@@ -61,21 +69,33 @@ impl Stations<'_> {
         Ok(station.link_free.max(now).since(now))
     }
 
-    /// Sends the result of a read to the client. Returns the delay of the answer, increased by the time until the link
-    /// has sent it. If the location goes down before, the operation fails at that time.
+    /// Sends the result of a read to the client. Returns the delay of the answer, increased by the
+    /// time until the link has sent it. If the location goes down before, the operation fails at
+    /// that time.
     pub(crate) fn transfer_to_client(
         &mut self,
         (context, namespaces): (&Context, &[NamespaceState]),
         operation: &mut Operation,
         delay: Option<Span>,
     ) -> Option<Span> {
-        let &mut Operation { namespace, location, key, snapshot, phase, client, .. } = operation;
+        let &mut Operation {
+            namespace,
+            location,
+            key,
+            snapshot,
+            phase,
+            client,
+            ..
+        } = operation;
         // Lists contain names, not values.
         if phase == Phase::Writing || client.kind == OpKind::List || snapshot.failure.is_some() {
             return delay;
         }
-        let sent =
-            self.transfer((context, namespaces), location, SentValue::new(namespace, key, snapshot.version));
+        let sent = self.transfer(
+            (context, namespaces),
+            location,
+            SentValue::new(namespace, key, snapshot.version),
+        );
         let extra_delay = sent.unwrap_or_else(|goes_down| {
             operation.snapshot = Snapshot::failed(Failure::Unavailable, goes_down);
             goes_down.since(context.now())

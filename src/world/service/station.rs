@@ -116,15 +116,28 @@ impl<'a> Stations<'a> {
                 })
             })
         };
-        Stations { stations: case.sites.iter().map(station).collect(), ..Stations::default() }
+        Stations {
+            stations: case.sites.iter().map(station).collect(),
+            ..Stations::default()
+        }
     }
 
-    /// Counts all services at some locations from now on: because some are computed ahead, or because each of several
-    /// `groups` of keys has only its share of the servers. Locations that are counted already keep their limit.
+    /// Counts all services at some locations from now on: because some are computed ahead, or
+    /// because each of several `groups` of keys has only its share of the servers. Locations that
+    /// are counted already keep their limit.
     pub(crate) fn count_load(&mut self, is_counted: impl Fn(LocationIx) -> bool, groups: u32) {
-        for at in (0..self.stations.len()).map(LocationIx::from_position).filter(|&at| is_counted(at)) {
-            let Some(station) = self.at(at).filter(|station| station.load.is_none()) else { continue };
-            station.load = station.spec.station.as_ref().map(|spec| Load::new(spec.servers / groups));
+        for at in (0..self.stations.len())
+            .map(LocationIx::from_position)
+            .filter(|&at| is_counted(at))
+        {
+            let Some(station) = self.at(at).filter(|station| station.load.is_none()) else {
+                continue;
+            };
+            station.load = station
+                .spec
+                .station
+                .as_ref()
+                .map(|spec| Load::new(spec.servers / groups));
         }
     }
 
@@ -150,7 +163,15 @@ impl<'a> Stations<'a> {
         rng_stream: RngStream,
     ) -> Option<Span> {
         let station = self.stations.get(at.index())?.as_ref()?;
-        Some(station.spec.station.as_ref()?.service.of(work)?.first_of(rng_stream))
+        Some(
+            station
+                .spec
+                .station
+                .as_ref()?
+                .service
+                .of(work)?
+                .first_of(rng_stream),
+        )
     }
 
     /// Counts services that were computed ahead.
@@ -182,20 +203,30 @@ impl<'a> Stations<'a> {
 
     /// Recounts the waiting requests at all locations.
     pub(crate) fn count_waiting(&self) -> u64 {
-        self.stations.iter().flatten().map(|station| station.waiting.len() as u64).sum()
+        self.stations
+            .iter()
+            .flatten()
+            .map(|station| station.waiting.len() as u64)
+            .sum()
     }
 
     /// The location with the longest queue.
     pub(crate) fn longest_queue(&self) -> Option<LocationIx> {
-        let queues =
-            self.stations.iter().enumerate().filter_map(|(at, station)| Some((at, station.as_ref()?)));
+        let queues = self
+            .stations
+            .iter()
+            .enumerate()
+            .filter_map(|(at, station)| Some((at, station.as_ref()?)));
         let longest = queues.max_by_key(|(_, station)| station.waiting.len());
         longest.map(|(at, _)| LocationIx::from_position(at))
     }
 
     /// The measurements of each location.
     pub(crate) fn into_tallies(self) -> Vec<Option<Box<SiteTally>>> {
-        self.stations.into_iter().map(|station| station.map(|station| Box::new(station.tally))).collect()
+        self.stations
+            .into_iter()
+            .map(|station| station.map(|station| Box::new(station.tally)))
+            .collect()
     }
 }
 
@@ -214,7 +245,8 @@ impl Station<'_> {
 
     /// Records the length of the queue until now. Must be called before each change of the queue.
     fn record_queue(&mut self, now: Time) {
-        self.tally.queued(self.waiting.len() as u64, self.queue_changed, now);
+        self.tally
+            .queued(self.waiting.len() as u64, self.queue_changed, now);
         self.queue_changed = now;
     }
 
@@ -229,8 +261,14 @@ impl Station<'_> {
                 jobs.push(job);
             }
         }
-        jobs.extend(self.waiting.iter().map(|waiting| waiting.task.job).filter(|&job| is_affected(job)));
-        self.waiting.retain(|waiting| !is_affected(waiting.task.job));
+        jobs.extend(
+            self.waiting
+                .iter()
+                .map(|waiting| waiting.task.job)
+                .filter(|&job| is_affected(job)),
+        );
+        self.waiting
+            .retain(|waiting| !is_affected(waiting.task.job));
         jobs
     }
 
@@ -243,7 +281,12 @@ impl Station<'_> {
 impl Stations<'_> {
     /// Submits a task to the servers of a location.
     #[inline]
-    pub(crate) fn submit(&mut self, context: &mut Context, at: LocationIx, task: Task) -> Submission {
+    pub(crate) fn submit(
+        &mut self,
+        context: &mut Context,
+        at: LocationIx,
+        task: Task,
+    ) -> Submission {
         if self.stations.is_empty() {
             return Submission::Immediate;
         }
@@ -252,8 +295,12 @@ impl Stations<'_> {
 
     fn serve_or_queue(&mut self, context: &mut Context, at: LocationIx, task: Task) -> Submission {
         let now = context.now();
-        let Some(station) = self.at(at) else { return Submission::Immediate };
-        let Some(servers) = station.servers(task.work) else { return Submission::Immediate };
+        let Some(station) = self.at(at) else {
+            return Submission::Immediate;
+        };
+        let Some(servers) = station.servers(task.work) else {
+            return Submission::Immediate;
+        };
         if station.busy() < servers as usize {
             station.tally.served(now, now);
             self.begin_service(context, at, task);
@@ -269,16 +316,30 @@ impl Stations<'_> {
         Submission::Accepted
     }
 
-    /// Starts the service of a task and draws its duration. Faults that begin later do not change the duration.
+    /// Starts the service of a task and draws its duration. Faults that begin later do not change
+    /// the duration.
     fn begin_service(&mut self, context: &mut Context, at: LocationIx, task: Task) {
         let now = context.now();
         let Some(station) = self.at(at) else { return };
-        let service = station.spec.station.as_ref().and_then(|spec| spec.service.of(task.work));
+        let service = station
+            .spec
+            .station
+            .as_ref()
+            .and_then(|spec| spec.service.of(task.work));
         let Some(service) = service else { return };
         let normal = service.first_of(task.rng_stream);
-        let duration = context.faults.as_ref().map_or(normal, |faults| faults.slowed_service(at, normal));
-        let may_wait = station.load.as_mut().is_some_and(|load| load.add(now, now + duration));
-        let job = JobId(station.in_service.insert(InService { job: Some(task.job), begun: now }) as u32);
+        let duration = context
+            .faults
+            .as_ref()
+            .map_or(normal, |faults| faults.slowed_service(at, normal));
+        let may_wait = station
+            .load
+            .as_mut()
+            .is_some_and(|load| load.add(now, now + duration));
+        let job = JobId(station.in_service.insert(InService {
+            job: Some(task.job),
+            begun: now,
+        }) as u32);
         context.after(duration, task.turn, Event::ServiceDone(at, job));
         self.may_have_queued |= may_wait;
     }
@@ -287,8 +348,13 @@ impl Stations<'_> {
     pub(crate) fn serve_next(&mut self, context: &mut Context, at: LocationIx) {
         let now = context.now();
         while let Some(station) = self.at(at) {
-            let Some(&Waiting { task, arrived }) = station.waiting.front() else { return };
-            if station.servers(task.work).is_some_and(|servers| station.busy() >= servers as usize) {
+            let Some(&Waiting { task, arrived }) = station.waiting.front() else {
+                return;
+            };
+            if station
+                .servers(task.work)
+                .is_some_and(|servers| station.busy() >= servers as usize)
+            {
                 return;
             }
             station.record_queue(now);
@@ -299,8 +365,14 @@ impl Stations<'_> {
         }
     }
 
-    /// Ends a service and starts the next one. Returns the job of the finished task; `None` if it was aborted.
-    pub(crate) fn end_service(&mut self, context: &mut Context, at: LocationIx, job: JobId) -> Option<Job> {
+    /// Ends a service and starts the next one. Returns the job of the finished task; `None` if it
+    /// was aborted.
+    pub(crate) fn end_service(
+        &mut self,
+        context: &mut Context,
+        at: LocationIx,
+        job: JobId,
+    ) -> Option<Job> {
         let station = self.at(at)?;
         let InService { job, begun } = station.in_service.remove(job.0 as usize);
         let Some(job) = job else {
@@ -314,7 +386,9 @@ impl Stations<'_> {
 
     /// Returns an error if more requests wait than the case allows.
     pub(crate) fn check_limit(&mut self) -> Result<(), TrialError> {
-        self.overrun.take().map_or(Ok(()), |overflow| Err(TrialError::Overrun(overflow)))
+        self.overrun
+            .take()
+            .map_or(Ok(()), |overflow| Err(TrialError::Overrun(overflow)))
     }
 
     /// Records the first time at which more requests wait than the case allows.

@@ -4,8 +4,8 @@ use edgelag_core::base::{Failure, KeyId, LocationIx, NamespaceIx, Time, Version}
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::{Cause, Client, SessionOp, ViolatedGuarantees, find_violations};
 
-/// The operations of one trial in order of their start, except that a retry is recorded when the previous attempt
-/// fails.
+/// The operations of one trial in order of their start, except that a retry is recorded when the
+/// previous attempt fails.
 #[derive(Clone, Debug, Default)]
 pub struct History {
     /// The records.
@@ -14,8 +14,8 @@ pub struct History {
     pub unordered: Vec<NamespaceIx>,
 }
 
-/// One operation of a client. An update has two records: a read, and a write that begins after the answer to the read.
-/// An update that the owner applies has only the write.
+/// One operation of a client. An update has two records: a read, and a write that begins after the
+/// answer to the read. An update that the owner applies has only the write.
 #[derive(Clone, Copy, Debug)]
 pub struct Record {
     /// The client.
@@ -36,7 +36,8 @@ pub struct Record {
     pub ended: Time,
     /// The reason, if the operation failed.
     pub failure: Option<Failure>,
-    /// The version that the operation returned or wrote; the initial version of the key if it failed before that.
+    /// The version that the operation returned or wrote; the initial version of the key if it
+    /// failed before that.
     pub version: Version,
     /// The cause, if the operation is a stale read.
     pub cause: Option<Cause>,
@@ -84,38 +85,64 @@ impl Record {
     pub fn status(&self) -> Status {
         match self.failure {
             None => Status::Done,
-            Some(Failure::TimedOut | Failure::Unavailable) if self.writes() && self.version.number() > 0 => {
+            Some(Failure::TimedOut | Failure::Unavailable)
+                if self.writes() && self.version.number() > 0 =>
+            {
                 Status::Unknown
             }
             Some(_) => Status::Failed,
         }
     }
 
-    /// The operation as part of its client's session; `None` if it had no effect. A write with an unknown result never
-    /// completes.
+    /// The operation as part of its client's session; `None` if it had no effect. A write with an
+    /// unknown result never completes.
     fn session_op(&self) -> Option<SessionOp> {
-        let &Record { client, key, begun, ended, .. } = self;
+        let &Record {
+            client,
+            key,
+            begun,
+            ended,
+            ..
+        } = self;
         let ended = match self.status() {
             Status::Done => ended,
             Status::Unknown => Time::NEVER,
             Status::Failed => return None,
         };
-        Some(SessionOp { client, writes: self.writes(), key, rank: self.version.number(), begun, ended })
+        Some(SessionOp {
+            client,
+            writes: self.writes(),
+            key,
+            rank: self.version.number(),
+            begun,
+            ended,
+        })
     }
 }
 
 impl History {
-    /// The session guarantees that each operation violated, in the order of the records. Operations without effect
-    /// violate none. Operations in unordered namespaces are not judged.
+    /// The session guarantees that each operation violated, in the order of the records. Operations
+    /// without effect violate none. Operations in unordered namespaces are not judged.
     pub fn violations(&self) -> Vec<ViolatedGuarantees> {
         let mut all = vec![ViolatedGuarantees::default(); self.records.len()];
-        let namespaces = self.records.iter().map(|record| record.namespace.index() + 1).max().unwrap_or(0);
+        let namespaces = self
+            .records
+            .iter()
+            .map(|record| record.namespace.index() + 1)
+            .max()
+            .unwrap_or(0);
         for namespace in 0..namespaces {
-            if self.unordered.contains(&NamespaceIx::from_position(namespace)) {
+            if self
+                .unordered
+                .contains(&NamespaceIx::from_position(namespace))
+            {
                 continue;
             }
-            let records =
-                self.records.iter().enumerate().filter(|(_, record)| record.namespace.index() == namespace);
+            let records = self
+                .records
+                .iter()
+                .enumerate()
+                .filter(|(_, record)| record.namespace.index() == namespace);
             let steps = records.filter_map(|(place, record)| Some((place, record.session_op()?)));
             let (places, steps): (Vec<usize>, Vec<SessionOp>) = steps.unzip();
             for (place, violations) in places.into_iter().zip(find_violations(&steps)) {

@@ -7,13 +7,20 @@ use slab::Slab;
 use crate::requests::{Arrival, JudgedRead, Phase, first_phase};
 use crate::session::history::{History, Outcome, Record};
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{Failure, KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Time, Version};
+use edgelag_core::base::{
+    Failure, KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Time, Version,
+};
 use edgelag_core::case::{Case, Population, Sessions};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::{Cause, Client, Verdict};
 
-const UNCOMMITTED: Outcome = Outcome::Write { committed: Time::NEVER };
-const UNJUDGED: Outcome = Outcome::Read { behind: 0, first_missed: Time::NEVER };
+const UNCOMMITTED: Outcome = Outcome::Write {
+    committed: Time::NEVER,
+};
+const UNJUDGED: Outcome = Outcome::Read {
+    behind: 0,
+    first_missed: Time::NEVER,
+};
 
 /// Assigns each operation to a client and records its result.
 pub(crate) struct Recorder {
@@ -24,14 +31,15 @@ pub(crate) struct Recorder {
     open: FxHashMap<u64, u32>,
     /// The current location of each user who has left the home location.
     away: FxHashMap<Client, LocationIx>,
-    /// Number of clients without a session so far, by population, location, and whether they begin before time zero.
-    /// Each has a single operation.
+    /// Number of clients without a session so far, by population, location, and whether they begin
+    /// before time zero. Each has a single operation.
     sessionless: FxHashMap<(PopulationIx, LocationIx, bool), u32>,
     /// Scheduled reads of users' own writes.
     pub(crate) read_backs: Slab<ReadBack>,
     /// Whether any population has session tokens.
     keeps_tokens: bool,
-    /// The newest version of each key that a client has read or written. Used only for session tokens.
+    /// The newest version of each key that a client has read or written. Used only for session
+    /// tokens.
     seen: FxHashMap<(Client, KeyId), Version>,
     /// For each read-back in progress, the write that it follows, by the random stream of the read.
     own_writes: FxHashMap<u64, OwnWrite>,
@@ -41,7 +49,8 @@ pub(crate) struct Recorder {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum RecordingScope {
     Everything,
-    /// Only updates. Users with sessions can observe whether the write of an update follows its read.
+    /// Only updates. Users with sessions can observe whether the write of an update follows its
+    /// read.
     Updates,
     Nothing,
 }
@@ -64,26 +73,36 @@ pub(crate) struct OwnWrite {
 }
 
 impl Recorder {
-    /// Creates a recorder of the operations that are needed to judge session guarantees; `None` if no client has a
-    /// session.
+    /// Creates a recorder of the operations that are needed to judge session guarantees; `None` if
+    /// no client has a session.
     pub(crate) fn of_sessions(case: &Case) -> Option<Box<Recorder>> {
         case.session_clients().next()?;
         let scope = |clients: &Population| match &clients.sessions {
             Some(_) => RecordingScope::Everything,
-            None if case.session_clients().any(|other| other.namespace == clients.namespace) => {
+            None if case
+                .session_clients()
+                .any(|other| other.namespace == clients.namespace) =>
+            {
                 RecordingScope::Updates
             }
             None => RecordingScope::Nothing,
         };
-        Some(Recorder::new(case, case.populations.iter().map(scope).collect()))
+        Some(Recorder::new(
+            case,
+            case.populations.iter().map(scope).collect(),
+        ))
     }
 
     /// Creates a recorder of all operations.
     pub(crate) fn of_everything(case: &Case) -> Box<Recorder> {
-        Recorder::new(case, vec![RecordingScope::Everything; case.populations.len()])
+        Recorder::new(
+            case,
+            vec![RecordingScope::Everything; case.populations.len()],
+        )
     }
 
-    /// Creates a recorder of the operations from outside the simulation, and of those whose users have session tokens.
+    /// Creates a recorder of the operations from outside the simulation, and of those whose users
+    /// have session tokens.
     pub(crate) fn of_outside(case: &Case) -> Box<Recorder> {
         let scope = |clients: &Population| match clients.is_outside() || clients.token.is_some() {
             true => RecordingScope::Everything,
@@ -100,7 +119,10 @@ impl Recorder {
             away: FxHashMap::default(),
             sessionless: FxHashMap::default(),
             read_backs: Slab::new(),
-            keeps_tokens: case.populations.iter().any(|clients| clients.token.is_some()),
+            keeps_tokens: case
+                .populations
+                .iter()
+                .any(|clients| clients.token.is_some()),
             seen: FxHashMap::default(),
             own_writes: FxHashMap::default(),
         })
@@ -112,10 +134,14 @@ impl Recorder {
     }
 
     pub(crate) fn into_history(self) -> History {
-        History { records: self.records, unordered: Vec::new() }
+        History {
+            records: self.records,
+            unordered: Vec::new(),
+        }
     }
 
-    /// An operation begins. Records it if it is in scope, and returns the location at which it enters.
+    /// An operation begins. Records it if it is in scope, and returns the location at which it
+    /// enters.
     pub(crate) fn begin(
         &mut self,
         case: &Case,
@@ -132,16 +158,30 @@ impl Recorder {
         let (client, location) = match &clients.sessions {
             Some(sessions) => {
                 let mut rng = Purpose::User.of(arrival.rng_stream).rng();
-                let client = Client { population, home, number: rng.random_range(0..sessions.users) };
+                let client = Client {
+                    population,
+                    home,
+                    number: rng.random_range(0..sessions.users),
+                };
                 (client, self.route(clients, sessions, client, &mut rng))
             }
             None if is_recorded => {
                 // Numbers after time zero must not depend on the length of the period before it.
                 let is_early = arrival.at < Time::ZERO;
-                let count = self.sessionless.entry((population, home, is_early)).or_default();
+                let count = self
+                    .sessionless
+                    .entry((population, home, is_early))
+                    .or_default();
                 let number = if is_early { u32::MAX - *count } else { *count };
                 *count += 1;
-                (Client { population, home, number }, home)
+                (
+                    Client {
+                        population,
+                        home,
+                        number,
+                    },
+                    home,
+                )
             }
             None => return home,
         };
@@ -175,21 +215,39 @@ impl Recorder {
 
     /// Adds the record of a read-back that begins.
     pub(crate) fn open_read_back(&mut self, case: &Case, read_back: &ReadBack) {
-        let ReadBack { client, location, arrival, write } = read_back;
+        let ReadBack {
+            client,
+            location,
+            arrival,
+            write,
+        } = read_back;
         self.open(case, *client, *location, arrival);
         self.own_writes.insert(arrival.rng_stream.bits(), *write);
     }
 
     /// Adds the record of an operation that begins.
     fn open(&mut self, case: &Case, client: Client, location: LocationIx, arrival: &Arrival) {
-        let &Arrival { at, rng_stream, key, kind, .. } = arrival;
+        let &Arrival {
+            at,
+            rng_stream,
+            key,
+            kind,
+            ..
+        } = arrival;
         let namespace = case.populations[client.population.index()].namespace;
-        let kind = match (kind, first_phase(kind, &case.namespaces[namespace.index()].updates)) {
+        let kind = match (
+            kind,
+            first_phase(kind, &case.namespaces[namespace.index()].updates),
+        ) {
             (OpKind::Update, Phase::Reading) => OpKind::Read,
             (OpKind::Update, Phase::Writing) => OpKind::Write,
             (kind, _) => kind,
         };
-        let outcome = if kind == OpKind::Read { UNJUDGED } else { UNCOMMITTED };
+        let outcome = if kind == OpKind::Read {
+            UNJUDGED
+        } else {
+            UNCOMMITTED
+        };
         self.add(
             rng_stream,
             Record {
@@ -210,17 +268,26 @@ impl Recorder {
     }
 
     fn add(&mut self, rng_stream: RngStream, record: Record) {
-        self.open.insert(rng_stream.bits(), self.records.len() as u32);
+        self.open
+            .insert(rng_stream.bits(), self.records.len() as u32);
         self.records.push(record);
     }
 
     /// Adds a record for the put of an update, which begins after the answer to its get.
     pub(crate) fn put(&mut self, get: RngStream, put: RngStream, now: Time) {
-        let Some(&place) = self.open.get(&get.bits()) else { return };
+        let Some(&place) = self.open.get(&get.bits()) else {
+            return;
+        };
         let record = self.records[place as usize];
         self.add(
             put,
-            Record { kind: OpKind::Write, begun: now, cause: None, outcome: UNCOMMITTED, ..record },
+            Record {
+                kind: OpKind::Write,
+                begun: now,
+                cause: None,
+                outcome: UNCOMMITTED,
+                ..record
+            },
         );
     }
 
@@ -232,7 +299,9 @@ impl Recorder {
         next: RngStream,
         (phase, begins): (Phase, Time),
     ) {
-        let Some(&place) = self.open.get(&failed.bits()) else { return };
+        let Some(&place) = self.open.get(&failed.bits()) else {
+            return;
+        };
         let record = self.records[place as usize];
         if let Some(write) = self.own_writes.remove(&failed.bits()) {
             self.own_writes.insert(next.bits(), write);
@@ -243,19 +312,35 @@ impl Recorder {
             Phase::Writing => (record.kind, UNCOMMITTED),
         };
         let (version, begun) = (Version::new(0, true), begins);
-        self.add(next, Record { kind, outcome, version, begun, ..record });
+        self.add(
+            next,
+            Record {
+                kind,
+                outcome,
+                version,
+                begun,
+                ..record
+            },
+        );
     }
 
     /// The newest version of a key that the user of an operation has read or written.
     pub(crate) fn seen(&self, rng_stream: RngStream, key: KeyId) -> Option<Version> {
         let &place = self.open.get(&rng_stream.bits())?;
-        self.seen.get(&(self.records[place as usize].client, key)).copied()
+        self.seen
+            .get(&(self.records[place as usize].client, key))
+            .copied()
     }
 
     /// Adds the version of a record to the session token of its client.
     fn update_token(&mut self, place: u32) {
         if self.keeps_tokens {
-            let Record { client, key, version, .. } = self.records[place as usize];
+            let Record {
+                client,
+                key,
+                version,
+                ..
+            } = self.records[place as usize];
             let seen = self.seen.entry((client, key)).or_insert(version);
             *seen = (*seen).max(version);
         }
@@ -274,20 +359,31 @@ impl Recorder {
         let record = &mut self.records[place as usize];
         record.ended = read.at;
         record.cause = cause;
-        record.outcome = Outcome::Read { behind: verdict.behind, first_missed: verdict.first_missed };
-        if self.own_writes.is_empty() { None } else { self.own_writes.remove(&rng_stream.bits()) }
+        record.outcome = Outcome::Read {
+            behind: verdict.behind,
+            first_missed: verdict.first_missed,
+        };
+        if self.own_writes.is_empty() {
+            None
+        } else {
+            self.own_writes.remove(&rng_stream.bits())
+        }
     }
 
-    /// Records the version that the coordinator assigns to a write. The client may never receive it.
+    /// Records the version that the coordinator assigns to a write. The client may never receive
+    /// it.
     pub(crate) fn issued(&mut self, rng_stream: RngStream, version: Version) {
         if let Some(&place) = self.open.get(&rng_stream.bits()) {
             self.records[place as usize].version = version;
         }
     }
 
-    /// Records a failure. The record of an uncommitted write stays open, because the write may still commit.
+    /// Records a failure. The record of an uncommitted write stays open, because the write may
+    /// still commit.
     pub(crate) fn failed(&mut self, rng_stream: RngStream, now: Time, failure: Failure) {
-        let Some(&place) = self.open.get(&rng_stream.bits()) else { return };
+        let Some(&place) = self.open.get(&rng_stream.bits()) else {
+            return;
+        };
         let record = &mut self.records[place as usize];
         (record.ended, record.failure) = (now, Some(failure));
         if record.outcome != UNCOMMITTED {
@@ -296,7 +392,12 @@ impl Recorder {
     }
 
     /// Records the answer to a write. Returns the client; `None` if the write is not recorded.
-    pub(crate) fn written(&mut self, rng_stream: RngStream, now: Time, version: Version) -> Option<Client> {
+    pub(crate) fn written(
+        &mut self,
+        rng_stream: RngStream,
+        now: Time,
+        version: Version,
+    ) -> Option<Client> {
         let place = *self.open.get(&rng_stream.bits())?;
         let record = &mut self.records[place as usize];
         (record.ended, record.version) = (now, version);
@@ -308,8 +409,8 @@ impl Recorder {
         Some(client)
     }
 
-    /// Records the commit of a write. The client usually receives the answer later. Returns the record so far; `None` if
-    /// the write is not recorded.
+    /// Records the commit of a write. The client usually receives the answer later. Returns the
+    /// record so far; `None` if the write is not recorded.
     pub(crate) fn committed(&mut self, rng_stream: RngStream, now: Time) -> Option<Record> {
         let place = *self.open.get(&rng_stream.bits())?;
         let record = &mut self.records[place as usize];
@@ -323,6 +424,12 @@ impl Recorder {
 
     /// Records a committed write also as one of a namespace that receives it later.
     pub(crate) fn announced(&mut self, write: Record, to: NamespaceIx, now: Time) {
-        self.records.push(Record { namespace: to, measured: false, ended: now, failure: None, ..write });
+        self.records.push(Record {
+            namespace: to,
+            measured: false,
+            ended: now,
+            failure: None,
+            ..write
+        });
     }
 }

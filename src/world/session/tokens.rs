@@ -1,5 +1,5 @@
-//! Session tokens: a replica may answer a user's read only if it has the newest version of the key that the user has
-//! read or written.
+//! Session tokens: a replica may answer a user's read only if it has the newest version of the key
+//! that the user has read or written.
 
 use crate::World;
 use crate::event::{OpId, Requester};
@@ -38,21 +38,40 @@ impl World<'_> {
     }
 
     pub(crate) fn requirement_of_fetch(&self, fetch: &Fetch) -> Option<TokenRequirement> {
-        if fetch.has_token { self.requirement_of_operation(OpId(fetch.waiting)) } else { None }
+        if fetch.has_token {
+            self.requirement_of_operation(OpId(fetch.waiting))
+        } else {
+            None
+        }
     }
 
     fn requirement_of_operation(&self, op: OpId) -> Option<TokenRequirement> {
-        self.recorder.as_ref()?.token_requirement(self.context.trial.case, &self.clients.ops[op])
+        self.recorder
+            .as_ref()?
+            .token_requirement(self.context.trial.case, &self.clients.ops[op])
     }
 }
 
 impl Recorder {
-    /// The requirement for an operation; `None` if its user has no token or has not read or written the key before.
-    pub(crate) fn token_requirement(&self, case: &Case, operation: &Operation) -> Option<TokenRequirement> {
+    /// The requirement for an operation; `None` if its user has no token or has not read or written
+    /// the key before.
+    pub(crate) fn token_requirement(
+        &self,
+        case: &Case,
+        operation: &Operation,
+    ) -> Option<TokenRequirement> {
         let population = operation.client.population;
         let token = case.populations[population.index()].token?;
         // A replica that has the value knows when it expires.
-        let version = Version::new(self.seen(operation.rng_stream, operation.key)?.number(), false);
-        Some(TokenRequirement { version, population, when_behind: token.when_behind, tried: 0 })
+        let version = Version::new(
+            self.seen(operation.rng_stream, operation.key)?.number(),
+            false,
+        );
+        Some(TokenRequirement {
+            version,
+            population,
+            when_behind: token.when_behind,
+            tried: 0,
+        })
     }
 }

@@ -8,8 +8,9 @@ use edgelag_core::base::{Failure, LocationIx, NamespaceIx};
 use edgelag_core::model::cache::Snapshot;
 
 impl World<'_> {
-    /// A site goes down: empties its caches, abandons their fetches, and fails the operations that wait there.
-    /// `caches_only`: its replicas stay up, and namespaces without edge caches are not affected.
+    /// A site goes down: empties its caches, abandons their fetches, and fails the operations that
+    /// wait there. `caches_only`: its replicas stay up, and namespaces without edge caches are not
+    /// affected.
     pub(crate) fn crash(&mut self, site: LocationIx, caches_only: bool) {
         if let Some(bounded_caches) = &mut self.tiers.bounded_caches {
             bounded_caches.clear_at(site);
@@ -23,14 +24,17 @@ impl World<'_> {
             let state = &mut self.namespaces[namespace.index()];
             state.clear_caches_at(site);
             self.tiers.lists.clear_at(namespace, site);
-            self.context.note_for_all_keys(namespace, StepKind::Emptied { at: site });
-            self.notify_observers(|observers, world| observers.site_goes_down(world, namespace, site));
+            self.context
+                .note_for_all_keys(namespace, StepKind::Emptied { at: site });
+            self.notify_observers(|observers, world| {
+                observers.site_goes_down(world, namespace, site)
+            });
         }
         self.fail_jobs(site, caches_only);
     }
 
-    /// Abandons the fetches of the caches at a site. Operations that wait for them there fail at once; edge caches that
-    /// wait for the upper tier time out.
+    /// Abandons the fetches of the caches at a site. Operations that wait for them there fail at
+    /// once; edge caches that wait for the upper tier time out.
     fn abandon_fetches(&mut self, namespace: NamespaceIx, site: LocationIx) {
         let is_in_namespace = |fetch: &Fetch| fetch.namespace == namespace;
         let mut abandoned: Vec<FetchId> = self
@@ -42,9 +46,14 @@ impl World<'_> {
             })
             .map(|(id, _)| id)
             .collect();
-        // Ids depend on the execution. The order decides which operations may still retry within their budget.
-        abandoned
-            .sort_by_key(|&id| (self.tiers.fetches[id].tier as u8, self.tiers.fetches[id].rng_stream.bits()));
+        // Ids depend on the execution. The order decides which operations may still retry within
+        // their budget.
+        abandoned.sort_by_key(|&id| {
+            (
+                self.tiers.fetches[id].tier as u8,
+                self.tiers.fetches[id].rng_stream.bits(),
+            )
+        });
         for id in abandoned {
             let fetch = &mut self.tiers.fetches[id];
             fetch.is_forgotten = true;
@@ -85,8 +94,15 @@ impl World<'_> {
     pub(crate) fn time_out_fetch(&mut self, fetch: FetchId) {
         let edge = &self.tiers.fetches[fetch];
         let begun = edge.snapshot.read_at;
-        let timeout = self.namespaces[edge.namespace.index()].spec.timeout.unwrap_or_default();
+        let timeout = self.namespaces[edge.namespace.index()]
+            .spec
+            .timeout
+            .unwrap_or_default();
         let priority = crate::priority::READ_ANSWER;
-        self.context.at((begun + timeout).max(self.context.now()), priority, Event::FetchAnswered(fetch));
+        self.context.at(
+            (begun + timeout).max(self.context.now()),
+            priority,
+            Event::FetchAnswered(fetch),
+        );
     }
 }

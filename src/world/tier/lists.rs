@@ -1,5 +1,6 @@
-//! Lists of the keys with a common prefix. The request for a list asks the replicas for all these keys at once, past
-//! the caches for values. Its location keeps the result for a while, whatever is written meanwhile.
+//! Lists of the keys with a common prefix. The request for a list asks the replicas for all these
+//! keys at once, past the caches for values. Its location keeps the result for a while, whatever is
+//! written meanwhile.
 
 use std::cmp::Ordering;
 
@@ -55,18 +56,32 @@ struct KeptList {
 impl Lists {
     /// A location loses its lists.
     pub(crate) fn clear_at(&mut self, namespace: NamespaceIx, location: LocationIx) {
-        self.kept.retain(|place, _| (place.namespace, place.location) != (namespace, location));
+        self.kept
+            .retain(|place, _| (place.namespace, place.location) != (namespace, location));
     }
 }
 
 impl ListPlace {
     /// The keys with the prefix of the requested key.
     fn of(case: &Case, request: &Operation) -> ListPlace {
-        let &Operation { namespace, location, sub, key, client, .. } = request;
+        let &Operation {
+            namespace,
+            location,
+            sub,
+            key,
+            client,
+            ..
+        } = request;
         let most = u32::from(case.populations[client.population.index()].keys_per_list);
         let first = key.0 / most * most;
         let keys = case.namespaces[namespace.index()].catalogue.count() as u32;
-        ListPlace { namespace, location, sub, first: KeyId(first), count: most.min(keys - first) }
+        ListPlace {
+            namespace,
+            location,
+            sub,
+            first: KeyId(first),
+            count: most.min(keys - first),
+        }
     }
 
     fn keys(self) -> impl Iterator<Item = KeyId> + Clone {
@@ -75,21 +90,44 @@ impl ListPlace {
 }
 
 impl World<'_> {
-    /// The request for a list reaches its location, which answers it from a kept list or asks the replicas.
+    /// The request for a list reaches its location, which answers it from a kept list or asks the
+    /// replicas.
     pub(crate) fn list(&mut self, request: Operation) {
         let now = self.context.now();
         let place = ListPlace::of(self.context.trial.case, &request);
-        if let Some(kept) = self.tiers.lists.kept.get(&place).filter(|kept| now < kept.expires) {
+        if let Some(kept) = self
+            .tiers
+            .lists
+            .kept
+            .get(&place)
+            .filter(|kept| now < kept.expires)
+        {
             let state = &mut self.namespaces[request.namespace.index()];
-            state.count_list(&Operation { source: Source::Hit, ..request }, &kept.versions, now);
+            state.count_list(
+                &Operation {
+                    source: Source::Hit,
+                    ..request
+                },
+                &kept.versions,
+                now,
+            );
             return self.serve_edge_hit(request, answer(&request, &kept.versions, now));
         }
         let versions = Vec::with_capacity(place.count as usize);
-        let list = ListInProgress { request, unanswered: place.count, versions, failed: None };
+        let list = ListInProgress {
+            request,
+            unanswered: place.count,
+            versions,
+            failed: None,
+        };
         let next = self.tiers.lists.in_progress.insert(list) as u32;
         for key in place.keys() {
             // All requests have the same random stream, so they travel like a single message.
-            let read = Operation { key, next, ..request };
+            let read = Operation {
+                key,
+                next,
+                ..request
+            };
             let requester = Requester::Operation(self.clients.keep(read));
             self.request(requester, ExchangeKind::Read, read.request());
         }
@@ -108,7 +146,12 @@ impl World<'_> {
         if list.unanswered > 0 {
             return;
         }
-        let ListInProgress { request, versions, failed, .. } = self.tiers.lists.in_progress.remove(place);
+        let ListInProgress {
+            request,
+            versions,
+            failed,
+            ..
+        } = self.tiers.lists.in_progress.remove(place);
         if let Some(failed) = failed {
             return self.answer(request, failed);
         }
@@ -123,22 +166,37 @@ impl World<'_> {
         let ttl = trial.case.namespaces[request.namespace.index()].list_ttl;
         if ttl > Span::ZERO {
             let place = ListPlace::of(trial.case, request);
-            let expires =
-                trial.list_expiry((place.namespace, place.location, place.sub), place.keys(), ttl, now);
-            self.tiers.lists.kept.insert(place, KeptList { versions, expires });
+            let expires = trial.list_expiry(
+                (place.namespace, place.location, place.sub),
+                place.keys(),
+                ttl,
+                now,
+            );
+            self.tiers
+                .lists
+                .kept
+                .insert(place, KeptList { versions, expires });
         }
     }
 
     /// Whether a request to the replicas is for one key of a list.
     pub(crate) fn asks_for_list(&self, requester: Requester) -> bool {
-        let Requester::Operation(op) = requester else { return false };
-        self.clients.ops.get(op).is_some_and(Operation::is_listed_key)
+        let Requester::Operation(op) = requester else {
+            return false;
+        };
+        self.clients
+            .ops
+            .get(op)
+            .is_some_and(Operation::is_listed_key)
     }
 }
 
 /// What stands for the whole list in the answer to its client: the version of the requested key.
 fn answer(request: &Operation, versions: &[(KeyId, Version)], now: Time) -> Snapshot {
-    let version = versions.iter().find(|(key, _)| *key == request.key).map(|&(_, version)| version);
+    let version = versions
+        .iter()
+        .find(|(key, _)| *key == request.key)
+        .map(|&(_, version)| version);
     Snapshot::of_replica(version.unwrap_or(request.snapshot.version), now)
 }
 
@@ -151,26 +209,41 @@ impl Operation {
 }
 
 impl NamespaceState<'_> {
-    /// Judges each key of a list that its location answers now, and compares it with a read of the key.
+    /// Judges each key of a list that its location answers now, and compares it with a read of the
+    /// key.
     fn count_list(&mut self, request: &Operation, versions: &[(KeyId, Version)], now: Time) {
         if !request.client.measured {
             return;
         }
         for &(key, version) in versions {
-            let listed = self.without_expired(key, Snapshot::of_replica(version, now), now).version;
+            let listed = self
+                .without_expired(key, Snapshot::of_replica(version, now), now)
+                .version;
             let verdict = self.verdict(key, listed, request.invoked, now);
-            let read =
-                self.version_for_reads(request, key, now).map_or(Ordering::Equal, |it| it.cmp(&listed));
-            self.tally.listed_key(request.location, (verdict, request.invoked), read);
+            let read = self
+                .version_for_reads(request, key, now)
+                .map_or(Ordering::Equal, |it| it.cmp(&listed));
+            self.tally
+                .listed_key(request.location, (verdict, request.invoked), read);
         }
     }
 
-    /// The version that a read of a key would return now at the location of a list. `None` if the read would ask the
-    /// replicas as the list has just done.
+    /// The version that a read of a key would return now at the location of a list. `None` if the
+    /// read would ask the replicas as the list has just done.
     fn version_for_reads(&self, request: &Operation, key: KeyId, now: Time) -> Option<Version> {
-        let &Operation { location, sub, rng_stream, source, .. } = request;
-        let local = self.local_caches(location).get(usize::from(local_sub_cache(self.spec, rng_stream)));
-        let in_local = local.and_then(|cache| cache.entry(key, now)).map(|(value, _)| value.snapshot);
+        let &Operation {
+            location,
+            sub,
+            rng_stream,
+            source,
+            ..
+        } = request;
+        let local = self
+            .local_caches(location)
+            .get(usize::from(local_sub_cache(self.spec, rng_stream)));
+        let in_local = local
+            .and_then(|cache| cache.entry(key, now))
+            .map(|(value, _)| value.snapshot);
         let upper_sub = upper_sub_cache(self.spec, rng_stream);
         let found = in_local
             .or_else(|| self.cached(Tier::Edge, (location, sub), key, now))

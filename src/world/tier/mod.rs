@@ -1,4 +1,5 @@
-//! The cache tiers: how reads and writes pass through them, purges, limited capacity, and TTLs from traces.
+//! The cache tiers: how reads and writes pass through them, purges, limited capacity, and TTLs from
+//! traces.
 
 pub(crate) mod capacity;
 pub(crate) mod crash;

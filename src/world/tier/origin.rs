@@ -1,4 +1,5 @@
-//! The requests of caches to the replicas, and expired entries that are served if these fail (stale-if-error).
+//! The requests of caches to the replicas, and expired entries that are served if these fail
+//! (stale-if-error).
 
 use crate::World;
 use crate::context::Context;
@@ -12,12 +13,13 @@ use edgelag_core::model::replication::ExchangeKind;
 use edgelag_core::truth::Source;
 
 impl World<'_> {
-    /// Sends a fetch to the replicas. If they are known to be unable to answer, and an expired entry can be served
-    /// instead, the fetch fails at once.
+    /// Sends a fetch to the replicas. If they are known to be unable to answer, and an expired
+    /// entry can be served instead, the fetch fails at once.
     pub(crate) fn fetch_from_replicas(&mut self, id: FetchId) {
         let request = self.request_of_fetch(id);
         if self.knows_outage(request) && self.has_expired_entry(id) {
-            self.tiers.fetches[id].snapshot = Snapshot::failed(Failure::TimedOut, self.context.now());
+            self.tiers.fetches[id].snapshot =
+                Snapshot::failed(Failure::TimedOut, self.context.now());
             return self.return_answer(Requester::Fetch(id));
         }
         self.request(Requester::Fetch(id), ExchangeKind::Read, request);
@@ -25,30 +27,46 @@ impl World<'_> {
 
     /// Whether the sender of a read knows that too few replicas can answer it.
     pub(crate) fn knows_outage(&self, request: Request) -> bool {
-        let Some(faults) = &self.context.faults else { return false };
+        let Some(faults) = &self.context.faults else {
+            return false;
+        };
         let state = &self.namespaces[request.namespace.index()];
-        state.knows_outage(request, self.context.now(), |at| faults.is_known_lost(request.from, at))
+        state.knows_outage(request, self.context.now(), |at| {
+            faults.is_known_lost(request.from, at)
+        })
     }
 
-    /// Whether the cache of a fetch, or the edge cache that waits for it, has an entry for the case that the fetch fails.
+    /// Whether the cache of a fetch, or the edge cache that waits for it, has an entry for the case
+    /// that the fetch fails.
     fn has_expired_entry(&self, id: FetchId) -> bool {
         let fetch = &self.tiers.fetches[id];
         let has_entry = |fetch: &Fetch| {
-            let cache =
-                self.namespaces[fetch.namespace.index()].cache(fetch.tier, (fetch.location, fetch.sub));
+            let cache = self.namespaces[fetch.namespace.index()]
+                .cache(fetch.tier, (fetch.location, fetch.sub));
             let now = self.context.now();
-            cache.is_some_and(|(cache, rules)| cache.stale_if_error(fetch.key, now, rules).is_some())
+            cache
+                .is_some_and(|(cache, rules)| cache.stale_if_error(fetch.key, now, rules).is_some())
         };
         let waits = fetch.tier == Tier::Upper && fetch.waiting != NO_WAITER;
-        has_entry(fetch) || waits && has_entry(&self.tiers.fetches[FetchId::from(fetch.waiting as usize)])
+        has_entry(fetch)
+            || waits && has_entry(&self.tiers.fetches[FetchId::from(fetch.waiting as usize)])
     }
 
     /// Answers the requests that wait for a failed fetch with an expired entry.
     #[cold]
-    pub(super) fn serve_stale_if_error(&mut self, id: FetchId, mut fetch: Fetch, expired: Snapshot) {
+    pub(super) fn serve_stale_if_error(
+        &mut self,
+        id: FetchId,
+        mut fetch: Fetch,
+        expired: Snapshot,
+    ) {
         let tier = fetch.tier;
         let trace_id = RequestTrace::of(fetch.rng_stream);
-        self.context.note(fetch.namespace, fetch.key, || StepKind::StaleIfError { trace_id, tier });
+        self.context
+            .note(fetch.namespace, fetch.key, || StepKind::StaleIfError {
+                trace_id,
+                tier,
+            });
         fetch.snapshot = match fetch.tier {
             Tier::Edge => expired,
             Tier::Upper => relayed(expired, self.context.now(), Source::Revalidating),
@@ -58,7 +76,13 @@ impl World<'_> {
 
     /// The request that a fetch sends to the replicas.
     pub(crate) fn request_of_fetch(&self, fetch: FetchId) -> Request {
-        let fetch @ &Fetch { namespace, location, key, rng_stream, .. } = &self.tiers.fetches[fetch];
+        let fetch @ &Fetch {
+            namespace,
+            location,
+            key,
+            rng_stream,
+            ..
+        } = &self.tiers.fetches[fetch];
         Request {
             namespace,
             from: self.context.location_of_cache(fetch).unwrap_or(location),

@@ -38,22 +38,37 @@ impl<'a> Message<'a> {
             CacheGroup::Edge(_) => 0,
             CacheGroup::Upper(_) => 1,
         };
-        caches.purge(namespace).into_iter().flat_map(move |(to, rules)| {
-            let (at, rng_stream) = (write.at, Purpose::RepeatedPurge.of(write.rng_stream));
-            let repeated =
-                rules.repeat_after.map(|after| CommittedWrite { at: at + after, rng_stream, ..write });
-            let writes = std::iter::once(write).chain(repeated);
-            writes.map(move |write| Message { to, rules, write, tier })
-        })
+        caches
+            .purge(namespace)
+            .into_iter()
+            .flat_map(move |(to, rules)| {
+                let (at, rng_stream) = (write.at, Purpose::RepeatedPurge.of(write.rng_stream));
+                let repeated = rules.repeat_after.map(|after| CommittedWrite {
+                    at: at + after,
+                    rng_stream,
+                    ..write
+                });
+                let writes = std::iter::once(write).chain(repeated);
+                writes.map(move |write| Message {
+                    to,
+                    rules,
+                    write,
+                    tier,
+                })
+            })
     }
 
     /// The random stream of this message for a purpose.
     fn rng_stream(&self, trial: &Trial, purpose: Purpose) -> RngStream {
-        purpose.nth(self.write.rng_stream, self.tier).substream(trial.streams.location(self.to))
+        purpose
+            .nth(self.write.rng_stream, self.tier)
+            .substream(trial.streams.location(self.to))
     }
 
     fn is_lost(&self, trial: &Trial) -> bool {
-        self.rules.loss.occurs(self.rng_stream(trial, Purpose::PurgeLoss).bits())
+        self.rules
+            .loss
+            .occurs(self.rng_stream(trial, Purpose::PurgeLoss).bits())
     }
 
     /// The delay that faults add, unless they drop the message.
@@ -62,11 +77,27 @@ impl<'a> Message<'a> {
         if faults.loses_purge(self.to, rng_stream) {
             return Err(Dropped);
         }
-        let CommittedWrite { coordinator: from, at, .. } = self.write;
+        let CommittedWrite {
+            coordinator: from,
+            at,
+            ..
+        } = self.write;
         let delay = trial
-            .hop(Leg::Request, from, self.to, self.rng_stream(trial, Purpose::PurgeTransit))
+            .hop(
+                Leg::Request,
+                from,
+                self.to,
+                self.rng_stream(trial, Purpose::PurgeTransit),
+            )
             .unwrap_or_default();
-        faults.extra_delay(Transmission { from, to: self.to, at, delay, rng_stream, patience })
+        faults.extra_delay(Transmission {
+            from,
+            to: self.to,
+            at,
+            delay,
+            rng_stream,
+            patience,
+        })
     }
 
     /// The arrival time without faults, if the message is not lost.
@@ -84,24 +115,51 @@ impl<'a> Message<'a> {
 }
 
 impl World<'_> {
-    /// A purge reaches its caches, which no longer serve the written key or all keys of its tag as fresh.
-    pub(crate) fn apply_purge(&mut self, Purge { namespace, caches, key }: Purge) {
+    /// A purge reaches its caches, which no longer serve the written key or all keys of its tag as
+    /// fresh.
+    pub(crate) fn apply_purge(
+        &mut self,
+        Purge {
+            namespace,
+            caches,
+            key,
+        }: Purge,
+    ) {
         let spec = self.namespaces[namespace.index()].spec;
-        let Some((at, rules)) = caches.purge(spec) else { return };
+        let Some((at, rules)) = caches.purge(spec) else {
+            return;
+        };
         let now = self.context.now();
         let mut purged = Vec::new();
-        let World { namespaces, tiers: Tiers { bounded_caches, .. }, .. } = &mut *self;
-        for (sub, cache) in namespaces[namespace.index()].caches_mut(caches).iter_mut().enumerate() {
+        let World {
+            namespaces,
+            tiers: Tiers { bounded_caches, .. },
+            ..
+        } = &mut *self;
+        for (sub, cache) in namespaces[namespace.index()]
+            .caches_mut(caches)
+            .iter_mut()
+            .enumerate()
+        {
             let before = purged.len();
             cache.purge(rules, (key, spec.catalogue.count()), now, &mut purged);
             if let (Some(bounded_caches), false) = (&mut *bounded_caches, rules.soft) {
-                let place = CachePlace { tier: tier_of(caches), at, sub: sub as u16 };
-                purged[before..].iter().for_each(|&key| bounded_caches.remove(place, namespace, key));
+                let place = CachePlace {
+                    tier: tier_of(caches),
+                    at,
+                    sub: sub as u16,
+                };
+                purged[before..]
+                    .iter()
+                    .for_each(|&key| bounded_caches.remove(place, namespace, key));
             }
         }
         for key in purged {
             if !rules.soft {
-                self.context.note(namespace, key, || StepKind::Dropped { tier: tier_of(caches), at });
+                self.context.note(namespace, key, || StepKind::Dropped {
+                    tier: tier_of(caches),
+                    at,
+                });
             }
             self.serving_changed(namespace, key, |reader| caches.serves(spec, reader));
         }
@@ -111,7 +169,15 @@ impl World<'_> {
 impl NamespaceState<'_> {
     /// Sends the purges of a write that has just committed.
     pub(crate) fn send_purges(&mut self, context: &mut Context, write: CommittedWrite) {
-        let Context { trial, part, pending, events, tracer, faults, .. } = context;
+        let Context {
+            trial,
+            part,
+            pending,
+            events,
+            tracer,
+            faults,
+            ..
+        } = context;
         let namespace = self.index;
         let is_measured = write.at >= trial.case.warmup;
         let messages = |&caches: &CacheGroup| {
@@ -125,13 +191,30 @@ impl NamespaceState<'_> {
             };
             let is_lost = message.is_lost(trial) || fault_delay.is_err();
             let fault_delay = fault_delay.unwrap_or_default();
-            if let Some(tracer) = tracer.as_mut().filter(|tracer| tracer.watches(namespace, write.key)) {
+            if let Some(tracer) = tracer
+                .as_mut()
+                .filter(|tracer| tracer.watches(namespace, write.key))
+            {
                 let arrives = (!is_lost).then(|| message.arrives(trial) + fault_delay);
-                let CommittedWrite { rng_stream, coordinator: from, at, .. } = write;
-                let (trace_id, payload) = (RequestTrace::of(rng_stream), Payload::Purge(tier_of(caches)));
+                let CommittedWrite {
+                    rng_stream,
+                    coordinator: from,
+                    at,
+                    ..
+                } = write;
+                let (trace_id, payload) = (
+                    RequestTrace::of(rng_stream),
+                    Payload::Purge(tier_of(caches)),
+                );
                 tracer.note(Step {
                     at,
-                    what: StepKind::Sent { trace_id, from, to: message.to, arrives, payload },
+                    what: StepKind::Sent {
+                        trace_id,
+                        from,
+                        to: message.to,
+                        arrives,
+                        payload,
+                    },
                 });
             }
             if is_lost {
@@ -139,7 +222,11 @@ impl NamespaceState<'_> {
             }
             *events += 1;
             if *part == Part::Everything {
-                let purge = Purge { namespace, caches, key: write.key };
+                let purge = Purge {
+                    namespace,
+                    caches,
+                    key: write.key,
+                };
                 pending.at(
                     message.arrives(trial) + fault_delay,
                     priority::PURGE,
@@ -152,7 +239,8 @@ impl NamespaceState<'_> {
         }
     }
 
-    /// Adds to `scheduled` the purges that recorded writes send to the caches of a group of locations.
+    /// Adds to `scheduled` the purges that recorded writes send to the caches of a group of
+    /// locations.
     pub(crate) fn schedule_past_purges(
         &self,
         trial: &Trial,
@@ -162,17 +250,33 @@ impl NamespaceState<'_> {
     ) {
         let namespace = self.index;
         let spec = self.spec;
-        let serves_group = |caches: &&CacheGroup| group.iter().any(|&location| caches.serves(spec, location));
-        let purged: Vec<CacheGroup> = self.purged_caches.iter().filter(serves_group).copied().collect();
+        let serves_group =
+            |caches: &&CacheGroup| group.iter().any(|&location| caches.serves(spec, location));
+        let purged: Vec<CacheGroup> = self
+            .purged_caches
+            .iter()
+            .filter(serves_group)
+            .copied()
+            .collect();
         for &write in writes {
             let messages = purged
                 .iter()
                 .flat_map(|&caches| Message::all(spec, caches, write).map(move |it| (caches, it)));
             for (caches, message) in messages.filter(|(_, message)| !message.is_lost(trial)) {
                 let key = write.key;
-                let event = Event::PurgeAtCaches(Purge { namespace, caches, key });
+                let event = Event::PurgeAtCaches(Purge {
+                    namespace,
+                    caches,
+                    key,
+                });
                 let at = message.arrives(trial);
-                scheduled.push(ScheduledEvent { namespace, key, at, turn: priority::PURGE, event });
+                scheduled.push(ScheduledEvent {
+                    namespace,
+                    key,
+                    at,
+                    turn: priority::PURGE,
+                    event,
+                });
             }
         }
     }

@@ -22,7 +22,8 @@ pub(crate) enum LookupResult {
     Fetch { open: bool },
 }
 
-/// Decides how a cache handles a request. `current_fetch` returns the fetch of the same key in progress, if any.
+/// Decides how a cache handles a request. `current_fetch` returns the fetch of the same key in
+/// progress, if any.
 pub(crate) fn evaluate_lookup(
     lookup: Lookup,
     current_fetch: impl FnOnce() -> Option<FetchId>,
@@ -35,9 +36,15 @@ pub(crate) fn evaluate_lookup(
         (Lookup::Hit(snapshot), _) | (Lookup::HitRefresh(snapshot), Some(_)) => {
             LookupResult::Serve(snapshot, Source::Hit)
         }
-        (Lookup::HitRefresh(snapshot), None) => LookupResult::ServeAndRefresh(snapshot, Source::Hit),
-        (Lookup::Revalidate(snapshot), Some(_)) => LookupResult::Serve(snapshot, Source::Revalidating),
-        (Lookup::Revalidate(snapshot), None) => LookupResult::ServeAndRefresh(snapshot, Source::Revalidating),
+        (Lookup::HitRefresh(snapshot), None) => {
+            LookupResult::ServeAndRefresh(snapshot, Source::Hit)
+        }
+        (Lookup::Revalidate(snapshot), Some(_)) => {
+            LookupResult::Serve(snapshot, Source::Revalidating)
+        }
+        (Lookup::Revalidate(snapshot), None) => {
+            LookupResult::ServeAndRefresh(snapshot, Source::Revalidating)
+        }
         (Lookup::Miss, Some(fetch)) if coalesce => LookupResult::Join(fetch),
         (Lookup::Miss, _) => LookupResult::Fetch { open: coalesce },
     }
@@ -45,12 +52,19 @@ pub(crate) fn evaluate_lookup(
 
 /// The snapshot that an upper cache sends to an edge cache.
 pub(super) fn relayed(snapshot: Snapshot, now: Time, source: Source) -> Snapshot {
-    Snapshot { relayed_at: now, past_ttl: source == Source::Revalidating, ..snapshot }
+    Snapshot {
+        relayed_at: now,
+        past_ttl: source == Source::Revalidating,
+        ..snapshot
+    }
 }
 
 impl LookupResult {
     fn is_hit(&self) -> bool {
-        matches!(self, LookupResult::Serve(..) | LookupResult::ServeAndRefresh(..))
+        matches!(
+            self,
+            LookupResult::Serve(..) | LookupResult::ServeAndRefresh(..)
+        )
     }
 
     fn count(&self, tally: &mut TierTally) {
@@ -59,22 +73,30 @@ impl LookupResult {
 }
 
 impl World<'_> {
-    /// A read reaches its location. The edge cache answers it or fetches the key; without an edge cache, the replicas
-    /// answer.
+    /// A read reaches its location. The edge cache answers it or fetches the key; without an edge
+    /// cache, the replicas answer.
     pub(crate) fn read(&mut self, operation: Operation) {
-        let Operation { namespace, location, key, rng_stream, .. } = operation;
+        let Operation {
+            namespace,
+            location,
+            key,
+            rng_stream,
+            ..
+        } = operation;
         let now = self.context.now();
         let requirement = self
             .recorder
             .as_ref()
             .and_then(|recorder| recorder.token_requirement(self.context.trial.case, &operation));
-        let Some((cache, rules)) = self.namespaces[namespace.index()].edge_cache(location, operation.sub)
+        let Some((cache, rules)) =
+            self.namespaces[namespace.index()].edge_cache(location, operation.sub)
         else {
             let requester = Requester::Operation(self.clients.keep(operation));
             return self.request(requester, ExchangeKind::Read, operation.request());
         };
         let lookup = cache.look_up(key, now, rules);
-        let lacks_version = requirement.is_some_and(|required| !lookup.has_version(required.version));
+        let lacks_version =
+            requirement.is_some_and(|required| !lookup.has_version(required.version));
         if lacks_version && lookup != Lookup::Miss {
             // The entry is older than the session token requires: bypass it.
             let requester = Requester::Operation(self.clients.keep(operation));
@@ -83,26 +105,50 @@ impl World<'_> {
         if lookup != Lookup::Miss
             && let Some(bounded_caches) = &mut self.tiers.bounded_caches
         {
-            let place = CachePlace { tier: Tier::Edge, at: location, sub: operation.sub };
+            let place = CachePlace {
+                tier: Tier::Edge,
+                at: location,
+                sub: operation.sub,
+            };
             bounded_caches.record_use(place, namespace, key);
         }
         if lacks_version {
-            // Fetches in progress and upper caches may have an older version, so the cache asks the replicas.
+            // Fetches in progress and upper caches may have an older version, so the cache asks the
+            // replicas.
             let op = self.clients.keep(operation);
             let fetch = self.begin_edge_fetch(&operation, rng_stream, None, op.0, false);
             self.tiers.fetches[fetch].has_token = true;
-            return self.request(Requester::Fetch(fetch), ExchangeKind::Read, operation.request());
+            return self.request(
+                Requester::Fetch(fetch),
+                ExchangeKind::Read,
+                operation.request(),
+            );
         }
         match evaluate_lookup(lookup, || cache.fetch(key), rules.coalesce) {
-            LookupResult::Serve(snapshot, source) => {
-                self.serve_edge_hit(Operation { source, ..operation }, snapshot)
-            }
+            LookupResult::Serve(snapshot, source) => self.serve_edge_hit(
+                Operation {
+                    source,
+                    ..operation
+                },
+                snapshot,
+            ),
             LookupResult::ServeAndRefresh(snapshot, source) => {
                 let rng_stream = Purpose::Refresh.of(rng_stream);
-                let fetch =
-                    self.begin_edge_fetch(&operation, rng_stream, Some(snapshot.read_at), NO_WAITER, true);
+                let fetch = self.begin_edge_fetch(
+                    &operation,
+                    rng_stream,
+                    Some(snapshot.read_at),
+                    NO_WAITER,
+                    true,
+                );
                 self.fetch_from_upper(fetch);
-                self.serve_edge_hit(Operation { source, ..operation }, snapshot);
+                self.serve_edge_hit(
+                    Operation {
+                        source,
+                        ..operation
+                    },
+                    snapshot,
+                );
             }
             LookupResult::Join(fetch) => {
                 let (fetches, tier) = (&self.tiers.fetches, Tier::Edge);
@@ -113,7 +159,11 @@ impl World<'_> {
                 };
                 self.context.note(namespace, key, joins);
                 let next = self.tiers.fetches[fetch].waiting;
-                let op = self.clients.keep(Operation { source: Source::Coalesced, next, ..operation });
+                let op = self.clients.keep(Operation {
+                    source: Source::Coalesced,
+                    next,
+                    ..operation
+                });
                 self.tiers.fetches[fetch].waiting = op.0;
             }
             LookupResult::Fetch { open } => {
@@ -124,7 +174,8 @@ impl World<'_> {
         }
     }
 
-    /// Begins a fetch of an edge cache. To refresh an entry, `newer_than` is the time at which its value was read.
+    /// Begins a fetch of an edge cache. To refresh an entry, `newer_than` is the time at which its
+    /// value was read.
     pub(super) fn begin_edge_fetch(
         &mut self,
         operation: &Operation,
@@ -149,7 +200,9 @@ impl World<'_> {
             next: NO_WAITER,
             snapshot: operation.snapshot,
         });
-        if let (Some(ttl_overrides), OpKind::Read) = (&mut self.tiers.ttl_overrides, operation.client.kind) {
+        if let (Some(ttl_overrides), OpKind::Read) =
+            (&mut self.tiers.ttl_overrides, operation.client.kind)
+        {
             ttl_overrides.fetches(operation.rng_stream, rng_stream);
         }
         let state = &mut self.namespaces[operation.namespace.index()];
@@ -159,9 +212,16 @@ impl World<'_> {
         fetch
     }
 
-    /// Sends the fetch of an edge cache to the upper tier, or to the replicas if no upper cache is available.
+    /// Sends the fetch of an edge cache to the upper tier, or to the replicas if no upper cache is
+    /// available.
     pub(super) fn fetch_from_upper(&mut self, fetch: FetchId) {
-        let Fetch { namespace, location, key, rng_stream, .. } = self.tiers.fetches[fetch];
+        let Fetch {
+            namespace,
+            location,
+            key,
+            rng_stream,
+            ..
+        } = self.tiers.fetches[fetch];
         match self.context.upper_to_ask(namespace, location) {
             Some(upper) => {
                 if self.context.faults.is_some() {
@@ -170,9 +230,12 @@ impl World<'_> {
                         Snapshot::failed(Failure::TimedOut, self.context.now());
                 }
                 let stream = Purpose::UpperUp.of(rng_stream);
-                let sent = self.context.message_delay(namespace, Leg::Request, (location, upper), stream);
+                let sent =
+                    self.context
+                        .message_delay(namespace, Leg::Request, (location, upper), stream);
                 let Ok(delay) = sent else {
-                    self.context.note_lost((namespace, key, rng_stream), (location, upper));
+                    self.context
+                        .note_lost((namespace, key, rng_stream), (location, upper));
                     return self.time_out_fetch(fetch);
                 };
                 self.context.note_sent(
@@ -181,19 +244,25 @@ impl World<'_> {
                     delay,
                     Payload::ToUpper,
                 );
-                self.after(delay, priority::READ_REQUEST, Event::FetchAtUpperTier(fetch));
+                self.after(
+                    delay,
+                    priority::READ_REQUEST,
+                    Event::FetchAtUpperTier(fetch),
+                );
             }
             None => self.fetch_from_replicas(fetch),
         }
     }
 
-    /// The fetch of an edge cache reaches the upper tier. The upper cache answers it or fetches the key.
+    /// The fetch of an edge cache reaches the upper tier. The upper cache answers it or fetches the
+    /// key.
     pub(crate) fn fetch_at_upper_tier(&mut self, fetch: FetchId) {
         let edge = self.tiers.fetches[fetch];
         let now = self.context.now();
-        if let (Some(faults), Some(upper)) =
-            (&self.context.faults, self.context.upper_location(edge.namespace, edge.location))
-            && faults.are_caches_down(upper)
+        if let (Some(faults), Some(upper)) = (
+            &self.context.faults,
+            self.context.upper_location(edge.namespace, edge.location),
+        ) && faults.are_caches_down(upper)
         {
             return self.time_out_fetch(fetch);
         }
@@ -203,7 +272,9 @@ impl World<'_> {
             .cache_mut(Tier::Upper, edge.location, sub)
             .expect("only a namespace with an upper tier asks it");
         let lookup = match cache.look_up(edge.key, now, rules) {
-            lookup if rules.refresh_with_edge && !lookup.is_newer_than(edge.newer_than()) => Lookup::Miss,
+            lookup if rules.refresh_with_edge && !lookup.is_newer_than(edge.newer_than()) => {
+                Lookup::Miss
+            }
             lookup => lookup,
         };
         let found = evaluate_lookup(lookup, || cache.fetch(edge.key), rules.coalesce);
@@ -216,14 +287,20 @@ impl World<'_> {
         {
             bounded_caches.ask_upper(
                 state,
-                CachePlace { tier: Tier::Upper, at, sub },
+                CachePlace {
+                    tier: Tier::Upper,
+                    at,
+                    sub,
+                },
                 &edge,
                 lookup != Lookup::Miss,
                 is_counted,
             );
         }
         match found {
-            LookupResult::Serve(snapshot, source) => self.relay_hit(fetch, relayed(snapshot, now, source)),
+            LookupResult::Serve(snapshot, source) => {
+                self.relay_hit(fetch, relayed(snapshot, now, source))
+            }
             LookupResult::ServeAndRefresh(snapshot, source) => {
                 let rng_stream = Purpose::Refresh.of(edge.rng_stream);
                 let refresh = self.begin_upper_fetch(edge, sub, rng_stream, NO_WAITER, true);
@@ -239,8 +316,10 @@ impl World<'_> {
                     tier,
                 };
                 self.context.note(edge.namespace, edge.key, joins);
-                let head =
-                    std::mem::replace(&mut self.tiers.fetches[upper].waiting, usize::from(fetch) as u32);
+                let head = std::mem::replace(
+                    &mut self.tiers.fetches[upper].waiting,
+                    usize::from(fetch) as u32,
+                );
                 self.tiers.fetches[fetch].next = head;
             }
             LookupResult::Fetch { open } => {
@@ -260,23 +339,52 @@ impl World<'_> {
         waiting: u32,
         open: bool,
     ) -> FetchId {
-        let Fetch { namespace, location, key, .. } = edge;
+        let Fetch {
+            namespace,
+            location,
+            key,
+            ..
+        } = edge;
         let (tier, next, is_forgotten) = (Tier::Upper, NO_WAITER, false);
-        let fetch = Fetch { tier, sub, rng_stream, waiting, next, is_forgotten, ..edge };
+        let fetch = Fetch {
+            tier,
+            sub,
+            rng_stream,
+            waiting,
+            next,
+            is_forgotten,
+            ..edge
+        };
         let fetch = self.tiers.fetches.insert(fetch);
         let state = &mut self.namespaces[namespace.index()];
-        let (cache, _) = state.cache_mut(Tier::Upper, location, sub).expect("it was asked");
+        let (cache, _) = state
+            .cache_mut(Tier::Upper, location, sub)
+            .expect("it was asked");
         cache.begin_fetch(key, fetch, open);
         fetch
     }
 
     /// Sends the answer of the upper tier to an edge cache.
     pub(crate) fn answer_edge(&mut self, fetch: FetchId, snapshot: Snapshot) {
-        let Fetch { namespace, location, key, rng_stream, .. } = self.tiers.fetches[fetch];
-        let upper = self.context.upper_location(namespace, location).expect("it answers");
-        let stream =
-            self.context.trial.way_back(Purpose::UpperDown, Leg::Response, (upper, location)).of(rng_stream);
-        let mut delay = self.context.message_delay(namespace, Leg::Response, (upper, location), stream);
+        let Fetch {
+            namespace,
+            location,
+            key,
+            rng_stream,
+            ..
+        } = self.tiers.fetches[fetch];
+        let upper = self
+            .context
+            .upper_location(namespace, location)
+            .expect("it answers");
+        let stream = self
+            .context
+            .trial
+            .way_back(Purpose::UpperDown, Leg::Response, (upper, location))
+            .of(rng_stream);
+        let mut delay =
+            self.context
+                .message_delay(namespace, Leg::Response, (upper, location), stream);
         if snapshot.failure.is_none() {
             let value = SentValue::new(namespace, key, snapshot.version);
             delay = self.stations.add_transfer(
@@ -287,12 +395,18 @@ impl World<'_> {
             );
         }
         let Ok(delay) = delay else {
-            self.context.note_lost((namespace, key, rng_stream), (upper, location));
+            self.context
+                .note_lost((namespace, key, rng_stream), (upper, location));
             return self.time_out_fetch(fetch);
         };
         self.tiers.fetches[fetch].snapshot = snapshot;
         let payload = Payload::FromUpper(snapshot.version);
-        self.context.note_sent((namespace, key, rng_stream), (upper, location), delay, payload);
+        self.context.note_sent(
+            (namespace, key, rng_stream),
+            (upper, location),
+            delay,
+            payload,
+        );
         self.after(delay, priority::READ_ANSWER, Event::FetchAnswered(fetch));
     }
 
@@ -305,25 +419,29 @@ impl World<'_> {
         // Observers look at the cache at the end of this instant.
         self.notify_serving_changed(&fetch);
         let now = self.context.now();
-        let required = self.requirement_of_fetch(&fetch).map(|required| required.version);
+        let required = self
+            .requirement_of_fetch(&fetch)
+            .map(|required| required.version);
         let mut is_shared = true;
         let state = &mut self.namespaces[fetch.namespace.index()];
         if let Some((cache, rules)) = state.cache_mut(fetch.tier, fetch.location, fetch.sub) {
-            let was_live =
-                self.tiers.bounded_caches.is_some() && cache.look_up(fetch.key, now, rules) != Lookup::Miss;
+            let was_live = self.tiers.bounded_caches.is_some()
+                && cache.look_up(fetch.key, now, rules) != Lookup::Miss;
             let is_stored = cache.end_fetch(fetch.key, id, fetch.snapshot, now, rules);
             if let Some(ttl_overrides) = &mut self.tiers.ttl_overrides {
                 ttl_overrides.filled(&fetch, is_stored, cache, now, rules);
             }
-            self.context.trial.expire_initial_entry(fetch.cache_id(), rules, fetch.key, now, cache);
+            self.context
+                .trial
+                .expire_initial_entry(fetch.cache_id(), rules, fetch.key, now, cache);
             if fetch.snapshot.failure.is_some()
                 && let Some(expired) = cache.stale_if_error(fetch.key, now, rules)
                 && required.is_none_or(|required| expired.version >= required)
             {
                 return self.serve_stale_if_error(id, fetch, expired);
             }
-            is_shared =
-                !(is_stored && rules.coalesce) || cache.look_up(fetch.key, now, rules) != Lookup::Miss;
+            is_shared = !(is_stored && rules.coalesce)
+                || cache.look_up(fetch.key, now, rules) != Lookup::Miss;
             if is_stored && self.tiers.bounded_caches.is_some() {
                 self.admit_fill(&fetch, was_live);
             }
@@ -335,16 +453,21 @@ impl World<'_> {
         }
     }
 
-    /// Notifies observers that the locations served by the filled cache may return another version of the key.
+    /// Notifies observers that the locations served by the filled cache may return another version
+    /// of the key.
     fn notify_serving_changed(&mut self, fetch: &Fetch) {
         let upper = self.namespaces[fetch.namespace.index()].spec.upper.as_ref();
         match (fetch.tier, upper) {
             (Tier::Upper, Some(upper)) => {
                 let serving = |location: LocationIx| upper.serving[location.index()];
                 let filled = serving(fetch.location);
-                self.serving_changed(fetch.namespace, fetch.key, |reader| serving(reader) == filled);
+                self.serving_changed(fetch.namespace, fetch.key, |reader| {
+                    serving(reader) == filled
+                });
             }
-            _ => self.serving_changed(fetch.namespace, fetch.key, |reader| reader == fetch.location),
+            _ => self.serving_changed(fetch.namespace, fetch.key, |reader| {
+                reader == fetch.location
+            }),
         }
     }
 }

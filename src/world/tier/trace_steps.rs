@@ -12,26 +12,62 @@ impl NamespaceState<'_> {
         if context.tracer.is_none() || fetch.snapshot.failure.is_some() {
             return;
         }
-        let &Fetch { namespace, location, key, sub, snapshot, rng_stream, tier, .. } = fetch;
+        let &Fetch {
+            namespace,
+            location,
+            key,
+            sub,
+            snapshot,
+            rng_stream,
+            tier,
+            ..
+        } = fetch;
         let at = context.location_of_cache(fetch);
-        let entry = self.cache_mut(tier, location, sub).and_then(|(cache, _)| cache.entry(key));
-        let expires = entry.filter(|entry| entry.snapshot == snapshot).map(|entry| entry.expires);
+        let entry = self
+            .cache_mut(tier, location, sub)
+            .and_then(|(cache, _)| cache.entry(key));
+        let expires = entry
+            .filter(|entry| entry.snapshot == snapshot)
+            .map(|entry| entry.expires);
         if let Some(at) = at {
             let trace_id = Some(RequestTrace::of(rng_stream));
-            context.note(namespace, key, || StepKind::Filled { trace_id, tier, at, sub, snapshot, expires });
+            context.note(namespace, key, || StepKind::Filled {
+                trace_id,
+                tier,
+                at,
+                sub,
+                snapshot,
+                expires,
+            });
         }
     }
 
     /// Records that a write has stored its value in an edge cache.
     #[inline]
     pub(crate) fn note_write_through(&mut self, context: &mut Context, write: &WriteThrough) {
-        let &WriteThrough { namespace, location: at, key, sub, snapshot, .. } = write;
+        let &WriteThrough {
+            namespace,
+            location: at,
+            key,
+            sub,
+            snapshot,
+            ..
+        } = write;
         if context.tracer.is_none() {
             return;
         }
         let cache = self.edge_cache(at, sub);
-        let expires = cache.and_then(|(cache, _)| cache.entry(key)).map(|entry| entry.expires);
+        let expires = cache
+            .and_then(|(cache, _)| cache.entry(key))
+            .map(|entry| entry.expires);
         let (trace_id, tier) = (None, Tier::Edge);
-        context.note(namespace, key, || StepKind::Filled { trace_id, tier, at, sub, snapshot, expires });
+        context.note(namespace, key, || StepKind::Filled {
+            trace_id,
+            tier,
+            at,
+            sub,
+            snapshot,
+            expires,
+        });
     }
 }

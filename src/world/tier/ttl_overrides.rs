@@ -1,5 +1,5 @@
-//! TTLs from the rows of traces. The TTL of a read applies to the value that it fetches; the TTL of a write, to the
-//! value that it writes. A write can also set when its value expires.
+//! TTLs from the rows of traces. The TTL of a read applies to the value that it fetches; the TTL of
+//! a write, to the value that it writes. A write can also set when its value expires.
 
 use rustc_hash::FxHashMap;
 
@@ -12,7 +12,8 @@ use edgelag_core::model::cache::{Cache, Snapshot, TierSpec};
 /// The TTLs of operations, fetches and written values.
 #[derive(Default)]
 pub(crate) struct TtlOverrides {
-    /// For operations in progress, by their random stream. Failed operations remain: their messages may still arrive.
+    /// For operations in progress, by their random stream. Failed operations remain: their messages
+    /// may still arrive.
     operations: FxHashMap<u64, RowTtls>,
     /// For edge fetches in progress, by their random stream.
     fetches: FxHashMap<u64, Span>,

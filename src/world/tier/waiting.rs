@@ -1,5 +1,6 @@
-//! The requests that wait for a fetch. They share its result if the cache can serve it. If not, as with a TTL of zero,
-//! each of them needs a fetch of its own. A cache that coalesces requests sends these fetches one after another.
+//! The requests that wait for a fetch. They share its result if the cache can serve it. If not, as
+//! with a TTL of zero, each of them needs a fetch of its own. A cache that coalesces requests sends
+//! these fetches one after another.
 
 use std::collections::VecDeque;
 
@@ -22,7 +23,8 @@ impl Tiers {
 }
 
 impl World<'_> {
-    /// Answers the requests that wait for a fetch. `is_expired`: the fetch has failed; the answer is an expired entry.
+    /// Answers the requests that wait for a fetch. `is_expired`: the fetch has failed; the answer
+    /// is an expired entry.
     pub(super) fn answer_waiters(&mut self, id: FetchId, fetch: &Fetch, is_expired: bool) {
         self.notify_observers(|observers, world| observers.fetched(world, id, fetch));
         let queue = self.tiers.take_queue(id);
@@ -52,8 +54,8 @@ impl World<'_> {
         }
     }
 
-    /// Answers only the request that began a fetch, because others cannot share the result. The next one begins its own
-    /// fetch.
+    /// Answers only the request that began a fetch, because others cannot share the result. The
+    /// next one begins its own fetch.
     pub(super) fn answer_first(&mut self, id: FetchId, fetch: &Fetch) {
         self.notify_observers(|observers, world| observers.fetched(world, id, fetch));
         let mut queue = self.tiers.take_queue(id);
@@ -73,7 +75,8 @@ impl World<'_> {
             if !queue.is_empty() {
                 self.tiers.queues.insert(next, queue);
             }
-            self.context.after(Span::ZERO, priority::READ_REQUEST, Event::FetchBegins(next));
+            self.context
+                .after(Span::ZERO, priority::READ_REQUEST, Event::FetchBegins(next));
         }
         self.answer_list(fetch, first, false);
     }

@@ -1,4 +1,5 @@
-//! Traces: everything that happens to one key in one trial, step by step. Tracing does not change the trial.
+//! Traces: everything that happens to one key in one trial, step by step. Tracing does not change
+//! the trial.
 
 pub(crate) mod outcome;
 pub(crate) mod step;
@@ -27,7 +28,11 @@ pub(crate) enum Recording {
 impl Tracer {
     /// Creates a tracer that records all steps of a key.
     pub(crate) const fn of_steps(namespace: NamespaceIx, key: KeyId) -> Tracer {
-        Tracer { namespace, key, recording: Recording::Steps(Vec::new()) }
+        Tracer {
+            namespace,
+            key,
+            recording: Recording::Steps(Vec::new()),
+        }
     }
 
     /// The recorded steps; empty if only the end of an operation was recorded.

@@ -35,12 +35,23 @@ impl OperationEnd {
     /// The result of the operation `wanted`, if `step` ends it.
     pub(crate) fn of(wanted: RequestTrace, step: &Step) -> Option<OperationEnd> {
         let result = match step.what {
-            StepKind::Answered { trace_id, begun, snapshot, verdict, .. } if trace_id == wanted => {
-                Ok(ReadResult { version: snapshot.version, verdict, begun })
-            }
+            StepKind::Answered {
+                trace_id,
+                begun,
+                snapshot,
+                verdict,
+                ..
+            } if trace_id == wanted => Ok(ReadResult {
+                version: snapshot.version,
+                verdict,
+                begun,
+            }),
             StepKind::Failed { trace_id, failure } if trace_id == wanted => Err(failure),
             _ => return None,
         };
-        Some(OperationEnd { ended: step.at, result })
+        Some(OperationEnd {
+            ended: step.at,
+            result,
+        })
     }
 }

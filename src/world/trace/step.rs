@@ -6,8 +6,9 @@ use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::Message;
 use edgelag_core::truth::{Source, Verdict};
 
-/// The identity of a request: an operation of a client, or a refresh in the background. All fetches and messages that
-/// the request causes have the same identity. It does not change when the trial is run again.
+/// The identity of a request: an operation of a client, or a refresh in the background. All fetches
+/// and messages that the request causes have the same identity. It does not change when the trial
+/// is run again.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct RequestTrace(u64);
 
@@ -146,7 +147,8 @@ pub enum StepKind {
     },
     /// A cache receives a value, and stores it if its rules allow that.
     Filled {
-        /// The request that caused the fetch; `None` if the value comes from a write that passes the cache.
+        /// The request that caused the fetch; `None` if the value comes from a write that passes
+        /// the cache.
         trace_id: Option<RequestTrace>,
         /// The tier of the cache.
         tier: Tier,
@@ -278,7 +280,8 @@ pub enum ReplicaChange {
     Leads,
 }
 
-/// The namespace and the key of a request, and the random stream that identifies the request in a trace.
+/// The namespace and the key of a request, and the random stream that identifies the request in a
+/// trace.
 pub(crate) type Subject = (NamespaceIx, KeyId, RngStream);
 
 /// The tier of a group of caches.

@@ -1,13 +1,15 @@
 //! The expiry of the first entries in caches.
 //!
-//! A trial begins with empty caches, before time zero. All popular keys would be fetched at once, and would then always
-//! expire in step. Therefore the first entry of each key expires early, together with an imagined *initial entry*: the
-//! entry that the cache would hold at the beginning if it had run for a long time.
+//! A trial begins with empty caches, before time zero. All popular keys would be fetched at once,
+//! and would then always expire in step. Therefore the first entry of each key expires early,
+//! together with an imagined *initial entry*: the entry that the cache would hold at the beginning
+//! if it had run for a long time.
 //!
-//! The entries of a key in a cache are a renewal process. Each cycle consists of the lifetime of an entry and the time
-//! until the next request, 1/r on average at a request rate of r. The initial entry is drawn as a uniform time between
-//! zero and the mean length of a cycle. If this time is less than the lifetime of an entry, it is the remaining
-//! lifetime; otherwise there is no initial entry (D. R. Cox, Renewal theory, 1962, section 5).
+//! The entries of a key in a cache are a renewal process. Each cycle consists of the lifetime of an
+//! entry and the time until the next request, 1/r on average at a request rate of r. The initial
+//! entry is drawn as a uniform time between zero and the mean length of a cycle. If this time is
+//! less than the lifetime of an entry, it is the remaining lifetime; otherwise there is no initial
+//! entry (D. R. Cox, Renewal theory, 1962, section 5).
 
 use crate::event::FetchId;
 use crate::trace::Tier;
@@ -39,14 +41,23 @@ struct NamespaceRates {
 impl ReadRates {
     pub(crate) fn new(case: &Case) -> ReadRates {
         let none = vec![0.0; case.locations.len()];
-        let rates = NamespaceRates { common: none.clone(), own: Vec::new() };
+        let rates = NamespaceRates {
+            common: none.clone(),
+            own: Vec::new(),
+        };
         let mut rates = vec![rates; case.namespaces.len()];
         for (index, clients) in case.populations.iter().enumerate() {
             let NamespaceRates { common, own } = &mut rates[clients.namespace.index()];
-            let streams = || clients.streams.iter().filter(|stream| stream.key().is_none());
+            let streams = || {
+                clients
+                    .streams
+                    .iter()
+                    .filter(|stream| stream.key().is_none())
+            };
             let kinds = [OpKind::Read, OpKind::Update];
             if kinds.iter().all(|&kind| clients.own_keys(kind).is_none()) {
-                streams().for_each(|stream| common[stream.location.index()] += stream.gets_per_second());
+                streams()
+                    .for_each(|stream| common[stream.location.index()] += stream.gets_per_second());
                 continue;
             }
             for kind in kinds {
@@ -63,19 +74,27 @@ impl ReadRates {
 
 impl Trial<'_> {
     /// When the initial entry of a key expires; [`Time::MIN`] if there is none.
-    pub(crate) fn initial_expiry(&self, id: CacheId, rules: &TierSpec, key: KeyId, ttl: Span) -> Time {
+    pub(crate) fn initial_expiry(
+        &self,
+        id: CacheId,
+        rules: &TierSpec,
+        key: KeyId,
+        ttl: Span,
+    ) -> Time {
         let begins = self.case.namespaces[id.namespace.index()].begins;
         // Refresh-ahead renews an entry before it expires.
         let lifetime = ttl - rules.refresh_ahead;
-        let rng_stream = self.cache_stream(id, Purpose::InitialExpiry).substream(u64::from(key.0));
+        let rng_stream = self
+            .cache_stream(id, Purpose::InitialExpiry)
+            .substream(u64::from(key.0));
         match remaining_lifetime(lifetime, self.request_rate(id, key), rng_stream) {
             Some(remaining) => begins + remaining + rules.refresh_ahead,
             None => Time::MIN,
         }
     }
 
-    /// When an entry expires that a local cache stores at `now`: with the initial entry, if that is earlier. See
-    /// [`Trial::expire_initial_entry`].
+    /// When an entry expires that a local cache stores at `now`: with the initial entry, if that is
+    /// earlier. See [`Trial::expire_initial_entry`].
     pub(crate) fn local_expiry(
         &self,
         (namespace, location, sub): (NamespaceIx, LocationIx, u16),
@@ -87,11 +106,18 @@ impl Trial<'_> {
         if now >= Time::ZERO {
             return expires;
         }
-        let reads = self.reads_of_key(namespace, key)(location.index()) / f64::from(rules.sub_caches);
-        self.early_expiry((namespace, location, sub), (LOCAL_TIER, key), (rules.ttl, reads), now)
+        let reads =
+            self.reads_of_key(namespace, key)(location.index()) / f64::from(rules.sub_caches);
+        self.early_expiry(
+            (namespace, location, sub),
+            (LOCAL_TIER, key),
+            (rules.ttl, reads),
+            now,
+        )
     }
 
-    /// When an entry of a local cache or a list expires that is stored before time zero. `rate`: its requests per second.
+    /// When an entry of a local cache or a list expires that is stored before time zero. `rate`:
+    /// its requests per second.
     fn early_expiry(
         &self,
         (namespace, location, sub): (NamespaceIx, LocationIx, u16),
@@ -101,15 +127,19 @@ impl Trial<'_> {
     ) -> Time {
         let spec = &self.case.namespaces[namespace.index()];
         let rng_stream = Purpose::InitialExpiry.nth(self.stream(spec), tier);
-        let rng_stream = rng_stream.substream(self.streams.location(location)).substream(u64::from(sub));
+        let rng_stream = rng_stream
+            .substream(self.streams.location(location))
+            .substream(u64::from(sub));
         match remaining_lifetime(ttl, rate, rng_stream.substream(u64::from(key.0))) {
-            Some(remaining) if now < spec.begins + remaining => (now + ttl).min(spec.begins + remaining),
+            Some(remaining) if now < spec.begins + remaining => {
+                (now + ttl).min(spec.begins + remaining)
+            }
             _ => now + ttl,
         }
     }
 
-    /// When a list expires that a location keeps from `now` on: with the initial list, if that is earlier. See
-    /// [`Trial::expire_initial_entry`].
+    /// When a list expires that a location keeps from `now` on: with the initial list, if that is
+    /// earlier. See [`Trial::expire_initial_entry`].
     pub(crate) fn list_expiry(
         &self,
         (namespace, location, sub): (NamespaceIx, LocationIx, u16),
@@ -118,7 +148,10 @@ impl Trial<'_> {
         now: Time,
     ) -> Time {
         let expires = now + ttl;
-        let (spec, Some(first)) = (&self.case.namespaces[namespace.index()], keys.clone().next()) else {
+        let (spec, Some(first)) = (
+            &self.case.namespaces[namespace.index()],
+            keys.clone().next(),
+        ) else {
             return expires;
         };
         if now >= Time::ZERO {
@@ -126,7 +159,12 @@ impl Trial<'_> {
         }
         let sub_caches = spec.edge.as_ref().map_or(1, |edge| edge.sub_caches);
         let lists = self.lists_per_second(namespace, location, keys) / f64::from(sub_caches);
-        self.early_expiry((namespace, location, sub), (LIST_TIER, first), (ttl, lists), now)
+        self.early_expiry(
+            (namespace, location, sub),
+            (LIST_TIER, first),
+            (ttl, lists),
+            now,
+        )
     }
 
     /// The mean number of lists per second at a location whose requested key is one of `keys`.
@@ -139,23 +177,38 @@ impl Trial<'_> {
         let begins = self.case.namespaces[namespace.index()].begins;
         let clients = self.case.populations.iter().zip(&self.keys);
         let rate = |(clients, choice): (&Population, &ClientKeys)| {
-            let streams = clients.streams.iter().filter(|stream| stream.location == location);
-            let lists: f64 = streams.map(|stream| stream.per_second * stream.mix.share(OpKind::List)).sum();
+            let streams = clients
+                .streams
+                .iter()
+                .filter(|stream| stream.location == location);
+            let lists: f64 = streams
+                .map(|stream| stream.per_second * stream.mix.share(OpKind::List))
+                .sum();
             let share = |key| choice.of(OpKind::List).share(key, begins).at(location);
-            if lists > 0.0 { lists * keys.clone().map(share).sum::<f64>() } else { 0.0 }
+            if lists > 0.0 {
+                lists * keys.clone().map(share).sum::<f64>()
+            } else {
+                0.0
+            }
         };
         // Clients whose lists have other keys have lists of their own.
-        let (first, count) = (keys.clone().next().map_or(0, |key| key.0), keys.clone().count() as u32);
+        let (first, count) = (
+            keys.clone().next().map_or(0, |key| key.0),
+            keys.clone().count() as u32,
+        );
         let left = self.case.namespaces[namespace.index()].catalogue.count() as u32 - first;
         let requests_it = |clients: &Population| {
             let most = u32::from(clients.keys_per_list);
             clients.namespace == namespace && first.is_multiple_of(most) && most.min(left) == count
         };
-        clients.filter(|(clients, _)| requests_it(clients)).map(rate).sum()
+        clients
+            .filter(|(clients, _)| requests_it(clients))
+            .map(rate)
+            .sum()
     }
 
-    /// When an entry expires that a cache without refreshes stores at `now`; at most `now` if it does not store it. See
-    /// [`Trial::expire_initial_entry`].
+    /// When an entry expires that a cache without refreshes stores at `now`; at most `now` if it
+    /// does not store it. See [`Trial::expire_initial_entry`].
     #[inline]
     pub(crate) fn entry_expiry(
         &self,
@@ -169,11 +222,16 @@ impl Trial<'_> {
             return expires;
         }
         let initial = self.initial_expiry(id, rules, key, rules.ttl_of(snapshot.version));
-        if now < initial && initial < expires { initial } else { expires }
+        if now < initial && initial < expires {
+            initial
+        } else {
+            expires
+        }
     }
 
-    /// Makes an entry that a cache has just stored expire with the initial entry, if that is earlier. Entries that are
-    /// stored after time zero, or that refresh the initial entry shortly before its expiry, keep their lifetime.
+    /// Makes an entry that a cache has just stored expire with the initial entry, if that is
+    /// earlier. Entries that are stored after time zero, or that refresh the initial entry shortly
+    /// before its expiry, keep their lifetime.
     #[inline]
     pub(crate) fn expire_initial_entry(
         &self,
@@ -186,7 +244,9 @@ impl Trial<'_> {
         if now >= Time::ZERO {
             return;
         }
-        let Some(entry) = cache.entry(key) else { return };
+        let Some(entry) = cache.entry(key) else {
+            return;
+        };
         let ends = self.initial_expiry(id, rules, key, rules.ttl_of(entry.snapshot.version));
         if (now..entry.expires).contains(&ends) && now < ends.before(rules.refresh_ahead) {
             cache.expire(key, ends);
@@ -195,14 +255,21 @@ impl Trial<'_> {
 
     /// The random stream of a cache for a purpose.
     pub(crate) fn cache_stream(&self, id: CacheId, purpose: Purpose) -> RngStream {
-        let CacheId { namespace, tier, location, sub } = id;
+        let CacheId {
+            namespace,
+            tier,
+            location,
+            sub,
+        } = id;
         let namespace = &self.case.namespaces[namespace.index()];
         let at = match (tier, &namespace.upper) {
             (Tier::Upper, Some(upper)) => upper.at[usize::from(upper.serving[location.index()])],
             _ => location,
         };
         let rng_stream = purpose.nth(self.stream(namespace), tier as u16);
-        rng_stream.substream(self.streams.location(at)).substream(u64::from(sub))
+        rng_stream
+            .substream(self.streams.location(at))
+            .substream(u64::from(sub))
     }
 
     /// For each location, the mean number of reads of a key per second.
@@ -212,23 +279,35 @@ impl Trial<'_> {
         let share = spec.catalogue.popularity().share(key, spec.begins);
         let own: Vec<(&Vec<f64>, KeyShare)> = own
             .iter()
-            .map(|(clients, kind, rates)| (rates, self.keys[*clients].of(*kind).share(key, spec.begins)))
+            .map(|(clients, kind, rates)| {
+                (rates, self.keys[*clients].of(*kind).share(key, spec.begins))
+            })
             .collect();
         move |at: usize| {
             let location = LocationIx::from_position(at);
-            common[at] * share + own.iter().map(|(rates, share)| rates[at] * share.at(location)).sum::<f64>()
+            common[at] * share
+                + own
+                    .iter()
+                    .map(|(rates, share)| rates[at] * share.at(location))
+                    .sum::<f64>()
         }
     }
 
     /// The mean number of requests per second for a key at a cache.
     fn request_rate(&self, id: CacheId, key: KeyId) -> f64 {
         let namespace = &self.case.namespaces[id.namespace.index()];
-        let Some(edge) = &namespace.edge else { return 0.0 };
+        let Some(edge) = &namespace.edge else {
+            return 0.0;
+        };
         let rate_at = self.reads_of_key(id.namespace, key);
         let subs = f64::from(edge.sub_caches);
         // Each cache sends one request per cycle to the next tier.
         let forwarded = |rate: f64, ttl: Span, caches: f64| {
-            if rate > 0.0 { caches / (ttl.as_secs_f64() + caches / rate) } else { 0.0 }
+            if rate > 0.0 {
+                caches / (ttl.as_secs_f64() + caches / rate)
+            } else {
+                0.0
+            }
         };
         let reaching_edge = |rate: f64| match &namespace.local {
             Some(local) => forwarded(rate, local.ttl, f64::from(local.sub_caches)),
@@ -236,7 +315,8 @@ impl Trial<'_> {
         };
         match (id.tier, &namespace.upper) {
             (Tier::Upper, Some(UpperTier { rules, serving, .. })) => {
-                let requests = |at: usize| forwarded(reaching_edge(rate_at(at)), edge.ttl.mean, subs);
+                let requests =
+                    |at: usize| forwarded(reaching_edge(rate_at(at)), edge.ttl.mean, subs);
                 let upper = serving[id.location.index()];
                 let served = (0..serving.len()).filter(|&at| serving[at] == upper);
                 served.map(requests).sum::<f64>() / f64::from(rules.sub_caches)
@@ -246,8 +326,8 @@ impl Trial<'_> {
     }
 }
 
-/// The remaining lifetime of an initial entry, for a cache with this many requests per second for its key; `None` if
-/// there is no initial entry.
+/// The remaining lifetime of an initial entry, for a cache with this many requests per second for
+/// its key; `None` if there is no initial entry.
 fn remaining_lifetime(lifetime: Span, request_rate: f64, rng_stream: RngStream) -> Option<Span> {
     let lifetime = lifetime.as_secs_f64();
     let cycle = lifetime + 1.0 / request_rate;

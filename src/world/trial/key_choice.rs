@@ -27,15 +27,29 @@ impl<'a> ClientKeys<'a> {
         let of = |clients: &'a Population| {
             let choice = |kind| {
                 let Some(own) = clients.own_keys(kind) else {
-                    let popularity = case.namespaces[clients.namespace.index()].catalogue.popularity();
-                    return KeyChoice { popularity, order: None, home: None };
+                    let popularity = case.namespaces[clients.namespace.index()]
+                        .catalogue
+                        .popularity();
+                    return KeyChoice {
+                        popularity,
+                        order: None,
+                        home: None,
+                    };
                 };
                 let rng_stream = trial.named("keys").named(&clients.name);
-                let order =
-                    own.order.map(|name| Shuffle::new(own.popularity.count(), rng_stream.named(name)));
-                KeyChoice { popularity: &own.popularity, order, home: own.home.as_ref() }
+                let order = own
+                    .order
+                    .map(|name| Shuffle::new(own.popularity.count(), rng_stream.named(name)));
+                KeyChoice {
+                    popularity: &own.popularity,
+                    order,
+                    home: own.home.as_ref(),
+                }
             };
-            ClientKeys { reads: choice(OpKind::Read), writes: choice(OpKind::Write) }
+            ClientKeys {
+                reads: choice(OpKind::Read),
+                writes: choice(OpKind::Write),
+            }
         };
         case.populations.iter().map(of).collect()
     }
@@ -43,7 +57,11 @@ impl<'a> ClientKeys<'a> {
     /// The choice for operations of this kind.
     #[inline]
     pub(crate) fn of(&self, kind: OpKind) -> &KeyChoice<'a> {
-        if matches!(kind, OpKind::Read | OpKind::List) { &self.reads } else { &self.writes }
+        if matches!(kind, OpKind::Read | OpKind::List) {
+            &self.reads
+        } else {
+            &self.writes
+        }
     }
 }
 
@@ -55,11 +73,13 @@ impl KeyChoice<'_> {
             return home.sample(location, now, rng);
         }
         let key = self.popularity.sample(now, rng);
-        self.order.as_ref().map_or(key, |order| KeyId(order.at(key.0)))
+        self.order
+            .as_ref()
+            .map_or(key, |order| KeyId(order.at(key.0)))
     }
 
-    /// Draws the keys of several operations at a location, as [`KeyChoice::sample`] does. Each has its own time and
-    /// generator.
+    /// Draws the keys of several operations at a location, as [`KeyChoice::sample`] does. Each has
+    /// its own time and generator.
     pub(crate) fn sample_each(
         &self,
         location: LocationIx,
@@ -75,7 +95,8 @@ impl KeyChoice<'_> {
         }
         self.popularity.sample_each(times, rngs, keys);
         if let Some(order) = &self.order {
-            keys.iter_mut().for_each(|key| *key = KeyId(order.at(key.0)));
+            keys.iter_mut()
+                .for_each(|key| *key = KeyId(order.at(key.0)));
         }
     }
 
@@ -84,7 +105,13 @@ impl KeyChoice<'_> {
         if let Some(home) = self.home {
             return home.share(key, now);
         }
-        let place = self.order.as_ref().map_or(key, |order| KeyId(order.position(key.0)));
-        KeyShare { everywhere: self.popularity.share(place, now), at_home: None }
+        let place = self
+            .order
+            .as_ref()
+            .map_or(key, |order| KeyId(order.position(key.0)));
+        KeyShare {
+            everywhere: self.popularity.share(place, now),
+            at_home: None,
+        }
     }
 }

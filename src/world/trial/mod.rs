@@ -1,4 +1,5 @@
-//! The constant data of a trial: its case, random streams and network. All simulations of the trial share it.
+//! The constant data of a trial: its case, random streams and network. All simulations of the trial
+//! share it.
 
 pub(crate) mod initial_entries;
 pub(crate) mod key_choice;
@@ -44,16 +45,22 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// Whether the caller has cancelled the trial. Long loops within one event or draw check this every
-    /// [`EVENTS_BETWEEN_CHECKS`] rounds. They then end early, and the main loop reports the cancellation.
+    /// Whether the caller has cancelled the trial. Long loops within one event or draw check this
+    /// every [`EVENTS_BETWEEN_CHECKS`] rounds. They then end early, and the main loop reports the
+    /// cancellation.
     pub(crate) fn is_cancelled(&self) -> bool {
         !(self.on_progress)(0.0)
     }
 
-    /// The label of the case, to append to the number of the trial in messages; empty if the case has no label.
+    /// The label of the case, to append to the number of the trial in messages; empty if the case
+    /// has no label.
     pub(crate) fn case_suffix(&self) -> String {
         let label = &self.case.label;
-        if label.is_empty() { String::new() } else { format!(" of the case {label}") }
+        if label.is_empty() {
+            String::new()
+        } else {
+            format!(" of the case {label}")
+        }
     }
 
     /// The random stream of a namespace, for draws that belong to no operation.
@@ -73,7 +80,8 @@ impl<'a> Trial<'a> {
         (from != to).then(|| self.links.delay(leg, from, to, rng_stream))
     }
 
-    /// The purpose of the draw for the delay of an answer: that of its request, if both take half of one round trip.
+    /// The purpose of the draw for the delay of an answer: that of its request, if both take half
+    /// of one round trip.
     #[inline]
     pub(crate) fn way_back(
         &self,
@@ -101,7 +109,12 @@ impl<'a> Trial<'a> {
         exchange: RngStream,
     ) -> Span {
         let at = namespace.placement.at[usize::from(replica)];
-        self.links.delay(leg, coordinator, at, Purpose::ToReplica.nth(exchange, replica))
+        self.links.delay(
+            leg,
+            coordinator,
+            at,
+            Purpose::ToReplica.nth(exchange, replica),
+        )
     }
 
     /// The network delay from a replica to the coordinator of an exchange.
@@ -116,7 +129,8 @@ impl<'a> Trial<'a> {
     ) -> Span {
         let at = namespace.placement.at[usize::from(replica)];
         let purpose = self.way_back(Purpose::FromReplica, leg, (at, coordinator));
-        self.links.delay(leg, at, coordinator, purpose.nth(exchange, replica))
+        self.links
+            .delay(leg, at, coordinator, purpose.nth(exchange, replica))
     }
 
     /// The network delay of a message between two participants of an exchange.
@@ -137,8 +151,11 @@ impl<'a> Trial<'a> {
                 self.delay_back(namespace, leg, replica, coordinator, rng_stream)
             }
             (Node::Replica(from), Node::Replica(to)) => {
-                let [start, end] = [from, to].map(|replica| namespace.placement.at[usize::from(replica)]);
-                let rng_stream = Purpose::Between.nth(rng_stream, from).substream(u64::from(to));
+                let [start, end] =
+                    [from, to].map(|replica| namespace.placement.at[usize::from(replica)]);
+                let rng_stream = Purpose::Between
+                    .nth(rng_stream, from)
+                    .substream(u64::from(to));
                 self.links.delay(leg, start, end, rng_stream)
             }
             _ => unreachable!("a coordinator does not write to itself"),
@@ -158,9 +175,11 @@ impl MemberMessage {
     #[inline]
     fn leg(self) -> Leg {
         match self.message {
-            Message::Store | Message::Relay | Message::Apply | Message::Spread | Message::Revive(_) => {
-                Leg::WriteRequest
-            }
+            Message::Store
+            | Message::Relay
+            | Message::Apply
+            | Message::Spread
+            | Message::Revive(_) => Leg::WriteRequest,
             Message::Stored { .. } => Leg::WriteAck,
             Message::ReadReply { .. } | Message::ReadIndexReply(_) | Message::LeaderConfirmed => {
                 Leg::ReadResponse
@@ -185,7 +204,8 @@ impl MemberMessage {
             .substream(label(self.from) << 32 | label(self.to))
     }
 
-    /// The random stream for the delay. It differs between messages that travel the same way in one exchange.
+    /// The random stream for the delay. It differs between messages that travel the same way in one
+    /// exchange.
     #[inline]
     fn delay_stream(self, exchange: RngStream) -> RngStream {
         match self.message {
@@ -199,8 +219,8 @@ impl MemberMessage {
 /// Number of events between two checks whether the trial has been cancelled.
 pub(crate) const EVENTS_BETWEEN_CHECKS: u64 = 1 << 14;
 
-/// Progress callback. Receives the newly completed share of the work; the shares add up to 1. Returns whether to
-/// continue.
+/// Progress callback. Receives the newly completed share of the work; the shares add up to 1.
+/// Returns whether to continue.
 pub type OnProgress<'a> = dyn Fn(f64) -> bool + Sync + 'a;
 
 /// The operations of a trial that are simulated.

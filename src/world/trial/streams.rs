@@ -1,9 +1,11 @@
-//! The random streams of a trial. Each draw has its own stream, so that it does not depend on other draws.
+//! The random streams of a trial. Each draw has its own stream, so that it does not depend on other
+//! draws.
 
 use edgelag_core::base::{LocationIx, RngStream};
 use edgelag_core::case::Case;
 
-/// The purpose of a draw, as a label below the stream of an operation. Do not renumber: this would change all results.
+/// The purpose of a draw, as a label below the stream of an operation. Do not renumber: this would
+/// change all results.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Purpose {
     /// Kind, key and sub-cache of the operation.
@@ -80,7 +82,8 @@ pub(crate) enum Purpose {
     Placed = 60,
     /// Whether a fault loses a message.
     Loss = 43,
-    /// Delay from the client's location, which is down, to the location that serves the operation instead.
+    /// Delay from the client's location, which is down, to the location that serves the operation
+    /// instead.
     Elsewhere = 44,
     /// Delay from that location to the client's location.
     ElsewhereBack = 45,
@@ -125,8 +128,16 @@ impl Streams {
         let clients = trial.named("clients");
         let labels = RngStream::of_trial(0, 0);
         Streams {
-            locations: case.locations.iter().map(|place| labels.named(&place.name).bits()).collect(),
-            populations: case.populations.iter().map(|population| clients.named(&population.name)).collect(),
+            locations: case
+                .locations
+                .iter()
+                .map(|place| labels.named(&place.name).bits())
+                .collect(),
+            populations: case
+                .populations
+                .iter()
+                .map(|population| clients.named(&population.name))
+                .collect(),
         }
     }
 

@@ -51,14 +51,21 @@ impl Browser {
         let chromium = installed(&["chromium", "chromium-browser", "google-chrome"]);
         let (Some(chromium), Some(chromedriver)) = (chromium, installed(&["chromedriver"])) else {
             // Bypasses the capture of test output, so that a skipped test is visible.
-            let _ = writeln!(std::io::stderr(), "no Chromium and ChromeDriver here: the page is not opened");
+            let _ = writeln!(
+                std::io::stderr(),
+                "no Chromium and ChromeDriver here: the page is not opened"
+            );
             return None;
         };
-        let profile =
-            std::env::temp_dir().join(format!("edgelag-browser-{}-{}", std::process::id(), count()));
+        let profile = std::env::temp_dir().join(format!(
+            "edgelag-browser-{}-{}",
+            std::process::id(),
+            count()
+        ));
         // It chooses a free port for one version of IP, and ends if that is taken in the other.
-        let (driver, port) =
-            (0..5).find_map(|_| start_driver(&chromedriver)).expect("ChromeDriver says its port");
+        let (driver, port) = (0..5)
+            .find_map(|_| start_driver(&chromedriver))
+            .expect("ChromeDriver says its port");
         let mut args: Vec<String> = CHROMIUM.iter().map(|&arg| arg.to_owned()).collect();
         args.push(format!("--user-data-dir={}", profile.display()));
         // Allows multiple downloads without a prompt.
@@ -67,9 +74,16 @@ impl Browser {
             "goog:chromeOptions": { "args": args, "binary": chromium, "prefs": prefs },
             "goog:loggingPrefs": { "browser": "ALL", "performance": "ALL" },
         }}});
-        let mut browser = Browser { session: format!("http://127.0.0.1:{port}/session"), driver, profile };
+        let mut browser = Browser {
+            session: format!("http://127.0.0.1:{port}/session"),
+            driver,
+            profile,
+        };
         let created = browser.post("", &wanted);
-        let id = created["sessionId"].as_str().unwrap_or_else(|| panic!("no session: {created}")).to_owned();
+        let id = created["sessionId"]
+            .as_str()
+            .unwrap_or_else(|| panic!("no session: {created}"))
+            .to_owned();
         browser.session = format!("{}/{id}", browser.session);
         Some(browser)
     }
@@ -90,9 +104,12 @@ impl Browser {
     }
 
     fn navigate(&self, address: &str, screen: Screen, motion: &str) {
-        let Screen { width, height, is_dark } = screen;
-        let metrics =
-            json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600 });
+        let Screen {
+            width,
+            height,
+            is_dark,
+        } = screen;
+        let metrics = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600 });
         self.devtools("Emulation.setDeviceMetricsOverride", metrics);
         let scheme = if is_dark { "dark" } else { "light" };
         let media = json!({ "features": [
@@ -111,7 +128,9 @@ impl Browser {
     /// Waits until an expression is true in the page.
     #[track_caller]
     pub(crate) fn wait_for(&self, expression: &str) {
-        until(expression, || self.eval(&format!("return Boolean({expression})")) == json!(true));
+        until(expression, || {
+            self.eval(&format!("return Boolean({expression})")) == json!(true)
+        });
     }
 
     /// Waits until a condition outside the page is true.
@@ -132,22 +151,26 @@ impl Browser {
                 ["keyDown", "keyUp"].map(|what| json!({ "type": what, "value": key.to_string() }))
             })
             .collect();
-        self.post("/actions", &json!({ "actions": [{ "type": "key", "id": "keys", "actions": actions }] }));
+        self.post(
+            "/actions",
+            &json!({ "actions": [{ "type": "key", "id": "keys", "actions": actions }] }),
+        );
     }
 
-    /// Presses a pointer, "mouse" or "touch", at the first point of the viewport and lifts it at the last.
+    /// Presses a pointer, "mouse" or "touch", at the first point of the viewport and lifts it at
+    /// the last.
     pub(crate) fn swipe(&self, pointer: &str, points: &[[i32; 2]]) {
         let to = |[x, y]: &[i32; 2]| json!({ "type": "pointerMove", "x": x, "y": y });
         let mut actions: Vec<Value> = points.iter().map(to).collect();
         actions.insert(1, json!({ "type": "pointerDown", "button": 0 }));
         if points.len() > 1 {
-            // A finger that leaves in motion starts a fling, and Chromium takes the next tap to stop that.
+            // A finger that leaves in motion starts a fling, and Chromium takes the next tap to
+            // stop that.
             actions.push(json!({ "type": "pause", "duration": 200 }));
         }
         actions.push(json!({ "type": "pointerUp", "button": 0 }));
         let parameters = json!({ "pointerType": pointer });
-        let source =
-            json!({ "type": "pointer", "id": pointer, "parameters": parameters, "actions": actions });
+        let source = json!({ "type": "pointer", "id": pointer, "parameters": parameters, "actions": actions });
         let done = self.post("/actions", &json!({ "actions": [source] }));
         assert!(done.is_null(), "{points:?}: {done}");
     }
@@ -157,8 +180,14 @@ impl Browser {
         self.eval(&format!(
             "document.querySelector({selector:?})?.scrollIntoView({{ block: 'center', behavior: 'instant' }})"
         ));
-        let found = self.post("/element", &json!({ "using": "css selector", "value": selector }));
-        let element = found.as_object().and_then(|object| object.values().next()).and_then(Value::as_str);
+        let found = self.post(
+            "/element",
+            &json!({ "using": "css selector", "value": selector }),
+        );
+        let element = found
+            .as_object()
+            .and_then(|object| object.values().next())
+            .and_then(Value::as_str);
         let element = element.unwrap_or_else(|| panic!("{selector}: {found}"));
         let clicked = self.post(&format!("/element/{element}/click"), &json!({}));
         assert!(clicked.is_null(), "{selector}: {clicked}");
@@ -192,22 +221,36 @@ impl Browser {
 
     /// A screenshot of the full page as PNG.
     pub(crate) fn picture(&self) -> Vec<u8> {
-        let shot = self.devtools("Page.captureScreenshot", json!({ "captureBeyondViewport": true }));
-        BASE64.decode(shot["data"].as_str().expect("a picture has data")).expect("it is in Base64")
+        let shot = self.devtools(
+            "Page.captureScreenshot",
+            json!({ "captureBeyondViewport": true }),
+        );
+        BASE64
+            .decode(shot["data"].as_str().expect("a picture has data"))
+            .expect("it is in Base64")
     }
 
     fn log(&self, kind: &str) -> Vec<Value> {
         let entries = self.post("/se/log", &json!({ "type": kind }));
-        entries.as_array().unwrap_or_else(|| panic!("no log: {entries}")).clone()
+        entries
+            .as_array()
+            .unwrap_or_else(|| panic!("no log: {entries}"))
+            .clone()
     }
 
     fn devtools(&self, command: &str, params: Value) -> Value {
-        self.post("/goog/cdp/execute", &json!({ "cmd": command, "params": params }))
+        self.post(
+            "/goog/cdp/execute",
+            &json!({ "cmd": command, "params": params }),
+        )
     }
 
     fn post(&self, path: &str, body: &Value) -> Value {
         let address = format!("{}{path}", self.session);
-        let answer = minreq::post(&address).with_body(body.to_string()).with_timeout(300).send();
+        let answer = minreq::post(&address)
+            .with_body(body.to_string())
+            .with_timeout(300)
+            .send();
         let answer = answer.unwrap_or_else(|error| panic!("{path}: {error}"));
         let text = answer.as_str().expect("ChromeDriver answers in UTF-8");
         let mut answer: Value =
@@ -233,7 +276,9 @@ fn count() -> u32 {
 
 fn in_path(name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH")?;
-    std::env::split_paths(&path).map(|folder| folder.join(name)).find(|file| file.is_file())
+    std::env::split_paths(&path)
+        .map(|folder| folder.join(name))
+        .find(|file| file.is_file())
 }
 
 /// The driver and the port that it prints; `None` if it ends before.
@@ -247,8 +292,13 @@ fn start_driver(program: &Path) -> Option<(Child, u16)> {
     let mut driver = command.spawn().expect("ChromeDriver can be started");
     let said = BufReader::new(driver.stdout.take().expect("it is piped"));
     let mut lines = said.lines().map_while(Result::ok);
-    let port =
-        lines.find_map(|line| line.split_once("successfully on port ")?.1.trim_end_matches('.').parse().ok());
+    let port = lines.find_map(|line| {
+        line.split_once("successfully on port ")?
+            .1
+            .trim_end_matches('.')
+            .parse()
+            .ok()
+    });
     if port.is_none() {
         let _ = driver.wait();
     }

@@ -19,8 +19,14 @@ impl Served {
     pub(super) fn start(command: Edgelag) -> Served {
         let mut child = command.start();
         let mut line = String::new();
-        BufReader::new(child.stdout.take().expect("it is a pipe")).read_line(&mut line).unwrap();
-        let address = line.trim().strip_prefix("open ").unwrap_or_else(|| panic!("{line}")).to_owned();
+        BufReader::new(child.stdout.take().expect("it is a pipe"))
+            .read_line(&mut line)
+            .unwrap();
+        let address = line
+            .trim()
+            .strip_prefix("open ")
+            .unwrap_or_else(|| panic!("{line}"))
+            .to_owned();
         Served { child, address }
     }
 }
@@ -40,7 +46,8 @@ struct Playground {
 }
 
 /// The figures of all trials are there.
-pub(super) const FINISHED: &str = "/^\\d+ trials,/.test(document.getElementById('state').textContent)";
+pub(super) const FINISHED: &str =
+    "/^\\d+ trials,/.test(document.getElementById('state').textContent)";
 
 impl Playground {
     fn open(scenario: &str) -> Option<Playground> {
@@ -50,7 +57,11 @@ impl Playground {
         let served = Served::start(folder.edgelag("play --address 127.0.0.1:0").arg(&scenario));
         browser.open_address(&served.address, DESK);
         browser.wait_for(FINISHED);
-        Some(Playground { folder, browser, served })
+        Some(Playground {
+            folder,
+            browser,
+            served,
+        })
     }
 
     fn eval(&self, expression: &str) -> Value {
@@ -59,8 +70,13 @@ impl Playground {
 
     /// The value of a key figure.
     fn figure(&self, name: &str) -> f64 {
-        let value = self.eval(&format!("document.querySelector('[data-figure=\"{name}\"]').dataset.value"));
-        value.as_str().and_then(|value| value.parse().ok()).unwrap_or_else(|| panic!("{name}: {value}"))
+        let value = self.eval(&format!(
+            "document.querySelector('[data-figure=\"{name}\"]').dataset.value"
+        ));
+        value
+            .as_str()
+            .and_then(|value| value.parse().ok())
+            .unwrap_or_else(|| panic!("{name}: {value}"))
     }
 
     /// Moves a slider by a number of positions, as a mouse does.
@@ -79,7 +95,13 @@ impl Playground {
         let own = [&self.served.address, "data:", "blob:", "chrome"];
         let is_local = |url: &String| own.iter().any(|start| url.starts_with(start));
         let requests = self.browser.requests();
-        assert_eq!(requests.iter().filter(|url| !is_local(url)).collect::<Vec<_>>(), Vec::<&String>::new());
+        assert_eq!(
+            requests
+                .iter()
+                .filter(|url| !is_local(url))
+                .collect::<Vec<_>>(),
+            Vec::<&String>::new()
+        );
     }
 }
 
@@ -87,32 +109,50 @@ impl Playground {
 #[test]
 #[ignore = "slow: 6 s"]
 fn the_playground_gives_the_published_results() {
-    let Some(page) = Playground::open("quickstart") else { return };
+    let Some(page) = Playground::open("quickstart") else {
+        return;
+    };
     page.browser.download_into(&page.folder.at(""));
     page.browser.click("#csv");
-    page.browser.until("summary.csv", || page.folder.at("summary.csv").exists());
-    let published = concat!(env!("CARGO_MANIFEST_DIR"), "/results/quickstart/summary.csv");
-    assert!(page.folder.bytes("summary.csv") == std::fs::read(published).unwrap(), "the tables differ");
+    page.browser
+        .until("summary.csv", || page.folder.at("summary.csv").exists());
+    let published = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/results/quickstart/summary.csv"
+    );
+    assert!(
+        page.folder.bytes("summary.csv") == std::fs::read(published).unwrap(),
+        "the tables differ"
+    );
     page.browser.click("#report-tab");
-    page.browser.wait_for("document.querySelector('#report iframe')");
+    page.browser
+        .wait_for("document.querySelector('#report iframe')");
     page.assert_silent();
 }
 
-/// A slider changes the figures. Its link shows the same results, and Back returns to the earlier ones.
+/// A slider changes the figures. Its link shows the same results, and Back returns to the earlier
+/// ones.
 #[test]
 #[ignore = "slow: 15 s"]
 fn a_slider_changes_the_figures() {
-    let Some(page) = Playground::open("user-preferences") else { return };
+    let Some(page) = Playground::open("user-preferences") else {
+        return;
+    };
     let before = page.figure("Stale reads");
     page.slide("namespace.kv.cache.edge.ttl", 2);
     let value = "document.querySelector('[data-figure=\"Stale reads\"]').dataset.value";
-    page.browser.wait_for(&format!("Number({value}) !== {before}"));
+    page.browser
+        .wait_for(&format!("Number({value}) !== {before}"));
     page.browser.wait_for(FINISHED);
     let after = page.figure("Stale reads");
-    assert!(after > before, "a longer TTL makes more reads stale: {after}");
+    assert!(
+        after > before,
+        "a longer TTL makes more reads stale: {after}"
+    );
     let link = page.eval("location.href");
     page.browser.eval("history.back()");
-    page.browser.wait_for(&format!("{FINISHED} && Number({value}) === {before}"));
+    page.browser
+        .wait_for(&format!("{FINISHED} && Number({value}) === {before}"));
     let other = Browser::start().expect("there is a browser");
     other.open_address(link.as_str().expect("it is text"), DESK);
     other.wait_for(FINISHED);
@@ -120,12 +160,15 @@ fn a_slider_changes_the_figures() {
     page.assert_silent();
 }
 
-/// Figures name their setting from the moment at which a slider leaves it. A curve has the same trials in all points:
-/// the TTL cannot change the time of writes, so their curve is flat, although the first setting has run more trials.
+/// Figures name their setting from the moment at which a slider leaves it. A curve has the same
+/// trials in all points: the TTL cannot change the time of writes, so their curve is flat, although
+/// the first setting has run more trials.
 #[test]
 #[ignore = "slow: 8 s"]
 fn figures_belong_to_their_setting() {
-    let Some(page) = Playground::open("quickstart") else { return };
+    let Some(page) = Playground::open("quickstart") else {
+        return;
+    };
     let notes = page.browser.eval(
         "const slider = document.querySelector('[data-path$=ttl]');
          slider.value -= 1;
@@ -133,15 +176,25 @@ fn figures_belong_to_their_setting() {
          return [...document.querySelectorAll('.tile .interval')].map((it) => it.textContent)",
     );
     let notes = notes.as_array().expect("it is a list");
-    let is_named =
-        |note: &Value| note.as_str().is_some_and(|it| it.starts_with("for ") && it.ends_with("10s"));
+    let is_named = |note: &Value| {
+        note.as_str()
+            .is_some_and(|it| it.starts_with("for ") && it.ends_with("10s"))
+    };
     assert!(!notes.is_empty() && notes.iter().all(is_named), "{notes:?}");
     page.browser.wait_for(FINISHED);
-    assert_eq!(page.eval("document.querySelector('#figures.outdated')"), Value::Null);
+    assert_eq!(
+        page.eval("document.querySelector('#figures.outdated')"),
+        Value::Null
+    );
     page.browser.click("[data-path$=ttl] + .sweep");
     let dots = "[...document.querySelectorAll('[data-figure=\"Write p99\"] .dot .target')]";
     page.browser.wait_for(&format!("{dots}.length > 2"));
-    assert_eq!(page.eval(&format!("new Set({dots}.map((it) => it.getAttribute('cy'))).size")), 1);
+    assert_eq!(
+        page.eval(&format!(
+            "new Set({dots}.map((it) => it.getAttribute('cy'))).size"
+        )),
+        1
+    );
     page.assert_silent();
 }
 
@@ -149,7 +202,9 @@ fn figures_belong_to_their_setting() {
 #[test]
 #[ignore = "slow: 7 s"]
 fn errors_appear_while_typing() {
-    let Some(page) = Playground::open("quickstart") else { return };
+    let Some(page) = Playground::open("quickstart") else {
+        return;
+    };
     let edit = |from: &str, to: &str| {
         page.browser.eval(&format!(
             "const editor = document.getElementById('editor');
@@ -158,10 +213,16 @@ fn errors_appear_while_typing() {
         ));
     };
     edit("horizon", "horizn");
-    page.browser.wait_for("document.querySelector('#errors button')?.textContent === 'Line 11'");
-    assert_eq!(page.eval("document.querySelector('.marks mark').textContent"), "horizn");
+    page.browser
+        .wait_for("document.querySelector('#errors button')?.textContent === 'Line 11'");
+    assert_eq!(
+        page.eval("document.querySelector('.marks mark').textContent"),
+        "horizn"
+    );
     edit("horizn", "horizon");
-    page.browser.wait_for(&format!("!document.querySelector('#errors li') && {FINISHED}"));
+    page.browser.wait_for(&format!(
+        "!document.querySelector('#errors li') && {FINISHED}"
+    ));
     page.assert_silent();
 }
 
@@ -169,9 +230,12 @@ fn errors_appear_while_typing() {
 #[test]
 #[ignore = "slow: 4 s"]
 fn scenarios_can_name_files() {
-    let Some(browser) = Browser::start() else { return };
-    let folder =
-        Folder::empty().file("base.toml", SMALL).file("mine.toml", "extends = \"base.toml\"\ntrials = 3\n");
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let folder = Folder::empty()
+        .file("base.toml", SMALL)
+        .file("mine.toml", "extends = \"base.toml\"\ntrials = 3\n");
     let served = Served::start(folder.edgelag("play mine.toml --address 127.0.0.1:0"));
     browser.open_address(&served.address, DESK);
     browser.wait_for(FINISHED);

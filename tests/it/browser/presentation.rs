@@ -25,9 +25,14 @@ fn visible(browser: &Browser) -> Value {
 #[test]
 #[ignore = "slow: 6 s"]
 fn a_lesson_is_presented_step_by_step() {
-    let Some(browser) = Browser::start() else { return };
+    let Some(browser) = Browser::start() else {
+        return;
+    };
     let served = Served::start(Folder::empty().edgelag("play --address 127.0.0.1:0"));
-    browser.open_address(&format!("{}#05-what-a-ttl-costs&present", served.address), DESK);
+    browser.open_address(
+        &format!("{}#05-what-a-ttl-costs&present", served.address),
+        DESK,
+    );
     browser.wait_for(FINISHED);
     assert_eq!(visible(&browser), json!(["#title"]));
     browser.press(PAGE_DOWN);
@@ -39,7 +44,10 @@ fn a_lesson_is_presented_step_by_step() {
     let text = browser.eval("return document.querySelector('[data-part=result]').innerText");
     let text = text.as_str().expect("it is text");
     // The right answer of the lesson is 66 %, by simulation and by formula.
-    assert!(text.contains("20 %") && text.matches("66.").count() == 2, "{text}");
+    assert!(
+        text.contains("20 %") && text.matches("66.").count() == 2,
+        "{text}"
+    );
     browser.press(&PAGE_DOWN.repeat(2));
     browser.wait_for("document.querySelector('.world')");
     assert_eq!(visible(&browser), json!([".world"]));
@@ -48,9 +56,15 @@ fn a_lesson_is_presented_step_by_step() {
     browser.press(RIGHT);
     assert_eq!(visible(&browser), json!(["#solved"]));
     browser.press(PAGE_UP);
-    assert_eq!(browser.eval("return location.hash"), "#05-what-a-ttl-costs&present=6");
+    assert_eq!(
+        browser.eval("return location.hash"),
+        "#05-what-a-ttl-costs&present=6"
+    );
     browser.press(ESCAPE);
-    assert_eq!(visible(&browser), json!(["#top", "#title", ".found li", ".world", "#controls"]));
+    assert_eq!(
+        visible(&browser),
+        json!(["#top", "#title", ".found li", ".world", "#controls"])
+    );
     assert_eq!(browser.eval("return location.hash"), "#05-what-a-ttl-costs");
     assert_eq!(browser.console(), Vec::<String>::new());
 }

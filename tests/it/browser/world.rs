@@ -1,4 +1,5 @@
-//! The moving world in the browser: it shows the recorded messages and reads, and playback can go back.
+//! The moving world in the browser: it shows the recorded messages and reads, and playback can go
+//! back.
 
 use edgelag_experiment::recording::{RecordingSelector, record};
 use edgelag_report::{WORLD_STYLE, world_script};
@@ -9,11 +10,13 @@ use super::driver::{Browser, Screen};
 use crate::edgelag::Folder;
 use crate::lab::load;
 
-/// The recording of the quickstart in a page that keeps the world and its selected read as variables.
+/// The recording of the quickstart in a page that keeps the world and its selected read as
+/// variables.
 fn open(screen: Screen) -> Option<(Folder, Browser)> {
     let browser = Browser::start()?;
     let scenario = load(include_str!("../../../scenarios/quickstart.toml"));
-    let recording = record(&scenario.cases[0], 0, &RecordingSelector::default()).expect("it has writes");
+    let recording =
+        record(&scenario.cases[0], 0, &RecordingSelector::default()).expect("it has writes");
     let recording = serde_json::to_string(&recording).expect("it is valid JSON");
     let page = format!(
         "<!DOCTYPE html><meta charset=utf-8><meta name=viewport content='width=device-width'><style>{WORLD_STYLE}</style>\
@@ -29,10 +32,13 @@ fn open(screen: Screen) -> Option<(Folder, Browser)> {
     Some((folder, browser))
 }
 
-/// In the middle of each message's way, exactly the messages are drawn that the recording has under way then.
+/// In the middle of each message's way, exactly the messages are drawn that the recording has under
+/// way then.
 #[test]
 fn the_map_draws_the_recorded_messages() {
-    let Some((_folder, browser)) = open(DESK) else { return };
+    let Some((_folder, browser)) = open(DESK) else {
+        return;
+    };
     let differences = browser.eval(
         "const { messages } = recording;
          const wrong = [];
@@ -54,18 +60,25 @@ fn the_map_draws_the_recorded_messages() {
     assert_eq!(browser.console(), Vec::<String>::new());
 }
 
-/// Each stale read has a mark and a step of its own. The steps back show the same pictures again. The selected read
-/// can be explained.
+/// Each stale read has a mark and a step of its own. The steps back show the same pictures again.
+/// The selected read can be explained.
 #[test]
 fn playback_steps_to_stale_reads_and_back() {
-    let Some((_folder, browser)) = open(DESK) else { return };
+    let Some((_folder, browser)) = open(DESK) else {
+        return;
+    };
     let stale = browser
         .eval("return recording.operations.filter((one) => one.behind > 0 && one.ended_ns !== null).length");
-    assert_eq!(browser.eval("return document.querySelectorAll('.stale-read').length"), stale);
+    assert_eq!(
+        browser.eval("return document.querySelectorAll('.stale-read').length"),
+        stale
+    );
     browser.click(".next-stale");
     let caption = browser.eval("return document.querySelector('.caption').textContent");
     assert!(
-        caption.as_str().is_some_and(|text| text.contains("although a newer one committed")),
+        caption
+            .as_str()
+            .is_some_and(|text| text.contains("although a newer one committed")),
         "{caption}"
     );
     let pictures = browser.eval(
@@ -83,19 +96,26 @@ fn playback_steps_to_stale_reads_and_back() {
     let selected = browser.eval("return selected");
     assert_eq!(selected[0]["namespace"], "preferences");
     let begun = &selected[0]["begun_ns"];
-    let is_stale =
-        format!("return recording.operations.some((one) => one.begun_ns === {begun} && one.behind > 0)");
+    let is_stale = format!(
+        "return recording.operations.some((one) => one.begun_ns === {begun} && one.behind > 0)"
+    );
     assert_eq!(browser.eval(&is_stale), json!(true));
     assert_eq!(browser.console(), Vec::<String>::new());
 }
 
-/// The last instant shows what the stores held just before. The write that the featured read misses comes within two
-/// seconds, also after a change of size.
+/// The last instant shows what the stores held just before. The write that the featured read misses
+/// comes within two seconds, also after a change of size.
 #[test]
 fn playback_starts_before_the_write_and_ends_with_full_stores() {
-    let Some((_folder, browser)) = open(DESK) else { return };
+    let Some((_folder, browser)) = open(DESK) else {
+        return;
+    };
     browser.eval("world.map.draw()");
-    assert_eq!(browser.eval("return world.playback().atEnd()"), true, "Play starts at the beginning");
+    assert_eq!(
+        browser.eval("return world.playback().atEnd()"),
+        true,
+        "Play starts at the beginning"
+    );
     let lead =
         "const write = world.replay.operations.find((it) => it.committed === world.replay.featured.missed);
                 return world.tempo.played(write.begun)";
@@ -112,7 +132,9 @@ fn playback_starts_before_the_write_and_ends_with_full_stores() {
 /// An explanation never stays below another stale read.
 #[test]
 fn the_selection_follows_the_shown_read() {
-    let Some((_folder, browser)) = open(DESK) else { return };
+    let Some((_folder, browser)) = open(DESK) else {
+        return;
+    };
     let selected = browser.eval(
         "const { stale } = world.replay;
          world.select(stale[0]);
@@ -127,10 +149,17 @@ fn the_selection_follows_the_shown_read() {
 #[test]
 #[ignore = "slow: 3 s"]
 fn the_world_plays_on_a_phone() {
-    let Some((_folder, browser)) = open(Screen { width: 390, height: 844, is_dark: true }) else { return };
+    let Some((_folder, browser)) = open(Screen {
+        width: 390,
+        height: 844,
+        is_dark: true,
+    }) else {
+        return;
+    };
     browser.click(".play");
     browser.wait_for("document.querySelector('.flight') !== null");
-    let fits = "return document.documentElement.scrollWidth <= document.documentElement.clientWidth";
+    let fits =
+        "return document.documentElement.scrollWidth <= document.documentElement.clientWidth";
     assert_eq!(browser.eval(fits), json!(true));
     assert_eq!(browser.console(), Vec::<String>::new());
 }

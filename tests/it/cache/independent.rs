@@ -1,5 +1,6 @@
-//! Compares each hit with libcachesim (J. Yang and others, <https://github.com/1a1a11a/libCacheSim>), version 0.3.5
-//! of the Python package. Without the package the test prints a note and passes.
+//! Compares each hit with libcachesim (J. Yang and others,
+//! <https://github.com/1a1a11a/libCacheSim>), version 0.3.5 of the Python package. Without the
+//! package the test prints a note and passes.
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
@@ -8,19 +9,28 @@ use std::process::{Command, Stdio};
 use super::traces::{LARGE, Trace, traces};
 use super::{ask, room};
 
-/// Policies with the same definition in both programs: the name in libcachesim, and the setting of a scenario.
-const ALIKE: [(&str, &str); 5] =
-    [("fifo", "'fifo'"), ("lru", "'lru'"), ("lfu", "'lfu'"), ("sieve", "'sieve'"), ("s3-fifo", "'s3-fifo'")];
+/// Policies with the same definition in both programs: the name in libcachesim, and the setting of
+/// a scenario.
+const ALIKE: [(&str, &str); 5] = [
+    ("fifo", "'fifo'"),
+    ("lru", "'lru'"),
+    ("lfu", "'lfu'"),
+    ("sieve", "'sieve'"),
+    ("s3-fifo", "'s3-fifo'"),
+];
 
-/// Known differences: S3-FIFO in libcachesim never stores objects as large as its small queue, which the paper does
-/// not state.
+/// Known differences: S3-FIFO in libcachesim never stores objects as large as its small queue,
+/// which the paper does not state.
 fn is_defined_alike(policy: &str, trace: &str) -> bool {
     policy != "s3-fifo" || trace != LARGE
 }
 
 /// Whether Python has libcachesim.
 fn is_installed() -> bool {
-    let import = Command::new("python3").args(["-c", "import libcachesim"]).stderr(Stdio::null()).status();
+    let import = Command::new("python3")
+        .args(["-c", "import libcachesim"])
+        .stderr(Stdio::null())
+        .status();
     import.is_ok_and(|status| status.success())
 }
 
@@ -43,9 +53,15 @@ fn hits_are_those_of_an_independent_program() {
     let mut differ = Vec::new();
     for trace in traces() {
         let mut text = "trace\n".to_owned();
-        trace.requests.iter().for_each(|(key, size)| text += &format!("{key} {size}\n"));
+        trace
+            .requests
+            .iter()
+            .for_each(|(key, size)| text += &format!("{key} {size}\n"));
         asked.write_all(text.as_bytes()).expect("it reads");
-        for (theirs, ours) in ALIKE.into_iter().filter(|(name, _)| is_defined_alike(name, trace.name)) {
+        for (theirs, ours) in ALIKE
+            .into_iter()
+            .filter(|(name, _)| is_defined_alike(name, trace.name))
+        {
             for limit in trace.limits {
                 writeln!(asked, "cache {theirs} {limit}").expect("it reads");
                 let answer = answers.next().expect("it answers").expect("it is text");
@@ -61,10 +77,16 @@ fn hits_are_those_of_an_independent_program() {
 /// Finds the first difference between the hits of both programs.
 fn difference(trace: &Trace, policy: &str, limit: u64, theirs: &str) -> Option<String> {
     let mut room = room(policy, limit);
-    let ours: String =
-        trace.requests.iter().map(|&request| if ask(&mut room, request) { '1' } else { '0' }).collect();
+    let ours: String = trace
+        .requests
+        .iter()
+        .map(|&request| if ask(&mut room, request) { '1' } else { '0' })
+        .collect();
     assert_eq!(ours.len(), theirs.len());
-    let at = ours.bytes().zip(theirs.bytes()).position(|(ours, theirs)| ours != theirs)?;
+    let at = ours
+        .bytes()
+        .zip(theirs.bytes())
+        .position(|(ours, theirs)| ours != theirs)?;
     let hits = |text: &str| text.bytes().filter(|&answer| answer == b'1').count();
     Some(format!(
         "{}: {policy} with {limit}: other at request {at}; {} hits, {} there",

@@ -9,14 +9,17 @@ use rand::RngExt;
 use super::traces::{Trace, traces};
 use super::{POLICIES, ask, eviction, object, room};
 
-const ADMISSIONS: [Option<AdmissionSpec>; 2] = [None, Some(AdmissionSpec::SizeLimit(Bytes::new(700)))];
+const ADMISSIONS: [Option<AdmissionSpec>; 2] =
+    [None, Some(AdmissionSpec::SizeLimit(Bytes::new(700)))];
 
-/// Stored objects minus evicted and removed objects equal the content of the cache, which never exceeds the limit.
+/// Stored objects minus evicted and removed objects equal the content of the cache, which never
+/// exceeds the limit.
 #[test]
 fn content_equals_stored_minus_removed_objects() {
     for trace in traces() {
-        for (policy, admission) in
-            POLICIES.into_iter().flat_map(|p| ADMISSIONS.map(|admission| (p, admission)))
+        for (policy, admission) in POLICIES
+            .into_iter()
+            .flat_map(|p| ADMISSIONS.map(|admission| (p, admission)))
         {
             for limit in [Limit::Bytes(trace.limits[1]), Limit::Entries(50)] {
                 follows_its_own_account(&trace, policy, admission, limit);
@@ -25,8 +28,17 @@ fn content_equals_stored_minus_removed_objects() {
     }
 }
 
-fn follows_its_own_account(trace: &Trace, policy: &str, admission: Option<AdmissionSpec>, limit: Limit) {
-    let mut room = BoundedCache::new(Capacity { limit, eviction: eviction(policy), admission });
+fn follows_its_own_account(
+    trace: &Trace,
+    policy: &str,
+    admission: Option<AdmissionSpec>,
+    limit: Limit,
+) {
+    let mut room = BoundedCache::new(Capacity {
+        limit,
+        eviction: eviction(policy),
+        admission,
+    });
     let mut rng = RngStream::of_trial(1, 0).named(policy).rng();
     let mut held: BTreeMap<u64, u64> = BTreeMap::new();
     let mut evicted = Vec::new();
@@ -41,7 +53,10 @@ fn follows_its_own_account(trace: &Trace, policy: &str, admission: Option<Admiss
             held.insert(name(asked), size);
         }
         for gone in evicted.drain(..) {
-            assert!(held.remove(&name(gone)).is_some(), "{policy} drops what is not there");
+            assert!(
+                held.remove(&name(gone)).is_some(),
+                "{policy} drops what is not there"
+            );
         }
         if rng.random_range(0..10) == 0 {
             let dropped = object(rng.random_range(1..200));
@@ -52,19 +67,30 @@ fn follows_its_own_account(trace: &Trace, policy: &str, admission: Option<Admiss
             Limit::Bytes(_) => held.values().sum::<u64>(),
             Limit::Entries(_) => held.len() as u64,
         };
-        assert_eq!((room.used(), room.objects().count()), (counted, held.len()), "{policy}");
+        assert_eq!(
+            (room.used(), room.objects().count()),
+            (counted, held.len()),
+            "{policy}"
+        );
         assert!(counted <= limit.amount(), "{policy} holds {counted}");
     }
-    assert_eq!(room.objects().map(name).collect::<BTreeSet<_>>(), held.into_keys().collect());
+    assert_eq!(
+        room.objects().map(name).collect::<BTreeSet<_>>(),
+        held.into_keys().collect()
+    );
     room.clear();
     assert_eq!((room.used(), room.objects().count()), (0, 0));
 }
 
-/// The stack property (R. L. Mattson and others, Evaluation techniques for storage hierarchies, IBM Systems Journal
-/// 9(2), 1970): for objects of one size, a larger LRU cache contains everything that a smaller one contains.
+/// The stack property (R. L. Mattson and others, Evaluation techniques for storage hierarchies, IBM
+/// Systems Journal 9(2), 1970): for objects of one size, a larger LRU cache contains everything
+/// that a smaller one contains.
 #[test]
 fn a_larger_lru_cache_never_misses_what_a_smaller_one_hits() {
-    for trace in traces().into_iter().filter(|trace| trace.requests.iter().all(|&(_, size)| size == 1)) {
+    for trace in traces()
+        .into_iter()
+        .filter(|trace| trace.requests.iter().all(|&(_, size)| size == 1))
+    {
         let mut rooms = trace.limits.map(|limit| room("'lru'", limit));
         for &request in &trace.requests {
             let hits: Vec<bool> = rooms.iter_mut().map(|room| ask(room, request)).collect();
@@ -73,18 +99,29 @@ fn a_larger_lru_cache_never_misses_what_a_smaller_one_hits() {
     }
 }
 
-/// MIN evicts the object whose next request is farthest in the future (L. A. Belady, A study of replacement
-/// algorithms for a virtual-storage computer, IBM Systems Journal 5(2), 1966). For objects of one size no policy has
-/// more hits.
+/// MIN evicts the object whose next request is farthest in the future (L. A. Belady, A study of
+/// replacement algorithms for a virtual-storage computer, IBM Systems Journal 5(2), 1966). For
+/// objects of one size no policy has more hits.
 #[test]
 fn no_policy_has_more_hits_than_belady() {
-    for trace in traces().into_iter().filter(|trace| trace.requests.iter().all(|&(_, size)| size == 1)) {
+    for trace in traces()
+        .into_iter()
+        .filter(|trace| trace.requests.iter().all(|&(_, size)| size == 1))
+    {
         for limit in [trace.limits[0], trace.limits[2]] {
             let most = hits_of_min(&trace, limit as usize);
             for policy in POLICIES {
                 let mut room = room(policy, limit);
-                let hits = trace.requests.iter().filter(|&&request| ask(&mut room, request)).count();
-                assert!(hits <= most && hits > most / 10, "{}: {policy} {hits}, {most}", trace.name);
+                let hits = trace
+                    .requests
+                    .iter()
+                    .filter(|&&request| ask(&mut room, request))
+                    .count();
+                assert!(
+                    hits <= most && hits > most / 10,
+                    "{}: {policy} {hits}, {most}",
+                    trace.name
+                );
             }
         }
     }
@@ -117,7 +154,14 @@ fn a_cache_that_fits_everything_misses_each_object_once() {
         let hits = trace.requests.len() - different.len();
         for policy in POLICIES {
             let mut room = room(policy, 1 << 40);
-            assert_eq!(trace.requests.iter().filter(|&&request| ask(&mut room, request)).count(), hits);
+            assert_eq!(
+                trace
+                    .requests
+                    .iter()
+                    .filter(|&&request| ask(&mut room, request))
+                    .count(),
+                hits
+            );
         }
     }
 }
@@ -136,18 +180,26 @@ fn objects_larger_than_the_cache_evict_nothing() {
     }
 }
 
-/// Each fetch stores an object with the configured probability, so the first fetches of 10,000 objects store about
-/// that share.
+/// Each fetch stores an object with the configured probability, so the first fetches of 10,000
+/// objects store about that share.
 #[test]
 fn a_probability_admits_its_share() {
     let share = Probability::new(0.3).expect("it is a share");
     let admission = Some(AdmissionSpec::Probability(share));
-    let capacity = Capacity { limit: Limit::Entries(100_000), eviction: eviction("'lru'"), admission };
+    let capacity = Capacity {
+        limit: Limit::Entries(100_000),
+        eviction: eviction("'lru'"),
+        admission,
+    };
     let mut room = BoundedCache::new(capacity);
     let mut rng = RngStream::of_trial(3, 0).rng();
     let stores = |&key: &u32| room.store(object(key), Bytes::new(1), rng.random(), &mut Vec::new());
     let stored = (1..=10_000).filter(stores).count();
     assert_eq!(stored, room.objects().count());
     // Four standard deviations of a binomial count: 4 √(10,000 · 0.3 · 0.7) = 183.
-    assert!(room.objects().count().abs_diff(3_000) < 183, "{}", room.objects().count());
+    assert!(
+        room.objects().count().abs_diff(3_000) < 183,
+        "{}",
+        room.objects().count()
+    );
 }

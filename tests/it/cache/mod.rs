@@ -1,4 +1,5 @@
-//! Caches of limited capacity: eviction policies compared with an independent program and with their invariants.
+//! Caches of limited capacity: eviction policies compared with an independent program and with
+//! their invariants.
 
 mod independent;
 mod laws;
@@ -21,7 +22,11 @@ fn eviction(text: &str) -> EvictionSpec {
 
 /// An empty cache with a limit in bytes.
 fn room(policy: &str, limit: u64) -> BoundedCache {
-    let capacity = Capacity { limit: Limit::Bytes(limit), eviction: eviction(policy), admission: None };
+    let capacity = Capacity {
+        limit: Limit::Bytes(limit),
+        eviction: eviction(policy),
+        admission: None,
+    };
     BoundedCache::new(capacity)
 }
 

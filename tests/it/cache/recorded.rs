@@ -7,7 +7,13 @@ use super::POLICIES;
 use crate::lab::load;
 
 fn without_events(observations: &Observations) -> String {
-    format!("{:?}", Observations { events: 0, ..observations.clone() })
+    format!(
+        "{:?}",
+        Observations {
+            events: 0,
+            ..observations.clone()
+        }
+    )
 }
 
 /// With writes, expiring entries, deleted values, and replicas at two of three locations.
@@ -35,7 +41,10 @@ fn recorded_trials_have_the_same_measurements() {
         for execution in [Execution::General, Execution::Direct] {
             let measured = run_trial(case, 0, execution, 1, &|_| true).expect("nothing waits");
             assert_eq!(measured.fingerprint, recorded.fingerprint, "{capacity}");
-            assert!(without_events(&measured) == without_events(&recorded), "{capacity}");
+            assert!(
+                without_events(&measured) == without_events(&recorded),
+                "{capacity}"
+            );
         }
     }
 }

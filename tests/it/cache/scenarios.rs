@@ -11,7 +11,11 @@ fn run(text: &str) -> (Vec<Row>, Vec<(u64, u64)>) {
     let general = Execution::General;
     let outcomes: Vec<CaseTrials> =
         experiment::run(&scenario.cases, 2, general, &|_| true).expect("it applies");
-    let prints = outcomes[0].trials.iter().map(|trial| (trial.fingerprint, trial.events)).collect();
+    let prints = outcomes[0]
+        .trials
+        .iter()
+        .map(|trial| (trial.fingerprint, trial.events))
+        .collect();
     (experiment::summarise(&outcomes).rows, prints)
 }
 
@@ -40,10 +44,14 @@ fn a_capacity_that_holds_everything_is_none() {
             continue;
         }
         let policy = policies[index as usize % policies.len()];
-        let site =
-            format!("[site.all]\nat = \"edges\"\ncache = {{ entries = 1_000_000, eviction = {policy} }}\n");
+        let site = format!(
+            "[site.all]\nat = \"edges\"\ncache = {{ entries = 1_000_000, eviction = {policy} }}\n"
+        );
         let (mut rows, prints) = run(&format!("{text}{site}"));
-        assert!(rows.iter().all(|row| !row.metric.ends_with("evictions") || row.estimate.value == 0.0));
+        assert!(
+            rows.iter()
+                .all(|row| !row.metric.ends_with("evictions") || row.estimate.value == 0.0)
+        );
         limited += usize::from(rows.iter().any(|row| row.metric == "cache_entries"));
         rows.retain(|row| !OF_CAPACITY.contains(&row.metric));
         assert!((rows, prints) == run(&text), "scenario {index}:\n{text}");
@@ -51,8 +59,8 @@ fn a_capacity_that_holds_everything_is_none() {
     assert!(limited > 20, "{limited}");
 }
 
-/// Two namespaces share 40 kB at three edges and in an upper tier, with write-through, purges by tag, updates and
-/// sessions.
+/// Two namespaces share 40 kB at three edges and in an upper tier, with write-through, purges by
+/// tag, updates and sessions.
 const SHARED: &str = r#"
     seed = 3
     trials = 2
@@ -94,12 +102,15 @@ const SHARED: &str = r#"
 fn namespaces_share_the_capacity_of_a_location() {
     for policy in super::POLICIES {
         let scenario = load(&SHARED.replace("POLICY", policy));
-        let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it applies");
+        let outcomes =
+            experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it applies");
         for trial in &outcomes[0].trials {
             for (tier, locations) in [(0, 3), (1, 1)] {
                 let bytes = |at: usize| -> Vec<u64> {
-                    let rooms =
-                        trial.namespaces.iter().filter_map(|space| space.bounded_caches[tier].get(at));
+                    let rooms = trial
+                        .namespaces
+                        .iter()
+                        .filter_map(|space| space.bounded_caches[tier].get(at));
                     rooms.map(|room| room.bytes).collect()
                 };
                 let full: Vec<u64> = (0..outcomes[0].case.locations.len())
@@ -107,24 +118,43 @@ fn namespaces_share_the_capacity_of_a_location() {
                     .filter(|&bytes| bytes > 0)
                     .collect();
                 assert_eq!(full.len(), locations, "{policy}");
-                assert!(full.iter().all(|&bytes| (10_000..=40_000).contains(&bytes)), "{policy}: {full:?}");
+                assert!(
+                    full.iter().all(|&bytes| (10_000..=40_000).contains(&bytes)),
+                    "{policy}: {full:?}"
+                );
             }
             let evicted = |space: &edgelag_core::observe::NamespaceTally| -> u64 {
-                space.bounded_caches.iter().flatten().map(|room| room.evictions).sum()
+                space
+                    .bounded_caches
+                    .iter()
+                    .flatten()
+                    .map(|room| room.evictions)
+                    .sum()
             };
-            assert!(trial.namespaces.iter().all(|space| evicted(space) > 100), "{policy}");
+            assert!(
+                trial.namespaces.iter().all(|space| evicted(space) > 100),
+                "{policy}"
+            );
         }
     }
 }
 
-/// If each value is larger than the cache, nothing is stored, and every request that is not coalesced is fetched.
+/// If each value is larger than the cache, nothing is stored, and every request that is not
+/// coalesced is fetched.
 #[test]
 fn a_cache_smaller_than_any_object_stays_empty() {
     let text = draw_small().replace("CAPACITY", "bytes = \"500B\"");
     let (rows, _) = run(&text);
-    let value = |metric: &str| rows.iter().find(|row| row.metric == metric).map(|row| row.estimate.value);
+    let value = |metric: &str| {
+        rows.iter()
+            .find(|row| row.metric == metric)
+            .map(|row| row.estimate.value)
+    };
     assert_eq!(value("hit_ratio"), Some(0.0));
-    assert_eq!((value("byte_hit_ratio"), value("cache_entries")), (Some(0.0), Some(0.0)));
+    assert_eq!(
+        (value("byte_hit_ratio"), value("cache_entries")),
+        (Some(0.0), Some(0.0))
+    );
 }
 
 fn draw_small() -> String {

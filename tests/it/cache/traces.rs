@@ -23,7 +23,11 @@ pub(super) const LARGE: &str = "large objects";
 pub(super) fn traces() -> Vec<Trace> {
     let drawn = |name, draw: fn(&mut Rng) -> Vec<u32>| {
         let keys = draw(&mut rng(name));
-        Trace { name, requests: keys.into_iter().map(|key| (key, 1)).collect(), limits: OBJECTS }
+        Trace {
+            name,
+            requests: keys.into_iter().map(|key| (key, 1)).collect(),
+            limits: OBJECTS,
+        }
     };
     vec![
         drawn("zipf 0.6", |rng| zipf(rng, 0.6)),
@@ -37,7 +41,11 @@ pub(super) fn traces() -> Vec<Trace> {
             requests: of_sizes(1_000),
             limits: [12_000, 20_000, 70_000, 200_000, 577_777],
         },
-        Trace { name: LARGE, requests: of_sizes(20_000), limits: [6_000, 20_000, 70_000, 200_000, 777_777] },
+        Trace {
+            name: LARGE,
+            requests: of_sizes(20_000),
+            limits: [6_000, 20_000, 70_000, 200_000, 777_777],
+        },
     ]
 }
 
@@ -80,13 +88,17 @@ fn scans_and_loops(rng: &mut Rng) -> Vec<u32> {
 /// Half of the requests are for objects that are requested only once.
 fn asked_once(rng: &mut Rng) -> Vec<u32> {
     let draw = zipf_draw(1.0);
-    (0..REQUESTS as u32).map(|at| if rng.random() { draw(rng) } else { 10_000 + at }).collect()
+    (0..REQUESTS as u32)
+        .map(|at| if rng.random() { draw(rng) } else { 10_000 + at })
+        .collect()
 }
 
 /// The popular objects change every thousand requests.
 fn shifting(rng: &mut Rng) -> Vec<u32> {
     let draw = zipf_draw(1.1);
-    (0..REQUESTS as u32).map(|at| (draw(rng) + at / 1_000 * 137) % 3_000 + 1).collect()
+    (0..REQUESTS as u32)
+        .map(|at| (draw(rng) + at / 1_000 * 137) % 3_000 + 1)
+        .collect()
 }
 
 /// Objects of 1 to 1,000 bytes, and a few of up to `most` bytes.
@@ -97,10 +109,12 @@ fn of_sizes(most: u64) -> Vec<(u32, u64)> {
     let mut requests = Vec::new();
     for _ in 0..REQUESTS {
         let key = draw(&mut rng);
-        let size = *sizes.entry(key).or_insert_with(|| match rng.random_range(0..50) {
-            0 => rng.random_range(900..=most),
-            _ => rng.random_range(1..=1_000),
-        });
+        let size = *sizes
+            .entry(key)
+            .or_insert_with(|| match rng.random_range(0..50) {
+                0 => rng.random_range(900..=most),
+                _ => rng.random_range(1..=1_000),
+            });
         requests.push((key, size));
     }
     requests

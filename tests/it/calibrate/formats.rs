@@ -11,7 +11,11 @@ pub(super) fn millis() -> impl Iterator<Item = u64> {
 
 /// A text with a line for each time, the number of the line and the time.
 pub(super) fn lines(head: &str, line: impl Fn(usize, u64) -> String) -> String {
-    millis().enumerate().fold(head.to_owned(), |text, (at, time)| text + &line(at, time) + "\n")
+    millis()
+        .enumerate()
+        .fold(head.to_owned(), |text, (at, time)| {
+            text + &line(at, time) + "\n"
+        })
 }
 
 /// Written by the crate `hdrhistogram` 7.6: three intervals of 5 s with two digits, in ns.
@@ -50,9 +54,16 @@ pub(super) fn samples() -> Vec<(&'static str, String)> {
     vec![
         (
             "k6.csv",
-            lines("timestamp,metric_name,method,metric_value,url\n", |at, time| {
-                format!("{},http_req_duration,GET,{time}.0,/{}", 1_800_000_000 + at, at % 7)
-            }),
+            lines(
+                "timestamp,metric_name,method,metric_value,url\n",
+                |at, time| {
+                    format!(
+                        "{},http_req_duration,GET,{time}.0,/{}",
+                        1_800_000_000 + at,
+                        at % 7
+                    )
+                },
+            ),
         ),
         ("k6.json", lines("", k6_json)),
         (
@@ -63,35 +74,71 @@ pub(super) fn samples() -> Vec<(&'static str, String)> {
         ),
         (
             "pgbench",
-            lines("", |at, time| format!("0 {at} {} 0 {} 0 1000", time * 1000 + 1000, 1_800_000_000 + at)),
+            lines("", |at, time| {
+                format!(
+                    "0 {at} {} 0 {} 0 1000",
+                    time * 1000 + 1000,
+                    1_800_000_000 + at
+                )
+            }),
         ),
         ("spans", lines("", span)),
-        ("nginx", lines("", |at, time| access(at, &format!("rt=9.000 urt=\"{:.3}\"", time as f64 / 1e3)))),
-        ("apache", lines("", |at, time| access(at, &(time * 1000).to_string()))),
+        (
+            "nginx",
+            lines("", |at, time| {
+                access(at, &format!("rt=9.000 urt=\"{:.3}\"", time as f64 / 1e3))
+            }),
+        ),
+        (
+            "apache",
+            lines("", |at, time| access(at, &(time * 1000).to_string())),
+        ),
         (
             "nginx-ingress",
             lines("", |at, time| {
-                access(at, &format!("[kv] 10.0.0.1:80 0.000, {:.3} 200 \"-\"", time as f64 / 1e3))
+                access(
+                    at,
+                    &format!("[kv] 10.0.0.1:80 0.000, {:.3} 200 \"-\"", time as f64 / 1e3),
+                )
             }),
         ),
-        ("apache-host", lines("", |at, time| access(at, &format!("{} kv.example", time * 1000)))),
+        (
+            "apache-host",
+            lines("", |at, time| {
+                access(at, &format!("{} kv.example", time * 1000))
+            }),
+        ),
         (
             "ping",
-            lines("PING b.example (10.0.0.1) 56(84) bytes of data.\n", |at, time| {
-                format!("64 bytes from b.example: icmp_seq={} ttl=61 time={time}.0 ms", at + 1)
-            }),
+            lines(
+                "PING b.example (10.0.0.1) 56(84) bytes of data.\n",
+                |at, time| {
+                    format!(
+                        "64 bytes from b.example: icmp_seq={} ttl=61 time={time}.0 ms",
+                        at + 1
+                    )
+                },
+            ),
         ),
         (
             "ping-windows",
-            lines("\nPing wird ausgeführt für b.example [10.0.0.1] mit 32 Bytes Daten:\n", |_, time| {
-                format!("Antwort von 10.0.0.1: Bytes=32 Zeit={time}ms TTL=61")
-            }),
+            lines(
+                "\nPing wird ausgeführt für b.example [10.0.0.1] mit 32 Bytes Daten:\n",
+                |_, time| format!("Antwort von 10.0.0.1: Bytes=32 Zeit={time}ms TTL=61"),
+            ),
         ),
         (
             "fping-c",
-            lines("", |at, time| format!("b.example : [{at}], 64 bytes, {time}.0 ms (50.5 avg, 0% loss)")),
+            lines("", |at, time| {
+                format!("b.example : [{at}], 64 bytes, {time}.0 ms (50.5 avg, 0% loss)")
+            }),
         ),
-        ("fping", millis().fold("b.example :".to_owned(), |text, time| format!("{text} {time}.00")) + "\n"),
+        (
+            "fping",
+            millis().fold("b.example :".to_owned(), |text, time| {
+                format!("{text} {time}.00")
+            }) + "\n",
+        ),
         (
             "curl",
             lines("time_connect;pop;time_namelookup\n", |_, time| {
@@ -100,7 +147,12 @@ pub(super) fn samples() -> Vec<(&'static str, String)> {
         ),
         (
             "curl-names",
-            lines("", |_, time| format!("time_namelookup: 0.000\n  time_connect: {:.3}", time as f64 / 1e3)),
+            lines("", |_, time| {
+                format!(
+                    "time_namelookup: 0.000\n  time_connect: {:.3}",
+                    time as f64 / 1e3
+                )
+            }),
         ),
         ("log.hlog", HDR_LOG.to_owned()),
     ]
@@ -111,19 +163,30 @@ fn samples_have_their_quantiles() {
     for (name, text) in samples() {
         let text = calibrated(name, &text);
         let is_known = |quantile: &str, expected: f64| {
-            let (_, rest) =
-                text.split_once(quantile).unwrap_or_else(|| panic!("{name}: no {quantile}\n{text}"));
+            let (_, rest) = text
+                .split_once(quantile)
+                .unwrap_or_else(|| panic!("{name}: no {quantile}\n{text}"));
             let value: f64 = rest.split("ms").next().unwrap().parse().unwrap();
-            assert!((value / expected - 1.0).abs() < 0.01, "{name}: {quantile} {value} ms");
+            assert!(
+                (value / expected - 1.0).abs() < 0.01,
+                "{name}: {quantile} {value} ms"
+            );
         };
         is_known("p50 ", 50.5);
         is_known("p90 ", 90.5);
-        assert!(!name.contains("ping") || text.contains("b.example"), "{name}\n{text}");
-        assert!(text.contains("100 samples") && text.contains("too few samples for p95"), "{name}\n{text}");
+        assert!(
+            !name.contains("ping") || text.contains("b.example"),
+            "{name}\n{text}"
+        );
+        assert!(
+            text.contains("100 samples") && text.contains("too few samples for p95"),
+            "{name}\n{text}"
+        );
     }
 }
 
-/// 50 samples up to 10 ms, 40 more up to 100 ms and 10 up to 1 s: p90 is exactly 100 ms, and half of the second bucket is 70 %.
+/// 50 samples up to 10 ms, 40 more up to 100 ms and 10 up to 1 s: p90 is exactly 100 ms, and half
+/// of the second bucket is 70 %.
 #[test]
 fn histograms_are_interpolated_in_their_buckets() {
     // Sorted as text, as Prometheus does.
@@ -141,12 +204,22 @@ fn histograms_are_interpolated_in_their_buckets() {
          \"aggregationTemporality\":2}}}}]}}]}}]}}\n"
     );
     // `rate(…[5m])` has the same samples, divided by 300 s.
-    let rates = [(500, "1.6666666666666667"), (900, "3"), (1000, "3.3333333333333335")];
-    let rates = rates.iter().fold(prometheus.clone(), |text, (count, rate)| {
-        text.replace(&format!("\"{count}\""), &format!("\"{rate}\""))
-    });
+    let rates = [
+        (500, "1.6666666666666667"),
+        (900, "3"),
+        (1000, "3.3333333333333335"),
+    ];
+    let rates = rates
+        .iter()
+        .fold(prometheus.clone(), |text, (count, rate)| {
+            text.replace(&format!("\"{count}\""), &format!("\"{rate}\""))
+        });
     // Cumulative counts are exported again and again.
-    for (name, text) in [("prometheus", prometheus), ("rates", rates), ("otlp", otlp.repeat(3))] {
+    for (name, text) in [
+        ("prometheus", prometheus),
+        ("rates", rates),
+        ("otlp", otlp.repeat(3)),
+    ] {
         let text = calibrated(name, &text);
         for words in [
             "reads, 1000 samples: p50 10ms (bucket 0ns to 10ms), p90 100ms (bucket 10ms to 100ms)",
@@ -157,7 +230,8 @@ fn histograms_are_interpolated_in_their_buckets() {
     }
 }
 
-/// Files with percentiles become tables of percentiles. What a file cannot tell is missing, and said.
+/// Files with percentiles become tables of percentiles. What a file cannot tell is missing, and
+/// said.
 #[test]
 fn summaries_give_what_they_have() {
     let cloudwatch = "{\"Datapoints\": [{\"Unit\": \"Seconds\", \"SampleCount\": 3, \"ExtendedStatistics\": {\"p50\": 0.01, \
@@ -165,10 +239,20 @@ fn summaries_give_what_they_have() {
                       \"p99.9\": 0.4}}]}";
     let mut hgrm = "       Value     Percentile TotalCount 1/(1-Percentile)\n\n".to_owned();
     for i in 1..=100 {
-        let _ = writeln!(hgrm, "  {i}.000 {:.12}  {}  {:.2}", f64::from(i) / 100.0, i * 10, 1.0);
+        let _ = writeln!(
+            hgrm,
+            "  {i}.000 {:.12}  {}  {:.2}",
+            f64::from(i) / 100.0,
+            i * 10,
+            1.0
+        );
     }
     for (name, text, words) in [
-        ("a.txt", cloudwatch, "replica_read = { p50 = \"12.5ms\", \"p99.9\" = \"250ms\" }"),
+        (
+            "a.txt",
+            cloudwatch,
+            "replica_read = { p50 = \"12.5ms\", \"p99.9\" = \"250ms\" }",
+        ),
         (
             "a.csv",
             "\"Time\",\"p50\",\"p99\",\"requests\"\n1,10 ms,1 s,30 req/s\n2,20 ms,2 s,10 req/s\n",
@@ -201,7 +285,11 @@ fn summaries_give_what_they_have() {
                    [READ], 99thPercentileLatency(us), 1900\n[CLEANUP], Operations, 5\n",
             "p95 = \"900us\", p99 = \"1.9ms\"",
         ),
-        ("a.txt", &hgrm, "1000 samples: least 1ms, p50 50ms, p90 90ms, p95 95ms, p99 99ms"),
+        (
+            "a.txt",
+            &hgrm,
+            "1000 samples: least 1ms, p50 50ms, p90 90ms, p95 95ms, p99 99ms",
+        ),
         (
             "mtr-fra-sin.txt",
             "Start: now\nHOST: vm  Loss%   Snt   Last   Avg  Best  Wrst StDev\n 1.|-- 10.1.1.1 0.0%  60  9.0 9.0 8.0 9.0 1.0\n\

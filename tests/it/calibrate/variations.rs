@@ -14,9 +14,20 @@ use crate::edgelag::Folder;
 fn line_ends_and_a_truncated_end_change_nothing() {
     for (name, text) in samples() {
         let whole = calibrated(name, &text);
-        assert_eq!(calibrated(name, &text.replace('\n', "\r\n")), whole, "{name}");
-        assert_eq!(calibrated(name, &format!("\u{feff}{text}")), whole, "{name}");
-        assert!(calibrated(name, &text[..text.len() - 20]).contains(" samples: "), "{name}");
+        assert_eq!(
+            calibrated(name, &text.replace('\n', "\r\n")),
+            whole,
+            "{name}"
+        );
+        assert_eq!(
+            calibrated(name, &format!("\u{feff}{text}")),
+            whole,
+            "{name}"
+        );
+        assert!(
+            calibrated(name, &text[..text.len() - 20]).contains(" samples: "),
+            "{name}"
+        );
     }
 }
 
@@ -25,11 +36,23 @@ fn files_are_unpacked_and_others_refused() {
     let (_, text) = &samples()[0];
     let mut packed = GzEncoder::new(Vec::new(), Compression::default());
     packed.write_all(text.as_bytes()).unwrap();
-    let folder = Folder::empty().file("k6", text).file("k6.gz", packed.finish().unwrap());
-    let folder =
-        folder.file("empty", "").file("noise", [0xFF, 0, 7, 200].repeat(99)).file("text", "Dear Sir\n");
+    let folder = Folder::empty()
+        .file("k6", text)
+        .file("k6.gz", packed.finish().unwrap());
+    let folder = folder
+        .file("empty", "")
+        .file("noise", [0xFF, 0, 7, 200].repeat(99))
+        .file("text", "Dear Sir\n");
     let plain = folder.edgelag("calibrate k6").run().exits(0).stdout();
-    assert_eq!(folder.edgelag("calibrate k6.gz").run().exits(0).stdout().replace("k6.gz", "k6"), plain);
+    assert_eq!(
+        folder
+            .edgelag("calibrate k6.gz")
+            .run()
+            .exits(0)
+            .stdout()
+            .replace("k6.gz", "k6"),
+        plain
+    );
     for (name, problem) in [
         ("empty", "cannot read empty: it is empty"),
         ("noise", "unknown format"),
@@ -47,29 +70,44 @@ fn files_are_unpacked_and_others_refused() {
     assert!(!folder.at("out.toml").exists());
 }
 
-/// 200 transactions, of which the first 50 take 60 ms more. 10 a second, so the warm-up ends after 5 s.
+/// 200 transactions, of which the first 50 take 60 ms more. 10 a second, so the warm-up ends after
+/// 5 s.
 #[test]
 fn a_warm_up_is_left_out() {
     let times = millis().chain(millis()).enumerate();
     let text = times.fold(String::new(), |text, (at, time)| {
         let time = (time % 10 + if at < 50 { 60 } else { 1 }) * 1000;
-        format!("{text}0 {at} {time} 0 {} {}\n", 1_800_000_000 + at / 10, at % 10 * 100_000)
+        format!(
+            "{text}0 {at} {time} 0 {} {}\n",
+            1_800_000_000 + at / 10,
+            at % 10 * 100_000
+        )
     });
     let text = calibrated("pgbench", &text);
-    assert!(text.contains("were slower than the rest (warm-up)"), "{text}");
+    assert!(
+        text.contains("were slower than the rest (warm-up)"),
+        "{text}"
+    );
     assert!(
         !text.contains("60ms") && text.contains("arrivals.poisson = \"10.1/s\"    # 200 requests"),
         "{text}"
     );
 }
 
-/// Ten workers on a server that needs 10 ms for each request: the first waits for none, the tenth and all later ones for nine.
-/// Only the last one is fast, because the others have finished.
+/// Ten workers on a server that needs 10 ms for each request: the first waits for none, the tenth
+/// and all later ones for nine. Only the last one is fast, because the others have finished.
 #[test]
 fn times_of_a_saturated_server_are_refused() {
     let text = (0..400).fold("response-time,offset\n".to_owned(), |text, at: usize| {
-        let (waiting, start) = (if at == 399 { 1 } else { at.min(9) + 1 }, at.saturating_sub(9));
-        format!("{text}{:.3},{:.3}\n", waiting as f64 * 0.01, start as f64 * 0.01)
+        let (waiting, start) = (
+            if at == 399 { 1 } else { at.min(9) + 1 },
+            at.saturating_sub(9),
+        );
+        format!(
+            "{text}{:.3},{:.3}\n",
+            waiting as f64 * 0.01,
+            start as f64 * 0.01
+        )
     });
     refused(&text, "the server was saturated");
 }
@@ -82,8 +120,9 @@ fn refused(text: &str, problem: &str) {
 
 /// An answer of Prometheus with these labels and values.
 fn prometheus(series: &[(&str, &str)]) -> String {
-    let one =
-        |(labels, value): &(&str, &str)| format!("{{\"metric\":{{{labels}}},\"value\":[1,\"{value}\"]}}");
+    let one = |(labels, value): &(&str, &str)| {
+        format!("{{\"metric\":{{{labels}}},\"value\":[1,\"{value}\"]}}")
+    };
     let all: Vec<String> = series.iter().map(one).collect();
     format!(
         "{{\"status\":\"success\",\"data\":{{\"resultType\":\"vector\",\"result\":[{}]}}}}",
@@ -95,7 +134,10 @@ fn prometheus(series: &[(&str, &str)]) -> String {
 fn files_without_usable_numbers_are_refused() {
     let whole = prometheus(&[(r#""le":"0.1""#, "NaN"), (r#""le":"+Inf""#, "NaN")]);
     for (text, problem) in [
-        (&prometheus(&[])[..], "no usable times or requests (format: Prometheus query)"),
+        (
+            &prometheus(&[])[..],
+            "no usable times or requests (format: Prometheus query)",
+        ),
         (&whole, "no usable times or requests"),
         (&whole[..whole.len() - 9], "its JSON is invalid: EOF"),
         (
@@ -119,20 +161,34 @@ fn files_without_usable_numbers_are_refused() {
 #[test]
 fn text_in_a_file_adds_no_settings() {
     let label = r#""method":"GET\n[limits]\nmemory = \"1kB\"\n#""#;
-    let query = prometheus(&[(label, "0.2"), (r#""le":"0.1""#, "9"), (r#""le":"+Inf""#, "9")]);
+    let query = prometheus(&[
+        (label, "0.2"),
+        (r#""le":"0.1""#, "9"),
+        (r#""le":"+Inf""#, "9"),
+    ]);
     let matrix = "from,to,rtt_ms\n\"a\n[limits]\nb\",SIN,5\n";
     for text in [&query, matrix] {
         let text = calibrated("file\n[limits]\nmemory = \"1kB\"", text);
-        assert!(!text.contains("\n[limits]") && text.contains("\\u{a}[limits]"), "{text}");
+        assert!(
+            !text.contains("\n[limits]") && text.contains("\\u{a}[limits]"),
+            "{text}"
+        );
     }
 }
 
 /// Two hosts in Frankfurt, and a place that edgelag does not know.
 #[test]
 fn sites_are_unique_and_have_known_locations() {
-    let places = ["fra.a", "fra.b", "dc-one"].map(|place| format!(r#""le":"0.1","region":"{place}""#));
-    let text = calibrated("file", &prometheus(&places.each_ref().map(|labels| (&labels[..], "9"))));
-    assert!(text.matches("[site.FRA]").count() == 1 && text.contains("own.dc-one = {}"), "{text}");
+    let places =
+        ["fra.a", "fra.b", "dc-one"].map(|place| format!(r#""le":"0.1","region":"{place}""#));
+    let text = calibrated(
+        "file",
+        &prometheus(&places.each_ref().map(|labels| (&labels[..], "9"))),
+    );
+    assert!(
+        text.matches("[site.FRA]").count() == 1 && text.contains("own.dc-one = {}"),
+        "{text}"
+    );
 }
 
 /// 20 % are below 100 ms, the highest bound; then 99 %.
@@ -145,9 +201,15 @@ fn times_above_all_buckets_have_no_percentiles() {
     let name = r#""__name__":"http_request_duration_milliseconds_bucket","#;
     refused(&text(name, ["10", "100"], "2000"), "p50 above 100ms");
     let most_above = calibrated("file", &text("", ["0.01", "0.1"], "2000"));
-    assert!(most_above.contains("p50 above 100ms") && !most_above.contains("replica_read"), "{most_above}");
+    assert!(
+        most_above.contains("p50 above 100ms") && !most_above.contains("replica_read"),
+        "{most_above}"
+    );
     let few_above = calibrated("file", &text(name, ["10", "100"], "9900"));
-    assert!(few_above.contains("p99 100ms (bucket 10ms to 100ms), p99.9 above 100ms"), "{few_above}");
+    assert!(
+        few_above.contains("p99 100ms (bucket 10ms to 100ms), p99.9 above 100ms"),
+        "{few_above}"
+    );
 }
 
 /// Versions of k6 before 0.31 do not write `expected_response`.
@@ -156,24 +218,33 @@ fn the_status_tells_which_requests_of_k6_failed() {
     let text = "metric_name,timestamp,metric_value,method,status\nhttp_req_duration,1,221.9,GET,200\n\
                 http_req_duration,2,1.9,GET,500\nhttp_req_duration,3,0,GET,0\n";
     let text = calibrated("file", text);
-    assert!(text.contains("2 requests failed") && text.contains("replica_read = \"221.9ms\""), "{text}");
+    assert!(
+        text.contains("2 requests failed") && text.contains("replica_read = \"221.9ms\""),
+        "{text}"
+    );
 }
 
 /// The connection takes 4 ms, and failed requests 1 ms.
 #[test]
 fn a_client_time_is_reduced_by_the_round_trip() {
-    let text = lines("metric_name,timestamp,metric_value,expected_response,method\n", |at, _| {
-        let connecting = format!("http_req_connecting,{at},4.0,true,GET");
-        let failed = format!("http_req_duration,{at},1.0,false,GET");
-        format!("{connecting}\n{failed}\nhttp_req_duration,{at},24.0,true,GET")
-    });
+    let text = lines(
+        "metric_name,timestamp,metric_value,expected_response,method\n",
+        |at, _| {
+            let connecting = format!("http_req_connecting,{at},4.0,true,GET");
+            let failed = format!("http_req_duration,{at},1.0,false,GET");
+            format!("{connecting}\n{failed}\nhttp_req_duration,{at},24.0,true,GET")
+        },
+    );
     let text = calibrated("k6", &text);
-    assert!(text.contains("p50 24ms") && text.contains("service.replica_read = \"20ms\""), "{text}");
+    assert!(
+        text.contains("p50 24ms") && text.contains("service.replica_read = \"20ms\""),
+        "{text}"
+    );
     assert!(text.contains("100 requests failed"), "{text}");
 }
 
-/// Over 100 s: 3 requests a second from one address, of which each third writes, and 1 from another. Each key is used four
-/// times, so all are equally popular.
+/// Over 100 s: 3 requests a second from one address, of which each third writes, and 1 from
+/// another. Each key is used four times, so all are equally popular.
 #[test]
 fn logs_have_traffic_by_place_and_keys() {
     let text = (0..400).fold(String::new(), |text, at| {
@@ -182,7 +253,11 @@ fn logs_have_traffic_by_place_and_keys() {
         format!("{text}10.0.0.{place} - - [01/Jan/2026:00:{minute:02}:{second:02} +0000] \"{word} /{} HTTP/1.1\" 200 512\n", at % 100)
     });
     let folder = Folder::empty().file("access.log", text);
-    let text = folder.edgelag("calibrate access.log --place 10.0.0.1=FRA").run().exits(0).stdout();
+    let text = folder
+        .edgelag("calibrate access.log --place 10.0.0.1=FRA")
+        .run()
+        .exits(0)
+        .stdout();
     for words in [
         "this log has no times",
         "[client.FRA]\nat = \"FRA\"\nnamespace = \"store\"\narrivals.poisson = \"3/s\"    # 300 requests in 100 s",
@@ -195,16 +270,29 @@ fn logs_have_traffic_by_place_and_keys() {
     }
 }
 
-/// A dashboard with 300 reads and a log of 100, in both orders. The folder of the result is missing.
+/// A dashboard with 300 reads and a log of 100, in both orders. The folder of the result is
+/// missing.
 #[test]
 fn the_file_with_more_samples_gives_the_service_times() {
-    let log = "10.0.0.1 - - [21/Dec/2026:08:40:09 +0530] \"GET /a HTTP/1.1\" 200 512 \"-\" \"a\" 0.016\n";
+    let log =
+        "10.0.0.1 - - [21/Dec/2026:08:40:09 +0530] \"GET /a HTTP/1.1\" 200 512 \"-\" \"a\" 0.016\n";
     let summary = "operation,count,p50_ms,p90_ms\nread,300,13,20\n";
-    let folder = Folder::empty().file("access.log", log.repeat(100)).file("many.csv", summary);
+    let folder = Folder::empty()
+        .file("access.log", log.repeat(100))
+        .file("many.csv", summary);
     for files in ["access.log many.csv", "many.csv access.log"] {
-        folder.edgelag(&format!("calibrate {files} -o a/b/out.toml")).run().exits(0);
+        folder
+            .edgelag(&format!("calibrate {files} -o a/b/out.toml"))
+            .run()
+            .exits(0);
         let text = folder.text("a/b/out.toml");
-        assert!(text.contains("service.replica_read = { p50 = \"13ms\""), "{text}");
-        assert!(text.contains("# not used: access.log, 100 samples: least 16ms"), "{text}");
+        assert!(
+            text.contains("service.replica_read = { p50 = \"13ms\""),
+            "{text}"
+        );
+        assert!(
+            text.contains("# not used: access.log, 100 samples: least 16ms"),
+            "{text}"
+        );
     }
 }

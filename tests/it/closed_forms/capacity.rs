@@ -1,7 +1,8 @@
-//! Caches of limited capacity under independent requests, with a TTL so long that only capacity matters. Compares
-//! with the exact occupancy of LRU (W. F. King, Analysis of demand paging algorithms, 1971) and FIFO (E. Gelenbe, A
-//! unified approach to the evaluation of a class of replacement algorithms, 1973), and with Che's approximation of
-//! LRU (H. Che, Y. Tung, Z. Wang, Hierarchical Web caching systems, JSAC 20(7), 2002).
+//! Caches of limited capacity under independent requests, with a TTL so long that only capacity
+//! matters. Compares with the exact occupancy of LRU (W. F. King, Analysis of demand paging
+//! algorithms, 1971) and FIFO (E. Gelenbe, A unified approach to the evaluation of a class of
+//! replacement algorithms, 1973), and with Che's approximation of LRU (H. Che, Y. Tung, Z. Wang,
+//! Hierarchical Web caching systems, JSAC 20(7), 2002).
 
 use super::edge_and_origin;
 use crate::lab::{Finding, agrees, agrees_but_for, run, run_by};
@@ -22,9 +23,17 @@ fn scenario(keys: u32, exponent: f64, entries: u32, eviction: &str) -> String {
 /// Each miss stores one entry and evicts another, so the eviction rate equals the fetch rate.
 fn agrees_with(found: &Finding, hits: f64) {
     agrees("hit ratio", found.read("hit_ratio", "rate"), hits);
-    agrees("byte hit ratio, all being of one size", found.read("byte_hit_ratio", "rate"), hits);
+    agrees(
+        "byte hit ratio, all being of one size",
+        found.read("byte_hit_ratio", "rate"),
+        hits,
+    );
     agrees("misses", found.origin_fraction(), 1.0 - hits);
-    agrees("evictions", found.figure("*", "evictions", "rate"), 20.0 * (1.0 - hits));
+    agrees(
+        "evictions",
+        found.figure("*", "evictions", "rate"),
+        20.0 * (1.0 - hits),
+    );
 }
 
 /// Entry C1-public: 3 of 8 keys.
@@ -32,14 +41,20 @@ fn agrees_with(found: &Finding, hits: f64) {
 #[ignore = "slow: 5 s"]
 fn caches_of_three_keys_match_exact_hit_ratios() {
     agrees_with(&run(&scenario(8, 1.0, 3, "lru")), 0.535615335901961);
-    agrees_with(&run_by(Execution::General, &scenario(8, 1.0, 3, "fifo")), 0.5089580862292699);
+    agrees_with(
+        &run_by(Execution::General, &scenario(8, 1.0, 3, "fifo")),
+        0.5089580862292699,
+    );
 }
 
 /// Entry C1-public2: 4 of 10 keys.
 #[test]
 #[ignore = "slow: 5 s"]
 fn caches_of_four_keys_match_exact_hit_ratios() {
-    agrees_with(&run_by(Execution::General, &scenario(10, 0.8, 4, "lru")), 0.5206024168933059);
+    agrees_with(
+        &run_by(Execution::General, &scenario(10, 0.8, 4, "lru")),
+        0.5206024168933059,
+    );
     let fifo = run(&scenario(10, 0.8, 4, "fifo"));
     agrees_with(&fifo, 0.496875636273996);
     // The cache fills quickly.
@@ -51,7 +66,12 @@ fn caches_of_four_keys_match_exact_hit_ratios() {
 #[ignore = "release: 7 s"]
 fn large_caches_match_known_hit_ratios() {
     let lru = run(&scenario(10_000, 0.8, 500, "lru"));
-    agrees_but_for("Che", lru.read("hit_ratio", "rate"), 0.33118623374223816, 0.003);
+    agrees_but_for(
+        "Che",
+        lru.read("hit_ratio", "rate"),
+        0.33118623374223816,
+        0.003,
+    );
     agrees(
         "exact FIFO",
         run(&scenario(10_000, 0.8, 500, "fifo")).read("hit_ratio", "rate"),

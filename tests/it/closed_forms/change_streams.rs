@@ -1,5 +1,5 @@
-//! Namespaces whose writes arrive over a stream of changes. All locations are one, so only the stream and caches delay
-//! them. λ is the rate of writes per key.
+//! Namespaces whose writes arrive over a stream of changes. All locations are one, so only the
+//! stream and caches delay them. λ is the rate of writes per key.
 
 use edgelag_core::truth::Cause;
 use edgelag_world::{Outcome, record_trial};
@@ -23,17 +23,26 @@ const READS: f64 = 5.0;
 
 #[track_caller]
 fn is_stale(found: &Finding, expected: f64) {
-    agrees_within(0.02, "stale reads", found.read("stale_rate", "rate"), expected, 0.0);
+    agrees_within(
+        0.02,
+        "stale reads",
+        found.read("stale_rate", "rate"),
+        expected,
+        0.0,
+    );
 }
 
 /// With a lag L, a read is stale if a write has committed within the last L: 1 − exp(−λL).
 #[test]
 fn reads_miss_the_writes_of_the_lag() {
-    is_stale(&run(&fed("namespace = 'db', lag.constant = '1s'", "")), 1.0 - (-WRITES).exp());
+    is_stale(
+        &run(&fed("namespace = 'db', lag.constant = '1s'", "")),
+        1.0 - (-WRITES).exp(),
+    );
 }
 
-/// Changes that are sent every B leave at most B after their commit. A read misses those since the last time, which was
-/// uniformly up to B ago: 1 − (1 − exp(−λB)) / (λB).
+/// Changes that are sent every B leave at most B after their commit. A read misses those since the
+/// last time, which was uniformly up to B ago: 1 − (1 − exp(−λB)) / (λB).
 #[test]
 fn reads_miss_what_the_stream_has_collected() {
     let mean = WRITES * 4.0;
@@ -47,15 +56,21 @@ fn lost_changes_are_missed_until_the_next_write() {
     is_stale(&run(&fed("namespace = 'db', lost = 0.3", "")), 0.3);
 }
 
-/// A cache with TTL T answers rT of 1 + rT reads, uniformly up to T after its fetch. So a read at age s misses the writes
-/// of the last L + s.
+/// A cache with TTL T answers rT of 1 + rT reads, uniformly up to T after its fetch. So a read at
+/// age s misses the writes of the last L + s.
 #[test]
 fn a_cache_adds_its_age_to_the_lag() {
-    let text = fed("namespace = 'db', lag.constant = '1s'", "[namespace.kv.cache.edge]\nttl = '5s'\n");
+    let text = fed(
+        "namespace = 'db', lag.constant = '1s'",
+        "[namespace.kv.cache.edge]\nttl = '5s'\n",
+    );
     let (lag, ttl) = (1.0, 5.0);
     let fresh_after = |seconds: f64| (-WRITES * seconds).exp();
     let hits = READS * (ttl - fresh_after(lag) * (1.0 - fresh_after(ttl)) / WRITES);
-    is_stale(&run(&text), (1.0 - fresh_after(lag) + hits) / (1.0 + READS * ttl));
+    is_stale(
+        &run(&text),
+        (1.0 - fresh_after(lag) + hits) / (1.0 + READS * ttl),
+    );
 }
 
 /// The lags of a chain add up. Reads are judged by the first commit.
@@ -67,29 +82,35 @@ fn lags_add_up_along_a_chain() {
     is_stale(&run(&text), 1.0 - (-WRITES * 3.0).exp());
 }
 
-/// The stream is paused for 100 of 400 s, and each key is written on average 20 times meanwhile. A read misses the
-/// writes since the pause began: at s with probability 1 − exp(−λs).
+/// The stream is paused for 100 of 400 s, and each key is written on average 20 times meanwhile. A
+/// read misses the writes since the pause began: at s with probability 1 − exp(−λs).
 #[test]
 fn changes_wait_while_the_stream_is_paused() {
-    let pause = "[fault.consumer]\nwhat.changes-paused.namespaces = ['kv']\nat = '200s'\nfor = '100s'\n";
+    let pause =
+        "[fault.consumer]\nwhat.changes-paused.namespaces = ['kv']\nat = '200s'\nfor = '100s'\n";
     let missed = 100.0 - (1.0 - (-WRITES * 100.0).exp()) / WRITES;
     is_stale(&run(&fed("namespace = 'db'", pause)), missed / 400.0);
 }
 
-/// Changes with an exponential lag of mean 1/λ overtake one another. The newest write of a key was t ago, with density λ
-/// exp(−λt), and has arrived by now with probability 1 − exp(−λt). So a store that compares versions gives 1/2 old
-/// values. If the last to arrive wins, no older write may have arrived since, either: with v = exp(−λt), the share of
-/// fresh reads is ∫ 1 − exp(v − 1) dv from 0 to 1, which is 1/e.
+/// Changes with an exponential lag of mean 1/λ overtake one another. The newest write of a key was
+/// t ago, with density λ exp(−λt), and has arrived by now with probability 1 − exp(−λt). So a store
+/// that compares versions gives 1/2 old values. If the last to arrive wins, no older write may have
+/// arrived since, either: with v = exp(−λt), the share of fresh reads is ∫ 1 − exp(v − 1) dv from 0
+/// to 1, which is 1/e.
 #[test]
 fn changes_that_overtake_others_do_more_harm_if_they_overwrite_them() {
     let source = "namespace = 'db', lag.exponential.mean = '5s', unordered = true";
     is_stale(&run(&fed(source, "")), 0.5);
-    is_stale(&run(&fed(&format!("{source}, overwrites = true"), "")), 1.0 - (-1.0_f64).exp());
+    is_stale(
+        &run(&fed(&format!("{source}, overwrites = true"), "")),
+        1.0 - (-1.0_f64).exp(),
+    );
 }
 
-/// Every 40 s, the stream sends the changes of the last 20 s again, which takes 5 s. After x seconds it has sent those of
-/// the first p = 4x seconds, and reads miss what committed in the last x seconds. If changes overwrite newer values, a read
-/// also misses the writes after p if the key has any before p.
+/// Every 40 s, the stream sends the changes of the last 20 s again, which takes 5 s. After x
+/// seconds it has sent those of the first p = 4x seconds, and reads miss what committed in the last
+/// x seconds. If changes overwrite newer values, a read also misses the writes after p if the key
+/// has any before p.
 #[test]
 fn old_values_return_while_changes_are_delivered_again() {
     let replay = |nth: u32| {
@@ -101,22 +122,29 @@ fn old_values_return_while_changes_are_delivered_again() {
     let replays: String = (0..9).map(replay).collect();
     let is_written = |seconds: f64| 1.0 - (-WRITES * seconds).exp();
     let stale = |overwrites: bool| {
-        let returns =
-            |x: f64| is_written(4.0 * x) * is_written(20.0 - 4.0 * x) * f64::from(u8::from(overwrites));
+        let returns = |x: f64| {
+            is_written(4.0 * x) * is_written(20.0 - 4.0 * x) * f64::from(u8::from(overwrites))
+        };
         let at = |x: f64| 1.0 - (1.0 - is_written(x)) * (1.0 - returns(x));
         let steps = (0..1_000).map(|step| at((f64::from(step) + 0.5) * 0.005));
         9.0 * 0.005 * steps.sum::<f64>() / 400.0
     };
     for overwrites in [false, true] {
-        let text = fed(&format!("namespace = 'db', overwrites = {overwrites}"), &replays);
+        let text = fed(
+            &format!("namespace = 'db', overwrites = {overwrites}"),
+            &replays,
+        );
         // More keys, which the formula does not need.
-        let text = text.replace("count = 10", "count = 200").replace("'2/s'", "'40/s'");
+        let text = text
+            .replace("count = 10", "count = 200")
+            .replace("'2/s'", "'40/s'");
         is_stale(&run(&text), stale(overwrites));
     }
 }
 
-/// Both namespaces replay columns of one file, which name the keys in different orders. x is written at 10 s for 5 s, and y
-/// at 20 s. The change of x arrives at 11 s, with the time at which its value expires.
+/// Both namespaces replay columns of one file, which name the keys in different orders. x is
+/// written at 10 s for 5 s, and y at 20 s. The change of x arrives at 11 s, with the time at which
+/// its value expires.
 #[test]
 fn changes_of_a_trace_reach_the_same_keys_and_expire() {
     let rows = "time,location,op,key,expires,then,reads,also\n10,a,set,x,5,10.5,get,y\n20,a,set,y,,10.6,get,x\n\
@@ -127,41 +155,78 @@ fn changes_of_a_trace_reach_the_same_keys_and_expire() {
                 [client.writers]\nat = 'a'\nnamespace = 'db'\ntrace = { file = 't.csv', start = '0' }\n\
                 [client.readers]\nat = 'a'\nnamespace = 'kv'\ntrace = { file = 't.csv', start = '0', columns = { \
                 time = 'then', operation = 'reads', key = 'also' } }\n";
-    let (_, history) = record_trial(&load_with_file(text, rows).cases[0], 0).expect("nothing waits");
-    let reads = history.records.iter().filter_map(|record| match record.outcome {
-        Outcome::Read { behind, .. } => Some((behind, record.version.is_absent())),
-        Outcome::Write { .. } => None,
-    });
-    assert_eq!(reads.collect::<Vec<_>>(), [(0, false), (1, false), (0, true)]);
+    let (_, history) =
+        record_trial(&load_with_file(text, rows).cases[0], 0).expect("nothing waits");
+    let reads = history
+        .records
+        .iter()
+        .filter_map(|record| match record.outcome {
+            Outcome::Read { behind, .. } => Some((behind, record.version.is_absent())),
+            Outcome::Write { .. } => None,
+        });
+    assert_eq!(
+        reads.collect::<Vec<_>>(),
+        [(0, false), (1, false), (0, true)]
+    );
 }
 
 /// The cause says which part of the way was late: the stream, or the cache behind it.
 #[test]
 fn causes_tell_the_stream_from_the_cache() {
-    let text = fed("namespace = 'db', lag.constant = '3s'", "[namespace.kv.cache.edge]\nttl = '3s'\n");
+    let text = fed(
+        "namespace = 'db', lag.constant = '3s'",
+        "[namespace.kv.cache.edge]\nttl = '3s'\n",
+    );
     let (_, history) = record_trial(&load(&text).cases[0], 0).expect("nothing waits");
-    let count = |cause| history.records.iter().filter(|read| read.cause == Some(cause)).count();
+    let count = |cause| {
+        history
+            .records
+            .iter()
+            .filter(|read| read.cause == Some(cause))
+            .count()
+    };
     let (stream, cache) = (count(Cause::ChangeStream), count(Cause::EdgeCache));
     assert!(stream > 1_000 && cache > 1_000, "{stream} {cache}");
-    assert_eq!(history.records.iter().filter(|read| read.cause.is_some()).count(), stream + cache);
+    assert_eq!(
+        history
+            .records
+            .iter()
+            .filter(|read| read.cause.is_some())
+            .count(),
+        stream + cache
+    );
 }
 
-/// A key is written twice a second, and the receiving store accepts one write each second. A rejected change is not sent
-/// again if a newer one follows, so the newest values arrive, and nothing is sent after the horizon.
+/// A key is written twice a second, and the receiving store accepts one write each second. A
+/// rejected change is not sent again if a newer one follows, so the newest values arrive, and
+/// nothing is sent after the horizon.
 #[test]
 fn changes_above_the_quota_make_room_for_newer_ones() {
     let quota = "[namespace.kv.quota]\nwrites_per_key = '1/s'\n";
     let text = fed("namespace = 'db'", quota).replace("'2/s'", "'20/s'");
     let commits: Vec<u64> = run(&text).each(|tally| tally.commits).collect();
-    assert!(commits.iter().all(|commits| (2_000..=4_010).contains(commits)), "{commits:?}");
+    assert!(
+        commits
+            .iter()
+            .all(|commits| (2_000..=4_010).contains(commits)),
+        "{commits:?}"
+    );
 }
 
 #[test]
 fn sources_must_fit() {
     for (source, more, expected) in [
-        ("namespace = 'kv'", "", "the writes of `kv` arrive from itself"),
+        (
+            "namespace = 'kv'",
+            "",
+            "the writes of `kv` arrive from itself",
+        ),
         ("namespace = 'dbs'", "", "did you mean `db`?"),
-        ("namespace = 'db'", "mix.write = 1", "clients write to `kv`, but its writes come from `db`"),
+        (
+            "namespace = 'db'",
+            "mix.write = 1",
+            "clients write to `kv`, but its writes come from `db`",
+        ),
         (
             "namespace = 'db'",
             "[fault.some]\nwhat.changes-paused.namespaces = ['db']\nat = '1s'\nfor = '1s'",
@@ -173,5 +238,8 @@ fn sources_must_fit() {
     }
     let other_keys = fed("namespace = 'db'", "").replacen("count = 10", "count = 11", 1);
     let error = try_load(&other_keys, "").expect_err("the keys differ");
-    assert!(error.contains("`kv` has 11 keys, but its source `db` has 10"), "{error}");
+    assert!(
+        error.contains("`kv` has 11 keys, but its source `db` has 10"),
+        "{error}"
+    );
 }

@@ -14,26 +14,31 @@ fn counter(horizon: &str, arrivals: &str) -> ScenarioText {
         .times("100s", horizon)
         .network("legs.write_request.constant = '300ms'")
         .replicas("here", "quorum = { r = 1, w = 1 }")
-        .clients("users", "here", &format!("arrivals.{arrivals}, mix.update = 1"))
+        .clients(
+            "users",
+            "here",
+            &format!("arrivals.{arrivals}, mix.update = 1"),
+        )
 }
 
-/// Many clients update one counter by get, change and put. Each update takes D = 0.3 from read to commit, at a rate
-/// of L = 2 per second. An update is overwritten by another that has not read it with probability 1 − exp(−LD), and
-/// 1/(1 + LD) of the increments are kept (H3).
+/// Many clients update one counter by get, change and put. Each update takes D = 0.3 from read to
+/// commit, at a rate of L = 2 per second. An update is overwritten by another that has not read it
+/// with probability 1 − exp(−LD), and 1/(1 + LD) of the increments are kept (H3).
 #[test]
 #[ignore = "slow: 4 s"]
 fn concurrent_updates_are_lost_in_an_open_loop() {
     let found = run(&counter("100000s", "poisson = '2/s'").text());
     let clash = 0.451_188_363_905_973_6;
     let blind = found.share(|tally| (tally.all.updates.blind, tally.all.updates.committed));
-    let overwritten = found.share(|tally| (tally.all.updates.overwritten, tally.all.updates.committed));
+    let overwritten =
+        found.share(|tally| (tally.all.updates.overwritten, tally.all.updates.committed));
     agrees("blind", blind, clash);
     agrees("overwritten", overwritten, clash);
     agrees("kept", found.share(|tally| tally.updates_kept), 0.625);
 }
 
-/// As before, but D = 0.3 is the time in which the clients think between get and put. It is no part of the latency, and
-/// timeouts of the get and of the put do not include it.
+/// As before, but D = 0.3 is the time in which the clients think between get and put. It is no part
+/// of the latency, and timeouts of the get and of the put do not include it.
 #[test]
 #[ignore = "release: 6 s"]
 fn updates_are_lost_while_clients_think() {
@@ -65,8 +70,9 @@ fn updates_are_lost_while_clients_think() {
     assert_eq!(found.figure("update", "availability", "rate").value, 1.0);
 }
 
-/// Two clients update one counter in closed loops. Each thinks for 0.5 on average (λ = 2) and takes D = 0.3 from read
-/// to commit. The other's commit falls into that time with probability λD/(1 + λD) (entry H4).
+/// Two clients update one counter in closed loops. Each thinks for 0.5 on average (λ = 2) and takes
+/// D = 0.3 from read to commit. The other's commit falls into that time with probability λD/(1 +
+/// λD) (entry H4).
 #[test]
 #[ignore = "slow: 3 s"]
 fn concurrent_updates_are_lost_in_a_closed_loop() {
@@ -75,16 +81,17 @@ fn concurrent_updates_are_lost_in_a_closed_loop() {
     agrees("blind", blind, 0.375);
 }
 
-/// The share of pairs in which the later of two writes at different nodes has the earlier timestamp. Each pair has
-/// its own clock offsets.
+/// The share of pairs in which the later of two writes at different nodes has the earlier
+/// timestamp. Each pair has its own clock offsets.
 fn later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64) -> f64 {
-    let spec: ConflictsSpec = toml::from_str(&format!("clock.skew = {skew}")).expect("it is a rule");
+    let spec: ConflictsSpec =
+        toml::from_str(&format!("clock.skew = {skew}")).expect("it is a rule");
     let times = (Time::ZERO, Time::ZERO + Span::from_nanos(10_000_000_000));
     let lost = (0..PAIRS).filter(|&pair| {
         let rng_stream = RngStream::of_trial(9, 0).substream(pair);
         let own = [rng_stream.named("a"), rng_stream.named("b")];
-        let mut clocks =
-            Clocks::new(&spec, own.into_iter(), times, std::iter::empty()).expect("they order writes");
+        let mut clocks = Clocks::new(&spec, own.into_iter(), times, std::iter::empty())
+            .expect("they order writes");
         let first = Time::ZERO + Span::from_nanos(5_000_000_000);
         let second = first + Span::from_nanos(gap_nanos(rng_stream));
         let [a, b] = [LocationIx(0), LocationIx(1)];
@@ -95,25 +102,40 @@ fn later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64) -> f64 {
 
 const PAIRS: u64 = 400_000;
 
-/// Gap of 10 ms: Φ(−g/(σ√2)) with normal offsets of σ = 5 ms, (1 − g/2ε)²/2 with uniform offsets of up to ε = 8 ms.
-/// Exponential gap with mean 20 ms and σ = 5 ms: 1/2 − exp(μ²s²/2)Φ(−μs), s = σ√2 (entry H5).
+/// Gap of 10 ms: Φ(−g/(σ√2)) with normal offsets of σ = 5 ms, (1 − g/2ε)²/2 with uniform offsets of
+/// up to ε = 8 ms. Exponential gap with mean 20 ms and σ = 5 ms: 1/2 − exp(μ²s²/2)Φ(−μs), s = σ√2
+/// (entry H5).
 #[test]
 fn a_later_write_may_have_an_earlier_timestamp() {
-    let exponential = |rng_stream: RngStream| (-20e6 * (1.0 - rng_stream.rng().random::<f64>()).ln()) as u64;
+    let exponential =
+        |rng_stream: RngStream| (-20e6 * (1.0 - rng_stream.rng().random::<f64>()).ln()) as u64;
     for (found, expected) in [
-        (later_loses(r#"{ normal = "5ms" }"#, |_| 10_000_000), 0.078_649_603_525_142_58),
-        (later_loses(r#"{ uniform = "8ms" }"#, |_| 10_000_000), 0.070_312_5),
-        (later_loses(r#"{ normal = "5ms" }"#, exponential), 0.114_826_726_134_501_57),
+        (
+            later_loses(r#"{ normal = "5ms" }"#, |_| 10_000_000),
+            0.078_649_603_525_142_58,
+        ),
+        (
+            later_loses(r#"{ uniform = "8ms" }"#, |_| 10_000_000),
+            0.070_312_5,
+        ),
+        (
+            later_loses(r#"{ normal = "5ms" }"#, exponential),
+            0.114_826_726_134_501_57,
+        ),
     ] {
-        // A share of independent pairs. Timestamps are rounded to microseconds, which has little effect.
+        // A share of independent pairs. Timestamps are rounded to microseconds, which has little
+        // effect.
         let error = (expected * (1.0 - expected) / PAIRS as f64).sqrt();
-        assert!((found - expected).abs() < 4.0 * error, "{found} for {expected}");
+        assert!(
+            (found - expected).abs() < 4.0 * error,
+            "{found} for {expected}"
+        );
     }
 }
 
-/// Ten writes of one key per second at all locations, with clock offsets of up to 50 ms. With physical clocks some
-/// writes are outranked when issued. Hybrid clocks continue from the timestamps they have received, so no write is
-/// outranked by one that its node had seen.
+/// Ten writes of one key per second at all locations, with clock offsets of up to 50 ms. With
+/// physical clocks some writes are outranked when issued. Hybrid clocks continue from the
+/// timestamps they have received, so no write is outranked by one that its node had seen.
 #[test]
 fn hybrid_clocks_put_a_write_after_what_it_has_seen() {
     let outranked = |rule: &str, rtt: &str| {
@@ -123,7 +145,11 @@ fn hybrid_clocks_put_a_write_after_what_it_has_seen() {
             .replicas("a b c", "multi-primary = {}")
             .with(&format!("conflicts.{rule}.skew.uniform = '50ms'"))
             .visibility("")
-            .clients("users", "a b c", "arrivals.poisson = '3/s', mix = { read = 1, write = 1 }");
+            .clients(
+                "users",
+                "a b c",
+                "arrivals.poisson = '3/s', mix = { read = 1, write = 1 }",
+            );
         let found = run(&text.text());
         found.each(|tally| tally.outranked.hits).sum::<u64>()
     };

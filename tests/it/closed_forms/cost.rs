@@ -4,8 +4,9 @@ use super::edge_and_origin;
 use crate::lab::{agrees, run};
 use crate::scenario_text::scenario;
 
-/// Entry A1 of the closed forms: λ/(1 + λT) fetches per second for λ = 0.5 and T = 60, so 0.016129 · 2,592,000 in a
-/// month of 30 days. At 1,000 USD per million after the first 10,000, this costs 31.806 USD.
+/// Entry A1 of the closed forms: λ/(1 + λT) fetches per second for λ = 0.5 and T = 60, so 0.016129
+/// · 2,592,000 in a month of 30 days. At 1,000 USD per million after the first 10,000, this costs
+/// 31.806 USD.
 #[test]
 fn the_cost_of_misses_matches_the_closed_form() {
     let text = edge_and_origin("201000s", "ttl = '60s'")
@@ -14,12 +15,16 @@ fn the_cost_of_misses_matches_the_closed_form() {
         .writers("origin", "0/s");
     let found = run(&text.text());
     for op in ["*", "origin_requests"] {
-        agrees("cost", found.figure(op, "cost", "per_month"), 0.016129032258064516 * 2_592.0 - 10.0);
+        agrees(
+            "cost",
+            found.figure(op, "cost", "per_month"),
+            0.016129032258064516 * 2_592.0 - 10.0,
+        );
     }
 }
 
-/// Half of 100 reads a second find a value of 1 kB. The answers take an exponential time with mean 10 ms, and a share of
-/// 1 − e^(−2) arrives within the timeout. Nothing else is billed.
+/// Half of 100 reads a second find a value of 1 kB. The answers take an exponential time with mean
+/// 10 ms, and a share of 1 − e^(−2) arrives within the timeout. Nothing else is billed.
 #[test]
 #[ignore = "slow: 3 s"]
 fn only_answers_with_values_have_bytes() {
@@ -33,5 +38,9 @@ fn only_answers_with_values_have_bytes() {
         .clients("users", "here", "arrivals.poisson = '100/s'");
     let found = run(&text.text());
     agrees("requests", found.read("origin_requests", "rate"), 100.0);
-    agrees("bytes", found.read("origin_bytes", "rate"), 50_000.0 * (1.0 - (-2.0f64).exp()));
+    agrees(
+        "bytes",
+        found.read("origin_bytes", "rate"),
+        50_000.0 * (1.0 - (-2.0f64).exp()),
+    );
 }

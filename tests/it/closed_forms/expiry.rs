@@ -8,8 +8,8 @@ use edgelag_world::Execution;
 use crate::lab::{Finding, agrees, agrees_within, load_with_file, reads, run_all, run_by};
 use crate::scenario_text::{ScenarioText, scenario};
 
-/// 100 keys, each written at μ = 0.02/s. A read without caches finds a value if the last write is not older than its
-/// time to live.
+/// 100 keys, each written at μ = 0.02/s. A read without caches finds a value if the last write is
+/// not older than its time to live.
 fn written_again(expires: &str) -> Vec<Finding> {
     let writers = format!("arrivals.poisson = '2/s', mix.write = 1, expires = {expires}");
     let text = scenario()
@@ -19,20 +19,26 @@ fn written_again(expires: &str) -> Vec<Finding> {
         .replicas("origin", "single = {}")
         .readers("origin", "10/s")
         .clients("writers", "origin", &writers);
-    [Execution::General, Execution::Direct].map(|execution| run_by(execution, &text.text())).into()
+    [Execution::General, Execution::Direct]
+        .map(|execution| run_by(execution, &text.text()))
+        .into()
 }
 
 /// The last of many Poisson writes is younger than L with probability 1 − e^(−μL): L = 50 s.
 #[test]
 fn a_value_exists_if_it_was_written_within_its_time_to_live() {
     for found in written_again("'50s'") {
-        agrees("not found", found.read("not_found", "rate"), 0.36787944117144233);
+        agrees(
+            "not found",
+            found.read("not_found", "rate"),
+            0.36787944117144233,
+        );
         assert_eq!(found.read("stale_rate", "rate").value, 0.0);
     }
 }
 
-/// With exponential times to live of mean 1/ν, a key changes between two states, so a read finds a value with
-/// probability μ/(μ + ν): 1/ν = 150 s.
+/// With exponential times to live of mean 1/ν, a key changes between two states, so a read finds a
+/// value with probability μ/(μ + ν): 1/ν = 150 s.
 #[test]
 fn random_times_to_live_follow_their_distribution() {
     for found in written_again("{ exponential = { mean = '150s' } }") {
@@ -40,8 +46,8 @@ fn random_times_to_live_follow_their_distribution() {
     }
 }
 
-/// 1,000 keys that are written once, at 50 s, and expire at L = 100 s later, in a trial of H = 250 s. Each is read at λ
-/// = 0.2/s through a cache with T = 10 s.
+/// 1,000 keys that are written once, at 50 s, and expire at L = 100 s later, in a trial of H =
+/// 250 s. Each is read at λ = 0.2/s through a cache with T = 10 s.
 fn written_once(cache: &str) -> (ScenarioText, String) {
     let mut trace = "time,key,op,expires\n".to_owned();
     (0..1_000).for_each(|key| writeln!(trace, "50,k{key},set,100").expect("a text"));
@@ -52,26 +58,38 @@ fn written_once(cache: &str) -> (ScenarioText, String) {
         .replicas("origin", "single = {}")
         .with(cache)
         .readers("edge", "200/s")
-        .clients("writer", "origin", "trace = { file = 't.csv', start = '0' }");
+        .clients(
+            "writer",
+            "origin",
+            "trace = { file = 't.csv', start = '0' }",
+        );
     (text, trace)
 }
 
-/// A cache holds an entry of the key for λT/(1 + λT) of the time, so also at the instant when the key is written, and
-/// when its value expires. Then its remaining time is uniform in [0, T), and λT/2 reads hit it. So each of the two
-/// changes makes λ²T²/(2(1 + λT)) reads stale, that is T²λ/(2(1 + λT)H) of all. If caches know when a value expires,
-/// only the write does.
+/// A cache holds an entry of the key for λT/(1 + λT) of the time, so also at the instant when the
+/// key is written, and when its value expires. Then its remaining time is uniform in [0, T), and
+/// λT/2 reads hit it. So each of the two changes makes λ²T²/(2(1 + λT)) reads stale, that is
+/// T²λ/(2(1 + λT)H) of all. If caches know when a value expires, only the write does.
 #[test]
 fn caches_serve_an_expired_value_until_their_entries_end() {
-    for (serves_expired, by_expiry, not_found) in
-        [(true, 0.013333333333333334, 0.6), (false, 0.0, 0.6133333333333333)]
-    {
-        let (text, trace) =
-            written_once(&format!("cache = {{ edge.ttl = '10s', serves_expired = {serves_expired} }}"));
+    for (serves_expired, by_expiry, not_found) in [
+        (true, 0.013333333333333334, 0.6),
+        (false, 0.0, 0.6133333333333333),
+    ] {
+        let (text, trace) = written_once(&format!(
+            "cache = {{ edge.ttl = '10s', serves_expired = {serves_expired} }}"
+        ));
         let found = run_all(&load_with_file(&text.text(), &trace)).remove(0);
         agrees("hits", found.read("hit_ratio", "rate"), 2.0 / 3.0);
         agrees("not found", found.read("not_found", "rate"), not_found);
         let by_write = 0.013333333333333334;
-        agrees_within(0.03, "stale", found.read("stale_rate", "rate"), by_write + by_expiry, 0.0);
+        agrees_within(
+            0.03,
+            "stale",
+            found.read("stale_rate", "rate"),
+            by_write + by_expiry,
+            0.0,
+        );
         let edge = found.share(|tally| (tally.all.causes[Cause::EdgeCache as usize], reads(tally)));
         match serves_expired {
             true => agrees_within(0.03, "stale by expiry", edge, by_expiry, 0.0),

@@ -9,9 +9,9 @@ use edgelag_world::Execution;
 use crate::lab::{agrees, load, millis, run, run_by};
 use crate::scenario_text::{ScenarioText, scenario};
 
-/// Five replicas fail independently; each is down with probability q = MTTR / (MTTF + MTTR) = 0.1. A read needs three
-/// of them: entry E6, Σ C(5, i) (1 − q)^i q^(5 − i) over i ≥ 3. Operations take no time, and Poisson arrivals see
-/// time averages.
+/// Five replicas fail independently; each is down with probability q = MTTR / (MTTF + MTTR) = 0.1.
+/// A read needs three of them: entry E6, Σ C(5, i) (1 − q)^i q^(5 − i) over i ≥ 3. Operations take
+/// no time, and Poisson arrivals see time averages.
 #[test]
 fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
     let text = scenario()
@@ -31,13 +31,12 @@ fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
     agrees("timed out", found.read("timed_out", "rate"), 1.0 - 0.991_44);
 }
 
-/// Entry E7: three replicas with mean up times of 1000 s and down times of 10 s, both exponential. The mean time
-/// until two of them are down is 17,500 s.
+/// Entry E7: three replicas with mean up times of 1000 s and down times of 10 s, both exponential.
+/// The mean time until two of them are down is 17,500 s.
 #[test]
 #[ignore = "slow: 5 s"]
 fn a_quorum_is_first_lost_after_the_expected_time() {
-    let fault =
-        "what.site-down.at = ['a', 'b', 'c'], each = true, rate = '0.001/s', for.exponential.mean = '10s'";
+    let fault = "what.site-down.at = ['a', 'b', 'c'], each = true, rate = '0.001/s', for.exponential.mean = '10s'";
     let text = scenario()
         .trials(10)
         .times("0s", "400000s")
@@ -50,8 +49,9 @@ fn a_quorum_is_first_lost_after_the_expected_time() {
     assert_eq!(case.faults.len(), 3);
     let first_loss = |trial: u32| {
         let rng_stream = RngStream::of_trial(1, trial);
-        let windows =
-            |(at, fault): (u16, &Fault)| fault.occurrences(at, rng_stream.substream(at.into()), case.horizon);
+        let windows = |(at, fault): (u16, &Fault)| {
+            fault.occurrences(at, rng_stream.substream(at.into()), case.horizon)
+        };
         let mut changes: Vec<(Time, i32)> = (0..)
             .zip(&case.faults)
             .flat_map(windows)
@@ -63,15 +63,21 @@ fn a_quorum_is_first_lost_after_the_expected_time() {
             down += change;
             down == 2
         });
-        lost.map_or(case.horizon, |&(at, _)| at).since(Time::ZERO).as_secs_f64()
+        lost.map_or(case.horizon, |&(at, _)| at)
+            .since(Time::ZERO)
+            .as_secs_f64()
     };
     let trials = 4_000;
     let times: Vec<f64> = (0..trials).map(first_loss).collect();
     let mean = times.iter().sum::<f64>() / f64::from(trials);
-    let variance = times.iter().map(|time| (time - mean).powi(2)).sum::<f64>() / f64::from(trials - 1);
+    let variance =
+        times.iter().map(|time| (time - mean).powi(2)).sum::<f64>() / f64::from(trials - 1);
     let error = (variance / f64::from(trials)).sqrt();
     println!("{mean:.0} s, standard error {error:.0} s");
-    assert!((mean - 17_500.0).abs() < 4.0 * error && error < 350.0, "{mean} ± {error}");
+    assert!(
+        (mean - 17_500.0).abs() < 4.0 * error && error < 350.0,
+        "{mean} ± {error}"
+    );
 }
 
 /// Clients at `here` read from `there`, with a round trip of 20 ms.
@@ -86,20 +92,23 @@ fn remote_reads(seed: u32, horizon: &str) -> ScenarioText {
         .clients("users", "here", "arrivals.poisson = '20/s'")
 }
 
-/// Requests and answers are each lost with probability p = 0.1, so 1 − 0.9² = 0.19 of the reads fail: they would be
-/// resent after 200 ms, but time out after 100 ms.
+/// Requests and answers are each lost with probability p = 0.1, so 1 − 0.9² = 0.19 of the reads
+/// fail: they would be resent after 200 ms, but time out after 100 ms.
 #[test]
 fn a_lossy_link_loses_requests_and_answers() {
-    let lossy = "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, at = '0s', for = '1h'";
+    let lossy =
+        "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, at = '0s', for = '1h'";
     let found = run(&remote_reads(8, "501s").table("fault.cable", lossy).text());
     agrees("timed out", found.read("timed_out", "rate"), 0.19);
 }
 
-/// Connections resend lost messages after 200 ms, and wait twice as long after each further loss. With p = 0.1 this takes
-/// Σ 200 · 2^k · p^(k+1) = 200 p / (1 − 2 p) = 25 ms in each direction, in addition to the round trip of 20 ms.
+/// Connections resend lost messages after 200 ms, and wait twice as long after each further loss.
+/// With p = 0.1 this takes Σ 200 · 2^k · p^(k+1) = 200 p / (1 − 2 p) = 25 ms in each direction, in
+/// addition to the round trip of 20 ms.
 #[test]
 fn connections_resend_lost_requests_and_answers() {
-    let lossy = "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, at = '0s', for = '1h'";
+    let lossy =
+        "what.link-lossy = { from = 'here', to = 'there', share = 0.1 }, at = '0s', for = '1h'";
     let text = remote_reads(8, "2001s").table("fault.cable", lossy).text();
     let found = run(&text.replace("timeout = '100ms'", "timeout = '30s'"));
     assert_eq!(found.read("availability", "rate").value, 1.0);
@@ -109,23 +118,36 @@ fn connections_resend_lost_requests_and_answers() {
 /// Only answers are lost, and requests take three times as long plus 5 ms: 10 · 3 + 5 + 10 = 45 ms.
 #[test]
 fn a_link_with_slow_requests_and_lossy_answers() {
-    let slow = "link-slow = { from = 'here', to = 'there', one_way = true, added = '5ms', factor = 3 }";
+    let slow =
+        "link-slow = { from = 'here', to = 'there', one_way = true, added = '5ms', factor = 3 }";
     let lossy = "link-lossy = { from = 'there', to = 'here', one_way = true, share = 0.2 }";
     let text = remote_reads(9, "3501s")
-        .table("fault.there", &format!("what.{slow}, at = '0s', for = '1h'"))
-        .table("fault.back", &format!("what.{lossy}, at = '0s', for = '1h'"));
+        .table(
+            "fault.there",
+            &format!("what.{slow}, at = '0s', for = '1h'"),
+        )
+        .table(
+            "fault.back",
+            &format!("what.{lossy}, at = '0s', for = '1h'"),
+        );
     let found = run(&text.text());
     agrees("timed out", found.read("timed_out", "rate"), 0.2);
-    let slowest = found.each(|tally| tally.all.op(OpKind::Read).latency.max()).flatten().max();
-    let fastest = found.each(|tally| tally.all.op(OpKind::Read).latency.min()).flatten().min();
+    let slowest = found
+        .each(|tally| tally.all.op(OpKind::Read).latency.max())
+        .flatten()
+        .max();
+    let fastest = found
+        .each(|tally| tally.all.op(OpKind::Read).latency.min())
+        .flatten()
+        .min();
     assert_eq!((fastest, slowest), (Some(45_000_000), Some(45_000_000)));
 }
 
-/// Ten thousand keys with a TTL of 10 s are read once in 10 s each. The cache fetches each key every 20 s, about
-/// 1,500 keys per slice of 3 s. After a cold restart it fetches every key that is read: 10,000 (1 − e^−0.3) = 2,592
-/// in the first slice. The ratio of the busiest slices after and before is 1.643 by an independent Monte Carlo
-/// simulation of the renewals (60 trials, standard error 0.005). Operations fail while the cache is down, and none
-/// fails afterwards.
+/// Ten thousand keys with a TTL of 10 s are read once in 10 s each. The cache fetches each key
+/// every 20 s, about 1,500 keys per slice of 3 s. After a cold restart it fetches every key that is
+/// read: 10,000 (1 − e^−0.3) = 2,592 in the first slice. The ratio of the busiest slices after and
+/// before is 1.643 by an independent Monte Carlo simulation of the renewals (60 trials, standard
+/// error 0.005). Operations fail while the cache is down, and none fails afterwards.
 #[test]
 fn a_cold_cache_causes_an_origin_surge() {
     let text = scenario()
@@ -136,7 +158,10 @@ fn a_cold_cache_causes_an_origin_surge() {
         .replicas("origin", "single = {}")
         .with("cache.edge.ttl = '10s'")
         .clients("users", "edge", "arrivals.poisson = '1000/s'")
-        .table("fault.restart", "what.site-down.at = 'edge', at = '147s', for = '3s'");
+        .table(
+            "fault.restart",
+            "what.site-down.at = 'edge', at = '147s', for = '3s'",
+        );
     let found = run(&text.text());
     let failed = found.read("unavailable", "rate");
     assert!((failed.value - 3.0 / 160.0).abs() < 0.001, "{failed:?}");
@@ -146,7 +171,8 @@ fn a_cold_cache_causes_an_origin_surge() {
     assert_eq!(found.figure("*", "recovered", "rate").value, 1.0);
 }
 
-/// The same cold restart, and a harmless fault later, whose baseline contains the surge. The restart decides.
+/// The same cold restart, and a harmless fault later, whose baseline contains the surge. The
+/// restart decides.
 #[test]
 fn the_largest_surge_counts() {
     let text = scenario()
@@ -157,14 +183,20 @@ fn the_largest_surge_counts() {
         .replicas("origin", "single = {}")
         .with("cache.edge.ttl = '10s'")
         .clients("users", "edge", "arrivals.poisson = '1000/s'")
-        .table("fault.restart", "what.site-down.at = 'edge', at = '147s', for = '3s'")
-        .table("fault.nothing", "what.site-slow = { at = 'edge', added = '1ms' }, at = '200s', for = '1s'");
+        .table(
+            "fault.restart",
+            "what.site-down.at = 'edge', at = '147s', for = '3s'",
+        )
+        .table(
+            "fault.nothing",
+            "what.site-slow = { at = 'edge', added = '1ms' }, at = '200s', for = '1s'",
+        );
     let surge = run(&text.text()).figure("*", "origin_surge", "mean");
     assert!(surge.value > 1.4, "{surge:?}");
 }
 
-/// A fault that only delays answers. The busiest slice has 50 % more requests than the mean, but not more than the
-/// busiest slice before the fault.
+/// A fault that only delays answers. The busiest slice has 50 % more requests than the mean, but
+/// not more than the busiest slice before the fault.
 #[test]
 fn a_fault_without_extra_requests_causes_no_surge() {
     let text = scenario()
@@ -174,15 +206,19 @@ fn a_fault_without_extra_requests_causes_no_surge() {
         .keys("count = 10")
         .replicas("here", "single = {}")
         .clients("users", "here", "arrivals.poisson = '20/s'")
-        .table("fault.nothing", "what.site-slow = { at = 'here', added = '1ms' }, at = '20s', for = '1s'");
+        .table(
+            "fault.nothing",
+            "what.site-slow = { at = 'here', added = '1ms' }, at = '20s', for = '1s'",
+        );
     let found = run(&text.text());
     let surge = found.figure("*", "origin_surge", "mean");
     let (lo, hi) = surge.interval.unwrap();
     assert!(lo < 1.0 && 1.0 < hi && hi - lo < 0.06, "{surge:?}");
 }
 
-/// All keys are written while a link is slow, and caches keep entries for an hour. Reads are fresh before the fault
-/// and stale ever after, in each trial. Gates on recovery fail, and the median is beyond the horizon.
+/// All keys are written while a link is slow, and caches keep entries for an hour. Reads are fresh
+/// before the fault and stale ever after, in each trial. Gates on recovery fail, and the median is
+/// beyond the horizon.
 #[test]
 fn a_gate_on_recovery_fails_without_recovery() {
     let text = scenario()
@@ -204,21 +240,37 @@ fn a_gate_on_recovery_fails_without_recovery() {
             "what.link-slow = { from = 'here', to = 'there', added = '1ms' }, at = '20s', for = '5s'",
         );
     let scenario = load(&text.text());
-    let outcomes =
-        experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("two threads start");
+    let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)
+        .expect("two threads start");
     let results = experiment::Results::of(&outcomes);
-    let find = |metric, stat| results.summary.find("", "store", "*", metric, stat).expect("there is a fault");
-    assert_eq!((find("recovered", "rate").value, find("recovery", "p50").value), (0.0, f64::INFINITY));
-    // Measured from 25 s on. The last short slice ends at 59.9 s, and recovery needs one second of fresh reads.
-    assert_eq!(find("recovery", "p50").interval, Some((33.9, f64::INFINITY)));
+    let find = |metric, stat| {
+        results
+            .summary
+            .find("", "store", "*", metric, stat)
+            .expect("there is a fault")
+    };
+    assert_eq!(
+        (
+            find("recovered", "rate").value,
+            find("recovery", "p50").value
+        ),
+        (0.0, f64::INFINITY)
+    );
+    // Measured from 25 s on. The last short slice ends at 59.9 s, and recovery needs one second of
+    // fresh reads.
+    assert_eq!(
+        find("recovery", "p50").interval,
+        Some((33.9, f64::INFINITY))
+    );
     let verdicts: Vec<GateVerdict> = results.gates.iter().map(|judged| judged.verdict).collect();
     assert_eq!(verdicts, [GateVerdict::Fail; 3]);
 }
 
-/// A client reads every second, and entries live for 10 s. The origin fails at 100 s, just before the entry is fetched
-/// again. Reads wait for this fetch and two further ones, for 5, 4, 3, 2 and 1 s each, and then get the expired entry. At
-/// 115 s the cache knows of the fault. From then on it serves the entry at once. So 300 reads wait for 45 s in all. An
-/// upper cache without the entry passes the failure on at once.
+/// A client reads every second, and entries live for 10 s. The origin fails at 100 s, just before
+/// the entry is fetched again. Reads wait for this fetch and two further ones, for 5, 4, 3, 2 and
+/// 1 s each, and then get the expired entry. At 115 s the cache knows of the fault. From then on it
+/// serves the entry at once. So 300 reads wait for 45 s in all. An upper cache without the entry
+/// passes the failure on at once.
 #[test]
 fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
     for fault in [
@@ -231,7 +283,9 @@ fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
             let text = scenario()
                 .top_level("start = 'cold'\nhorizon = '300s'")
                 .replicas("origin", "single = {}")
-                .with(&format!("cache = {{ edge = {{ ttl = '10s', stale_if_error = '1h' }}{upper} }}"))
+                .with(&format!(
+                    "cache = {{ edge = {{ ttl = '10s', stale_if_error = '1h' }}{upper} }}"
+                ))
                 .clients("readers", "edge", "arrivals.every = '1s'")
                 .table(
                     "fault.down",
@@ -242,22 +296,36 @@ fn expired_entries_are_served_at_once_while_the_origin_is_known_to_be_down() {
                 let found = run_by(execution, &text);
                 let waited = found.read("latency", "mean").value * 300.0;
                 assert!((waited - 45.0).abs() < 0.5, "{fault}, {upper}: {waited} s");
-                assert_eq!(found.read("availability", "rate").value, 1.0, "{fault}, {upper}");
+                assert_eq!(
+                    found.read("availability", "rate").value,
+                    1.0,
+                    "{fault}, {upper}"
+                );
             }
         }
     }
 }
 
-/// The edge loses two of three replicas, but the coordinator in `a` reaches them. So reads succeed, and hardly
-/// any is answered from an expired entry.
+/// The edge loses two of three replicas, but the coordinator in `a` reaches them. So reads succeed,
+/// and hardly any is answered from an expired entry.
 #[test]
 fn an_outage_that_the_coordinator_does_not_see_is_none() {
     let stale_after = |more: &str| {
         let cache = format!("cache.edge = {{ ttl = '1s'{more} }}");
-        let text = scenario().seed(3).times("0s", "60s").keys("count = 5").network("rtt.constant = '10ms'");
-        let text = text.replicas("a b c", "quorum = { r = 2, w = 2 }").with(&cache);
+        let text = scenario()
+            .seed(3)
+            .times("0s", "60s")
+            .keys("count = 5")
+            .network("rtt.constant = '10ms'");
+        let text = text
+            .replicas("a b c", "quorum = { r = 2, w = 2 }")
+            .with(&cache);
         let fault = "what.link-down = { from = 'edge', to = ['b', 'c'] }, at = '10s', for = '40s'";
-        let text = text.table("fault.link", fault).readers("edge", "20/s").writers("a", "5/s").text();
+        let text = text
+            .table("fault.link", fault)
+            .readers("edge", "20/s")
+            .writers("a", "5/s")
+            .text();
         run(&text).read("stale_rate", "rate").value
     };
     assert!((stale_after(", stale_if_error = '1h'") - stale_after("")).abs() < 0.01);

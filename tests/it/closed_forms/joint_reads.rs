@@ -3,9 +3,9 @@
 use crate::lab::{agrees, run};
 use crate::scenario_text::scenario;
 
-/// Each of 2,000 keys is read at λ = 0.2/s through a cache with T = 10 s, k = 5 keys at a time. A key misses with
-/// probability 1 − h = 1/(1 + λT), and a fetch takes D = 10 ms. So the mean latency is D(1 − h^k), where h = 2/3, apart
-/// from reads that join a fetch: less than λD = 0.2 %.
+/// Each of 2,000 keys is read at λ = 0.2/s through a cache with T = 10 s, k = 5 keys at a time. A
+/// key misses with probability 1 − h = 1/(1 + λT), and a fetch takes D = 10 ms. So the mean latency
+/// is D(1 − h^k), where h = 2/3, apart from reads that join a fetch: less than λD = 0.2 %.
 #[test]
 fn the_slowest_key_determines_the_latency() {
     let text = scenario()
@@ -13,17 +13,28 @@ fn the_slowest_key_determines_the_latency() {
         .times("0s", "100s")
         .keys("count = 2000")
         .network("legs.request = '10ms'")
-        .replicas("origin", "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }")
+        .replicas(
+            "origin",
+            "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }",
+        )
         .with("cache.edge.ttl = '10s'")
-        .clients("readers", "edge", "arrivals.poisson = '80/s', keys_per_read = 5");
+        .clients(
+            "readers",
+            "edge",
+            "arrivals.poisson = '80/s', keys_per_read = 5",
+        );
     let found = run(&text.text());
     agrees("hits", found.read("hit_ratio", "rate"), 2.0 / 3.0);
-    agrees("latency", found.read("latency", "mean"), 0.008_683_127_572_016_46);
+    agrees(
+        "latency",
+        found.read("latency", "mean"),
+        0.008_683_127_572_016_46,
+    );
     agrees("keys", found.read("operations", "rate"), 400.0);
 }
 
-/// Keys that are answered by the replica alone take an exponential time of mean m. The latest of k = 4 takes m(1 + 1/2 +
-/// 1/3 + 1/4). The request itself has one delay of 3 ms in each direction.
+/// Keys that are answered by the replica alone take an exponential time of mean m. The latest of k
+/// = 4 takes m(1 + 1/2 + 1/3 + 1/4). The request itself has one delay of 3 ms in each direction.
 #[test]
 fn a_request_ends_with_the_last_of_its_answers() {
     let text = scenario()
@@ -31,13 +42,25 @@ fn a_request_ends_with_the_last_of_its_answers() {
         .times("0s", "1000s")
         .keys("count = 50")
         .network("legs.request.exponential.mean = '20ms'")
-        .replicas("origin", "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }")
-        .clients("readers", "edge", "arrivals.poisson = '20/s', keys_per_read = 4, access = '3ms'");
+        .replicas(
+            "origin",
+            "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }",
+        )
+        .clients(
+            "readers",
+            "edge",
+            "arrivals.poisson = '20/s', keys_per_read = 4, access = '3ms'",
+        );
     let found = run(&text.text());
-    agrees("latency", found.read("latency", "mean"), 0.006 + 0.02 * (25.0 / 12.0));
+    agrees(
+        "latency",
+        found.read("latency", "mean"),
+        0.006 + 0.02 * (25.0 / 12.0),
+    );
 }
 
-/// The same keys, with a client that gives up after 2m. It needs all of them in time: (1 − e^(−2))^4.
+/// The same keys, with a client that gives up after 2m. It needs all of them in time: (1 −
+/// e^(−2))^4.
 #[test]
 fn a_request_fails_with_the_last_of_its_answers() {
     let text = scenario()
@@ -45,8 +68,19 @@ fn a_request_fails_with_the_last_of_its_answers() {
         .times("0s", "1000s")
         .keys("count = 50")
         .network("legs.request.exponential.mean = '20ms'")
-        .replicas("origin", "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }")
-        .clients("readers", "edge", "arrivals.poisson = '20/s', keys_per_read = 4, timeout = '40ms'");
+        .replicas(
+            "origin",
+            "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }",
+        )
+        .clients(
+            "readers",
+            "edge",
+            "arrivals.poisson = '20/s', keys_per_read = 4, timeout = '40ms'",
+        );
     let found = run(&text.text());
-    agrees("answered", found.read("availability", "rate"), 0.558_973_154_307_191_4);
+    agrees(
+        "answered",
+        found.read("availability", "rate"),
+        0.558_973_154_307_191_4,
+    );
 }

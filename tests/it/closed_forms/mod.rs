@@ -25,26 +25,33 @@ mod visibility;
 
 use crate::scenario_text::{ScenarioText, scenario};
 
-/// Clients read at `edge` through a cache. Writes are visible at `origin` immediately. Without delays a fetch is
-/// instant.
+/// Clients read at `edge` through a cache. Writes are visible at `origin` immediately. Without
+/// delays a fetch is instant.
 fn edge_and_origin(horizon: &str, cache: &str) -> ScenarioText {
     scenario()
         .seed(20)
         .times("1000s", horizon)
-        .replicas("origin", "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }")
+        .replicas(
+            "origin",
+            "quorum = { r = 1, w = 1, coordinator = { at = 'origin' } }",
+        )
         .with(&format!("cache.edge = {{ {cache} }}"))
 }
 
-/// Clients at `hub` coordinate their operations. Reads and writes each use random replicas, and other replicas never
-/// receive the write.
+/// Clients at `hub` coordinate their operations. Reads and writes each use random replicas, and
+/// other replicas never receive the write.
 fn random_quorums(n: usize, r: usize, w: usize) -> ScenarioText {
     let sizes = format!("n = {n}, r = {r}, w = {w}");
-    let policy =
-        format!("quorum = {{ {sizes}, coordinator = 'local', reads_to = 'random', writes_to = 'random' }}");
+    let policy = format!(
+        "quorum = {{ {sizes}, coordinator = 'local', reads_to = 'random', writes_to = 'random' }}"
+    );
     scenario().seed(20).replicas(&names("r", n), &policy)
 }
 
 /// The names of this number of locations, such as `r1 r2 r3`.
 fn names(prefix: &str, count: usize) -> String {
-    (1..=count).map(|number| format!("{prefix}{number}")).collect::<Vec<_>>().join(" ")
+    (1..=count)
+        .map(|number| format!("{prefix}{number}"))
+        .collect::<Vec<_>>()
+        .join(" ")
 }

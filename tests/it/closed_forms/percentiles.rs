@@ -10,60 +10,112 @@ fn served(time: &str) -> Finding {
         .times("0s", "100s")
         .replicas("here", "single = {}")
         .readers("here", "500/s")
-        .table("site.store", &format!("at = 'here', servers = 1_000, service.replica_read = {time}"));
+        .table(
+            "site.store",
+            &format!("at = 'here', servers = 1_000, service.replica_read = {time}"),
+        );
     run(&text.text())
 }
 
-/// The log-normal distribution through both has sigma = ln(80 / 12) / 2.326348 and the mean 12 exp(sigma² / 2).
+/// The log-normal distribution through both has sigma = ln(80 / 12) / 2.326348 and the mean 12
+/// exp(sigma² / 2).
 #[test]
 fn two_percentiles_define_a_log_normal_distribution() {
     let found = served("{ p50 = '12ms', p99 = '80ms' }");
-    for (stat, expected) in
-        [("p50", 12.0), ("p90", 34.124_1), ("p99", 80.0), ("p99.9", 149.152_4), ("mean", 16.733_6)]
-    {
-        agrees_within(0.01, stat, millis(found.read("latency", stat)), expected, RESOLUTION * expected);
+    for (stat, expected) in [
+        ("p50", 12.0),
+        ("p90", 34.124_1),
+        ("p99", 80.0),
+        ("p99.9", 149.152_4),
+        ("mean", 16.733_6),
+    ] {
+        agrees_within(
+            0.01,
+            stat,
+            millis(found.read("latency", stat)),
+            expected,
+            RESOLUTION * expected,
+        );
     }
 }
 
-/// Two humps with the same percentiles as above have another mean. It leaves the percentiles as they are.
+/// Two humps with the same percentiles as above have another mean. It leaves the percentiles as
+/// they are.
 #[test]
 fn a_mean_is_met_as_well() {
     for (mean, more) in [(14.0, ""), (25.0, ""), (19.0, ", p999 = '300ms'")] {
-        let found = served(&format!("{{ p50 = '12ms', p99 = '80ms', mean = '{mean}ms'{more} }}"));
+        let found = served(&format!(
+            "{{ p50 = '12ms', p99 = '80ms', mean = '{mean}ms'{more} }}"
+        ));
         for (stat, expected) in [("p50", 12.0), ("p99", 80.0), ("mean", mean)] {
-            agrees_within(0.01, stat, millis(found.read("latency", stat)), expected, RESOLUTION * expected);
+            agrees_within(
+                0.01,
+                stat,
+                millis(found.read("latency", stat)),
+                expected,
+                RESOLUTION * expected,
+            );
         }
     }
 }
 
-/// Messages with delays of their own are independent, also if the round trips of another pair were measured. The sum of two
-/// exponential delays with mean 40 ms has a gamma distribution of shape 2: p50 1.678347 · 40 ms and p99 6.638352 · 40 ms.
+/// Messages with delays of their own are independent, also if the round trips of another pair were
+/// measured. The sum of two exponential delays with mean 40 ms has a gamma distribution of shape 2:
+/// p50 1.678347 · 40 ms and p99 6.638352 · 40 ms.
 #[test]
 fn measured_round_trips_leave_other_pairs_alone() {
     let network = "rtt.between = { far = { here = { uniform = { min = '1ms', max = '2ms' } }, other = '1ms' }, other.here = '1ms' }, \
         link = [{ from = ['other'], to = ['here'], legs = { request.exponential.mean = '40ms', response.exponential.mean = '40ms' } }]";
-    let text = scenario().seed(4).times("0s", "100s").network(network).replicas("here", "single = {}");
+    let text = scenario()
+        .seed(4)
+        .times("0s", "100s")
+        .network(network)
+        .replicas("here", "single = {}");
     let found = run(&text.readers("other", "500/s").writers("far", "1/s").text());
     for (stat, expected) in [("p50", 67.133_9), ("p99", 265.534_1)] {
-        agrees_within(0.005, stat, millis(found.read("latency", stat)), expected, RESOLUTION * expected);
+        agrees_within(
+            0.005,
+            stat,
+            millis(found.read("latency", stat)),
+            expected,
+            RESOLUTION * expected,
+        );
     }
 }
 
-/// A round trip is uniform between 100 and 200 ms, so 10 % of the reads take more than 190 ms. Between users and an upper
-/// cache, between the coordinator and a replica, and between a cache and its store, the law is the same.
+/// A round trip is uniform between 100 and 200 ms, so 10 % of the reads take more than 190 ms.
+/// Between users and an upper cache, between the coordinator and a replica, and between a cache and
+/// its store, the law is the same.
 #[test]
 fn a_request_and_its_answer_take_a_measured_round_trip() {
     let between = "rtt.between.far.here = { uniform = { min = '100ms', max = '200ms' } }";
-    let text = scenario().seed(4).times("0s", "100s").network(between).keys("count = 200_000");
+    let text = scenario()
+        .seed(4)
+        .times("0s", "100s")
+        .network(between)
+        .keys("count = 200_000");
     let direct = text.clone().replicas("here", "single = {}");
-    let asked = text.clone().replicas("far here", "quorum = { r = 2, w = 2 }");
+    let asked = text
+        .clone()
+        .replicas("far here", "quorum = { r = 2, w = 2 }");
     let upper = text
         .replicas("here", "single = {}")
         .with("cache.edge.ttl = '100ms', cache.upper = { at = ['here'], ttl = '100ms' }");
     for text in [direct, asked, upper] {
         let found = run(&text.readers("far", "500/s").text());
-        for (stat, expected) in [("p50", 150.0), ("p90", 190.0), ("p99", 199.0), ("mean", 150.0)] {
-            agrees_within(0.005, stat, millis(found.read("latency", stat)), expected, RESOLUTION * expected);
+        for (stat, expected) in [
+            ("p50", 150.0),
+            ("p90", 190.0),
+            ("p99", 199.0),
+            ("mean", 150.0),
+        ] {
+            agrees_within(
+                0.005,
+                stat,
+                millis(found.read("latency", stat)),
+                expected,
+                RESOLUTION * expected,
+            );
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Queueing results for one replica with all clients nearby, so only its servers take time. The mean service time is
-//! 1 ms; times are in milliseconds.
+//! Queueing results for one replica with all clients nearby, so only its servers take time. The
+//! mean service time is 1 ms; times are in milliseconds.
 
 use crate::lab::{Finding, RESOLUTION, agrees_within, millis, run};
 use crate::scenario_text::scenario;
@@ -36,9 +36,17 @@ fn one_server_matches_m_m_1() {
     let found = station(800.0, 402, EXPONENTIAL);
     let wait = |stat| millis(found.site("here", "queue_wait", stat));
     let latency = |stat| millis(found.read("latency", stat));
-    agrees("utilisation", found.site("here", "utilisation", "rate"), 0.8);
+    agrees(
+        "utilisation",
+        found.site("here", "utilisation", "rate"),
+        0.8,
+    );
     agrees("mean wait", wait("mean"), 4.0);
-    agrees("queue length", found.site("here", "queue_length", "mean"), 3.2);
+    agrees(
+        "queue length",
+        found.site("here", "queue_length", "mean"),
+        3.2,
+    );
     agrees_in_resolution("p99 of the wait", wait("p99"), 21.910_133_173_369_41);
     agrees("mean time", latency("mean"), 5.0);
     agrees_in_resolution("p50", latency("p50"), 3.465_735_902_799_727);
@@ -54,25 +62,47 @@ fn five_servers_match_erlang_c() {
     let found = station(4_000.0, 62, &format!("servers = 5, {EXPONENTIAL}"));
     let wait = |stat| millis(found.site("here", "queue_wait", stat));
     let latency = |stat| millis(found.read("latency", stat));
-    agrees("share that waits", found.waits("here"), 0.554_112_554_112_554_1);
+    agrees(
+        "share that waits",
+        found.waits("here"),
+        0.554_112_554_112_554_1,
+    );
     agrees("mean wait", wait("mean"), 0.554_112_554_112_554_1);
-    agrees("queue length", found.site("here", "queue_length", "mean"), 2.216_450_216_450_216_4);
+    agrees(
+        "queue length",
+        found.site("here", "queue_length", "mean"),
+        2.216_450_216_450_216_4,
+    );
     agrees_in_resolution("p99 of the wait", wait("p99"), 4.014_782_739_385_915);
     agrees("mean time", latency("mean"), 1.554_112_554_112_554);
     agrees_in_resolution("p50", latency("p50"), 1.204_394_923_580_198_7);
     agrees_in_resolution("p99", latency("p99"), 6.079_662_524_508_263);
 }
 
-/// M/M/5/5: requests never wait, and are rejected if all five servers are busy (entry D2, Erlang B).
+/// M/M/5/5: requests never wait, and are rejected if all five servers are busy (entry D2, Erlang
+/// B).
 #[test]
 fn servers_without_a_queue_match_erlang_b() {
-    let found = station(4_000.0, 12, &format!("servers = 5, queue = 0, {EXPONENTIAL}"));
-    agrees("refused", found.read("overloaded", "rate"), 0.199_066_874_027_993_78);
-    agrees("refused there", found.site("here", "overloaded", "rate"), 0.199_066_874_027_993_78);
+    let found = station(
+        4_000.0,
+        12,
+        &format!("servers = 5, queue = 0, {EXPONENTIAL}"),
+    );
+    agrees(
+        "refused",
+        found.read("overloaded", "rate"),
+        0.199_066_874_027_993_78,
+    );
+    agrees(
+        "refused there",
+        found.site("here", "overloaded", "rate"),
+        0.199_066_874_027_993_78,
+    );
     agrees("mean time", millis(found.read("latency", "mean")), 1.0);
 }
 
-/// M/G/1 with load 0.7: the mean wait follows the Pollaczek-Khinchine formula for any distribution (entry D3).
+/// M/G/1 with load 0.7: the mean wait follows the Pollaczek-Khinchine formula for any distribution
+/// (entry D3).
 #[test]
 #[ignore = "release: 10 s"]
 fn mean_waits_match_pollaczek_khinchine() {
@@ -86,12 +116,22 @@ fn mean_waits_match_pollaczek_khinchine() {
     );
     for (law, expected) in [
         ("constant = \"1ms\"", 1.166_666_666_666_666_5),
-        ("gamma = { shape = 2, mean = \"1ms\" }", 1.749_999_999_999_999_6),
-        ("lognormal = { median = \"606531ns\", sigma = 1 }", 3.171_328_799_868_885_3),
+        (
+            "gamma = { shape = 2, mean = \"1ms\" }",
+            1.749_999_999_999_999_6,
+        ),
+        (
+            "lognormal = { median = \"606531ns\", sigma = 1 }",
+            3.171_328_799_868_885_3,
+        ),
         (&two, 5.833_333_333_333_332),
     ] {
         let found = station(700.0, 252, &format!("service.replica_read = {{ {law} }}"));
-        agrees(law, millis(found.site("here", "queue_wait", "mean")), expected);
+        agrees(
+            law,
+            millis(found.site("here", "queue_wait", "mean")),
+            expected,
+        );
         agrees("share that waits", found.waits("here"), 0.7);
         if expected < 1.2 {
             let p99 = millis(found.site("here", "queue_wait", "p99"));
@@ -105,17 +145,36 @@ fn mean_waits_match_pollaczek_khinchine() {
 #[ignore = "slow: 3 s"]
 fn a_full_queue_rejects_requests() {
     let found = station(900.0, 102, &format!("queue = 4, {EXPONENTIAL}"));
-    agrees("refused", found.read("overloaded", "rate"), 0.126_022_549_988_368_6);
-    agrees("answered", found.read("operations", "rate"), 786.579_705_010_468_3);
-    agrees("mean time", millis(found.read("latency", "mean")), 2.790_285_951_503_016);
+    agrees(
+        "refused",
+        found.read("overloaded", "rate"),
+        0.126_022_549_988_368_6,
+    );
+    agrees(
+        "answered",
+        found.read("operations", "rate"),
+        786.579_705_010_468_3,
+    );
+    agrees(
+        "mean time",
+        millis(found.read("latency", "mean")),
+        2.790_285_951_503_016,
+    );
 }
 
-/// M/G/∞: the mean number in service is the arrival rate times the mean service time, for any distribution. Requests
-/// never wait (entry D5).
+/// M/G/∞: the mean number in service is the arrival rate times the mean service time, for any
+/// distribution. Requests never wait (entry D5).
 #[test]
 fn requests_do_not_wait_for_free_servers() {
-    for law in ["constant = \"2s\"", "lognormal = { median = \"1213061319ns\", sigma = 1 }"] {
-        let found = station(3.0, 20_002, &format!("servers = 1000, service.replica_read = {{ {law} }}"));
+    for law in [
+        "constant = \"2s\"",
+        "lognormal = { median = \"1213061319ns\", sigma = 1 }",
+    ] {
+        let found = station(
+            3.0,
+            20_002,
+            &format!("servers = 1000, service.replica_read = {{ {law} }}"),
+        );
         let busy = found.site("here", "utilisation", "rate");
         agrees(
             law,

@@ -6,21 +6,33 @@ use super::names;
 use crate::lab::{Finding, RESOLUTION, agrees, agrees_in_resolution, agrees_within, millis, run};
 use crate::scenario_text::scenario;
 
-/// One quorum operation per second, by clients at their coordinator `hub`. The replicas are `r1`, `r2`, ….
+/// One quorum operation per second, by clients at their coordinator `hub`. The replicas are `r1`,
+/// `r2`, ….
 fn quorum(n: usize, r: usize, w: usize, network: &str, operation: &str, operations: u32) -> String {
     scenario()
         .seed(20)
         .times("0s", &format!("{}s", operations / 20))
         .network(network)
-        .replicas(&names("r", n), &format!("quorum = {{ n = {n}, r = {r}, w = {w}, coordinator = 'local' }}"))
-        .clients("clients", "hub", &format!("arrivals.every = '1s', mix.{operation} = 1"))
+        .replicas(
+            &names("r", n),
+            &format!("quorum = {{ n = {n}, r = {r}, w = {w}, coordinator = 'local' }}"),
+        )
+        .clients(
+            "clients",
+            "hub",
+            &format!("arrivals.every = '1s', mix.{operation} = 1"),
+        )
         .text()
 }
 
 /// Compares the latency of an operation with its expected mean and percentiles.
 fn latency(found: &Finding, operation: &str, mean: f64, percentiles: &[(&str, f64)]) {
     let figure = |stat: &str| {
-        millis(if operation == "read" { found.read("latency", stat) } else { found.write("latency", stat) })
+        millis(if operation == "read" {
+            found.read("latency", stat)
+        } else {
+            found.write("latency", stat)
+        })
     };
     agrees("mean", figure("mean"), mean);
     for (stat, expected) in percentiles {
@@ -28,8 +40,9 @@ fn latency(found: &Finding, operation: &str, mean: f64, percentiles: &[(&str, f6
     }
 }
 
-/// The 2nd of 3 exponential round trips of rate 0.1: mean Σ 1/(0.1 i) over i = 2..3; the q-quantile is
-/// −ln(1 − B)/0.1 with B that of Beta(2, 2), an order statistic of uniforms (David and Nagaraja, §2.1).
+/// The 2nd of 3 exponential round trips of rate 0.1: mean Σ 1/(0.1 i) over i = 2..3; the q-quantile
+/// is −ln(1 − B)/0.1 with B that of Beta(2, 2), an order statistic of uniforms (David and Nagaraja,
+/// §2.1).
 #[test]
 #[ignore = "slow: 4 s"]
 fn the_second_of_three_exponential() {
@@ -44,9 +57,10 @@ fn the_second_of_three_exponential() {
     latency(&found, "read", 8.333333333333332, &percentiles);
 }
 
-/// Cassandra's `speculative_retry = 95p`. Each read asks one random replica, and another one after d, the 0.95-quantile of
-/// earlier reads. So d = 10 ln 20 ms, and the 0.99-quantile is (d + 10 ln 100)/2 = 38.0 ms instead of 46.1 ms, as derived
-/// for the hedged reads of clients in `failures.rs`.
+/// Cassandra's `speculative_retry = 95p`. Each read asks one random replica, and another one after
+/// d, the 0.95-quantile of earlier reads. So d = 10 ln 20 ms, and the 0.99-quantile is (d + 10 ln
+/// 100)/2 = 38.0 ms instead of 46.1 ms, as derived for the hedged reads of clients in
+/// `failures.rs`.
 #[test]
 fn a_second_request_after_a_percentile_shortens_the_tail() {
     let text = scenario()
@@ -62,7 +76,13 @@ fn a_second_request_after_a_percentile_shortens_the_tail() {
     let expected = (wait + last) / 2.0;
     // The standard deviation of the quantile after 2,000 reads.
     let slack = RESOLUTION * expected + 10.0 * (0.05f64 * 0.95 / 2_000.0).sqrt() / 0.05 / 2.0;
-    agrees_within(0.01, "p99", millis(run(&text.text()).read("latency", "p99")), expected, slack);
+    agrees_within(
+        0.01,
+        "p99",
+        millis(run(&text.text()).read("latency", "p99")),
+        expected,
+        slack,
+    );
 }
 
 /// The 3rd of 5 by the same formulas, for writes.
@@ -92,13 +112,30 @@ fn lognormal_answers(leg: &str, medians_and_sigmas: &[(f64, f64)]) -> String {
     format!("rtt.constant = '0s', link = [{}]", links.join(", "))
 }
 
-/// The 3rd of 5 log-normal round trips with different parameters: the tail of a Poisson-binomial count of their
-/// distribution functions, integrated numerically.
+/// The 3rd of 5 log-normal round trips with different parameters: the tail of a Poisson-binomial
+/// count of their distribution functions, integrated numerically.
 #[test]
 fn the_third_of_five_that_differ() {
-    let trips = [(5.0, 0.3), (40.0, 0.3), (80.0, 0.4), (120.0, 0.4), (200.0, 0.5)];
-    let found = run(&quorum(5, 3, 1, &lognormal_answers("read_response", &trips), "read", 1_000_000));
-    let percentiles = [("p50", 74.52715244104638), ("p95", 125.08778901745578), ("p99", 153.0783594364778)];
+    let trips = [
+        (5.0, 0.3),
+        (40.0, 0.3),
+        (80.0, 0.4),
+        (120.0, 0.4),
+        (200.0, 0.5),
+    ];
+    let found = run(&quorum(
+        5,
+        3,
+        1,
+        &lognormal_answers("read_response", &trips),
+        "read",
+        1_000_000,
+    ));
+    let percentiles = [
+        ("p50", 74.52715244104638),
+        ("p95", 125.08778901745578),
+        ("p99", 153.0783594364778),
+    ];
     latency(&found, "read", 78.32064096471696, &percentiles);
 }
 
@@ -106,33 +143,52 @@ fn the_third_of_five_that_differ() {
 #[test]
 fn the_second_of_three_that_differ() {
     let trips = [(1.0, 0.2), (12.0, 0.5), (35.0, 0.5)];
-    let found = run(&quorum(3, 1, 2, &lognormal_answers("write_ack", &trips), "write", 1_000_000));
-    let percentiles = [("p50", 11.883187372718025), ("p95", 25.337771265306806), ("p99", 33.86343920652417)];
+    let found = run(&quorum(
+        3,
+        1,
+        2,
+        &lognormal_answers("write_ack", &trips),
+        "write",
+        1_000_000,
+    ));
+    let percentiles = [
+        ("p50", 11.883187372718025),
+        ("p95", 25.337771265306806),
+        ("p99", 33.86343920652417),
+    ];
     latency(&found, "write", 13.152141577726477, &percentiles);
 }
 
-/// The 2nd of 3 round trips of two exponential legs of rates 0.2 and 0.1: each is hypoexponential with
-/// 1 − (0.1 exp(−0.2t) − 0.2 exp(−0.1t))/(0.1 − 0.2), and a binomial tail counts them.
+/// The 2nd of 3 round trips of two exponential legs of rates 0.2 and 0.1: each is hypoexponential
+/// with 1 − (0.1 exp(−0.2t) − 0.2 exp(−0.1t))/(0.1 − 0.2), and a binomial tail counts them.
 #[test]
 fn a_round_trip_is_the_sum_of_two_legs() {
-    let network =
-        r#"legs = { read_request.exponential.mean = "5ms", read_response.exponential.mean = "10ms" }"#;
+    let network = r#"legs = { read_request.exponential.mean = "5ms", read_response.exponential.mean = "10ms" }"#;
     let found = run(&quorum(3, 2, 1, network, "read", 1_500_000));
-    let percentiles = [("p50", 12.279471772995155), ("p95", 26.573388398948758), ("p99", 35.09946000316887)];
+    let percentiles = [
+        ("p50", 12.279471772995155),
+        ("p95", 26.573388398948758),
+        ("p99", 35.09946000316887),
+    ];
     latency(&found, "read", 13.499999999999996, &percentiles);
 }
 
-/// A write that all of 10 replicas acknowledge, each after an exponential time of rate 0.05: the mean is
-/// the 10th harmonic number over 0.05, the 99th percentile −ln(1 − 0.99^(1/10))/0.05.
+/// A write that all of 10 replicas acknowledge, each after an exponential time of rate 0.05: the
+/// mean is the 10th harmonic number over 0.05, the 99th percentile −ln(1 − 0.99^(1/10))/0.05.
 #[test]
 fn a_write_to_all_waits_for_the_last_of_ten() {
     let network = r#"legs = { write_request.exponential.mean = "20ms", write_ack = "0s" }"#;
     let found = run(&quorum(10, 1, 10, network, "write", 600_000));
-    latency(&found, "write", 58.579365079365076, &[("p99", 138.06473588952196)]);
+    latency(
+        &found,
+        "write",
+        58.579365079365076,
+        &[("p99", 138.06473588952196)],
+    );
 }
 
-/// A leader with round trips of 0, 11, 69, 78 and 139 ms commits with a majority at the third smallest, to
-/// the nanosecond, and with all of them at the greatest.
+/// A leader with round trips of 0, 11, 69, 78 and 139 ms commits with a majority at the third
+/// smallest, to the nanosecond, and with all of them at the greatest.
 #[test]
 fn constant_round_trips_to_the_nanosecond() {
     let quorum = |w: u32| format!("quorum = {{ r = 1, w = {w}, coordinator = {{ at = \"r1\" }} }}");
@@ -159,9 +215,17 @@ fn constant_round_trips_to_the_nanosecond() {
             (latency.count(), latency.min(), latency.max())
         });
         let extremes: Vec<_> = extremes.collect();
-        assert_eq!(extremes, [(100, Some(nanos), Some(nanos)); 20], "{replication}");
+        assert_eq!(
+            extremes,
+            [(100, Some(nanos), Some(nanos)); 20],
+            "{replication}"
+        );
         for stat in ["p50", "p99.9", "max"] {
-            assert_eq!(found.write("latency", stat).value, seconds, "{replication}: {stat}");
+            assert_eq!(
+                found.write("latency", stat).value,
+                seconds,
+                "{replication}: {stat}"
+            );
         }
     }
 }

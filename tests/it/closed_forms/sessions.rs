@@ -9,43 +9,53 @@ use super::{edge_and_origin, random_quorums};
 use crate::lab::{agrees, agrees_within, load, run};
 use crate::scenario_text::scenario;
 
-/// A user writes at the origin and reads at an edge d later, through a cache with TTL T and λ reads per second in
-/// total. It misses its own write if the cache was filled more than d ago and still serves the entry: λ(T − d)/(1 +
-/// λT). For an exponential d with rate θ this is λ(T − (1 − e^(−θT))/θ)/(1 + λT). Here λ = 0.5, T = 60, d = 10, θ =
-/// 0.1. A fifth of the reads at the edge are of such users, also in a Poisson process. Hardly any user writes twice
-/// within T.
+/// A user writes at the origin and reads at an edge d later, through a cache with TTL T and λ reads
+/// per second in total. It misses its own write if the cache was filled more than d ago and still
+/// serves the entry: λ(T − d)/(1 + λT). For an exponential d with rate θ this is λ(T − (1 −
+/// e^(−θT))/θ)/(1 + λT). Here λ = 0.5, T = 60, d = 10, θ = 0.1. A fifth of the reads at the edge
+/// are of such users, also in a Poisson process. Hardly any user writes twice within T.
 ///
-/// The time E from the write until the entry expires is uniform up to T. The edge returns the write from then on. So
-/// users who miss it do so for E[E | E > d] = (T + d)/2 on average, and for an exponential d for
-/// (T²/2 − 1/θ² + e^(−θT)(T/θ + 1/θ²))/(T − (1 − e^(−θT))/θ).
+/// The time E from the write until the entry expires is uniform up to T. The edge returns the write
+/// from then on. So users who miss it do so for E[E | E > d] = (T + d)/2 on average, and for an
+/// exponential d for (T²/2 − 1/θ² + e^(−θT)(T/θ + 1/θ²))/(T − (1 − e^(−θT))/θ).
 #[test]
 #[ignore = "slow: 4 s"]
 fn a_user_misses_its_own_write_behind_a_ttl() {
     for (after, expected, lag) in [
         ("constant = '10s'", 0.8064516129032258, 35.0),
-        ("exponential.mean = '10s'", 0.8068514116413977, 34.01783817239027),
+        (
+            "exponential.mean = '10s'",
+            0.8068514116413977,
+            34.01783817239027,
+        ),
     ] {
         let sessions = format!("users = 1_000_000, read_back = {{ at = 'edge', after.{after} }}");
-        let writers = format!("arrivals.poisson = '0.1/s', mix.write = 1, sessions = {{ {sessions} }}");
+        let writers =
+            format!("arrivals.poisson = '0.1/s', mix.write = 1, sessions = {{ {sessions} }}");
         let text = edge_and_origin("201000s", "ttl = '60s'")
             .readers("edge", "0.4/s")
             .clients("writers", "origin", &writers);
         let found = run(&text.text());
         agrees(after, found.read("ryw_violations", "rate"), expected);
-        agrees("stale read-backs", found.read("stale_read_backs", "rate"), expected);
+        agrees(
+            "stale read-backs",
+            found.read("stale_read_backs", "rate"),
+            expected,
+        );
         agrees_within(0.01, "lag", found.read("read_back_lag", "mean"), lag, 0.0);
         agrees("hits", found.read("hit_ratio", "rate"), 30.0 / 31.0);
     }
 }
 
-/// A user reads after its own write and g further writes. It misses all of them with probability (C(N−W, R)/C(N,
-/// R))^(1+g) (PBS, k-staleness of non-expanding quorums, k = 1 + g). Other clients write once a second, the user once
-/// a minute.
+/// A user reads after its own write and g further writes. It misses all of them with probability
+/// (C(N−W, R)/C(N, R))^(1+g) (PBS, k-staleness of non-expanding quorums, k = 1 + g). Other clients
+/// write once a second, the user once a minute.
 #[test]
 #[ignore = "release: 8 s"]
 fn a_user_misses_its_own_write_at_random_quorums() {
     for (n, r, w, further, expected) in [(3, 1, 1, 2, 0.2962962962962963), (5, 2, 2, 0, 0.3)] {
-        let sessions = format!("users = 1, read_back = {{ at = 'hub', after.constant = '{further}s' }}");
+        let sessions =
+            format!("users = 1, read_back = {{ at = 'hub', after.constant = '{further}s' }}");
         let text = random_quorums(n, r, w)
             .times("0s", "120000s")
             .clients(
@@ -60,18 +70,27 @@ fn a_user_misses_its_own_write_at_random_quorums() {
     }
 }
 
-/// A user reads the newest version, and g = 2 writes follow before its next read. It returns an older version with
-/// probability (C(N−W, R)/C(N, R))^(1+g) (PBS, monotonic reads, where g is the ratio of write and read rates).
+/// A user reads the newest version, and g = 2 writes follow before its next read. It returns an
+/// older version with probability (C(N−W, R)/C(N, R))^(1+g) (PBS, monotonic reads, where g is the
+/// ratio of write and read rates).
 #[test]
 #[ignore = "release: 7 s"]
 fn monotonic_reads_fail_at_random_quorums() {
     let text = random_quorums(3, 1, 1)
         .times("0s", "120000s")
-        .clients("user", "hub", "arrivals.every = '2s', mix.read = 1, sessions.users = 1")
+        .clients(
+            "user",
+            "hub",
+            "arrivals.every = '2s', mix.read = 1, sessions.users = 1",
+        )
         .clients("others", "hub", "arrivals.every = '1s', mix.write = 1");
     let scenario = load(&text.text());
     let counts: Vec<(u64, u64)> = (0..20).map(|trial| went_back(&scenario, trial)).collect();
-    agrees("monotonic reads", stats::share(&counts, u64::MAX).expect("there are reads"), 0.2962962962962963);
+    agrees(
+        "monotonic reads",
+        stats::share(&counts, u64::MAX).expect("there are reads"),
+        0.2962962962962963,
+    );
 }
 
 /// Among reads that follow a read of the newest version: those that return an older one, and all.
@@ -92,8 +111,8 @@ fn went_back(scenario: &Scenario, trial: u32) -> (u64, u64) {
     counts
 }
 
-/// Without writes no entry is older than a session token, so the cache hits as without tokens: λT/(1 + λT), here for λ =
-/// 0.5/s and T = 10 s.
+/// Without writes no entry is older than a session token, so the cache hits as without tokens:
+/// λT/(1 + λT), here for λ = 0.5/s and T = 10 s.
 #[test]
 fn tokens_leave_caches_in_use() {
     let text = scenario()
@@ -107,5 +126,9 @@ fn tokens_leave_caches_in_use() {
             "edge",
             "arrivals.poisson = '10/s', sessions.users = 5, token.when_behind = 'wait'",
         );
-    agrees("hits", run(&text.text()).read("hit_ratio", "rate"), 5.0 / 6.0);
+    agrees(
+        "hits",
+        run(&text.text()).read("hit_ratio", "rate"),
+        5.0 / 6.0,
+    );
 }

@@ -1,6 +1,7 @@
-//! Stale reads from a cache with a TTL of T, or from a follower. Writes with rate μ are visible at the origin
-//! immediately, so an entry of age x is stale with probability 1 − exp(−μx). Let I(x) = x − (1 − exp(−μx))/μ be the
-//! expected stale part of the time x after a fetch. All values follow by integration over the cycle in `ttl`.
+//! Stale reads from a cache with a TTL of T, or from a follower. Writes with rate μ are visible at
+//! the origin immediately, so an entry of age x is stale with probability 1 − exp(−μx). Let I(x) =
+//! x − (1 − exp(−μx))/μ be the expected stale part of the time x after a fetch. All values follow
+//! by integration over the cycle in `ttl`.
 
 use super::edge_and_origin;
 use crate::lab::{Finding, agrees, agrees_but_for, reads, run};
@@ -21,7 +22,13 @@ struct Known {
     overdue: [(f64, f64); 3],
 }
 
-fn instant_fetch(horizon: &str, ttl: &str, reads_per_second: &str, writes_per_second: &str, known: &Known) {
+fn instant_fetch(
+    horizon: &str,
+    ttl: &str,
+    reads_per_second: &str,
+    writes_per_second: &str,
+    known: &Known,
+) {
     let text = edge_and_origin(horizon, &format!("ttl = '{ttl}'"))
         .readers("edge", &format!("{reads_per_second}/s"))
         .writers("origin", &format!("{writes_per_second}/s"));
@@ -34,17 +41,36 @@ fn instant_fetch(horizon: &str, ttl: &str, reads_per_second: &str, writes_per_se
     agrees("mean lag", found.read("behind", "mean"), known.mean_lag);
     let of_hits = found.ratio(|tally| (judged(tally).overdue as f64 / 1e9, tally.all.edge.hits));
     agrees("mean overdue of hits", of_hits, known.mean_overdue_of_hits);
-    agrees("mean overdue of stale", found.read("overdue", "mean"), known.mean_overdue_of_stale);
+    agrees(
+        "mean overdue of stale",
+        found.read("overdue", "mean"),
+        known.mean_overdue_of_stale,
+    );
     lag(&found, &known.lag);
     for &(seconds, share) in &known.overdue {
-        // The point lies in a bucket 0.1 % wide, and the density is below 1.2/T times the share of hits.
+        // The point lies in a bucket 0.1 % wide, and the density is below 1.2/T times the share of
+        // hits.
         let density = 1.2 * known.hit / found_ttl(ttl);
-        agrees_but_for("overdue", found.overdue_by(seconds), share, 0.001 * seconds * density);
+        agrees_but_for(
+            "overdue",
+            found.overdue_by(seconds),
+            share,
+            0.001 * seconds * density,
+        );
     }
-    let last = found.curves.overdue.last().expect("there are stale reads").estimate.value;
+    let last = found
+        .curves
+        .overdue
+        .last()
+        .expect("there are stale reads")
+        .estimate
+        .value;
     assert_eq!(last, 1.0);
     let cause = found.curves.causes[0];
-    assert_eq!((cause.cause.name(), cause.of_stale.map(|e| e.value)), ("edge_cache", Some(1.0)));
+    assert_eq!(
+        (cause.cause.name(), cause.of_stale.map(|e| e.value)),
+        ("edge_cache", Some(1.0))
+    );
 }
 
 fn found_ttl(ttl: &str) -> f64 {
@@ -56,14 +82,19 @@ fn lag(found: &Finding, known: &[f64]) {
     let mut more = 1.0;
     for (versions, share) in known.iter().enumerate() {
         more -= share;
-        agrees(&format!("lag > {versions}"), found.behind_by(versions + 1), more);
-        let exactly = found.share(|tally| (tally.all.behind_by(versions), tally.all.behind_up_to(100)));
+        agrees(
+            &format!("lag > {versions}"),
+            found.behind_by(versions + 1),
+            more,
+        );
+        let exactly =
+            found.share(|tally| (tally.all.behind_by(versions), tally.all.behind_up_to(100)));
         agrees(&format!("lag = {versions}"), exactly, *share);
     }
 }
 
-/// λI(T)/(1 + λT); P(lag = k | hit) = P(Gamma(k + 1) ≤ μT)/(μT); P(overdue > s | hit) = I(T − s)/T; with
-/// λ = 0.5, μ = 0.05, T = 60.
+/// λI(T)/(1 + λT); P(lag = k | hit) = P(Gamma(k + 1) ≤ μT)/(μT); P(overdue > s | hit) = I(T − s)/T;
+/// with λ = 0.5, μ = 0.05, T = 60.
 #[test]
 #[ignore = "release: 24 s"]
 fn a_long_ttl_makes_two_thirds_of_the_reads_stale() {
@@ -87,7 +118,11 @@ fn a_long_ttl_makes_two_thirds_of_the_reads_stale() {
                 0.05959250176652512,
                 0.027070303881065638,
             ],
-            overdue: [(0.0, 0.6612216349573755), (15.0, 0.4372255563102789), (30.0, 0.23326779359626768)],
+            overdue: [
+                (0.0, 0.6612216349573755),
+                (15.0, 0.4372255563102789),
+                (30.0, 0.23326779359626768),
+            ],
         },
     );
 }
@@ -116,7 +151,11 @@ fn a_short_ttl_makes_one_third_of_the_reads_stale() {
                 0.0033271334794033754,
                 0.0005401680159833573,
             ],
-            overdue: [(0.0, 0.3344358556104021), (0.25, 0.2021514115827406), (0.5, 0.0968460542842122)],
+            overdue: [
+                (0.0, 0.3344358556104021),
+                (0.25, 0.2021514115827406),
+                (0.5, 0.0968460542842122),
+            ],
         },
     );
 }
@@ -124,39 +163,67 @@ fn a_short_ttl_makes_one_third_of_the_reads_stale() {
 /// λ = 2 and μ = 0.2.
 fn with_legs(cache: &str, legs: &str) -> Finding {
     let text = edge_and_origin("400000s", cache).network(&format!("legs = {{ {legs} }}"));
-    run(&text.readers("edge", "2/s").writers("origin", "0.2/s").text())
+    run(&text
+        .readers("edge", "2/s")
+        .writers("origin", "0.2/s")
+        .text())
 }
 
-/// Legs of d1 = 0.05 to the origin and d2 = 0.08 back, coalesced fetches, λ = 2, μ = 0.2, T = 5. Staleness is
-/// relative to the commits at the start of the read: λI(T + d2)/(1 + λ(d1 + d2 + T)) of the reads are stale.
+/// Legs of d1 = 0.05 to the origin and d2 = 0.08 back, coalesced fetches, λ = 2, μ = 0.2, T = 5.
+/// Staleness is relative to the commits at the start of the read: λI(T + d2)/(1 + λ(d1 + d2 + T))
+/// of the reads are stale.
 #[test]
 #[ignore = "slow: 5 s"]
 fn constant_delays_of_a_fetch_change_the_stale_share() {
     let found = with_legs("ttl = '5s'", "request = '50ms', response = '80ms'");
-    agrees("stale", found.read("stale_rate", "rate"), 0.33573730776508665);
-    agrees("to the origin", found.origin_fraction(), 0.08880994671403197);
+    agrees(
+        "stale",
+        found.read("stale_rate", "rate"),
+        0.33573730776508665,
+    );
+    agrees(
+        "to the origin",
+        found.origin_fraction(),
+        0.08880994671403197,
+    );
 }
 
 /// The same with the TTL counted from the time the origin was read: λI(T)/(1 + λ(d1 + T)).
 #[test]
 #[ignore = "slow: 5 s"]
 fn a_ttl_from_the_origin_read_gives_fewer_stale_reads() {
-    let found = with_legs("ttl = '5s', ttl_from = 'origin'", "request = '50ms', response = '80ms'");
-    agrees("stale", found.read("stale_rate", "rate"), 0.33142291997427237);
+    let found = with_legs(
+        "ttl = '5s', ttl_from = 'origin'",
+        "request = '50ms', response = '80ms'",
+    );
+    agrees(
+        "stale",
+        found.read("stale_rate", "rate"),
+        0.33142291997427237,
+    );
 }
 
-/// Exponential legs with means m1 = 0.1 and m2 = 0.2: λ(T + m2 − (1 − exp(−μT)/(1 + μ m2))/μ)/(1 + λ(m1 + m2 + T)).
+/// Exponential legs with means m1 = 0.1 and m2 = 0.2: λ(T + m2 − (1 − exp(−μT)/(1 + μ m2))/μ)/(1 +
+/// λ(m1 + m2 + T)).
 #[test]
 #[ignore = "slow: 5 s"]
 fn random_delays_of_a_fetch_change_the_stale_share() {
     let legs = "request.exponential.mean = '100ms', response.exponential.mean = '200ms'";
     let found = with_legs("ttl = '5s'", legs);
-    agrees("stale", found.read("stale_rate", "rate"), 0.3394226137031187);
-    agrees("to the origin", found.origin_fraction(), 0.08620689655172414);
+    agrees(
+        "stale",
+        found.read("stale_rate", "rate"),
+        0.3394226137031187,
+    );
+    agrees(
+        "to the origin",
+        found.origin_fraction(),
+        0.08620689655172414,
+    );
 }
 
-/// Zipf reads and writes alike, p ~ i^-0.9 of 1,000 keys, λ = 50, μ = 5, T = 30: Σ p · λpI(T)/(1 + λpT)
-/// with I at the rate μp of each key.
+/// Zipf reads and writes alike, p ~ i^-0.9 of 1,000 keys, λ = 50, μ = 5, T = 30: Σ p · λpI(T)/(1 +
+/// λpT) with I at the rate μp of each key.
 #[test]
 #[ignore = "slow: 3 s"]
 fn stale_reads_of_zipf_keys_add_up() {
@@ -165,12 +232,20 @@ fn stale_reads_of_zipf_keys_add_up() {
         .readers("edge", "50/s")
         .writers("origin", "5/s");
     let found = run(&text.text());
-    agrees("stale", found.read("stale_rate", "rate"), 0.31903394629828186);
-    agrees("hit ratio", found.read("hit_ratio", "rate"), 0.7272384485504156);
+    agrees(
+        "stale",
+        found.read("stale_rate", "rate"),
+        0.31903394629828186,
+    );
+    agrees(
+        "hit ratio",
+        found.read("hit_ratio", "rate"),
+        0.7272384485504156,
+    );
 }
 
-/// A backup receives each write δ = 2 after its commit at the primary, μ = 0.1. Reads there miss a Poisson number of
-/// versions with mean μδ and are stale with probability 1 − exp(−μδ).
+/// A backup receives each write δ = 2 after its commit at the primary, μ = 0.1. Reads there miss a
+/// Poisson number of versions with mean μδ and are stale with probability 1 − exp(−μδ).
 #[test]
 #[ignore = "release: 9 s"]
 fn a_backup_lacks_the_writes_of_its_delay() {
@@ -182,13 +257,33 @@ fn a_backup_lacks_the_writes_of_its_delay() {
         .readers("backup", "0.2/s")
         .writers("primary", "0.1/s");
     let found = run(&text.text());
-    agrees("stale", found.read("stale_rate", "rate"), 0.18126924692201818);
+    agrees(
+        "stale",
+        found.read("stale_rate", "rate"),
+        0.18126924692201818,
+    );
     agrees("mean lag", found.read("behind", "mean"), 0.2);
-    lag(&found, &[0.8187307530779818, 0.1637461506155964, 0.016374615061559638]);
+    lag(
+        &found,
+        &[0.8187307530779818, 0.1637461506155964, 0.016374615061559638],
+    );
     // Stale reads have missed a commit of the last 2 s.
-    let late = found.share(|tally| (tally.overdue.count_up_to(2_000_000_000), tally.overdue.count()));
+    let late = found.share(|tally| {
+        (
+            tally.overdue.count_up_to(2_000_000_000),
+            tally.overdue.count(),
+        )
+    });
     assert_eq!(late.value, 1.0);
-    assert!(found.share(|tally| (tally.overdue.count(), reads(tally))).value > 0.0);
+    assert!(
+        found
+            .share(|tally| (tally.overdue.count(), reads(tally)))
+            .value
+            > 0.0
+    );
     let behind = found.curves.causes.last().expect("there are stale reads");
-    assert_eq!((behind.cause.name(), behind.of_stale.map(|e| e.value)), ("replica_behind", Some(1.0)));
+    assert_eq!(
+        (behind.cause.name(), behind.of_stale.map(|e| e.value)),
+        ("replica_behind", Some(1.0))
+    );
 }

@@ -1,9 +1,10 @@
 //! Three tiers of caches: local, edge and upper. All fetches are instant.
 //!
-//! In the regular setting a client reads every second, and the TTLs are 2.5 s, 7 s and 20 s. The local cache stores a
-//! value at 0, serves it at 1 and 2, and asks the edge cache at 3. So it asks at every multiple of 3 s, the edge cache
-//! asks at every multiple of 9 s, and the upper cache asks the replica at every multiple of 27 s. All 27 reads of such
-//! a cycle return the value that the replica held at its start.
+//! In the regular setting a client reads every second, and the TTLs are 2.5 s, 7 s and 20 s. The
+//! local cache stores a value at 0, serves it at 1 and 2, and asks the edge cache at 3. So it asks
+//! at every multiple of 3 s, the edge cache asks at every multiple of 9 s, and the upper cache asks
+//! the replica at every multiple of 27 s. All 27 reads of such a cycle return the value that the
+//! replica held at its start.
 
 use super::edge_and_origin;
 use crate::lab::{agrees, agrees_within, run, run_by};
@@ -28,33 +29,56 @@ fn every_tier_answers_its_share() {
         let found = run_by(execution, &text);
         let requests = found.each(|tally| {
             let tiers = [tally.all.local, tally.all.edge, tally.all.upper];
-            (tiers.map(|tier| (tier.hits, tier.requests)), tally.all.origin_requests)
+            (
+                tiers.map(|tier| (tier.hits, tier.requests)),
+                tally.all.origin_requests,
+            )
         });
         let expected = ([(3_600, 5_400), (1_200, 1_800), (400, 600)], 200);
         assert_eq!(requests.collect::<Vec<_>>(), [expected; 20]);
         for metric in ["local_hit_ratio", "hit_ratio", "upper_hit_ratio"] {
-            assert!((found.read(metric, "rate").value - 2.0 / 3.0).abs() < 1e-12, "{metric}");
+            assert!(
+                (found.read(metric, "rate").value - 2.0 / 3.0).abs() < 1e-12,
+                "{metric}"
+            );
         }
     }
 }
 
-/// The read at second a = 9i + 3j + k of a cycle is stale if a write committed since its start: in the first 9i
-/// seconds, when only the upper cache held the value; in the next 3j, when the edge cache held it; or in the last k. The
-/// first write comes between x and y with probability exp(−μx) − exp(−μy).
+/// The read at second a = 9i + 3j + k of a cycle is stale if a write committed since its start: in
+/// the first 9i seconds, when only the upper cache held the value; in the next 3j, when the edge
+/// cache held it; or in the last k. The first write comes between x and y with probability exp(−μx)
+/// − exp(−μy).
 #[test]
 fn the_tier_that_held_an_overwritten_value_is_the_cause() {
-    let found = run(&regular("28000s").writers("origin", &format!("{WRITES}/s")).text());
+    let found = run(&regular("28000s")
+        .writers("origin", &format!("{WRITES}/s"))
+        .text());
     let expected = |from: fn(u32) -> u32, to: fn(u32) -> u32| -> f64 {
         let unwritten = |seconds: u32| (-WRITES * f64::from(seconds)).exp();
-        (0..27).map(|a| unwritten(from(a)) - unwritten(to(a))).sum::<f64>() / 27.0
+        (0..27)
+            .map(|a| unwritten(from(a)) - unwritten(to(a)))
+            .sum::<f64>()
+            / 27.0
     };
-    agrees_within(0.05, "stale", found.read("stale_rate", "rate"), expected(|_| 0, |a| a), 0.0);
+    agrees_within(
+        0.05,
+        "stale",
+        found.read("stale_rate", "rate"),
+        expected(|_| 0, |a| a),
+        0.0,
+    );
     for (cause, share) in [
         (Cause::UpperCache, expected(|_| 0, |a| a / 9 * 9)),
         (Cause::EdgeCache, expected(|a| a / 9 * 9, |a| a / 3 * 3)),
         (Cause::LocalCache, expected(|a| a / 3 * 3, |a| a)),
     ] {
-        let point = found.curves.causes.iter().find(|point| point.cause == cause).expect("it occurs");
+        let point = found
+            .curves
+            .causes
+            .iter()
+            .find(|point| point.cause == cause)
+            .expect("it occurs");
         agrees_within(0.05, cause.name(), point.of_reads, share, 0.0);
     }
     // The last read of a cycle returns a value of 26 s, less than the sum of the TTLs, 29.5 s.
@@ -62,38 +86,59 @@ fn the_tier_that_held_an_overwritten_value_is_the_cause() {
     assert!((25.0..=26.03).contains(&longest), "{longest}");
 }
 
-/// Until the local entry of second 24 expires at 26.5, some cache holds the old value. A write at second u of a cycle
-/// is visible after 26.5 − u, or at once in the last half second: 26.5²/54 on average.
+/// Until the local entry of second 24 expires at 26.5, some cache holds the old value. A write at
+/// second u of a cycle is visible after 26.5 − u, or at once in the last half second: 26.5²/54 on
+/// average.
 #[test]
 fn writes_are_visible_when_the_last_tier_has_expired() {
-    let text = regular("15000s").writers("origin", "0.05/s").visibility("delays = [], writes = 1").text();
+    let text = regular("15000s")
+        .writers("origin", "0.05/s")
+        .visibility("delays = [], writes = 1")
+        .text();
     for execution in [Execution::General, Execution::Direct] {
         let spread = run_by(execution, &text).write("propagation_100", "mean");
         agrees_within(0.03, "visible", spread, 26.5 * 26.5 / 54.0, 0.0);
     }
 }
 
-/// Four processes share λ = 8 reads per second, so each has 2. With T = 3 each hits in λT/(1 + λT) = 6/7 of its reads.
+/// Four processes share λ = 8 reads per second, so each has 2. With T = 3 each hits in λT/(1 + λT)
+/// = 6/7 of its reads.
 #[test]
 fn each_process_has_its_own_cache() {
-    let text = edge_and_origin("3000s", "ttl = '0s'").with("cache.local = { ttl = '3s', sub_caches = 4 }");
+    let text =
+        edge_and_origin("3000s", "ttl = '0s'").with("cache.local = { ttl = '3s', sub_caches = 4 }");
     let found = run(&text.readers("edge", "8/s").text());
-    agrees("local hits", found.read("local_hit_ratio", "rate"), 6.0 / 7.0);
+    agrees(
+        "local hits",
+        found.read("local_hit_ratio", "rate"),
+        6.0 / 7.0,
+    );
 }
 
-/// A cache of one entry hits if the previous read was for the same key: Σp² for independent reads, here 4 · (1/4)².
+/// A cache of one entry hits if the previous read was for the same key: Σp² for independent reads,
+/// here 4 · (1/4)².
 #[test]
 fn a_full_local_cache_evicts() {
-    let text = edge_and_origin("3000s", "ttl = '0s'").with("cache.local = { ttl = '100s', entries = 1 }");
-    let text = text.keys("count = 4, popularity = 'uniform'").readers("edge", "10/s");
+    let text =
+        edge_and_origin("3000s", "ttl = '0s'").with("cache.local = { ttl = '100s', entries = 1 }");
+    let text = text
+        .keys("count = 4, popularity = 'uniform'")
+        .readers("edge", "10/s");
     let found = run(&text.text());
-    agrees_within(0.01, "local hits", found.read("local_hit_ratio", "rate"), 0.25, 0.0);
+    agrees_within(
+        0.01,
+        "local hits",
+        found.read("local_hit_ratio", "rate"),
+        0.25,
+        0.0,
+    );
 }
 
-/// A background refresh of an edge cache is an ordinary request: the upper cache answers it from a fresh entry. An edge
-/// entry of 2.5 s is renewed by every third read, at 3 s, or with refresh-ahead by every second one. So the upper
-/// entry of 20 s is replaced at 21 s, or at 20 s. Each read returns the value before the renewal that it starts. So it
-/// is 1 to 21 s old, or 1 to 20 s. If the upper cache refreshes with the edge, each renewal reaches the replica.
+/// A background refresh of an edge cache is an ordinary request: the upper cache answers it from a
+/// fresh entry. An edge entry of 2.5 s is renewed by every third read, at 3 s, or with
+/// refresh-ahead by every second one. So the upper entry of 20 s is replaced at 21 s, or at 20 s.
+/// Each read returns the value before the renewal that it starts. So it is 1 to 21 s old, or 1 to
+/// 20 s. If the upper cache refreshes with the edge, each renewal reaches the replica.
 #[test]
 fn a_background_refresh_gets_the_fresh_entry_of_the_upper_cache() {
     for (refresh, with_edge, period) in [
@@ -111,10 +156,23 @@ fn a_background_refresh_gets_the_fresh_entry_of_the_upper_cache() {
             .clients("readers", "edge", "arrivals.every = '1s'")
             .writers("origin", &format!("{WRITES}/s"));
         let found = run(&text.text());
-        let stale = (1..=period).map(|age| 1.0 - (-WRITES * f64::from(age)).exp()).sum::<f64>();
-        agrees_within(0.05, refresh, found.read("stale_rate", "rate"), stale / f64::from(period), 0.0);
-        let requests = found.each(|tally| tally.all.origin_requests as f64).sum::<f64>();
+        let stale = (1..=period)
+            .map(|age| 1.0 - (-WRITES * f64::from(age)).exp())
+            .sum::<f64>();
+        agrees_within(
+            0.05,
+            refresh,
+            found.read("stale_rate", "rate"),
+            stale / f64::from(period),
+            0.0,
+        );
+        let requests = found
+            .each(|tally| tally.all.origin_requests as f64)
+            .sum::<f64>();
         let expected = 20.0 * 10_000.0 / f64::from(period);
-        assert!((requests / expected - 1.0).abs() < 0.01, "{refresh}: {requests}, not {expected}");
+        assert!(
+            (requests / expected - 1.0).abs() < 0.01,
+            "{refresh}: {requests}, not {expected}"
+        );
     }
 }

@@ -1,6 +1,7 @@
-//! Hits of a cache with a TTL from the fill. The time between two fetches of a key consists of the fetch (D), the TTL
-//! (T) and, for Poisson reads with rate λ, 1/λ on average until the next read. This is a renewal process with 1 + λ(D
-//! + T) reads per cycle (J. Jung, A. Berger, H. Balakrishnan, Modeling TTL-based Internet caches, INFOCOM 2003).
+//! Hits of a cache with a TTL from the fill. The time between two fetches of a key consists of the
+//! fetch (D), the TTL (T) and, for Poisson reads with rate λ, 1/λ on average until the next read.
+//! This is a renewal process with 1 + λ(D + T) reads per cycle (J. Jung, A. Berger, H.
+//! Balakrishnan, Modeling TTL-based Internet caches, INFOCOM 2003).
 
 use super::edge_and_origin;
 use crate::lab::{agrees, agrees_in_resolution, agrees_within, run, run_by};
@@ -9,14 +10,24 @@ use edgelag_world::Execution;
 /// λT/(1 + λT) for λ = 0.5, T = 60; fetches per second λ/(1 + λT).
 #[test]
 fn hits_follow_from_the_ttl_and_the_read_rate() {
-    let text = edge_and_origin("201000s", "ttl = '60s'").readers("edge", "0.5/s").writers("origin", "0/s");
+    let text = edge_and_origin("201000s", "ttl = '60s'")
+        .readers("edge", "0.5/s")
+        .writers("origin", "0/s");
     let found = run(&text.text());
-    agrees("hit ratio", found.read("hit_ratio", "rate"), 0.967741935483871);
-    agrees("fetches", found.read("origin_requests", "rate"), 0.016129032258064516);
+    agrees(
+        "hit ratio",
+        found.read("hit_ratio", "rate"),
+        0.967741935483871,
+    );
+    agrees(
+        "fetches",
+        found.read("origin_requests", "rate"),
+        0.016129032258064516,
+    );
 }
 
-/// Coalesced fetches of D = 0.4, λ = 2, T = 5. Of the 1 + λ(D + T) reads per cycle, λT hit, λD are coalesced and wait
-/// D/2 on average, and one fetches and waits D.
+/// Coalesced fetches of D = 0.4, λ = 2, T = 5. Of the 1 + λ(D + T) reads per cycle, λT hit, λD are
+/// coalesced and wait D/2 on average, and one fetches and waits D.
 #[test]
 fn coalesced_reads_wait_for_a_slow_fetch() {
     let text = edge_and_origin("151000s", "ttl = '5s'")
@@ -25,16 +36,25 @@ fn coalesced_reads_wait_for_a_slow_fetch() {
         .writers("origin", "0/s");
     let found = run(&text.text());
     agrees("hits", found.read("hit_ratio", "rate"), 0.847457627118644);
-    agrees("delayed hits", found.read("coalesced_ratio", "rate"), 0.06779661016949153);
+    agrees(
+        "delayed hits",
+        found.read("coalesced_ratio", "rate"),
+        0.06779661016949153,
+    );
     agrees("misses", found.origin_fraction(), 0.0847457627118644);
-    agrees("mean latency", found.read("latency", "mean"), 0.04745762711864407);
-    // A share of 0.0847 waits 0.4 s, and 0.0678 wait uniformly less, so the 95th percentile is 0.4 s.
+    agrees(
+        "mean latency",
+        found.read("latency", "mean"),
+        0.04745762711864407,
+    );
+    // A share of 0.0847 waits 0.4 s, and 0.0678 wait uniformly less, so the 95th percentile is
+    // 0.4 s.
     agrees_in_resolution("p95", found.read("latency", "p95"), 0.4);
 }
 
-/// Fetches take an exponential time D with mean m. Per cycle, one read waits for D, and λE(D − x)+ of the coalesced
-/// reads wait longer than x. Latency exceeds x with probability exp(−x/m)(1 + λm)/(1 + λ(m + T)); λ = 2, m = 0.1, T =
-/// 5.
+/// Fetches take an exponential time D with mean m. Per cycle, one read waits for D, and λE(D − x)+
+/// of the coalesced reads wait longer than x. Latency exceeds x with probability exp(−x/m)(1 +
+/// λm)/(1 + λ(m + T)); λ = 2, m = 0.1, T = 5.
 #[test]
 fn latencies_follow_from_random_fetch_times() {
     let text = edge_and_origin("301000s", "ttl = '5s'")
@@ -42,7 +62,11 @@ fn latencies_follow_from_random_fetch_times() {
         .readers("edge", "2/s")
         .writers("origin", "0/s");
     let found = run(&text.text());
-    agrees("mean latency", found.read("latency", "mean"), 0.010714285714285714);
+    agrees(
+        "mean latency",
+        found.read("latency", "mean"),
+        0.010714285714285714,
+    );
     agrees_in_resolution("p95", found.read("latency", "p95"), 0.07621400520468967);
     agrees_in_resolution("p99", found.read("latency", "p99"), 0.23715779644809977);
 }
@@ -55,9 +79,17 @@ fn hits_of_zipf_keys_add_up() {
         .readers("edge", "100/s")
         .writers("origin", "0/s");
     let found = run(&text.text());
-    agrees("hit ratio", found.read("hit_ratio", "rate"), 0.6716780094419329);
+    agrees(
+        "hit ratio",
+        found.read("hit_ratio", "rate"),
+        0.6716780094419329,
+    );
     agrees("misses", found.origin_fraction(), 1.0 - 0.6716780094419329);
-    agrees("fetches", found.read("origin_requests", "rate"), 32.832199055806726);
+    agrees(
+        "fetches",
+        found.read("origin_requests", "rate"),
+        32.832199055806726,
+    );
 }
 
 /// One read per second and T = 2.5: every third read fetches, and ⌊T⌋/(1 + ⌊T⌋) hit.
@@ -67,22 +99,26 @@ fn one_in_three_regular_reads_misses() {
         .clients("readers", "edge", "arrivals.every = '1s'")
         .writers("origin", "0/s");
     let found = run(&text.text());
-    let requests: Vec<(u64, u64)> =
-        found.each(|tally| (tally.all.edge.hits, tally.all.origin_requests)).collect();
+    let requests: Vec<(u64, u64)> = found
+        .each(|tally| (tally.all.edge.hits, tally.all.origin_requests))
+        .collect();
     assert_eq!(requests, [(2_000, 1_000); 20]);
     assert!((found.read("hit_ratio", "rate").value - 2.0 / 3.0).abs() < 1e-12);
 }
 
-/// With a TTL of 0, coalesced reads of a key cannot share an answer. Each fetch takes D = 0.1 s, and the next one begins
-/// when it ends: an M/D/1 queue with λ = 5, in which a read takes D + λD²/(2(1 − λD)) = 0.15 s. Each fetch begins after
-/// its read, so no read is stale.
+/// With a TTL of 0, coalesced reads of a key cannot share an answer. Each fetch takes D = 0.1 s,
+/// and the next one begins when it ends: an M/D/1 queue with λ = 5, in which a read takes D +
+/// λD²/(2(1 − λD)) = 0.15 s. Each fetch begins after its read, so no read is stale.
 #[test]
 fn reads_that_cannot_share_a_fetch_are_served_one_after_another() {
     let at_edge = edge_and_origin("5000s", "ttl = '0s'");
     let at_upper = edge_and_origin("5000s", "ttl = '0s', coalesce = false")
         .with("cache.upper = { ttl = '0s', at = ['edge'] }");
     for text in [at_edge, at_upper] {
-        let text = text.network("rtt.constant = '100ms'").readers("edge", "5/s").writers("origin", "1/s");
+        let text = text
+            .network("rtt.constant = '100ms'")
+            .readers("edge", "5/s")
+            .writers("origin", "1/s");
         for execution in [Execution::General, Execution::Direct] {
             let found = run_by(execution, &text.text());
             agrees_within(0.02, "latency", found.read("latency", "mean"), 0.15, 0.0);
@@ -91,14 +127,18 @@ fn reads_that_cannot_share_a_fetch_are_served_one_after_another() {
     }
 }
 
-/// A thousand keys are first read after an exponential time with mean 0.5 s, live between 10 s and 15 s, and are fetched
-/// at the next read, again after 0.5 s on average. Both waits G together exceed g with probability e^−2g (1 + 2g). So the
-/// share of the keys that are fetched between 13 s and 14 s is (1 − ∫ P(G > g) dg from 3 to 4) / 5 = 0.19835. If all lived
-/// for 10 s, 0.594 would be fetched between 10 s and 11 s.
+/// A thousand keys are first read after an exponential time with mean 0.5 s, live between 10 s and
+/// 15 s, and are fetched at the next read, again after 0.5 s on average. Both waits G together
+/// exceed g with probability e^−2g (1 + 2g). So the share of the keys that are fetched between 13 s
+/// and 14 s is (1 − ∫ P(G > g) dg from 3 to 4) / 5 = 0.19835. If all lived for 10 s, 0.594 would be
+/// fetched between 10 s and 11 s.
 #[test]
 fn random_times_to_live_spread_the_load_of_the_origin() {
     let ttl = "ttl.uniform = { min = '10s', max = '15s' }";
-    let text = edge_and_origin("60s", ttl).keys("count = 1000").readers("edge", "2000/s").text();
+    let text = edge_and_origin("60s", ttl)
+        .keys("count = 1000")
+        .readers("edge", "2000/s")
+        .text();
     let found = run(&text.replace("warmup = '1000s'", "warmup = '0s'\nstart = 'cold'"));
     let fetched = found.share(|tally| {
         let cached = tally.all.timeline[13].edge;
@@ -108,10 +148,11 @@ fn random_times_to_live_spread_the_load_of_the_origin() {
     agrees_within(0.05, "fetched keys", fetched, 0.19835, 0.0);
 }
 
-/// 1,000 keys, each read twice a second, in empty caches with a TTL of 10 s. A key is fetched at its first read, and again
-/// at the first read after 10 s. Both waits are exponential with mean 1/2 s, and their sum is below 1 s with probability 1
-/// − 3e⁻². So many keys are fetched between 10 and 11 s, the busiest second after the first one. With random times to
-/// live, their fetches are spread over the next seconds.
+/// 1,000 keys, each read twice a second, in empty caches with a TTL of 10 s. A key is fetched at
+/// its first read, and again at the first read after 10 s. Both waits are exponential with mean
+/// 1/2 s, and their sum is below 1 s with probability 1 − 3e⁻². So many keys are fetched between 10
+/// and 11 s, the busiest second after the first one. With random times to live, their fetches are
+/// spread over the next seconds.
 #[test]
 fn entries_that_expire_together_load_the_origin() {
     let peak = |ttl: &str| {
@@ -122,6 +163,12 @@ fn entries_that_expire_together_load_the_origin() {
         );
         run(&text).read("origin_peak", "rate")
     };
-    agrees_within(0.02, "peak", peak("ttl = '10s'"), 1_000.0 * (1.0 - 3.0 * (-2.0_f64).exp()), 0.0);
+    agrees_within(
+        0.02,
+        "peak",
+        peak("ttl = '10s'"),
+        1_000.0 * (1.0 - 3.0 * (-2.0_f64).exp()),
+        0.0,
+    );
     assert!(peak("ttl.uniform = { min = '10s', max = '15s' }").value < 300.0);
 }

@@ -1,4 +1,5 @@
-//! Partial quorums: number of missed versions, and the time after a commit until a write is visible.
+//! Partial quorums: number of missed versions, and the time after a commit until a write is
+//! visible.
 
 use super::{edge_and_origin, names, random_quorums};
 use crate::lab::{
@@ -10,16 +11,23 @@ use crate::scenario_text::scenario;
 /// One read and two writes per 1 s on average.
 fn reads_and_writes(n: usize, r: usize, w: usize) -> Finding {
     let clients = "arrivals.poisson = '3/s', mix = { read = 1, write = 2 }";
-    run(&random_quorums(n, r, w).times("1000s", "201000s").clients("clients", "hub", clients).text())
+    run(&random_quorums(n, r, w)
+        .times("1000s", "201000s")
+        .clients("clients", "hub", clients)
+        .text())
 }
 
-/// A read misses the last k writes with (C(N − W, R)/C(N, R))^k (Bailis et al., Probabilistically Bounded
-/// Staleness, PVLDB 5(8), 2012, §3.1): N = 3, R = W = 1.
+/// A read misses the last k writes with (C(N − W, R)/C(N, R))^k (Bailis et al., Probabilistically
+/// Bounded Staleness, PVLDB 5(8), 2012, §3.1): N = 3, R = W = 1.
 #[test]
 #[ignore = "release: 12 s"]
 fn random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
     let found = reads_and_writes(3, 1, 1);
-    agrees("stale", found.read("stale_rate", "rate"), 0.6666666666666666);
+    agrees(
+        "stale",
+        found.read("stale_rate", "rate"),
+        0.6666666666666666,
+    );
     let known = [
         (1, 0.6666666666666666),
         (2, 0.4444444444444444),
@@ -38,13 +46,20 @@ fn random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
 fn random_quorums_of_two_in_five_miss_three_tenths_of_writes() {
     let found = reads_and_writes(5, 2, 2);
     agrees("stale", found.read("stale_rate", "rate"), 0.3);
-    let known = [(1, 0.3), (2, 0.09), (3, 0.027), (5, 0.00243), (10, 5.9049e-6)];
+    let known = [
+        (1, 0.3),
+        (2, 0.09),
+        (3, 0.027),
+        (5, 0.00243),
+        (10, 5.9049e-6),
+    ];
     for (k, share) in known {
         agrees(&format!("behind by {k}"), found.behind_by(k), share);
     }
 }
 
-/// One write per second, so writes do not overlap, with legs W ~ Exp(w), A, R, S ~ Exp(1) per millisecond.
+/// One write per second, so writes do not overlap, with legs W ~ Exp(w), A, R, S ~ Exp(1) per
+/// millisecond.
 fn wars(r: u32, w: u32, mean_of_write_leg: &str, writes: u32, visibility: &str) -> Finding {
     let legs = format!(
         "legs = {{ write_request.exponential.mean = '{mean_of_write_leg}', write_ack.exponential.mean = '1ms', \
@@ -54,7 +69,10 @@ fn wars(r: u32, w: u32, mean_of_write_leg: &str, writes: u32, visibility: &str) 
         .seed(20)
         .times("0s", &format!("{}s", writes / 20))
         .network(&legs)
-        .replicas("r1 r2 r3", &format!("quorum = {{ n = 3, r = {r}, w = {w}, coordinator = 'local' }}"))
+        .replicas(
+            "r1 r2 r3",
+            &format!("quorum = {{ n = 3, r = {r}, w = {w}, coordinator = 'local' }}"),
+        )
         .visibility(&format!("writes = 1, {visibility}"))
         .clients("writers", "hub", "arrivals.every = '1s', mix.write = 1");
     run(&text.text())
@@ -63,26 +81,51 @@ fn wars(r: u32, w: u32, mean_of_write_leg: &str, writes: u32, visibility: &str) 
 /// Compares sampled writes of the traffic and isolated writes.
 fn wars_both_ways(r: u32, w: u32, mean_of_write_leg: &str) -> [Finding; 2] {
     let isolated = "delays = [], isolated_writes = 500_000";
-    [wars(r, w, mean_of_write_leg, 2_000_000, "delays = []"), wars(r, w, mean_of_write_leg, 200, isolated)]
+    [
+        wars(r, w, mean_of_write_leg, 2_000_000, "delays = []"),
+        wars(r, w, mean_of_write_leg, 200, isolated),
+    ]
 }
 
 /// Pairs of t and P(stale t ms after the commit).
 type Stale = [(f64, f64); 5];
 
-/// WARS (Bailis et al., PVLDB 5(8), 2012, §5.1) with exponential legs in closed form: exp(−R w t) · E exp(−R w c) · E
-/// exp(−w Σ of the read legs out of the R fastest), where c is the commit time.
+/// WARS (Bailis et al., PVLDB 5(8), 2012, §5.1) with exponential legs in closed form: exp(−R w t) ·
+/// E exp(−R w c) · E exp(−w Σ of the read legs out of the R fastest), where c is the commit time.
 fn holds(found: &Finding, decay_per_milli: f64, known: &Stale, t_of_999_permille: f64) {
     for &(t, share) in known {
         // The point lies in a bucket 0.1 % wide, over which the share decays.
         let slack = RESOLUTION * t * decay_per_milli * share;
-        agrees_but_for(&format!("stale after {t} ms"), found.stale_after(t), share, slack);
+        agrees_but_for(
+            &format!("stale after {t} ms"),
+            found.stale_after(t),
+            share,
+            slack,
+        );
     }
     // These values are points of the plotted curve and a row of the summary.
-    agrees("at once", complement(found.fresh_at("threshold", "*", 0.0)), known[0].1);
-    agrees("at once", complement(found.read("fresh_at_commit", "rate")), known[0].1);
+    agrees(
+        "at once",
+        complement(found.fresh_at("threshold", "*", 0.0)),
+        known[0].1,
+    );
+    agrees(
+        "at once",
+        complement(found.read("fresh_at_commit", "rate")),
+        known[0].1,
+    );
     let slack = RESOLUTION * decay_per_milli * known[1].1;
-    agrees_but_for("1 ms", complement(found.fresh_at("threshold", "*", 0.001)), known[1].1, slack);
-    agrees_in_resolution("t at 99.9 %", millis(found.read("t_visibility", "p99.9")), t_of_999_permille);
+    agrees_but_for(
+        "1 ms",
+        complement(found.fresh_at("threshold", "*", 0.001)),
+        known[1].1,
+        slack,
+    );
+    agrees_in_resolution(
+        "t at 99.9 %",
+        millis(found.read("t_visibility", "p99.9")),
+        t_of_999_permille,
+    );
 }
 
 #[test]
@@ -150,16 +193,19 @@ fn writes_to_two_of_three() {
 #[ignore = "release: 9 s"]
 fn probes_agree_with_thresholds() {
     let found = wars(1, 1, "10ms", 1_000_000, r#"delays = ["0ms", "1ms", "5ms"]"#);
-    for (seconds, share) in
-        [(0.0, 0.5804409559831594), (0.001, 0.525204695934126), (0.005, 0.35205523595669724)]
-    {
+    for (seconds, share) in [
+        (0.0, 0.5804409559831594),
+        (0.001, 0.525204695934126),
+        (0.005, 0.35205523595669724),
+    ] {
         let probed = complement(found.fresh_at("probe", "own", seconds));
         agrees(&format!("stale after {seconds} s"), probed, share);
     }
 }
 
-/// A client reads through a cache 10 s after a write elsewhere. With λ = 0.5 and T = 60, the entry is older than the
-/// write with probability λ(T − 10)/(1 + λT). Probes represent that client, because they do not change the cache.
+/// A client reads through a cache 10 s after a write elsewhere. With λ = 0.5 and T = 60, the entry
+/// is older than the write with probability λ(T − 10)/(1 + λT). Probes represent that client,
+/// because they do not change the cache.
 #[test]
 fn a_remote_cache_hides_a_new_write() {
     let text = edge_and_origin("300000s", "ttl = '60s'")
@@ -167,12 +213,16 @@ fn a_remote_cache_hides_a_new_write() {
         .readers("edge", "0.5/s")
         .writers("origin", "0.05/s");
     let found = run(&text.text());
-    agrees("stale", complement(found.fresh_at("probe", "elsewhere", 10.0)), 0.8064516129032258);
+    agrees(
+        "stale",
+        complement(found.fresh_at("probe", "elsewhere", 10.0)),
+        0.8064516129032258,
+    );
 }
 
-/// With R = 1 the stale share decays from 0.58044 as exp(−0.1 t) and reaches one half at 10 ln 1.160882 ms. The
-/// median of 2,000,000 random reads has a standard error of √(1/4/2e6) divided by the density of 0.05 per ms,
-/// 0.00707.
+/// With R = 1 the stale share decays from 0.58044 as exp(−0.1 t) and reaches one half at 10 ln
+/// 1.160882 ms. The median of 2,000,000 random reads has a standard error of √(1/4/2e6) divided by
+/// the density of 0.05 per ms, 0.00707.
 #[test]
 #[ignore = "release: 9 s"]
 fn intervals_of_t_visibility_have_the_expected_width() {
@@ -180,13 +230,17 @@ fn intervals_of_t_visibility_have_the_expected_width() {
     let median = millis(found.read("t_visibility", "p50"));
     agrees_in_resolution("t at 50 %", median, 1.491801);
     let error = standard_error(&median);
-    // With 20 trials the standard error is known within a factor of 2 (χ² with 19 degrees of freedom, beyond 0.9999).
-    assert!((0.00707 / 2.0..0.00707 * 2.0).contains(&error), "{error} for 0.00707");
+    // With 20 trials the standard error is known within a factor of 2 (χ² with 19 degrees of
+    // freedom, beyond 0.9999).
+    assert!(
+        (0.00707 / 2.0..0.00707 * 2.0).contains(&error),
+        "{error} for 0.00707"
+    );
 }
 
-/// A primary sends a write to ten backups, each with an exponential delay of mean 20 ms. Half of them have it after Σ
-/// 20/i over i = 6..10 on average, all of them after Σ 20/i over i = 1..10. The 99th percentile of the latter is −20
-/// ln(1 − 0.99^(1/10)).
+/// A primary sends a write to ten backups, each with an exponential delay of mean 20 ms. Half of
+/// them have it after Σ 20/i over i = 6..10 on average, all of them after Σ 20/i over i = 1..10.
+/// The 99th percentile of the latter is −20 ln(1 − 0.99^(1/10)).
 #[test]
 #[ignore = "release: 14 s"]
 fn a_broadcast_ends_at_the_slowest_of_ten_backups() {
@@ -195,18 +249,36 @@ fn a_broadcast_ends_at_the_slowest_of_ten_backups() {
         .seed(20)
         .times("0s", "40000s")
         .network("legs.write_request.exponential.mean = '20ms'")
-        .replicas(&format!("primary {backups}"), "primary-backup.primary = 'primary'")
+        .replicas(
+            &format!("primary {backups}"),
+            "primary-backup.primary = 'primary'",
+        )
         .visibility("delays = [], writes = 1")
         .readers(&backups, "0/s")
         .clients("writers", "primary", "arrivals.every = '2s', mix.write = 1");
     let found = run(&text.text());
-    agrees("half of them", millis(found.write("propagation_50", "mean")), 12.912698412698413);
-    agrees("all of them", millis(found.write("propagation_100", "mean")), 58.579365079365076);
-    agrees_in_resolution("p99", millis(found.write("propagation_100", "p99")), 138.06473588952196);
+    agrees(
+        "half of them",
+        millis(found.write("propagation_50", "mean")),
+        12.912698412698413,
+    );
+    agrees(
+        "all of them",
+        millis(found.write("propagation_100", "mean")),
+        58.579365079365076,
+    );
+    agrees_in_resolution(
+        "p99",
+        millis(found.write("propagation_100", "p99")),
+        138.06473588952196,
+    );
     let curve = &found.curves.propagation;
-    let ten = curve.iter().find(|point| point.at >= 0.01).expect("some take longer");
-    // A single backup has it within t with probability 1 - exp(-t / 20 ms). The points lie near round values, where
-    // counts are exact.
+    let ten = curve
+        .iter()
+        .find(|point| point.at >= 0.01)
+        .expect("some take longer");
+    // A single backup has it within t with probability 1 - exp(-t / 20 ms). The points lie near
+    // round values, where counts are exact.
     assert!(ten.at < 0.0101, "{}", ten.at);
     agrees_in_resolution("within 10 ms", ten.estimate, 1.0 - (-ten.at / 0.02).exp());
 }

@@ -10,7 +10,9 @@ use crate::edgelag::{Edgelag, Folder, interrupted, until};
 fn an_invalid_output_folder_is_an_io_error_before_the_run() {
     let folder = Folder::with_small();
     // The simulation would take minutes, so the error must come first.
-    let run = folder.edgelag("run small.toml -o small.toml/out --set horizon=100000s").cpu_limit(5);
+    let run = folder
+        .edgelag("run small.toml -o small.toml/out --set horizon=100000s")
+        .cpu_limit(5);
     run.run().exits(4).prints_nothing().says("small.toml/out");
 }
 
@@ -23,39 +25,63 @@ fn a_run_leaves_what_its_manifest_lists() {
     assert_eq!(manifest["seed"], 7);
     assert_eq!(manifest["cases"][0]["trials"], 4);
     let names = folder.names("results/small");
-    assert!(names.contains(&"summary.csv".to_owned()) && names.iter().all(|name| !name.ends_with(".png")));
+    assert!(
+        names.contains(&"summary.csv".to_owned())
+            && names.iter().all(|name| !name.ends_with(".png"))
+    );
     // The stored scenario gives the same bytes when run again.
     let again = Folder::empty().file("small.toml", manifest["resolved"].as_str().unwrap());
     again.edgelag("run small.toml").run().exits(0);
-    assert_eq!(again.results("results/small"), folder.results("results/small"));
+    assert_eq!(
+        again.results("results/small"),
+        folder.results("results/small")
+    );
 }
 
 /// A rerun replaces its own files and removes outdated ones.
 #[test]
 fn a_rerun_replaces_what_the_last_one_left() {
     let folder = Folder::with_small();
-    folder.edgelag("compare small.toml preset:etcd --allow-different-workloads -o out").run().exits(0);
+    folder
+        .edgelag("compare small.toml preset:etcd --allow-different-workloads -o out")
+        .run()
+        .exits(0);
     assert!(folder.names("out").contains(&"comparison.csv".to_owned()));
     fs::write(folder.at("out/notes.txt"), "mine").unwrap();
-    folder.edgelag("run small.toml -o out --seed 8").run().exits(0);
+    folder
+        .edgelag("run small.toml -o out --seed 8")
+        .run()
+        .exits(0);
     assert_eq!(folder.text("out/notes.txt"), "mine");
     fs::remove_file(folder.at("out/notes.txt")).unwrap();
     assert_eq!(assert_complete(&folder, "out")["seed"], 8);
 }
 
-/// BI086: a folder with other files is refused unless forced. Even then only edgelag's own files are replaced.
+/// BI086: a folder with other files is refused unless forced. Even then only edgelag's own files
+/// are replaced.
 #[test]
 fn a_foreign_folder_is_left_alone() {
     let folder = Folder::with_small();
     fs::create_dir(folder.at("mine")).unwrap();
     fs::write(folder.at("mine/summary.csv"), "mine").unwrap();
     fs::write(folder.at("mine/thesis.tex"), "mine").unwrap();
-    folder.edgelag("run small.toml -o mine").run().exits(2).says("--force");
+    folder
+        .edgelag("run small.toml -o mine")
+        .run()
+        .exits(2)
+        .says("--force");
     assert_eq!(folder.names("mine"), ["summary.csv", "thesis.tex"]);
     assert_eq!(folder.text("mine/summary.csv"), "mine");
-    folder.edgelag("run small.toml -o mine --force").run().exits(0);
+    folder
+        .edgelag("run small.toml -o mine --force")
+        .run()
+        .exits(0);
     assert_eq!(folder.text("mine/thesis.tex"), "mine");
-    assert!(folder.text("mine/summary.csv").starts_with("scenario,case,"));
+    assert!(
+        folder
+            .text("mine/summary.csv")
+            .starts_with("scenario,case,")
+    );
 }
 
 /// A forged manifest cannot cause a run to remove files outside the folder.
@@ -80,7 +106,11 @@ fn two_runs_do_not_share_a_folder() {
     let folder = Folder::with_small();
     let mut first = long_run(&folder).start();
     until("the lock", || folder.at("out/.edgelag.lock").exists());
-    folder.edgelag("run small.toml -o out").run().exits(4).says("another run is writing to this folder");
+    folder
+        .edgelag("run small.toml -o out")
+        .run()
+        .exits(4)
+        .says("another run is writing to this folder");
     first.kill().unwrap();
     first.wait().unwrap();
     // Files of a killed run do not block the next one.
@@ -88,8 +118,8 @@ fn two_runs_do_not_share_a_folder() {
     assert_complete(&folder, "out");
 }
 
-/// BI094: Ctrl-C and termination give exit code 128 + the signal. Results of completed trials are written and marked
-/// as partial.
+/// BI094: Ctrl-C and termination give exit code 128 + the signal. Results of completed trials are
+/// written and marked as partial.
 #[test]
 fn an_interrupted_run_writes_what_it_has() {
     for (name, code) in [("-INT", 130), ("-TERM", 143)] {
@@ -103,31 +133,40 @@ fn an_interrupted_run_writes_what_it_has() {
     }
 }
 
-/// Interrupts the only trial in each execution: no partial results are written, and the folder can be used again.
+/// Interrupts the only trial in each execution: no partial results are written, and the folder can
+/// be used again.
 #[test]
 fn an_interrupted_trial_leaves_nothing() {
     for execution in ["general", "direct"] {
         for threads in [1, 2] {
             let folder = Folder::with_small();
-            let run = format!("run small.toml -o out --threads {threads} --trials 1 --execution {execution}");
+            let run = format!(
+                "run small.toml -o out --threads {threads} --trials 1 --execution {execution}"
+            );
             let run = || {
                 let run = folder.edgelag(&run).set("namespace.kv.visibility.writes=0");
                 run.set("horizon=1000000s").cpu_limit(20)
             };
             interrupted(run, "-INT", "no results written").exits(130);
-            assert!(folder.names("out").is_empty(), "{execution}: {:?}", folder.names("out"));
+            assert!(
+                folder.names("out").is_empty(),
+                "{execution}: {:?}",
+                folder.names("out")
+            );
             folder.edgelag("run small.toml -o out").run().exits(0);
         }
     }
 }
 
-/// Interrupted before the first trial has completed: nothing is written, and earlier results remain.
+/// Interrupted before the first trial has completed: nothing is written, and earlier results
+/// remain.
 #[test]
 fn an_early_interrupt_leaves_the_last_results() {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -o out").run().exits(0);
     let before = folder.results("out");
-    let run = || folder.edgelag("run small.toml -o out --trials 2 --set horizon=1000000s --threads 1");
+    let run =
+        || folder.edgelag("run small.toml -o out --trials 2 --set horizon=1000000s --threads 1");
     interrupted(run, "-INT", "no results written").exits(130);
     assert_eq!(folder.results("out"), before);
 }

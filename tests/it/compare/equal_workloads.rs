@@ -33,9 +33,15 @@ fn compare_with(replacements: &[(&str, &str)]) -> Result<(), String> {
     }
     let no_files = |_: &str| Err("there are no files here".to_owned());
     let texts = [("first", WORKLOAD), ("other", other.as_str())];
-    let texts =
-        texts.map(|(name, text)| SourceText { name, path: name, bytes: text.as_bytes(), files: &no_files });
-    scenario::side_by_side(&texts, &[], Workloads::Equal).map(drop).map_err(|error| error.to_string())
+    let texts = texts.map(|(name, text)| SourceText {
+        name,
+        path: name,
+        bytes: text.as_bytes(),
+        files: &no_files,
+    });
+    scenario::side_by_side(&texts, &[], Workloads::Equal)
+        .map(drop)
+        .map_err(|error| error.to_string())
 }
 
 #[test]
@@ -44,12 +50,30 @@ fn equal_workloads_may_be_written_differently() {
         [("\"22/s\"", "\"1320/min\"")].as_slice(),
         &[("\"FRA\", \"IAD\"", "\"Washington\", \"Frankfurt\"")],
         &[("read = 0.9, write = 0.1", "read = 9, write = 1")],
-        &[("read = 0.6, write = 0.3, delete = 0.1", "read = 6, write = 3, delete = 1")],
-        &[("what.cut-off.at = \"SIN\"", "what.cut-off.at = [\"Singapore\"]"), ("\"5s\"", "\"5000ms\"")],
-        &[("keys.count = 50", "keys = { count = 50, popularity = \"uniform\" }")],
-        &[("at = \"edges\"", "at = [\"SIN\", \"FRA\"]"), ("locations.edges = [\"FRA\", \"SIN\"]\n", "")],
+        &[(
+            "read = 0.6, write = 0.3, delete = 0.1",
+            "read = 6, write = 3, delete = 1",
+        )],
+        &[
+            (
+                "what.cut-off.at = \"SIN\"",
+                "what.cut-off.at = [\"Singapore\"]",
+            ),
+            ("\"5s\"", "\"5000ms\""),
+        ],
+        &[(
+            "keys.count = 50",
+            "keys = { count = 50, popularity = \"uniform\" }",
+        )],
+        &[
+            ("at = \"edges\"", "at = [\"SIN\", \"FRA\"]"),
+            ("locations.edges = [\"FRA\", \"SIN\"]\n", ""),
+        ],
         // The system is no part of the workload.
-        &[("replicas = [\"IAD\"]", "replicas = [\"FRA\"]\ncache.edge.ttl = \"5s\"")],
+        &[(
+            "replicas = [\"IAD\"]",
+            "replicas = [\"FRA\"]\ncache.edge.ttl = \"5s\"",
+        )],
     ] {
         assert_eq!(compare_with(replacements), Ok(()), "{replacements:?}");
     }
@@ -64,7 +88,10 @@ fn differences_are_listed_as_written() {
         ("keys.count = 50", "keys.count = 5"),
     ]);
     let error = error.unwrap_err();
-    let listed: Vec<&str> = error.lines().filter(|line| line.contains(" in `other`")).collect();
+    let listed: Vec<&str> = error
+        .lines()
+        .filter(|line| line.contains(" in `other`"))
+        .collect();
     let expected = [
         "namespace.kv.keys: `{ count = 5 }` in `other`, `{ count = 50 }` in `first`",
         "client.users.arrivals: `{ poisson = \"1380/min\" }` in `other`, `{ poisson = \"22/s\" }` in `first`",
@@ -79,5 +106,8 @@ fn differences_are_listed_as_written() {
 #[test]
 fn a_group_with_other_locations_is_a_difference() {
     let error = compare_with(&[("[\"FRA\", \"SIN\"]", "[\"SIN\", \"NRT\"]")]).unwrap_err();
-    assert!(error.contains("locations.edges: `[\"SIN\", \"NRT\"]` in `other`"), "{error}");
+    assert!(
+        error.contains("locations.edges: `[\"SIN\", \"NRT\"]` in `other`"),
+        "{error}"
+    );
 }

@@ -3,8 +3,8 @@
 use super::{HEADER, cells, with};
 use crate::edgelag::Folder;
 
-/// The primary is down for twelve of twenty seconds. Its backups answer all reads, and hardly any is stale, because
-/// most writes fail.
+/// The primary is down for twelve of twenty seconds. Its backups answer all reads, and hardly any
+/// is stale, because most writes fail.
 const DEAD_PRIMARY: &str = r#"
 [fault.iad]
 what.site-down.at = ["IAD"]
@@ -22,7 +22,9 @@ fn a_dead_primary_does_not_win() {
     let text = folder.edgelag("compare s.toml -v").run().exits(0).stdout();
     let rows = cells(&folder.text("results/s/comparison.csv"), HEADER);
     let row = |op: &str, metric: &str| {
-        let found = rows.iter().find(|row| row[1] == "*" && (&*row[2], &*row[3]) == (op, metric));
+        let found = rows
+            .iter()
+            .find(|row| row[1] == "*" && (&*row[2], &*row[3]) == (op, metric));
         found.unwrap_or_else(|| panic!("no row {op} {metric}"))
     };
     assert_eq!(row("write", "availability")[13], "a better");
@@ -34,13 +36,23 @@ fn a_dead_primary_does_not_win() {
         assert!(row[13].ends_with(" % of the writes"), "{row:?}");
     }
     assert!(!text.contains("primary better"), "{text}");
-    let stale = text.lines().find(|line| line.starts_with("  stale reads: quorum higher by "));
-    assert!(stale.is_some_and(|line| line.contains("; primary answers only ")), "{text}");
-    assert!(folder.text("results/s/report.html").contains("; primary answers only "));
+    let stale = text
+        .lines()
+        .find(|line| line.starts_with("  stale reads: quorum higher by "));
+    assert!(
+        stale.is_some_and(|line| line.contains("; primary answers only ")),
+        "{text}"
+    );
+    assert!(
+        folder
+            .text("results/s/report.html")
+            .contains("; primary answers only ")
+    );
 }
 
-/// The primary fails as above, but its reads come from caches that keep entries longer than the run. Fewer writes make its
-/// reads fresher, not staler, so the quorum is better whatever share of writes fails.
+/// The primary fails as above, but its reads come from caches that keep entries longer than the
+/// run. Fewer writes make its reads fresher, not staler, so the quorum is better whatever share of
+/// writes fails.
 #[test]
 fn failed_writes_do_not_excuse_stale_reads() {
     let cached = DEAD_PRIMARY.replace(
@@ -51,15 +63,21 @@ fn failed_writes_do_not_excuse_stale_reads() {
     folder.edgelag("compare s.toml").run().exits(0);
     let rows = cells(&folder.text("results/s/comparison.csv"), HEADER);
     let verdict = |op: &str, metric: &str| {
-        let found = rows.iter().find(|row| row[1] == "*" && (&*row[2], &*row[3]) == (op, metric));
+        let found = rows
+            .iter()
+            .find(|row| row[1] == "*" && (&*row[2], &*row[3]) == (op, metric));
         found.map(|row| row[13].clone())
     };
-    assert_eq!(verdict("write", "availability").as_deref(), Some("a better"));
+    assert_eq!(
+        verdict("write", "availability").as_deref(),
+        Some("a better")
+    );
     assert_eq!(verdict("read", "stale_rate").as_deref(), Some("a better"));
 }
 
-/// By hand: the link is down for a third of the time, and so an open loop loses about as many of its reads. A closed loop
-/// asks only ten times in each time-out, so it loses hardly any, although its users get no answer either.
+/// By hand: the link is down for a third of the time, and so an open loop loses about as many of
+/// its reads. A closed loop asks only ten times in each time-out, so it loses hardly any, although
+/// its users get no answer either.
 #[test]
 fn a_closed_loop_does_not_win_an_outage() {
     let scenario = "trials = 3\nhorizon = '30s'\nlocations.own = { app = {}, db = {} }\nnetwork.rtt.constant = '1ms'\n\
@@ -67,9 +85,20 @@ fn a_closed_loop_does_not_win_an_outage() {
         client.app = { at = 'app', namespace = 'kv', arrivals.poisson = '500/s' }\n\
         fault.f = { what.link-down = { from = 'app', to = 'db' }, at = '10s', for = '10s' }\n[variant.open]\n\
         [variant.closed]\n'client.app.arrivals' = { closed = { clients = 10, think = '19ms' } }\n";
-    let text = Folder::empty().file("s.toml", scenario).edgelag("compare s.toml -v").run().exits(0).stdout();
-    assert!(text.starts_with("Not ranked, because closed loops ask less during faults: closed\n"), "{text}");
-    assert!(!text.contains("better by") && !text.contains("are answered by"), "{text}");
+    let text = Folder::empty()
+        .file("s.toml", scenario)
+        .edgelag("compare s.toml -v")
+        .run()
+        .exits(0)
+        .stdout();
+    assert!(
+        text.starts_with("Not ranked, because closed loops ask less during faults: closed\n"),
+        "{text}"
+    );
+    assert!(
+        !text.contains("better by") && !text.contains("are answered by"),
+        "{text}"
+    );
 }
 
 /// The list for Redis has no price for traffic to users (`edgelag prices show elasticache-redis`).
@@ -83,6 +112,10 @@ fn the_cheapest_system_says_if_its_traffic_has_no_price() {
         let folder = Folder::empty().file("s.toml", with(&variants));
         let text = folder.edgelag("compare s.toml").run().exits(0).sentences();
         assert!(text.contains("Cheapest: a, "), "{text}");
-        assert_eq!(text.contains("traffic to users has no price"), is_partial, "{text}");
+        assert_eq!(
+            text.contains("traffic to users has no price"),
+            is_partial,
+            "{text}"
+        );
     }
 }

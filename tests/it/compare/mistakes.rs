@@ -5,13 +5,18 @@ use serde_json::Value;
 use super::with;
 use crate::edgelag::{Folder, SMALL, interrupted};
 
-/// The output of `edgelag ARGS` for the small scenario with invalid variants, as `s.toml`. Its last line is the 18th.
+/// The output of `edgelag ARGS` for the small scenario with invalid variants, as `s.toml`. Its last
+/// line is the 18th.
 #[track_caller]
 fn says(args: &str, variants: &str, expected: &str) {
     let folder = Folder::with_small().file("s.toml", with(variants));
     let ran = folder.edgelag(args).run().exits(2).prints_nothing();
     assert_eq!(ran.stderr(), expected.trim_start_matches('\n'));
-    assert_eq!(folder.names("."), ["s.toml", "small.toml"], "nothing is left behind");
+    assert_eq!(
+        folder.names("."),
+        ["s.toml", "small.toml"],
+        "nothing is left behind"
+    );
 }
 
 #[test]
@@ -217,9 +222,15 @@ error: unknown preset `worker-kv`
 
 #[test]
 fn no_namespace_in_common() {
-    let other = SMALL.replace("namespace.kv", "namespace.log").replace("\"kv\"", "\"log\"");
+    let other = SMALL
+        .replace("namespace.kv", "namespace.log")
+        .replace("\"kv\"", "\"log\"");
     let folder = Folder::with_small().file("log.toml", other);
-    let ran = folder.edgelag("compare small.toml log.toml").run().exits(2).prints_nothing();
+    let ran = folder
+        .edgelag("compare small.toml log.toml")
+        .run()
+        .exits(2)
+        .prints_nothing();
     let expected = r#"error: `small` and `log` have no namespace name in common
  --> log.toml:9:2
   |
@@ -237,28 +248,61 @@ fn invalid_arguments_of_compare() {
     let folder = Folder::with_small();
     for (args, code, words) in [
         ("compare", 2, "required arguments"),
-        ("compare small.toml preset:worker-kv", 2, "did you mean `workers-kv`?"),
-        ("compare small.toml nowhere.toml", 2, "cannot read the scenario nowhere.toml"),
+        (
+            "compare small.toml preset:worker-kv",
+            2,
+            "did you mean `workers-kv`?",
+        ),
+        (
+            "compare small.toml nowhere.toml",
+            2,
+            "cannot read the scenario nowhere.toml",
+        ),
         ("compare small.toml etcd", 2, "write preset:etcd"),
-        ("compare small.toml small.toml -o small.toml/out", 4, "small.toml/out"),
-        ("compare small.toml small.toml --execution aggregate", 2, "[possible values: direct, general]"),
+        (
+            "compare small.toml small.toml -o small.toml/out",
+            4,
+            "small.toml/out",
+        ),
+        (
+            "compare small.toml small.toml --execution aggregate",
+            2,
+            "[possible values: direct, general]",
+        ),
     ] {
-        folder.edgelag(args).run().exits(code).prints_nothing().says(words);
+        folder
+            .edgelag(args)
+            .run()
+            .exits(code)
+            .prints_nothing()
+            .says(words);
     }
 }
 
-/// Only trials that all variants have finished are paired. Variants run alternately, so there are some.
+/// Only trials that all variants have finished are paired. Variants run alternately, so there are
+/// some.
 #[test]
 fn an_interrupted_comparison_pairs_completed_trials() {
     let folder = Folder::empty().file("s.toml", with("[variant.a]\n[variant.b]\n[variant.c]\n"));
     // This would take a minute.
-    let compare = || folder.edgelag("compare s.toml -o out --threads 2 --trials 1000 --set horizon=1000s");
+    let compare =
+        || folder.edgelag("compare s.toml -o out --threads 2 --trials 1000 --set horizon=1000s");
     interrupted(compare, "-INT", "the results are partial").exits(130);
     let manifest: Value = serde_json::from_str(&folder.text("out/run.json")).unwrap();
-    let trials: Vec<u64> =
-        manifest["cases"].as_array().unwrap().iter().map(|case| case["trials"].as_u64().unwrap()).collect();
-    assert!(trials.len() == 3 && (1..1000).contains(&trials[0]), "{trials:?}");
+    let trials: Vec<u64> = manifest["cases"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|case| case["trials"].as_u64().unwrap())
+        .collect();
+    assert!(
+        trials.len() == 3 && (1..1000).contains(&trials[0]),
+        "{trials:?}"
+    );
     assert!(trials.iter().all(|&count| count == trials[0]), "{trials:?}");
     let rows = folder.text("out/comparison.csv");
-    assert!(rows.lines().skip(1).all(|row| row.contains(",identical,")), "the same trials are paired");
+    assert!(
+        rows.lines().skip(1).all(|row| row.contains(",identical,")),
+        "the same trials are paired"
+    );
 }

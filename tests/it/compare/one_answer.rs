@@ -14,7 +14,10 @@ use crate::random::{CITIES, Choices};
 fn comparison(index: u64) -> String {
     let mut choices = Choices::new(31, "one answer", index);
     let places = choices.some(&CITIES, 3);
-    let (trials, rate) = (choices.between(2, 6), choices.one_of(&["5/s", "20/s", "60/s"]));
+    let (trials, rate) = (
+        choices.between(2, 6),
+        choices.one_of(&["5/s", "20/s", "60/s"]),
+    );
     let mut text = format!(
         "seed = {index}\ntrials = {trials}\nhorizon = '4s'\nlocations.edges = ['FRA', 'SIN']\nnetwork.rtt.geo.profile = 'backbone'\n\
          [namespace.kv]\nkeys.count = 5\nreplicas = ['{}']\nreplication.single = {{}}\n[client.users]\nat = 'edges'\n\
@@ -22,7 +25,10 @@ fn comparison(index: u64) -> String {
         places.join("', '")
     );
     if choices.between(1, 3) == 1 {
-        text += &format!("[fault.cut]\nwhat.cut-off.at = ['{}']\nat = '1s'\nfor = '2s'\n", places[0]);
+        text += &format!(
+            "[fault.cut]\nwhat.cut-off.at = ['{}']\nat = '1s'\nfor = '2s'\n",
+            places[0]
+        );
     }
     for system in 0..choices.between(2, 4) {
         let [r, w] = [(); 2].map(|()| choices.between(1, 3));
@@ -32,17 +38,28 @@ fn comparison(index: u64) -> String {
         };
         text += &format!("[variant.'system {system}'.namespace.kv]\nreplication.{replication}\n");
         text += choices.one_of(&["", "cache.edge.ttl = '1s'\n", "cache.edge.ttl = '1min'\n"]);
-        text += choices.one_of(&["", "price.reads.each_million = 1\n", "price.list = 'rds-postgresql'\n"]);
+        text += choices.one_of(&[
+            "",
+            "price.reads.each_million = 1\n",
+            "price.list = 'rds-postgresql'\n",
+        ]);
     }
     text
 }
 
 /// The cells of the best systems in a Markdown table: their row and column.
 fn bold(markdown: &str) -> Vec<(usize, usize)> {
-    let rows = markdown.lines().filter(|line| line.starts_with('|') && !line.starts_with("|---"));
+    let rows = markdown
+        .lines()
+        .filter(|line| line.starts_with('|') && !line.starts_with("|---"));
     let cells = rows.enumerate().flat_map(|(row, line)| {
-        let cells = line.split(" |").enumerate().filter(|(_, cell)| cell.contains("**"));
-        cells.map(move |(column, _)| (row, column)).collect::<Vec<_>>()
+        let cells = line
+            .split(" |")
+            .enumerate()
+            .filter(|(_, cell)| cell.contains("**"));
+        cells
+            .map(move |(column, _)| (row, column))
+            .collect::<Vec<_>>()
     });
     cells.collect()
 }
@@ -54,12 +71,24 @@ fn assert_one_answer(index: u64) -> bool {
     let scenario = load(&text);
     let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
     // The explanation of a stale read takes time, and is no part of the answer.
-    let results = experiment::Results { stale_key: None, ..experiment::Results::of(&outcomes) };
+    let results = experiment::Results {
+        stale_key: None,
+        ..experiment::Results::of(&outcomes)
+    };
     let compared = experiment::compare(&outcomes, &results.summary);
-    let bundle = Bundle { name: "case", comparison: Some(&compared), ..Bundle::new(&scenario, &results) };
+    let bundle = Bundle {
+        name: "case",
+        comparison: Some(&compared),
+        ..Bundle::new(&scenario, &results)
+    };
     let document = ResultsDocument::new(&bundle);
     let json: Value = serde_json::to_value(&document).unwrap();
-    let answer: Vec<&str> = json["answer"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
+    let answer: Vec<&str> = json["answer"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter_map(Value::as_str)
+        .collect();
 
     let markdown = markdown(&bundle.report());
     let items = markdown.lines().filter_map(|line| line.strip_prefix("- "));
@@ -67,23 +96,49 @@ fn assert_one_answer(index: u64) -> bool {
     assert_eq!(items, answer, "Markdown of {index}:\n{text}");
 
     let folder = Folder::empty().file("case.toml", &text);
-    let terminal = folder.edgelag("compare case.toml -o out").run().exits(0).sentences();
-    assert!(terminal.starts_with(&(answer.join("\n") + "\n")), "{index}:\n{terminal}\n{answer:#?}\n{text}");
+    let terminal = folder
+        .edgelag("compare case.toml -o out")
+        .run()
+        .exits(0)
+        .sentences();
+    assert!(
+        terminal.starts_with(&(answer.join("\n") + "\n")),
+        "{index}:\n{terminal}\n{answer:#?}\n{text}"
+    );
 
     let page = folder.text("out/report.html");
-    let places = answer.iter().map(|line| page.find(&line.replace('<', "&lt;")));
-    let places: Vec<usize> =
-        places.map(|place| place.unwrap_or_else(|| panic!("page of {index}: {answer:#?}\n{text}"))).collect();
+    let places = answer
+        .iter()
+        .map(|line| page.find(&line.replace('<', "&lt;")));
+    let places: Vec<usize> = places
+        .map(|place| place.unwrap_or_else(|| panic!("page of {index}: {answer:#?}\n{text}")))
+        .collect();
     assert!(places.is_sorted(), "page of {index}");
     let run: Value = serde_json::from_str(&folder.text("out/run.json")).unwrap();
-    let rows = run["parts"][0]["table"].as_array().unwrap().iter().enumerate();
+    let rows = run["parts"][0]["table"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .enumerate();
     let best = rows.flat_map(|(row, cells)| {
-        let cells =
-            cells.as_array().unwrap().iter().enumerate().filter(|(_, cell)| cell.get("best").is_some());
-        cells.map(move |(column, _)| (row, column)).collect::<Vec<_>>()
+        let cells = cells
+            .as_array()
+            .unwrap()
+            .iter()
+            .enumerate()
+            .filter(|(_, cell)| cell.get("best").is_some());
+        cells
+            .map(move |(column, _)| (row, column))
+            .collect::<Vec<_>>()
     });
-    assert_eq!(best.collect::<Vec<_>>(), bold(&markdown), "tables of {index}:\n{text}");
-    answer.iter().any(|line| line.contains("; significantly better than "))
+    assert_eq!(
+        best.collect::<Vec<_>>(),
+        bold(&markdown),
+        "tables of {index}:\n{text}"
+    );
+    answer
+        .iter()
+        .any(|line| line.contains("; significantly better than "))
 }
 
 #[test]
@@ -98,7 +153,8 @@ fn all_forms_give_one_answer_to_300_comparisons() {
     assert!(with_winner > 100, "{with_winner} have a winner");
 }
 
-/// By hand: reads take 10, 20, 20 and 30 ms. The fastest system of all is down for half of the time, so it has no place.
+/// By hand: reads take 10, 20, 20 and 30 ms. The fastest system of all is down for half of the
+/// time, so it has no place.
 #[test]
 fn only_comparable_systems_have_places() {
     let mut text = "trials = 2\nhorizon = '4s'\nnetwork.rtt.constant = '1ms'\n[namespace.kv]\nkeys.count = 5\n\
@@ -109,13 +165,29 @@ fn only_comparable_systems_have_places() {
         text += &format!("[variant.{name}]\nnetwork.rtt.constant = '{millis}ms'\n");
     }
     let scenario = load(&text);
-    let results =
-        experiment::Results::of(&experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap());
-    let places = results.places(["read", "latency", "p50"], |seconds| format!("{seconds:.3}"));
-    let places: Vec<(&str, f64)> = places.iter().map(|(row, place)| (&*row.case, *place)).collect();
-    assert_eq!(places, [("slow", 0.0), ("middle", 0.5), ("equal", 0.5), ("fast", 1.0)]);
+    let results = experiment::Results::of(
+        &experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap(),
+    );
+    let places = results.places(["read", "latency", "p50"], |seconds| {
+        format!("{seconds:.3}")
+    });
+    let places: Vec<(&str, f64)> = places
+        .iter()
+        .map(|(row, place)| (&*row.case, *place))
+        .collect();
+    assert_eq!(
+        places,
+        [
+            ("slow", 0.0),
+            ("middle", 0.5),
+            ("equal", 0.5),
+            ("fast", 1.0)
+        ]
+    );
     assert!(
-        results.places(["read", "stale_rate", "rate"], |share| share.to_string()).is_empty(),
+        results
+            .places(["read", "stale_rate", "rate"], |share| share.to_string())
+            .is_empty(),
         "all are 0"
     );
 }

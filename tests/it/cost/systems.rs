@@ -6,8 +6,9 @@ use edgelag_world::Execution;
 use super::cost;
 use crate::lab::load_with;
 
-/// The monthly cost of parts of a preset with ten reads and one write per second, and a deletion every ten seconds,
-/// measured for 1,000 s. A month is 2,592 times as long: 25.92 million reads, 2.592 million writes, 259,200 deletions.
+/// The monthly cost of parts of a preset with ten reads and one write per second, and a deletion
+/// every ten seconds, measured for 1,000 s. A month is 2,592 times as long: 25.92 million reads,
+/// 2.592 million writes, 259,200 deletions.
 #[track_caller]
 fn assert_costs((preset, location): (&str, &str), keys: &str, expected: &[(&str, f64)]) {
     let client = |name: &str, every: &str, op: &str| {
@@ -30,20 +31,26 @@ fn assert_costs((preset, location): (&str, &str), keys: &str, expected: &[(&str,
         keys,
     ];
     let scenario = load_with(&text, &settings.map(str::to_owned));
-    let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it runs");
+    let outcomes =
+        experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it runs");
     let summary = experiment::summarise(&outcomes);
     for &(part, dollars) in expected {
         let found = cost(&summary, "kv", part);
-        assert!((found - dollars).abs() < 0.005, "{preset} {part}: {found} USD, by hand {dollars} USD");
+        assert!(
+            (found - dollars).abs() < 0.005,
+            "{preset} {part}: {found} USD, by hand {dollars} USD"
+        );
     }
 }
 
-/// aws.amazon.com/dynamodb/pricing/on-demand, 2026-09-11, US regions: 0.625 USD per million replicated write units, in
-/// each of three regions; 0.125 USD per million read units, of which an eventually consistent read takes half; 0.25 USD
-/// per GB, of which 25 are free in each region. Here values have 1 KB, so a write takes one unit.
+/// aws.amazon.com/dynamodb/pricing/on-demand, 2026-09-11, US regions: 0.625 USD per million
+/// replicated write units, in each of three regions; 0.125 USD per million read units, of which an
+/// eventually consistent read takes half; 0.25 USD per GB, of which 25 are free in each region.
+/// Here values have 1 KB, so a write takes one unit.
 ///
-/// Reads: 25.92 × 0.5 × 0.125 = 1.62. Writes: 2.592 × 3 × 0.625 = 4.86. Deletions: 0.2592 × 3 × 0.625 = 0.486. Each
-/// written value is sent to two other regions at 0.02 USD per GB: 2.592 × 2 × 0.02 = 0.10368.
+/// Reads: 25.92 × 0.5 × 0.125 = 1.62. Writes: 2.592 × 3 × 0.625 = 4.86. Deletions: 0.2592 × 3 ×
+/// 0.625 = 0.486. Each written value is sent to two other regions at 0.02 USD per GB: 2.592 × 2 ×
+/// 0.02 = 0.10368.
 #[test]
 fn replicated_writes_of_dynamodb_are_billed_in_each_region() {
     let expected = [
@@ -62,16 +69,29 @@ fn replicated_writes_of_dynamodb_are_billed_in_each_region() {
 #[test]
 fn large_values_of_dynamodb_are_several_units() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '2kB' }";
-    let expected = [("origin_requests", 1.62), ("writes", 9.72), ("deletes", 0.972), ("transfer", 0.207)];
+    let expected = [
+        ("origin_requests", 1.62),
+        ("writes", 9.72),
+        ("deletes", 0.972),
+        ("transfer", 0.207),
+    ];
     assert_costs(("dynamodb-mrec", "aws:us-east-1"), keys, &expected);
 }
 
-/// Each replica is a server of 0.145 USD an hour for 720 hours: 104.40 USD, 313.20 USD for three and 417.60 USD for four.
+/// Each replica is a server of 0.145 USD an hour for 720 hours: 104.40 USD, 313.20 USD for three
+/// and 417.60 USD for four.
 #[test]
 fn each_replica_of_postgresql_has_a_price() {
-    for (replicas, dollars) in [("['IAD', 'FRA', 'SIN']", 313.20), ("['IAD', 'FRA', 'SIN', 'GRU']", 417.60)] {
+    for (replicas, dollars) in [
+        ("['IAD', 'FRA', 'SIN']", 313.20),
+        ("['IAD', 'FRA', 'SIN', 'GRU']", 417.60),
+    ] {
         let setting = format!("namespace.kv.replicas={replicas}");
-        assert_costs(("postgres-async", "IAD"), &setting, &[("replicas", dollars)]);
+        assert_costs(
+            ("postgres-async", "IAD"),
+            &setting,
+            &[("replicas", dollars)],
+        );
     }
 }
 
@@ -79,12 +99,16 @@ fn each_replica_of_postgresql_has_a_price() {
 #[test]
 fn storage_of_dynamodb_is_billed_in_each_region() {
     let keys = "namespace.kv.keys={ count = 250000, size.constant = '400kB' }";
-    assert_costs(("dynamodb-mrec", "aws:us-east-1"), keys, &[("storage", 56.25)]);
+    assert_costs(
+        ("dynamodb-mrec", "aws:us-east-1"),
+        keys,
+        &[("storage", 56.25)],
+    );
 }
 
-/// azure.microsoft.com/pricing/details/cosmos-db: 0.008 USD an hour for 100 request units per second in each region.
-/// 400 units in three regions for 720 hours: 0.008 × 4 × 3 × 720 = 69.12, whatever the number of requests. 1,000 values
-/// of 1 MB in three regions are 3 GB at 0.25 USD.
+/// azure.microsoft.com/pricing/details/cosmos-db: 0.008 USD an hour for 100 request units per
+/// second in each region. 400 units in three regions for 720 hours: 0.008 × 4 × 3 × 720 = 69.12,
+/// whatever the number of requests. 1,000 values of 1 MB in three regions are 3 GB at 0.25 USD.
 #[test]
 fn capacity_of_cosmos_db_is_billed_by_the_hour() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '1MB' }";

@@ -1,29 +1,37 @@
-//! Coverage of intervals for rare events. A single event affects many operations, and most seeds see few events.
+//! Coverage of intervals for rare events. A single event affects many operations, and most seeds
+//! see few events.
 
 use edgelag_experiment::Summary;
 
 use super::{SEEDS, behind_a_ttl, held};
 use crate::scenario_text::scenario;
 
-/// These bounds may be conservative but must contain the true value for at least 95 % of the seeds, less three
-/// standard errors.
+/// These bounds may be conservative but must contain the true value for at least 95 % of the seeds,
+/// less three standard errors.
 #[track_caller]
 fn at_least_promised(what: &str, held: u32) {
     let share = f64::from(held) / f64::from(SEEDS);
     println!("{what}: {share}");
-    assert!(share >= 0.95 - 3.0 * (0.95 * 0.05 / f64::from(SEEDS)).sqrt(), "{what}: {share} hold the truth");
+    assert!(
+        share >= 0.95 - 3.0 * (0.95 * 0.05 / f64::from(SEEDS)).sqrt(),
+        "{what}: {share} hold the truth"
+    );
 }
 
 fn availability<const N: usize>(
     namespaces: [&str; N],
     summary: &Summary,
 ) -> [edgelag_core::stats::Estimate; N] {
-    namespaces
-        .map(|namespace| summary.find("", namespace, "read", "availability", "rate").expect("it may fail"))
+    namespaces.map(|namespace| {
+        summary
+            .find("", namespace, "read", "availability", "rate")
+            .expect("it may fail")
+    })
 }
 
-/// Stores fail once in 20,000, 5,000 or 1,500 s, for 20 s on average (exponential), which is d / (d + 1 / r) of the
-/// time. Ten trials of 1,000 s see a failure in one of two cases, two failures, or seven on average.
+/// Stores fail once in 20,000, 5,000 or 1,500 s, for 20 s on average (exponential), which is d /
+/// (d + 1 / r) of the time. Ten trials of 1,000 s see a failure in one of two cases, two failures,
+/// or seven on average.
 #[test]
 #[ignore = "release: 6 s"]
 fn intervals_of_availability_with_random_faults() {
@@ -66,8 +74,8 @@ fn intervals_of_availability_with_random_faults() {
     }
 }
 
-/// Links lose 1 in 10,000 or 1 in 1,000 messages independently; ten trials send 4,000. With requests and answers lost
-/// with probability p, 1 − (1 − p)² of the reads fail.
+/// Links lose 1 in 10,000 or 1 in 1,000 messages independently; ten trials send 4,000. With
+/// requests and answers lost with probability p, 1 − (1 − p)² of the reads fail.
 #[test]
 #[ignore = "slow: 5 s"]
 fn intervals_of_failures_by_lost_messages() {
@@ -106,26 +114,35 @@ fn intervals_of_failures_by_lost_messages() {
         for = "1h"
     "#;
     let truth = [1e-4f64, 1e-3].map(|lost| (1.0 - lost).powi(2));
-    let found = held(text, |summary| availability(["rare", "some"], summary), truth);
+    let found = held(
+        text,
+        |summary| availability(["rare", "some"], summary),
+        truth,
+    );
     for (name, held) in ["rare", "some"].into_iter().zip(found) {
         at_least_promised(&format!("availability, losses are {name}"), held);
     }
 }
 
-/// Stale reads behind a TTL T of 60 s with l = 0.5 reads/s as in [`super`], but only one write in 4,000 s. Ten trials
-/// of 600 s see one or two writes on average, and one seed in five sees none. Of the 1 + l T reads of a cycle, l (T −
-/// (1 − e^(−m T)) / m) are stale.
+/// Stale reads behind a TTL T of 60 s with l = 0.5 reads/s as in [`super`], but only one write in
+/// 4,000 s. Ten trials of 600 s see one or two writes on average, and one seed in five sees none.
+/// Of the 1 + l T reads of a cycle, l (T − (1 − e^(−m T)) / m) are stale.
 #[test]
 fn intervals_of_staleness_with_few_writes() {
     let (ttl, reads, writes) = (60.0, 0.5, 0.00025f64);
     let truth = reads * (ttl - (1.0 - (-writes * ttl).exp()) / writes) / (1.0 + reads * ttl);
-    let stale = |summary: &Summary| [summary.find("", "kv", "read", "stale_rate", "rate").unwrap()];
+    let stale = |summary: &Summary| {
+        [summary
+            .find("", "kv", "read", "stale_rate", "rate")
+            .unwrap()]
+    };
     let [held] = held(&behind_a_ttl("1200s", "0.00025/s").text(), stale, [truth]);
     at_least_promised("stale rate, few writes", held);
 }
 
-/// One server with eight places in the queue and a load of 0.5 (M/M/1/9). It rejects (1 − ρ) ρ^9 / (1 − ρ^10) of the
-/// requests, one in 1,000, in groups while the queue is full. Ten trials send 4,000.
+/// One server with eight places in the queue and a load of 0.5 (M/M/1/9). It rejects (1 − ρ) ρ^9 /
+/// (1 − ρ^10) of the requests, one in 1,000, in groups while the queue is full. Ten trials send
+/// 4,000.
 #[test]
 #[ignore = "slow: 5 s"]
 fn intervals_of_rejections_by_a_rarely_full_queue() {
@@ -135,13 +152,24 @@ fn intervals_of_rejections_by_a_rarely_full_queue() {
         .namespace("kv")
         .replicas("here", "single = {}")
         .readers("here", "500/s")
-        .table("site.here", "at = 'here', service.replica_read.exponential.mean = '1ms', queue = 8");
+        .table(
+            "site.here",
+            "at = 'here', service.replica_read.exponential.mean = '1ms', queue = 8",
+        );
     let truth = 0.5 * 0.5f64.powi(9) / (1.0 - 0.5f64.powi(10));
     let figures = |summary: &Summary| {
         let key = ("*", "here", "overloaded");
-        let is_it = |row: &&edgelag_experiment::Row| (&*row.namespace, &*row.location, row.metric) == key;
-        let refused = summary.rows.iter().find(is_it).expect("it has a queue").estimate;
-        let answered = summary.find("", "kv", "read", "availability", "rate").expect("it may fail");
+        let is_it =
+            |row: &&edgelag_experiment::Row| (&*row.namespace, &*row.location, row.metric) == key;
+        let refused = summary
+            .rows
+            .iter()
+            .find(is_it)
+            .expect("it has a queue")
+            .estimate;
+        let answered = summary
+            .find("", "kv", "read", "availability", "rate")
+            .expect("it may fail");
         [refused, answered]
     };
     let [refused, answered] = held(&text.text(), figures, [truth, 1.0 - truth]);

@@ -19,11 +19,16 @@ fn files_that_extend_one_another_in_a_cycle() {
         ("list", "expected \"preset:NAME\" or the path of a scenario"),
         ("preset", "did you mean `preset:workers-kv`?"),
     ] {
-        folder.edgelag(&format!("check {name}.toml")).run().exits(2).says(words);
+        folder
+            .edgelag(&format!("check {name}.toml"))
+            .run()
+            .exits(2)
+            .says(words);
     }
 }
 
-/// A scenario from somebody else can name any file of the user, so messages give only the position in it.
+/// A scenario from somebody else can name any file of the user, so messages give only the position
+/// in it.
 #[test]
 fn extended_files_are_not_quoted() {
     for (text, place) in [
@@ -31,11 +36,19 @@ fn extended_files_are_not_quoted() {
         ("seed = 1\npassword = secret\n", "login.toml:2:12"),
         ("[network]\nsecret = 1\n", "login.toml:2:1"),
     ] {
-        let folder =
-            Folder::empty().file("login.toml", text).file("s.toml", "extends = \"login.toml\"\nseed = 2\n");
-        let said = folder.edgelag("check s.toml").run().exits(2).says(place).stderr();
+        let folder = Folder::empty()
+            .file("login.toml", text)
+            .file("s.toml", "extends = \"login.toml\"\nseed = 2\n");
+        let said = folder
+            .edgelag("check s.toml")
+            .run()
+            .exits(2)
+            .says(place)
+            .stderr();
         assert!(
-            !said.contains("= \"secret") && !said.contains("= secret") && !said.contains("secret = "),
+            !said.contains("= \"secret")
+                && !said.contains("= secret")
+                && !said.contains("secret = "),
             "{said}"
         );
         // The same file is quoted if the user names it.
@@ -50,26 +63,50 @@ fn mistakes_in_a_matrix() {
     let full = "from,to,rtt_ms\nFRA,SIN,160\nFRA,IAD,90\nIAD,SIN,220\n";
     let text = small(&[("rtt.constant = \"80ms\"", "rtt.matrix = \"m.csv\"")]);
     let folder = |matrix: &[u8]| Folder::empty().file("s.toml", &text).file("m.csv", matrix);
-    folder(full.as_bytes()).edgelag("check s.toml").run().exits(0).says_nothing();
+    folder(full.as_bytes())
+        .edgelag("check s.toml")
+        .run()
+        .exits(0)
+        .says_nothing();
     for (matrix, words) in [
         (&b"from,to,rtt_ms\n"[..], "`m.csv`: no rows"),
         (b"", "no column `from`"),
         (b"from,to,distance\nFRA,SIN,160\n", "no column `rtt_ms`"),
-        (b"from,to,rtt_ms\nFRA,SIN,160\n", "no round-trip time between `FRA` and `IAD`"),
-        (b"from,to,rtt_ms\nFRA,SIN,160km\n", "line 2: `160km` is not a round-trip time"),
+        (
+            b"from,to,rtt_ms\nFRA,SIN,160\n",
+            "no round-trip time between `FRA` and `IAD`",
+        ),
+        (
+            b"from,to,rtt_ms\nFRA,SIN,160km\n",
+            "line 2: `160km` is not a round-trip time",
+        ),
         (b"from,to,rtt_ms\nFRA,SIN,-1\n", "line 2: `-1` is not"),
         (b"from,to,rtt_ms\nFRA,SIN,nan\n", "line 2: `nan` is not"),
         (b"from,to,rtt_ms\nFRA,SIN,\"0,5\"\n", "line 2: `0,5` is not"),
-        (b"from,to,rtt_ms\nFRA,SIN,1\nFRA,SIN,2\n", "line 3: duplicate pair: FRA to SIN"),
+        (
+            b"from,to,rtt_ms\nFRA,SIN,1\nFRA,SIN,2\n",
+            "line 3: duplicate pair: FRA to SIN",
+        ),
         (b"from,to,rtt_ms\nFRA,SIN,1,9\n", "line"),
         (b"from,to,rtt_ms\nFRA,S\xffN,1\n", "UTF-8"),
-        (b"from,to,rtt_ms\nFRA,SIN,\x1b]0;pwn\x07\n", "is not a round-trip time"),
+        (
+            b"from,to,rtt_ms\nFRA,SIN,\x1b]0;pwn\x07\n",
+            "is not a round-trip time",
+        ),
     ] {
-        let ran = folder(matrix).edgelag("check s.toml --color always").run().exits(2).says(words);
+        let ran = folder(matrix)
+            .edgelag("check s.toml --color always")
+            .run()
+            .exits(2)
+            .says(words);
         assert!(!ran.stderr().contains('\u{7}'), "{:?}", ran.stderr());
     }
     let missing = Folder::empty().file("s.toml", &text);
-    missing.edgelag("check s.toml").run().exits(2).says("cannot read `m.csv`: No such file");
+    missing
+        .edgelag("check s.toml")
+        .run()
+        .exits(2)
+        .says("cannot read `m.csv`: No such file");
     let endless = small(&[("rtt.constant = \"80ms\"", "rtt.matrix = \"/dev/zero\"")]);
     refused(endless).says("cannot read `/dev/zero`: it is not a regular file");
 }
@@ -77,8 +114,19 @@ fn mistakes_in_a_matrix() {
 /// BI115, BI117: names that a spreadsheet or a browser could execute are escaped.
 #[test]
 fn names_are_escaped_for_each_file_format() {
-    let names = ["=HYPERLINK(1)", "+1", "-1", "@SUM", "<script>alert(1)<", "a,b\\\"c", "$(id)"];
-    let own: String = names.iter().map(|name| format!("\"{name}\" = {{}}\n")).collect();
+    let names = [
+        "=HYPERLINK(1)",
+        "+1",
+        "-1",
+        "@SUM",
+        "<script>alert(1)<",
+        "a,b\\\"c",
+        "$(id)",
+    ];
+    let own: String = names
+        .iter()
+        .map(|name| format!("\"{name}\" = {{}}\n"))
+        .collect();
     let list = names.map(|name| format!("\"{name}\"")).join(", ");
     let text = small(&[
         ("edges = [\"FRA\", \"SIN\"]", &format!("edges = [{list}]")),
@@ -86,8 +134,15 @@ fn names_are_escaped_for_each_file_format() {
         ("namespace.kv", "namespace.\"=kv & <b>\""),
         ("namespace = \"kv\"", "namespace = \"=kv & <b>\""),
     ]);
-    let folder = Folder::empty().file("@x.toml", format!("title = \"<script>alert(2)</script>\"\n{text}"));
-    folder.edgelag("run @x.toml -o out").run().exits(0).says_nothing();
+    let folder = Folder::empty().file(
+        "@x.toml",
+        format!("title = \"<script>alert(2)</script>\"\n{text}"),
+    );
+    folder
+        .edgelag("run @x.toml -o out")
+        .run()
+        .exits(0)
+        .says_nothing();
     for (name, bytes) in folder.results("out") {
         let text = String::from_utf8(bytes).unwrap();
         if name.ends_with(".csv") {
@@ -102,6 +157,12 @@ fn names_are_escaped_for_each_file_format() {
             assert!(!text.contains("<script") && !text.contains("<b>"), "{name}");
         }
     }
-    assert!(folder.text("out/summary.csv").contains(",\"a,b\"\"c\","), "RFC 4180");
-    assert!(folder.text("out/locations.svg").contains("&lt;script&gt;"), "shown as written");
+    assert!(
+        folder.text("out/summary.csv").contains(",\"a,b\"\"c\","),
+        "RFC 4180"
+    );
+    assert!(
+        folder.text("out/locations.svg").contains("&lt;script&gt;"),
+        "shown as written"
+    );
 }

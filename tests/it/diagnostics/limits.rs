@@ -1,4 +1,5 @@
-//! The size of a scenario and of its files is limited, and the limits are checked before processing.
+//! The size of a scenario and of its files is limited, and the limits are checked before
+//! processing.
 
 use std::io::Read;
 use std::process::Command;
@@ -15,37 +16,65 @@ fn each(count: usize, entry: impl Fn(usize) -> String) -> String {
     (0..count).map(entry).collect()
 }
 
-/// Without limits, each of these took from ten seconds to minutes and up to a gigabyte, because time grew
-/// quadratically.
+/// Without limits, each of these took from ten seconds to minutes and up to a gigabyte, because
+/// time grew quadratically.
 #[test]
 fn counts_beyond_their_limits_are_refused_at_once() {
-    let gates = each(4_000, |i| format!("\"latency{{op=\\\"read\\\"}}.p99 < {}ms\",", i + 1));
+    let gates = each(4_000, |i| {
+        format!("\"latency{{op=\\\"read\\\"}}.p99 < {}ms\",", i + 1)
+    });
     let bad_gates = each(30_000, |i| format!("\"x{i} < 1ms\","));
     let names = each(16_000, |i| format!("\"x{i}\","));
-    let outage =
-        |i| format!("[[namespace.kv.outages]]\nreplicas = [\"FRA\"]\nat = \"{i}ms\"\nfor = \"1ms\"\n");
-    let own = |count| each(count, |i| format!("p{i} = {{ latitude = 1, longitude = {}.5 }}\n", i % 180));
+    let outage = |i| {
+        format!("[[namespace.kv.outages]]\nreplicas = [\"FRA\"]\nat = \"{i}ms\"\nfor = \"1ms\"\n")
+    };
+    let own = |count| {
+        each(count, |i| {
+            format!("p{i} = {{ latitude = 1, longitude = {}.5 }}\n", i % 180)
+        })
+    };
     let seeds = each(1_000, |i| format!("{i},"));
     for (text, words) in [
-        (format!("gates = [{gates}]\n{SMALL}"), "4000 gates exceed the limit of 1000"),
-        (format!("gates = [{bad_gates}]\n{SMALL}"), "30000 gates exceed the limit of 1000"),
+        (
+            format!("gates = [{gates}]\n{SMALL}"),
+            "4000 gates exceed the limit of 1000",
+        ),
+        (
+            format!("gates = [{bad_gates}]\n{SMALL}"),
+            "30000 gates exceed the limit of 1000",
+        ),
         (
             small(&[("at = \"edges\"", &format!("at = [{names}]"))]),
             "16000 locations exceed the limit of 2000",
         ),
-        (SMALL.to_owned() + &each(4_000, outage), "4000 outages exceed the limit of 1000"),
+        (
+            SMALL.to_owned() + &each(4_000, outage),
+            "4000 outages exceed the limit of 1000",
+        ),
         (
             SMALL.to_owned() + &each(20_000, |i| format!("[variant.v{i}]\n")),
             "the scenario has 20000 variants; the limit is 1000 cases",
         ),
-        (format!("{SMALL}[locations.own]\n{}", own(14_000)), "14000 locations exceed the limit of 2000"),
         (
-            format!("{SMALL}[locations.own]\n{}[sweep]\nseed = [{seeds}]\n", own(1_900)),
+            format!("{SMALL}[locations.own]\n{}", own(14_000)),
+            "14000 locations exceed the limit of 2000",
+        ),
+        (
+            format!(
+                "{SMALL}[locations.own]\n{}[sweep]\nseed = [{seeds}]\n",
+                own(1_900)
+            ),
             "values exceed the limit of 1000000 values",
         ),
     ] {
         let folder = Folder::empty().file("s.toml", text);
-        let errors = folder.edgelag("check s.toml").cpu_limit(15).run().exits(2).says(words).stderr();
+        let errors = folder
+            .edgelag("check s.toml")
+            .cpu_limit(15)
+            .run()
+            .exits(2)
+            .says(words)
+            .stderr();
         assert!(errors.len() < 100_000, "{} bytes of messages", errors.len());
     }
 }
@@ -57,7 +86,11 @@ fn at_most_twenty_errors_are_shown() {
     let text = small(&[("at = \"edges\"", &format!("at = [{names}]"))]);
     let errors = try_load(&text, "").map(drop).expect_err("they are unknown");
     assert_eq!(errors.matches("error: unknown location").count(), 20);
-    assert!(errors.ends_with("and 980 more errors\n"), "{}", &errors[errors.len() - 200..]);
+    assert!(
+        errors.ends_with("and 980 more errors\n"),
+        "{}",
+        &errors[errors.len() - 200..]
+    );
 }
 
 /// A line is not read further once it exceeds the maximum length.
@@ -72,9 +105,13 @@ fn a_long_line_of_a_trace_is_refused() {
         Ok(Box::new(b"time,key\n1,a\n2,".chain(line)) as Box<dyn Read + Send>)
     };
     let files = |_: &str| Ok(SourceFile::new(long));
-    let refused = scenario::load("s.toml", text.as_bytes(), &[], &files).expect_err("it is too long");
+    let refused =
+        scenario::load("s.toml", text.as_bytes(), &[], &files).expect_err("it is too long");
     let error = refused.to_string();
-    assert!(error.contains("cannot read `t.csv`: line 3 exceeds the limit of 64 KiB"), "{error}");
+    assert!(
+        error.contains("cannot read `t.csv`: line 3 exceeds the limit of 64 KiB"),
+        "{error}"
+    );
 }
 
 /// Opening a pipe would block until another process writes to it.
@@ -84,21 +121,50 @@ fn a_pipe_is_refused() {
     let trace = "trace.file = \"pipe\"";
     let arrivals = "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }";
     let folder = Folder::empty()
-        .file("matrix.toml", small(&[("rtt.constant = \"80ms\"", "rtt.matrix = \"pipe\"")]))
-        .file("weights.toml", small(&[("arrivals.", "weights.csv = \"pipe\"\narrivals.")]))
+        .file(
+            "matrix.toml",
+            small(&[("rtt.constant = \"80ms\"", "rtt.matrix = \"pipe\"")]),
+        )
+        .file(
+            "weights.toml",
+            small(&[("arrivals.", "weights.csv = \"pipe\"\narrivals.")]),
+        )
         .file("extends.toml", "extends = \"pipe.toml\"\nseed = 1\n")
         .file("trace.toml", small(&[(arrivals, trace)]));
     let pipes = [folder.at("pipe"), folder.at("pipe.toml")];
-    let made = Command::new("mkfifo").args(pipes).status().expect("mkfifo is there");
+    let made = Command::new("mkfifo")
+        .args(pipes)
+        .status()
+        .expect("mkfifo is there");
     assert!(made.success());
     for (scenario, words) in [
-        ("pipe", "cannot read the scenario pipe: it is not a regular file"),
-        ("matrix.toml", "cannot read `pipe`: it is not a regular file"),
-        ("weights.toml", "cannot read `pipe`: it is not a regular file"),
-        ("extends.toml", "cannot read `pipe.toml`: it is not a regular file"),
+        (
+            "pipe",
+            "cannot read the scenario pipe: it is not a regular file",
+        ),
+        (
+            "matrix.toml",
+            "cannot read `pipe`: it is not a regular file",
+        ),
+        (
+            "weights.toml",
+            "cannot read `pipe`: it is not a regular file",
+        ),
+        (
+            "extends.toml",
+            "cannot read `pipe.toml`: it is not a regular file",
+        ),
         ("trace.toml", "cannot read `pipe`: it is not a regular file"),
     ] {
-        folder.edgelag(&format!("check {scenario}")).run().exits(2).says(words);
+        folder
+            .edgelag(&format!("check {scenario}"))
+            .run()
+            .exits(2)
+            .says(words);
     }
-    folder.edgelag("check -").stdin(SMALL.as_bytes()).run().exits(0);
+    folder
+        .edgelag("check -")
+        .stdin(SMALL.as_bytes())
+        .run()
+        .exits(0);
 }

@@ -1,5 +1,5 @@
-//! Error messages for invalid replication policies, conflicts, limits and faults: the problem, the valid values, and
-//! the fix.
+//! Error messages for invalid replication policies, conflicts, limits and faults: the problem, the
+//! valid values, and the fix.
 
 use super::{refused, says, small};
 
@@ -7,7 +7,10 @@ const POLICY: &str = "replication.quorum = { r = 1, w = 2 }";
 
 /// The small scenario with other lines of its namespace and more of its clients.
 fn with(namespace: &str, clients: &str) -> String {
-    small(&[(POLICY, namespace), ("write = 0.1 }", &format!("write = 0.1 }}\n{clients}"))])
+    small(&[
+        (POLICY, namespace),
+        ("write = 0.1 }", &format!("write = 0.1 }}\n{clients}")),
+    ])
 }
 
 /// Expects a single error with this message.
@@ -16,7 +19,10 @@ fn policy_says(policy: &str, words: &str) {
     let error = refused(with(&format!("replication.{policy}"), "")).stderr();
     let (first, place) = error.split_once('\n').expect("there are several lines");
     assert_eq!(first, format!("error: {words}"), "{policy}");
-    assert!(place.contains("s.toml:12:") && place.contains('^'), "{policy}: {error}");
+    assert!(
+        place.contains("s.toml:12:") && place.contains('^'),
+        "{policy}: {error}"
+    );
     assert_eq!(error.matches("error:").count(), 1, "{policy}: {error}");
 }
 
@@ -28,7 +34,10 @@ fn invalid_consensus_settings() {
             "the lease of 2s is longer than the election timeout of 1s, so two leaders could be active; \
              set `lease` to at most 1s",
         ),
-        (r#"leader = "GRU""#, "`GRU` is not one of the namespace's replicas"),
+        (
+            r#"leader = "GRU""#,
+            "`GRU` is not one of the namespace's replicas",
+        ),
         (
             r#"leader = "FRA", witnesses = ["FRA"]"#,
             "the leader `FRA` cannot be a witness or a learner; remove it from that list",
@@ -41,8 +50,14 @@ fn invalid_consensus_settings() {
             r#"leader = "FRA", witnesses = ["IAD"], learners = ["IAD"]"#,
             "`IAD` is both a witness and a learner; remove it from one of the lists",
         ),
-        (r#"leader = "FRA", election_timeout = "0s""#, "`election_timeout` must be longer than 0s"),
-        (r#"leader = "FRA", bounds.age = "1s""#, "`bounds` needs `reads = \"local\"`"),
+        (
+            r#"leader = "FRA", election_timeout = "0s""#,
+            "`election_timeout` must be longer than 0s",
+        ),
+        (
+            r#"leader = "FRA", bounds.age = "1s""#,
+            "`bounds` needs `reads = \"local\"`",
+        ),
         (
             r#"leader = "FRA", reads = "local", bounds = { age = "1s", waits = "writer" }"#,
             "`waits = \"writer\"` needs `primary-backup`",
@@ -59,8 +74,14 @@ fn invalid_quorum_settings() {
             "r = 1, w = 1, sloppy = true",
             "a sloppy quorum needs more than `n` replicas; the namespace has 3, so set `n` from 1 to 2",
         ),
-        ("n = 2, r = 1, w = 1, sloppy = true", "a sloppy quorum needs hinted handoff; add `hints = {}`"),
-        ("n = 4, r = 1, w = 1", "`n` is 4, but the namespace has 3 replicas"),
+        (
+            "n = 2, r = 1, w = 1, sloppy = true",
+            "a sloppy quorum needs hinted handoff; add `hints = {}`",
+        ),
+        (
+            "n = 4, r = 1, w = 1",
+            "`n` is 4, but the namespace has 3 replicas",
+        ),
         (
             r#"n = 2, r = 1, w = 1, scope = "local""#,
             "`scope` needs a copy on each replica; the namespace has 3, so remove `n`",
@@ -122,7 +143,10 @@ fn invalid_settings_of_other_policies() {
             r#"primary-backup = { primary = "FRA", read_from = "primary", bounds.age = "1s" }"#,
             "`bounds` has no effect with `read_from = \"primary\"`; remove one of them",
         ),
-        (r#"primary-backup = { primary = "FRA", fan_out.tree = 0 }"#, "`tree` is 0; it must be 1 or more"),
+        (
+            r#"primary-backup = { primary = "FRA", fan_out.tree = 0 }"#,
+            "`tree` is 0; it must be 1 or more",
+        ),
         (
             r#"primary-backup = { primary = "FRA", fan_out.pull = "0s" }"#,
             "the pull interval must be longer than 0s",
@@ -155,7 +179,10 @@ fn invalid_settings_of_other_policies() {
 #[test]
 fn a_lease_that_is_too_long_is_shown() {
     says(
-        &with(r#"replication.consensus = { leader = "FRA", election_timeout = "500ms", lease = "1s" }"#, ""),
+        &with(
+            r#"replication.consensus = { leader = "FRA", election_timeout = "500ms", lease = "1s" }"#,
+            "",
+        ),
         r#"
 error: the lease of 1s is longer than the election timeout of 500ms, so two leaders could be active; set `lease` to at most 500ms
   --> s.toml:12:79
@@ -185,9 +212,16 @@ fn demands_say(demands: &[(String, String, &str, &str)]) {
         );
         let helps = error.lines().filter_map(|line| line.split_once("= help: "));
         let helps: Vec<&str> = helps.map(|(_, help)| help).collect();
-        let expected: Vec<&str> = [*help].into_iter().filter(|help| !help.is_empty()).collect();
+        let expected: Vec<&str> = [*help]
+            .into_iter()
+            .filter(|help| !help.is_empty())
+            .collect();
         assert_eq!(helps, expected, "{namespace} {clients}: {error}");
-        assert_eq!(error.matches("error:").count(), 1, "{namespace} {clients}: {error}");
+        assert_eq!(
+            error.matches("error:").count(),
+            1,
+            "{namespace} {clients}: {error}"
+        );
     }
 }
 
@@ -214,7 +248,9 @@ fn updates_that_a_policy_cannot_order() {
             "",
         ),
         (
-            format!("{PRIMARY}\nupdates.compare-and-set = {{}}\nconflicts.clock.skew.normal = \"1ms\""),
+            format!(
+                "{PRIMARY}\nupdates.compare-and-set = {{}}\nconflicts.clock.skew.normal = \"1ms\""
+            ),
             String::new(),
             "`compare-and-set` decides by the order of writes at one replica, but `conflicts` decides by clocks",
             "remove `conflicts` or `updates`",
@@ -240,15 +276,30 @@ fn invalid_limits_and_outages() {
             "the quota has no limit: set `writes_per_key`, `requests`, `reads` or `writes`",
             "",
         ),
-        (and("quota.requests = \"0/s\""), String::new(), "a quota must be greater than 0/s", ""),
-        (format!("{PRIMARY}\ncatch_up.rate = \"0/s\""), String::new(), "`rate` must be greater than 0/s", ""),
+        (
+            and("quota.requests = \"0/s\""),
+            String::new(),
+            "a quota must be greater than 0/s",
+            "",
+        ),
+        (
+            format!("{PRIMARY}\ncatch_up.rate = \"0/s\""),
+            String::new(),
+            "`rate` must be greater than 0/s",
+            "",
+        ),
         (
             and("catch_up = {}"),
             String::new(),
             "`catch_up` has no effect, because this policy does not resend missed writes",
             "",
         ),
-        (and("timeout = \"0s\""), String::new(), "`timeout` must be longer than 0s", ""),
+        (
+            and("timeout = \"0s\""),
+            String::new(),
+            "`timeout` must be longer than 0s",
+            "",
+        ),
         (
             outage(
                 r#"{ replicas = ["FRA"], at = "3s", for = "3s" }, { replicas = ["FRA"], at = "4s", for = "1s" }"#,
@@ -275,7 +326,12 @@ fn invalid_limits_and_outages() {
             "`for` must be longer than 0s",
             "",
         ),
-        (and(""), "retries.retries = 101".to_owned(), "`retries` is 101; it must be from 0 to 100", ""),
+        (
+            and(""),
+            "retries.retries = 101".to_owned(),
+            "`retries` is 101; it must be from 0 to 100",
+            "",
+        ),
     ]);
 }
 
@@ -306,7 +362,10 @@ fn tokens_that_a_policy_cannot_honour() {
 #[test]
 fn a_clock_that_drifts_too_far() {
     says(
-        &with(&and("conflicts.clock = { skew.normal = \"1ms\", drift_ppm = 2_000 }"), ""),
+        &with(
+            &and("conflicts.clock = { skew.normal = \"1ms\", drift_ppm = 2_000 }"),
+            "",
+        ),
         r#"
 error: `drift_ppm` is 2000 ppm; it must be from 0 to 1000
   --> s.toml:13:54
@@ -329,21 +388,35 @@ fn random_reads_of_a_region() {
 #[test]
 fn isolated_writes_under_hedged_reads() {
     let hedged = "replication.quorum = { r = 1, w = 1, reads_to = \"nearest\", hedge = \"5ms\" }";
-    let error = refused(with(&format!("{hedged}\nvisibility.isolated_writes = 10"), "")).stderr();
-    assert!(error.contains("this replication policy does not support isolated writes"), "{error}");
+    let error = refused(with(
+        &format!("{hedged}\nvisibility.isolated_writes = 10"),
+        "",
+    ))
+    .stderr();
+    assert!(
+        error.contains("this replication policy does not support isolated writes"),
+        "{error}"
+    );
 }
 
 #[test]
 fn one_replica_that_is_several() {
-    policy_says("single = {}", "`single` needs exactly one replica; the namespace has 3");
+    policy_says(
+        "single = {}",
+        "`single` needs exactly one replica; the namespace has 3",
+    );
 }
 
 #[test]
 fn a_witness_that_is_named_twice() {
-    policy_says(r#"consensus = { leader = "FRA", witnesses = ["IAD", "IAD"] }"#, "`IAD` is listed twice");
+    policy_says(
+        r#"consensus = { leader = "FRA", witnesses = ["IAD", "IAD"] }"#,
+        "`IAD` is listed twice",
+    );
 }
 
-/// A client in a closed loop is always the same user, while sessions draw a user for each operation.
+/// A client in a closed loop is always the same user, while sessions draw a user for each
+/// operation.
 #[test]
 fn a_closed_loop_of_users() {
     let closed = small(&[(
@@ -352,7 +425,10 @@ fn a_closed_loop_of_users() {
     )]);
     let error = refused(closed).stderr();
     let words = "error: closed-loop clients cannot have `sessions`";
-    assert!(error.starts_with(words) && error.contains("help: remove `sessions`"), "{error}");
+    assert!(
+        error.starts_with(words) && error.contains("help: remove `sessions`"),
+        "{error}"
+    );
 }
 
 /// Only the first distribution counted once, without a word.

@@ -7,13 +7,24 @@ use crate::edgelag::Folder;
 #[test]
 fn errors_of_all_kinds_are_reported_at_once() {
     let text = small(&[
-        ("cache.edge = { ttl = \"2s\" }", "cache.edge = { tlt = \"2s\" }"),
-        ("replicas = [\"FRA\", \"IAD\", \"SIN\"]", "replicas = [\"FRA\", \"IDA\", \"SIN\"]"),
+        (
+            "cache.edge = { ttl = \"2s\" }",
+            "cache.edge = { tlt = \"2s\" }",
+        ),
+        (
+            "replicas = [\"FRA\", \"IAD\", \"SIN\"]",
+            "replicas = [\"FRA\", \"IDA\", \"SIN\"]",
+        ),
         ("namespace = \"kv\"", "namespace = \"vk\""),
         ("horizon = \"22s\"", "horizon = 22"),
         ("seed = 7", "gates = ['stale_rat < 1%']\nseed = 7"),
     ]);
-    let errors = Folder::empty().file("s.toml", text).edgelag("check s.toml").run().exits(2).stderr();
+    let errors = Folder::empty()
+        .file("s.toml", text)
+        .edgelag("check s.toml")
+        .run()
+        .exits(2)
+        .stderr();
     for expected in [
         "unknown metric `stale_rat`",
         "`22` has no unit",
@@ -21,7 +32,11 @@ fn errors_of_all_kinds_are_reported_at_once() {
         "unknown key `tlt`",
         "unknown namespace `vk`",
     ] {
-        assert_eq!(errors.matches(expected).count(), 1, "{expected} in\n{errors}");
+        assert_eq!(
+            errors.matches(expected).count(),
+            1,
+            "{expected} in\n{errors}"
+        );
     }
     assert_eq!(errors.matches("error: ").count(), 5, "{errors}");
 }
@@ -36,7 +51,12 @@ fn invalid_choices_are_reported_together() {
             "replication = { gossip = {}, quorum = { r = 1, w = 1 } }\nkeys.popularity.zipf = \"0.99\"",
         )
         + &namespace("d", "replication = \"quorum\"\nkeys.popularity = 3");
-    let errors = Folder::empty().file("s.toml", text).edgelag("check s.toml").run().exits(2).stderr();
+    let errors = Folder::empty()
+        .file("s.toml", text)
+        .edgelag("check s.toml")
+        .run()
+        .exits(2)
+        .stderr();
     for expected in [
         "error: more than one choice",
         "already chosen for `namespace.c.replication`",
@@ -45,7 +65,11 @@ fn invalid_choices_are_reported_together() {
         "help: write { quorum = … }",
         "found an integer",
     ] {
-        assert_eq!(errors.matches(expected).count(), 1, "{expected} in\n{errors}");
+        assert_eq!(
+            errors.matches(expected).count(),
+            1,
+            "{expected} in\n{errors}"
+        );
     }
 }
 
@@ -67,24 +91,43 @@ error: the scenario has no namespace `vk`
 ";
     let errors = ran.exits(2).stderr();
     assert!(errors.contains(expected.trim_start()), "{errors}");
-    assert!(errors.contains("error: the scenario has no client `user`"), "{errors}");
+    assert!(
+        errors.contains("error: the scenario has no client `user`"),
+        "{errors}"
+    );
     for table in [
         "[sweep]\n\"namespace.vk.keys.count\" = [1, 2]\n",
         "[variant.a]\n\"namespace.vk.keys.count\" = 1\n[variant.b]\n",
     ] {
         let folder = Folder::empty().file("s.toml", small(&[]) + table);
-        folder.edgelag("check s.toml").run().exits(2).says("the scenario has no namespace `vk`");
+        folder
+            .edgelag("check s.toml")
+            .run()
+            .exits(2)
+            .says("the scenario has no namespace `vk`");
     }
     // Several settings may add a complete client.
-    let added = "--set client.b.at=FRA --set client.b.namespace=kv --set client.b.arrivals.poisson=1/s";
-    folder.edgelag(&format!("check small.toml {added}")).run().exits(0);
+    let added =
+        "--set client.b.at=FRA --set client.b.namespace=kv --set client.b.arrivals.poisson=1/s";
+    folder
+        .edgelag(&format!("check small.toml {added}"))
+        .run()
+        .exits(0);
 }
 
 /// Errors in several settings are reported together.
 #[test]
 fn errors_in_several_settings() {
-    let ran = Folder::with_small().edgelag("check small.toml --set seed=[1 --set trials=").run().exits(2);
-    assert_eq!(ran.stderr().matches("error: ").count(), 2, "{}", ran.stderr());
+    let ran = Folder::with_small()
+        .edgelag("check small.toml --set seed=[1 --set trials=")
+        .run()
+        .exits(2);
+    assert_eq!(
+        ran.stderr().matches("error: ").count(),
+        2,
+        "{}",
+        ran.stderr()
+    );
 }
 
 /// The nearest metric, by letters or by a common part; never the list of all metrics.
@@ -97,7 +140,12 @@ fn unknown_metrics_get_the_nearest_name() {
         ("xyz", "`edgelag metrics` lists all metrics"),
     ] {
         let text = format!("gates = ['{metric} < 1s']\n{}", small(&[]));
-        let ran = Folder::empty().file("s.toml", text).edgelag("check s.toml").run().exits(2).says(help);
+        let ran = Folder::empty()
+            .file("s.toml", text)
+            .edgelag("check s.toml")
+            .run()
+            .exits(2)
+            .says(help);
         assert!(ran.stderr().lines().count() < 10, "{}", ran.stderr());
     }
 }
@@ -106,8 +154,11 @@ fn unknown_metrics_get_the_nearest_name() {
 #[test]
 fn wildcards_in_keys_are_not_supported() {
     let folder = Folder::with_small();
-    let errors =
-        folder.edgelag("check small.toml --set namespace.kv.cache.*.ttl=30s").run().exits(2).stderr();
+    let errors = folder
+        .edgelag("check small.toml --set namespace.kv.cache.*.ttl=30s")
+        .run()
+        .exits(2)
+        .stderr();
     let expected = r"
 error: wildcards are not supported in keys
  --> --set:1:20

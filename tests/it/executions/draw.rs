@@ -1,4 +1,5 @@
-//! Random scenarios that can reveal differences between executions, with times so coarse that many events coincide.
+//! Random scenarios that can reveal differences between executions, with times so coarse that many
+//! events coincide.
 
 mod policies;
 
@@ -23,7 +24,12 @@ pub(crate) fn scenario(index: u64) -> String {
     // Delays, periods and TTLs of a few nanoseconds, so that many events coincide.
     let unit = choices.one_of(&["ns", "ns", "ms"]);
     let with_trace = unit == "ms" && choices.coin();
-    Draw { choices, unit, with_trace }.scenario()
+    Draw {
+        choices,
+        unit,
+        with_trace,
+    }
+    .scenario()
 }
 
 struct Draw {
@@ -75,14 +81,22 @@ impl Draw {
     }
 
     fn scenario(&mut self) -> String {
-        let (seed, trials, edges) = (self.from(0, 1_000), self.one_of(&[1, 1, 2]), self.some_cities(4));
+        let (seed, trials, edges) = (
+            self.from(0, 1_000),
+            self.one_of(&[1, 1, 2]),
+            self.some_cities(4),
+        );
         let (warmup, horizon) = (self.time(&[0, 0, 20]), self.time(&[100, 300, 600]));
         let network = self.network();
         let mut text = format!(
             "seed = {seed}\ntrials = {trials}\nwarmup = {warmup}\nhorizon = {horizon}\n\
              [locations]\nedges = {edges:?}\n[network]\n{network}\n"
         );
-        let names: &[&str] = if self.from(0, 4) == 0 { &["kv", "other"] } else { &["kv"] };
+        let names: &[&str] = if self.from(0, 4) == 0 {
+            &["kv", "other"]
+        } else {
+            &["kv"]
+        };
         for name in names {
             text += &self.namespace(name);
             let populations = self.from(1, 3);
@@ -110,7 +124,14 @@ impl Draw {
             }
             _ => format!("rtt.constant = {rtt}"),
         };
-        let legs = ["write_request", "write_ack", "read_request", "read_response", "request", "response"];
+        let legs = [
+            "write_request",
+            "write_ack",
+            "read_request",
+            "read_response",
+            "request",
+            "response",
+        ];
         match self.from(0, 2) {
             0 => {
                 let (leg, delay) = (self.one_of(&legs), self.delay(&[0, 5, 60]));
@@ -134,7 +155,9 @@ impl Draw {
         }
         if tiers > 1 {
             let (tier, at, with_edge) = (self.tier(), self.some_cities(3), self.coin());
-            text += &format!("cache.upper = {{ {tier}, at = {at:?}, refresh_with_edge = {with_edge} }}\n");
+            text += &format!(
+                "cache.upper = {{ {tier}, at = {at:?}, refresh_with_edge = {with_edge} }}\n"
+            );
         }
         text += &self.visibility();
         if tiers == 0 && is_isolable && self.coin() {
@@ -158,8 +181,14 @@ impl Draw {
 
     fn tier(&mut self) -> String {
         let ttl = self.one_of(&[0, 1, 4, 10, 30, 200, 100_000]);
-        let (from, coalesce) = (self.one_of(&["fill", "origin"]), self.one_of(&["true", "true", "false"]));
-        let (negative, sub_caches) = (self.one_of(&["true", "true", "false"]), self.one_of(&[1, 1, 3]));
+        let (from, coalesce) = (
+            self.one_of(&["fill", "origin"]),
+            self.one_of(&["true", "true", "false"]),
+        );
+        let (negative, sub_caches) = (
+            self.one_of(&["true", "true", "false"]),
+            self.one_of(&[1, 1, 3]),
+        );
         let late = self.time(&[0, 0, 2, 20]);
         let ahead = ttl.min(self.one_of(&[0, 0, 3, 10]));
         let negative_ttl = match self.from(0, 2) {
@@ -181,10 +210,20 @@ impl Draw {
         if self.from(0, 2) > 0 {
             return String::new();
         }
-        let by = self.one_of(&["by = \"key\"", "repeat_after = \"7ms\"", "by.tags = 3", "by.tags = 1"]);
-        let (delay, loss) = (self.delay(&[0, 0, 1, 5, 40]), self.one_of(&["0", "0", "0.3", "1"]));
+        let by = self.one_of(&[
+            "by = \"key\"",
+            "repeat_after = \"7ms\"",
+            "by.tags = 3",
+            "by.tags = 1",
+        ]);
+        let (delay, loss) = (
+            self.delay(&[0, 0, 1, 5, 40]),
+            self.one_of(&["0", "0", "0.3", "1"]),
+        );
         let (lease, soft) = (coalesce == "true" && self.coin(), self.coin());
-        format!(", purge = {{ {by}, delay.{delay}, loss = {loss}, lease = {lease}, soft = {soft} }}")
+        format!(
+            ", purge = {{ {by}, delay.{delay}, loss = {loss}, lease = {lease}, soft = {soft} }}"
+        )
     }
 
     fn visibility(&mut self) -> String {
@@ -211,7 +250,11 @@ impl Draw {
             true => self.rates(),
             false => format!("arrivals.every = {}", self.time(&[1, 4, 5, 10, 10, 20])),
         };
-        let crowd = if mix.contains("read") && self.from(0, 3) == 0 { self.crowd() } else { String::new() };
+        let crowd = if mix.contains("read") && self.from(0, 3) == 0 {
+            self.crowd()
+        } else {
+            String::new()
+        };
         let access = match self.from(0, 2) {
             0 => format!("access.{}\n", self.delay(&[0, 1, 5])),
             _ => String::new(),

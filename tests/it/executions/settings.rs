@@ -1,4 +1,5 @@
-//! Random scenarios that combine all settings (`settings.txt`). The general execution is the reference.
+//! Random scenarios that combine all settings (`settings.txt`). The general execution is the
+//! reference.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -34,15 +35,24 @@ impl Drawn {
         let mut choices = Choices::new(20_262, "settings", index);
         let cities = choices.some(&CITIES, CITIES.len());
         let mut names = vec![("index", index.to_string())];
-        names.extend(["a", "b", "c", "d", "e"].into_iter().zip(cities.iter().map(|&city| city.to_owned())));
+        names.extend(
+            ["a", "b", "c", "d", "e"]
+                .into_iter()
+                .zip(cities.iter().map(|&city| city.to_owned())),
+        );
         let lines = template::draw(include_str!("settings.txt"), &names, &mut choices);
-        let mut drawn = Drawn { lines, trace: trace(&mut choices, &cities) };
+        let mut drawn = Drawn {
+            lines,
+            trace: trace(&mut choices, &cities),
+        };
         loop {
             match drawn.load() {
                 Ok(scenario) => return Some((drawn, scenario)),
                 Err(refused) => {
                     let count = drawn.lines.len();
-                    drawn.lines.retain(|line| !refused.iter().any(|start| line.starts_with(start)));
+                    drawn
+                        .lines
+                        .retain(|line| !refused.iter().any(|start| line.starts_with(start)));
                     if drawn.lines.len() == count {
                         return None;
                     }
@@ -54,13 +64,26 @@ impl Drawn {
     /// The error has the starts of the refused lines.
     fn load(&self) -> Result<Scenario, Vec<String>> {
         let text = self.lines.join("\n");
-        let file = |name: &str| Ok(if name == "rtt.csv" { RTT_CSV } else { &self.trace }.into());
+        let file = |name: &str| {
+            Ok(if name == "rtt.csv" {
+                RTT_CSV
+            } else {
+                &self.trace
+            }
+            .into())
+        };
         scenario::load("case.toml", text.as_bytes(), &[], &file).map_err(|failure| {
-            let places =
-                failure.diagnostics.iter().filter_map(|error| failure.sources.locate(&error.primary.0));
-            let starts =
-                places.filter(|place| place.name == "case.toml").map(|place| &text[..place.range.end]);
-            starts.filter_map(|start| start.lines().last()).map(str::to_owned).collect()
+            let places = failure
+                .diagnostics
+                .iter()
+                .filter_map(|error| failure.sources.locate(&error.primary.0));
+            let starts = places
+                .filter(|place| place.name == "case.toml")
+                .map(|place| &text[..place.range.end]);
+            starts
+                .filter_map(|start| start.lines().last())
+                .map(str::to_owned)
+                .collect()
         })
     }
 
@@ -68,8 +91,18 @@ impl Drawn {
     fn shortened(mut self) -> Drawn {
         let fails = |drawn: &Drawn| drawn.load().is_ok_and(|it| compare(&it) == Found::Failure);
         for depth in [2, 4, 3, 4, 5, 9, 2, 9] {
-            let table = |line: &str| line.split([' ', '.']).take(depth).collect::<Vec<_>>().join(".");
-            for left_out in self.lines.iter().map(|line| table(line)).collect::<BTreeSet<_>>() {
+            let table = |line: &str| {
+                line.split([' ', '.'])
+                    .take(depth)
+                    .collect::<Vec<_>>()
+                    .join(".")
+            };
+            for left_out in self
+                .lines
+                .iter()
+                .map(|line| table(line))
+                .collect::<BTreeSet<_>>()
+            {
                 let mut shorter = self.clone();
                 shorter.lines.retain(|line| table(line) != left_out);
                 if fails(&shorter) {
@@ -88,7 +121,10 @@ fn trace(choices: &mut Choices, cities: &[&str]) -> String {
         &["read", "read", "write", "delete"],
         &["read", "update"],
     ]);
-    let mut columns = vec![("key", choices.one_of(&[&["k"][..], &["k", "l"]])), ("operation", writes)];
+    let mut columns = vec![
+        ("key", choices.one_of(&[&["k"][..], &["k", "l"]])),
+        ("operation", writes),
+    ];
     let optional = [
         ("location", &cities[..2]),
         ("size", &["100", "5000"]),
@@ -96,12 +132,16 @@ fn trace(choices: &mut Choices, cities: &[&str]) -> String {
         ("expires", &["", "0.02"]),
     ];
     columns.extend(optional.into_iter().filter(|_| choices.between(0, 3) == 0));
-    let mut text = columns.iter().fold("time".to_owned(), |text, (name, _)| text + "," + name);
+    let mut text = columns
+        .iter()
+        .fold("time".to_owned(), |text, (name, _)| text + "," + name);
     let mut time = 0;
     while time < 300 {
         time += choices.one_of(&[0, 0, 1, 2, 4, 10]);
         let _ = write!(text, "\n{time}");
-        columns.iter().for_each(|(_, values)| text += &format!(",{}", choices.one_of(values)));
+        columns
+            .iter()
+            .for_each(|(_, values)| text += &format!(",{}", choices.one_of(values)));
     }
     text + "\n"
 }
@@ -122,20 +162,35 @@ fn compare(scenario: &Scenario) -> Found {
 
 fn compare_trials(case: &Case) -> Found {
     // Progress is reported every 16,384 events.
-    let (reports, if_longer) =
-        if case.horizon.as_nanos() < 1_000 { (20, Found::TooLong) } else { (500, Found::Failure) };
+    let (reports, if_longer) = if case.horizon.as_nanos() < 1_000 {
+        (20, Found::TooLong)
+    } else {
+        (500, Found::Failure)
+    };
     // Threads share the locations or the keys of a trial.
-    let threads: &[usize] = if !case.needs_time_order() || case.key_groups(3) > 1 { &[1, 3] } else { &[1] };
+    let threads: &[usize] = if !case.needs_time_order() || case.key_groups(3) > 1 {
+        &[1, 3]
+    } else {
+        &[1]
+    };
     let mut saves = false;
     for trial in 0..case.trials {
         let reported = AtomicU32::new(0);
         let is_short = |_| reported.fetch_add(1, Ordering::Relaxed) < reports;
-        let Ok(general) = run_trial(case, trial, Execution::General, 1, &is_short) else { return if_longer };
+        let Ok(general) = run_trial(case, trial, Execution::General, 1, &is_short) else {
+            return if_longer;
+        };
         for &threads in threads {
             let direct = run_trial(case, trial, Execution::Direct, threads, &|_| true)
                 .expect("it has the same queues");
             saves |= direct.events != general.events;
-            if (Observations { events: general.events, ..direct }).to_bytes() != general.to_bytes() {
+            if (Observations {
+                events: general.events,
+                ..direct
+            })
+            .to_bytes()
+                != general.to_bytes()
+            {
                 return Found::Failure;
             }
         }
@@ -148,14 +203,18 @@ fn assert_agreement(indices: Range<u64>) -> Vec<Drawn> {
     let (count, mut saved, mut by_key) = (indices.end - indices.start, 0, 0);
     let mut compared = Vec::new();
     for index in indices {
-        let Some((drawn, scenario)) = Drawn::new(index) else { continue };
+        let Some((drawn, scenario)) = Drawn::new(index) else {
+            continue;
+        };
         match compare(&scenario) {
             Found::TooLong => {}
             Found::Agree(saves) => {
                 saved += u64::from(saves);
-                by_key +=
-                    u64::from(scenario.cases[0].needs_time_order() && scenario.cases[0].key_groups(3) > 1);
-                // No scenario may break tables, charts and the page. They take much longer than these trials.
+                by_key += u64::from(
+                    scenario.cases[0].needs_time_order() && scenario.cases[0].key_groups(3) > 1,
+                );
+                // No scenario may break tables, charts and the page. They take much longer than
+                // these trials.
                 if index % 50 == 0 {
                     run(&scenario, Execution::Direct, 1);
                 }
@@ -164,7 +223,14 @@ fn assert_agreement(indices: Range<u64>) -> Vec<Drawn> {
             Found::Failure => {
                 let Drawn { lines, trace } = drawn.shortened();
                 let text = lines.join("\n");
-                panic!("scenario {index}:\n{text}\n{}", if text.contains("trace.csv") { &trace } else { "" });
+                panic!(
+                    "scenario {index}:\n{text}\n{}",
+                    if text.contains("trace.csv") {
+                        &trace
+                    } else {
+                        ""
+                    }
+                );
             }
         }
     }
@@ -182,8 +248,18 @@ fn executions_agree_on_all_settings() {
     let schema = include_str!("../../../scenarios/scenario.schema.json");
     let schema: Value = serde_json::from_str(schema).expect("it is JSON");
     let mut missing = BTreeSet::new();
-    visit(&schema, "", None, &mut |setting| missing.insert(setting), &schema);
-    assert!(missing.len() > 300, "the schema has only {} settings", missing.len());
+    visit(
+        &schema,
+        "",
+        None,
+        &mut |setting| missing.insert(setting),
+        &schema,
+    );
+    assert!(
+        missing.len() > 300,
+        "the schema has only {} settings",
+        missing.len()
+    );
     for drawn in assert_agreement(ALWAYS) {
         let document: Value = toml::from_str(&drawn.lines.join("\n")).expect("it was loaded");
         let mut found = |setting| {
@@ -205,8 +281,9 @@ fn executions_agree_on_rare_combinations() {
     assert_agreement(ALWAYS.end..21_000);
 }
 
-/// Calls `found` with each key and each named value of a schema, as `Definition.key` or `Definition=value`. With a
-/// `value`, only with those that it has. `found` returns whether to visit what the key contains.
+/// Calls `found` with each key and each named value of a schema, as `Definition.key` or
+/// `Definition=value`. With a `value`, only with those that it has. `found` returns whether to
+/// visit what the key contains.
 fn visit(
     schema: &Value,
     name: &str,
@@ -214,16 +291,28 @@ fn visit(
     found: &mut dyn FnMut(String) -> bool,
     all: &Value,
 ) {
-    if let Some(name) = schema["$ref"].as_str().and_then(|path| path.rsplit('/').next()) {
+    if let Some(name) = schema["$ref"]
+        .as_str()
+        .and_then(|path| path.rsplit('/').next())
+    {
         if !NOT_COMPARED.contains(&name) {
             visit(&all["definitions"][name], name, value, found, all);
         }
         return;
     }
-    for branch in ["oneOf", "anyOf", "allOf"].iter().filter_map(|key| schema[key].as_array()).flatten() {
+    for branch in ["oneOf", "anyOf", "allOf"]
+        .iter()
+        .filter_map(|key| schema[key].as_array())
+        .flatten()
+    {
         visit(branch, name, value, found, all);
     }
-    for word in schema["enum"].as_array().into_iter().flatten().chain(schema.get("const")) {
+    for word in schema["enum"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .chain(schema.get("const"))
+    {
         if value.is_none_or(|value| value == word) && word != "off" {
             found(format!("{name}={word}"));
         }
@@ -234,19 +323,25 @@ fn visit(
             visit(inner, &name, has_it.flatten(), found, all);
         }
     }
-    for inner in ["items", "additionalProperties"].iter().filter_map(|key| schema.get(key)) {
+    for inner in ["items", "additionalProperties"]
+        .iter()
+        .filter_map(|key| schema.get(key))
+    {
         match value {
             None => visit(inner, name, None, found, all),
-            Some(Value::Array(items)) => items.iter().for_each(|it| visit(inner, name, Some(it), found, all)),
-            Some(Value::Object(named)) => {
-                named.values().for_each(|it| visit(inner, name, Some(it), found, all))
-            }
+            Some(Value::Array(items)) => items
+                .iter()
+                .for_each(|it| visit(inner, name, Some(it), found, all)),
+            Some(Value::Object(named)) => named
+                .values()
+                .for_each(|it| visit(inner, name, Some(it), found, all)),
             Some(_) => {}
         }
     }
 }
 
-/// Definitions and keys of the schema that act before or after trials, or only spell something else.
+/// Definitions and keys of the schema that act before or after trials, or only spell something
+/// else.
 const NOT_COMPARED: &[&str] = &[
     ".title",
     ".gates",

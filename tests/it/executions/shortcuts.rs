@@ -1,5 +1,5 @@
-//! Cases at the limits of what the direct execution computes ahead. Unless a test says otherwise, the general execution is
-//! the reference.
+//! Cases at the limits of what the direct execution computes ahead. Unless a test says otherwise,
+//! the general execution is the reference.
 
 use edgelag_core::base::Failure;
 use edgelag_core::model::workload::OpKind;
@@ -11,10 +11,16 @@ use crate::lab::{load, load_with_file};
 #[track_caller]
 fn agree(text: &str, trace: &str) {
     let scenario = load_with_file(text, trace);
-    assert_same(&run(&scenario, Execution::General, 1), &run(&scenario, Execution::Direct, 1), 0, text);
+    assert_same(
+        &run(&scenario, Execution::General, 1),
+        &run(&scenario, Execution::Direct, 1),
+        0,
+        text,
+    );
 }
 
-/// Probes cause no events if the policy guarantees their answer. The general execution simulates them, and finds the same.
+/// Probes cause no events if the policy guarantees their answer. The general execution simulates
+/// them, and finds the same.
 #[test]
 fn only_probes_with_a_certain_answer_are_skipped() {
     for (policy, is_certain) in [
@@ -22,7 +28,10 @@ fn only_probes_with_a_certain_answer_are_skipped() {
         ("quorum = { r = 1, w = 2 }", false),
         ("quorum = { r = 2, w = 2 }\ntimeout = \"30ms\"", false),
         ("quorum = { r = 2, w = 2 }\ncache.edge.ttl = \"1s\"", false),
-        ("primary-backup = { primary = \"FRA\", read_from = \"primary\" }", true),
+        (
+            "primary-backup = { primary = \"FRA\", read_from = \"primary\" }",
+            true,
+        ),
         ("primary-backup = { primary = \"FRA\" }", false),
         ("consensus = { leader = \"FRA\" }", true),
         ("consensus = { leader = \"FRA\", reads = \"local\" }", false),
@@ -34,13 +43,15 @@ fn only_probes_with_a_certain_answer_are_skipped() {
                  namespace = \"kv\"\narrivals.poisson = \"10/s\"\nmix = {{ read = 0.5, write = 0.5 }}\n"
             )
         });
-        let [direct, unprobed] = [&with, &without].map(|text| run(&load(text), Execution::Direct, 1));
+        let [direct, unprobed] =
+            [&with, &without].map(|text| run(&load(text), Execution::Direct, 1));
         assert_eq!(direct.events == unprobed.events, is_certain, "{policy}");
         assert_same(&run(&load(&with), Execution::General, 1), &direct, 0, &with);
     }
 }
 
-/// Confirmations of the leader end in the same nanosecond in which further reads arrive, which may or may not share the next one.
+/// Confirmations of the leader end in the same nanosecond in which further reads arrive, which may
+/// or may not share the next one.
 #[test]
 fn executions_agree_on_who_shares_a_confirmation() {
     let text = "trials = 40\nhorizon = \"300ns\"\nnetwork = { rtt.constant = \"40ns\", jitter.exponential.mean = \"30ns\" }\n\
@@ -48,22 +59,29 @@ fn executions_agree_on_who_shares_a_confirmation() {
                 replication.consensus = { leader = \"GRU\", reads = \"read-index\" }\n\
                 [client.users]\nat = [\"FRA\", \"GRU\"]\nnamespace = \"kv\"\narrivals.poisson = \"2e8/s\"\n";
     let scenario = load(text);
-    assert_same(&run(&scenario, Execution::General, 1), &run(&scenario, Execution::Direct, 1), 0, text);
+    assert_same(
+        &run(&scenario, Execution::General, 1),
+        &run(&scenario, Execution::Direct, 1),
+        0,
+        text,
+    );
 }
 
-/// With such short tombstones, old values return. Users who have seen the delete would wait for it forever.
+/// With such short tombstones, old values return. Users who have seen the delete would wait for it
+/// forever.
 #[test]
 fn tokens_of_forgotten_deletes_time_out() {
     let text = "trials = 1\nhorizon = \"20s\"\n[namespace.kv]\nkeys.count = 200\nreplicas = [\"FRA\", \"SIN\"]\n\
                 replication.gossip = { every = \"100ms\", tombstones = \"0s\" }\n[client.users]\nat = \"FRA\"\n\
                 namespace = \"kv\"\narrivals.poisson = \"20/s\"\nmix = { read = 0.7, delete = 0.3 }\n\
                 sessions.users = 1\ntoken.when_behind = \"wait\"\n";
-    let trial =
-        run_trial(&load(text).cases[0], 0, Execution::Direct, 1, &|_| true).expect("it exceeds no limit");
+    let trial = run_trial(&load(text).cases[0], 0, Execution::Direct, 1, &|_| true)
+        .expect("it exceeds no limit");
     assert!(trial.namespaces[0].all.op(OpKind::Read).failed[Failure::TimedOut as usize] > 0);
 }
 
-/// A replica has the delete that a token requires when the read begins, but takes an old value back before it arrives.
+/// A replica has the delete that a token requires when the read begins, but takes an old value back
+/// before it arrives.
 #[test]
 fn replicas_forget_what_a_token_requires() {
     let text = "trials = 20\nhorizon = \"600ms\"\n[namespace.kv]\nkeys.count = 20\nreplicas = [\"FRA\", \"LHR\", \"NRT\"]\n\
@@ -78,9 +96,13 @@ fn replicas_forget_what_a_token_requires() {
 fn reads_of_a_trace_set_their_ttl() {
     let text = "trials = 1\nhorizon = \"20s\"\nclient.c = { at = \"FRA\", namespace = \"kv\", trace.file = \"t.csv\" }\n\
                 namespace.kv = { replicas = [\"IAD\"], replication.single = {}, cache.edge.ttl = \"2s\" }\n";
-    let scenario = load_with_file(text, "time,key,op,ttl\n0,k,read,60\n5,k,read,60\n10,k,read,60\n");
+    let scenario = load_with_file(
+        text,
+        "time,key,op,ttl\n0,k,read,60\n5,k,read,60\n10,k,read,60\n",
+    );
     for execution in [Execution::Direct, Execution::General] {
-        let trial = run_trial(&scenario.cases[0], 0, execution, 1, &|_| true).expect("it exceeds no limit");
+        let trial =
+            run_trial(&scenario.cases[0], 0, execution, 1, &|_| true).expect("it exceeds no limit");
         assert_eq!(trial.namespaces[0].all.edge.hits, 2, "{execution:?}");
     }
 }
@@ -96,10 +118,17 @@ fn a_read_does_not_miss_the_write_in_the_next_row() {
         );
         let scenario = load_with_file(&text, "time,key,op\n0.1,k,read\n0.1,k,delete\n");
         for execution in [Execution::Direct, Execution::General] {
-            let trial =
-                run_trial(&scenario.cases[0], 0, execution, 1, &|_| true).expect("it exceeds no limit");
+            let trial = run_trial(&scenario.cases[0], 0, execution, 1, &|_| true)
+                .expect("it exceeds no limit");
             let tally = &trial.namespaces[0];
-            assert_eq!((tally.all.op(OpKind::Read).judged.stale, tally.answers.not_found), (0, 0), "{text}");
+            assert_eq!(
+                (
+                    tally.all.op(OpKind::Read).judged.stale,
+                    tally.answers.not_found
+                ),
+                (0, 0),
+                "{text}"
+            );
         }
     }
 }
@@ -131,9 +160,13 @@ fn writes_are_lost_before_answers_arrive() {
 /// The expected numbers of groups follow from "Threads" in `docs/src/model/execution.md`.
 #[test]
 fn only_independent_keys_are_divided() {
-    let groups =
-        |more: &str| load(&format!("extends = \"preset:workers-kv\"\n{more}")).cases[0].key_groups(4);
-    assert_eq!([groups(""), groups("namespace.kv.keys.count = 2_000_000")], [4, 2]);
+    let groups = |more: &str| {
+        load(&format!("extends = \"preset:workers-kv\"\n{more}")).cases[0].key_groups(4)
+    };
+    assert_eq!(
+        [groups(""), groups("namespace.kv.keys.count = 2_000_000")],
+        [4, 2]
+    );
     for joins in [
         "namespace.kv.replication.quorum = { r = 1, w = 1, hints.rate = \"100/s\" }",
         "namespace.kv.replication.quorum = { r = 1, w = 1, reads_to = \"nearest\", hedge.quantile = 0.9 }",
@@ -144,7 +177,8 @@ fn only_independent_keys_are_divided() {
     }
 }
 
-/// Delays vary so much that writes would overtake those of other keys, if the log did not keep their order.
+/// Delays vary so much that writes would overtake those of other keys, if the log did not keep
+/// their order.
 #[test]
 fn threads_keep_the_order_of_a_log() {
     let text = "trials = 1\nhorizon = \"2s\"\nnetwork = { rtt.constant = \"10ms\", jitter.exponential.mean = \"50ms\" }\n\
@@ -152,7 +186,12 @@ fn threads_keep_the_order_of_a_log() {
                 [client.c]\nat = [\"IAD\", \"FRA\"]\nnamespace = \"kv\"\narrivals.poisson = \"200/s\"\n\
                 mix = { read = 0.5, update = 0.5 }\n";
     let scenario = load(text);
-    assert_same(&run(&scenario, Execution::General, 1), &run(&scenario, Execution::Direct, 2), 0, text);
+    assert_same(
+        &run(&scenario, Execution::General, 1),
+        &run(&scenario, Execution::Direct, 2),
+        0,
+        text,
+    );
 }
 
 /// Three answers arrive together, and the one that has passed a server comes last.
@@ -184,7 +223,10 @@ fn a_delete_follows_a_read_in_the_same_instant() {
                 namespace.kv = { replicas = [\"IAD\"], replication.stores.ack = \"all\" }\n\
                 client.c = { at = [\"LHR\", \"IAD\"], namespace = \"kv\", trace.file = \"t.csv\" }\n\
                 site.store = { at = \"IAD\", servers = 1000, service.replica_write = \"0ms\" }\n";
-    agree(text, "time,key,op,location\n0.1,k,read,LHR\n0.1,k,delete,IAD\n");
+    agree(
+        text,
+        "time,key,op,location\n0.1,k,read,LHR\n0.1,k,delete,IAD\n",
+    );
 }
 
 /// The namespace with the lag has no third replica.

@@ -16,10 +16,19 @@ use crate::random::Choices;
 
 /// The lines drawn from a template. `names` are defined from the start.
 pub(super) fn draw(template: &str, names: &[(&str, String)], choices: &mut Choices) -> Vec<String> {
-    let lines: Vec<&str> =
-        template.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
-    let names = names.iter().map(|(name, text)| ((*name).to_owned(), text.clone())).collect();
-    let mut draw = Draw { choices, names, drawn: Vec::new() };
+    let lines: Vec<&str> = template
+        .lines()
+        .filter(|line| !line.is_empty() && !line.starts_with('#'))
+        .collect();
+    let names = names
+        .iter()
+        .map(|(name, text)| ((*name).to_owned(), text.clone()))
+        .collect();
+    let mut draw = Draw {
+        choices,
+        names,
+        drawn: Vec::new(),
+    };
     draw.all(&lines, "");
     draw.drawn
 }
@@ -33,7 +42,9 @@ struct Draw<'c> {
 /// Splits lines into the least indented ones, each with those that belong to it.
 fn blocks<'l>(lines: &'l [&'l str]) -> Vec<&'l [&'l str]> {
     let indent = |line: &str| line.len() - line.trim_start().len();
-    lines.chunk_by(|_, next| indent(next) > indent(lines[0])).collect()
+    lines
+        .chunk_by(|_, next| indent(next) > indent(lines[0]))
+        .collect()
 }
 
 impl Draw<'_> {
@@ -47,7 +58,9 @@ impl Draw<'_> {
     fn block(&mut self, block: &[&str], prefix: &str) -> bool {
         let (mut line, inner) = (block[0].trim_start(), &block[1..]);
         while let Some((percent, rest)) = line.split_once("% ") {
-            if self.choices.between(0, 99) >= self.text(percent).parse().expect("it is a percentage") {
+            if self.choices.between(0, 99)
+                >= self.text(percent).parse().expect("it is a percentage")
+            {
                 return false;
             }
             line = rest;
@@ -86,13 +99,17 @@ impl Draw<'_> {
 
     /// Replaces alternatives and names.
     fn text(&mut self, text: &str) -> String {
-        let Some(at) = text.find(['<', '$']) else { return text.to_owned() };
+        let Some(at) = text.find(['<', '$']) else {
+            return text.to_owned();
+        };
         let rest = &text[at + 1..];
         let (chosen, rest) = if text[at..].starts_with('<') {
             let (alternatives, rest) = alternatives(rest);
             (self.choices.one_of(&alternatives).to_owned(), rest)
         } else {
-            let end = rest.find(|c: char| !c.is_ascii_lowercase() && c != '_').unwrap_or(rest.len());
+            let end = rest
+                .find(|c: char| !c.is_ascii_lowercase() && c != '_')
+                .unwrap_or(rest.len());
             (self.names[&rest[..end]].clone(), &rest[end..])
         };
         format!("{}{}{}", &text[..at], self.text(&chosen), self.text(rest))

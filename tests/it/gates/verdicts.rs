@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use crate::edgelag::{Folder, Ran, SMALL};
 
-/// One replica 40 ms away and no cache. Each read takes exactly 80 ms, and none is stale, because the replica orders
-/// the writes.
+/// One replica 40 ms away and no cache. Each read takes exactly 80 ms, and none is stale, because
+/// the replica orders the writes.
 const EXACT: &str = r#"seed = 7
 warmup = "1s"
 horizon = "41s"
@@ -24,7 +24,10 @@ mix = { read = 0.9, write = 0.1 }
 
 fn run(text: &str, gates: &str, more: &str) -> (Folder, Ran) {
     let folder = Folder::empty().file("s.toml", text);
-    let ran = folder.edgelag(&format!("run s.toml {more}")).set(&format!("gates={gates}")).run();
+    let ran = folder
+        .edgelag(&format!("run s.toml {more}"))
+        .set(&format!("gates={gates}"))
+        .run();
     (folder, ran)
 }
 
@@ -34,11 +37,17 @@ fn gates_on_exact_values_pass_or_fail() {
     for (gates, code) in [
         (r#"['latency{op="read"}.p99 < 81ms', 'stale_rate == 0']"#, 0),
         (r#"['latency{op="read"}.p99 <= 79ms']"#, 1),
-        (r#"['latency{op="read",location="SIN"}.mean > 79ms', 'latency.max < 81ms']"#, 0),
+        (
+            r#"['latency{op="read",location="SIN"}.mean > 79ms', 'latency.max < 81ms']"#,
+            0,
+        ),
         (r#"['latency.max < 79ms', 'stale_rate == 0']"#, 1),
         ("['operations > 1000/s']", 1),
         ("['availability >= 99.9%']", 3),
-        ("['availability == 100%', 'availability > 99%', 'timed_out == 0', 'retries < 0.1']", 0),
+        (
+            "['availability == 100%', 'availability > 99%', 'timed_out == 0', 'retries < 0.1']",
+            0,
+        ),
         ("['ryw_violations == 0']", 3),
     ] {
         let (_, ran) = run(EXACT, gates, "--trials 3");
@@ -46,8 +55,9 @@ fn gates_on_exact_values_pass_or_fail() {
     }
 }
 
-/// A single trial has no interval, only the estimate and the bound for events that never occurred. By hand: about 160
-/// writes commit in 40 s, so the rate of such an event lies below 1 − 0.05^(1/160) = 1.9 %.
+/// A single trial has no interval, only the estimate and the bound for events that never occurred.
+/// By hand: about 160 writes commit in 40 s, so the rate of such an event lies below 1 −
+/// 0.05^(1/160) = 1.9 %.
 #[test]
 fn one_trial_has_estimates_and_bounds_only() {
     for (gates, code) in [
@@ -62,20 +72,36 @@ fn one_trial_has_estimates_and_bounds_only() {
     }
 }
 
-/// Many reads are stale behind a TTL of 2 s. With four trials, gates near the actual rate are inconclusive, and gates
-/// far from it are not.
+/// Many reads are stale behind a TTL of 2 s. With four trials, gates near the actual rate are
+/// inconclusive, and gates far from it are not.
 #[test]
 fn an_interval_around_the_bound_is_inconclusive() {
     let (folder, ran) = run(SMALL, "['stale_rate < 90%', 'stale_rate > 0.01%']", "");
     ran.exits(0);
     let summary = folder.text("results/s/summary.csv");
-    let row = summary.lines().find(|line| line.contains(",*,read,stale_rate,")).unwrap();
+    let row = summary
+        .lines()
+        .find(|line| line.contains(",*,read,stale_rate,"))
+        .unwrap();
     let rate: f64 = row.split(',').nth(7).unwrap().parse().unwrap();
     let (folder, ran) = run(SMALL, &format!("['stale_rate < {}']", rate * 1.02), "");
     let ran = ran.exits(3);
-    assert!(ran.stdout().contains("? inconclusive: `stale_rate <"), "{}", ran.stdout());
-    assert!(ran.stdout().contains("more trials needed"), "{}", ran.stdout());
-    let row = folder.text("results/s/gates.csv").lines().nth(1).unwrap().to_owned();
+    assert!(
+        ran.stdout().contains("? inconclusive: `stale_rate <"),
+        "{}",
+        ran.stdout()
+    );
+    assert!(
+        ran.stdout().contains("more trials needed"),
+        "{}",
+        ran.stdout()
+    );
+    let row = folder
+        .text("results/s/gates.csv")
+        .lines()
+        .nth(1)
+        .unwrap()
+        .to_owned();
     let cells: Vec<&str> = row.split(',').collect();
     assert_eq!((cells[13], cells[14]), ("inconclusive", "4"), "{row}");
     assert!(cells[15].parse::<u64>().unwrap() > 4, "{row}");
@@ -97,12 +123,19 @@ fn verdicts_appear_in_all_outputs() {
     assert_eq!(manifest["gates"]["fail"], 1);
     let mut table = csv::Reader::from_path(folder.at("results/s/gates.csv")).unwrap();
     let row = table.records().next().unwrap().unwrap();
-    assert_eq!((&row[2], &row[3], &row[13]), (gate, "'=<b>\"q\"</b>", "fail"));
+    assert_eq!(
+        (&row[2], &row[3], &row[13]),
+        (gate, "'=<b>\"q\"</b>", "fail")
+    );
     let page = folder.text("results/s/report.html");
     assert!(page.contains("✗ fail") && !page.contains("<b>\"q\"</b>"));
     let again = folder.bytes("results/s/report.html");
     folder.edgelag("report results/s").run().exits(0);
-    assert_eq!(folder.bytes("results/s/report.html"), again, "the page follows from run.json");
+    assert_eq!(
+        folder.bytes("results/s/report.html"),
+        again,
+        "the page follows from run.json"
+    );
 }
 
 /// Each variant of a comparison has its own verdicts: at 80 ms one passes and the other fails.
@@ -113,16 +146,21 @@ fn each_variant_has_its_own_verdicts() {
     let folder = Folder::empty().file("s.toml", text);
     folder.edgelag("compare s.toml --trials 2").run().exits(1);
     let table = folder.text("results/s/gates.csv");
-    let verdicts: Vec<&str> = table.lines().skip(1).flat_map(|line| line.split(',').nth(14)).collect();
+    let verdicts: Vec<&str> = table
+        .lines()
+        .skip(1)
+        .flat_map(|line| line.split(',').nth(14))
+        .collect();
     assert!(
         table.contains("near") && table.contains(",pass,") && table.contains(",fail,"),
         "{table} {verdicts:?}"
     );
 }
 
-/// One trial of 40 s with 16,000 reads without failures or stale reads. But no fault occurred; it would last 10 s and
-/// come once a day. With the timeout of 5 s it fits twice into the trial, so availability is above 1 − (1 −
-/// 0.05^(1/2)) = 22 %. Nothing was written either, so no read could be stale.
+/// One trial of 40 s with 16,000 reads without failures or stale reads. But no fault occurred; it
+/// would last 10 s and come once a day. With the timeout of 5 s it fits twice into the trial, so
+/// availability is above 1 − (1 − 0.05^(1/2)) = 22 %. Nothing was written either, so no read could
+/// be stale.
 #[test]
 fn trials_without_faults_or_writes_do_not_prove_availability_or_freshness() {
     let writers = r#"
@@ -138,7 +176,9 @@ what.site-down.at = "IAD"
 rate = "1/d"
 for = "10s"
 "#;
-    let reads = EXACT.replace("mix = { read = 0.9, write = 0.1 }", "").replace("40/s", "400/s");
+    let reads = EXACT
+        .replace("mix = { read = 0.9, write = 0.1 }", "")
+        .replace("40/s", "400/s");
     for (more, gate, code) in [
         ("", "availability >= 99.9%", 0),
         (fault, "availability >= 99.9%", 3),
@@ -147,13 +187,18 @@ for = "10s"
         (fault, "stale_rate < 1%", 0),
         (writers, "stale_rate < 1%", 3),
     ] {
-        let (_, ran) = run(&format!("{reads}{more}"), &format!("['{gate}']"), "--trials 1");
+        let (_, ran) = run(
+            &format!("{reads}{more}"),
+            &format!("['{gate}']"),
+            "--trials 1",
+        );
         ran.exits(code);
     }
 }
 
-/// Keys are overwritten while a link is slow, and caches keep the old values for an hour. Reads are fresh before the
-/// fault and stale ever after. The time to recovery is beyond the horizon, in the verdict, the tables and the page.
+/// Keys are overwritten while a link is slow, and caches keep the old values for an hour. Reads are
+/// fresh before the fault and stale ever after. The time to recovery is beyond the horizon, in the
+/// verdict, the tables and the page.
 #[test]
 fn a_gate_on_recovery_fails_if_trials_never_recover() {
     let text = r#"
@@ -183,12 +228,19 @@ for = "5s"
     let said = ran.exits(1).stdout();
     assert!(said.contains("beyond the horizon (> 33.9 s)"), "{said}");
     let summary = folder.text("results/s/summary.csv");
-    assert!(summary.contains(",*,*,recovery,p50,inf,s,33.9,inf,10,10\n"), "{summary}");
-    assert!(folder.text("results/s/report.html").contains("beyond the horizon"));
+    assert!(
+        summary.contains(",*,*,recovery,p50,inf,s,33.9,inf,10,10\n"),
+        "{summary}"
+    );
+    assert!(
+        folder
+            .text("results/s/report.html")
+            .contains("beyond the horizon")
+    );
 }
 
-/// By hand: reads take one round trip to the replica. Only SIN is 80 ms away, with 1 % of the reads, so the p99 of all
-/// reads together hides it.
+/// By hand: reads take one round trip to the replica. Only SIN is 80 ms away, with 1 % of the
+/// reads, so the p99 of all reads together hides it.
 #[test]
 fn a_gate_can_apply_to_each_location() {
     let text = r#"
@@ -211,7 +263,10 @@ weights.each = { IAD = 60, FRA = 20, GRU = 19.5, SIN = 0.5 }
     run(text, &gate(""), "").1.exits(0);
     let (folder, ran) = run(text, &gate(",location=\"each\""), "");
     let text = ran.exits(1).stdout().replace("\n  ", " ");
-    assert!(text.contains("(kv · SIN · read: 80 ms; the worst of pass 3, fail 1 of 4)"), "{text}");
+    assert!(
+        text.contains("(kv · SIN · read: 80 ms; the worst of pass 3, fail 1 of 4)"),
+        "{text}"
+    );
     assert_eq!(folder.text("results/s/gates.csv").lines().count(), 5);
 }
 
@@ -235,18 +290,32 @@ at = "edges"
 namespace = "kv"
 arrivals.poisson = "100/s"
 "#;
-    let (_, ran) = run(text, "['latency{op=\"read\",location=\"each\"}.p99 < 90ms']", "");
+    let (_, ran) = run(
+        text,
+        "['latency{op=\"read\",location=\"each\"}.p99 < 90ms']",
+        "",
+    );
     let text = ran.exits(3).stdout().replace("\n  ", " ");
-    assert!(text.contains("(no data for SIN: summary.csv has no matching row"), "{text}");
+    assert!(
+        text.contains("(no data for SIN: summary.csv has no matching row"),
+        "{text}"
+    );
 }
 
-/// A strict quorum without a cache is never stale. The cache is faster, but fails the gate, so it cannot be the answer.
+/// A strict quorum without a cache is never stale. The cache is faster, but fails the gate, so it
+/// cannot be the answer.
 #[test]
 fn systems_that_fail_a_gate_are_not_ranked() {
-    let strict = SMALL.replace("r = 1", "r = 2").replace("cache.edge = { ttl = \"2s\" }", "");
+    let strict = SMALL
+        .replace("r = 1", "r = 2")
+        .replace("cache.edge = { ttl = \"2s\" }", "");
     let folder = Folder::with_small().file("strict.toml", strict);
     let compare = folder.edgelag("compare small.toml strict.toml -o both");
-    let text = compare.set("gates=['stale_rate{op=\"read\"} < 0.1%']").run().exits(1).stdout();
+    let text = compare
+        .set("gates=['stale_rate{op=\"read\"} < 0.1%']")
+        .run()
+        .exits(1)
+        .stdout();
     assert!(
         text.starts_with("No gate fails for strict. Not ranked, because a gate fails: small\n"),
         "{text}"

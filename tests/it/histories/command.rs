@@ -12,31 +12,63 @@ const MOVING: &str = "sessions = { users = 3, route_change = \"10%\" }";
 #[test]
 fn a_history_goes_to_standard_output_or_a_file() {
     let folder = small(MOVING);
-    let printed =
-        folder.edgelag("export history small.toml --trial 2").run().exits(0).says_nothing().stdout();
+    let printed = folder
+        .edgelag("export history small.toml --trial 2")
+        .run()
+        .exits(0)
+        .says_nothing()
+        .stdout();
     let mut lines = printed.lines();
-    assert_eq!(lines.next(), Some("client,op,key,value,start_ns,end_ns,ok,version"));
+    assert_eq!(
+        lines.next(),
+        Some("client,op,key,value,start_ns,end_ns,ok,version")
+    );
     assert!(lines.all(|line| line.starts_with("users/FRA/") || line.starts_with("users/SIN/")));
     let into_file = "export history small.toml --trial 2 --out h.csv";
-    folder.edgelag(into_file).run().exits(0).says_nothing().prints_nothing();
+    folder
+        .edgelag(into_file)
+        .run()
+        .exits(0)
+        .says_nothing()
+        .prints_nothing();
     assert_eq!(folder.text("h.csv"), printed);
     assert_eq!(folder.names("."), ["h.csv", "small.toml"]);
-    let other = folder.edgelag("export history small.toml --trial 3").run().exits(0).stdout();
+    let other = folder
+        .edgelag("export history small.toml --trial 3")
+        .run()
+        .exits(0)
+        .stdout();
     assert_ne!(other, printed);
 }
 
-/// Without sessions each operation is its own client. An update is two operations of the same client.
+/// Without sessions each operation is its own client. An update is two operations of the same
+/// client.
 #[test]
 fn without_sessions_each_operation_is_a_client() {
     let folder = Folder::with_small();
     let updates = "client.users.mix={ update = 1 }";
-    let printed = folder.edgelag("export history small.toml").set(updates).run().exits(0).stdout();
-    let of_first: Vec<&str> = printed.lines().filter(|line| line.starts_with("users/FRA/0,")).collect();
-    let ops: Vec<&str> = of_first.iter().filter_map(|line| line.split(',').nth(1)).collect();
+    let printed = folder
+        .edgelag("export history small.toml")
+        .set(updates)
+        .run()
+        .exits(0)
+        .stdout();
+    let of_first: Vec<&str> = printed
+        .lines()
+        .filter(|line| line.starts_with("users/FRA/0,"))
+        .collect();
+    let ops: Vec<&str> = of_first
+        .iter()
+        .filter_map(|line| line.split(',').nth(1))
+        .collect();
     assert_eq!(ops, ["read", "write"]);
     let end = |line: &str| line.split(',').nth(5).map(str::to_owned);
     let start = |line: &str| line.split(',').nth(4).map(str::to_owned);
-    assert_eq!(end(of_first[0]), start(of_first[1]), "the put begins when the get has its answer");
+    assert_eq!(
+        end(of_first[0]),
+        start(of_first[1]),
+        "the put begins when the get has its answer"
+    );
 }
 
 #[test]
@@ -47,27 +79,52 @@ fn invalid_exports_are_refused() {
             "export history small.toml",
             "error: the scenario has 2 cases\n  = help: select one with --case, e.g. --case 'r=1'",
         ),
-        ("export history small.toml --case r=3", "error: case 'r=3' does not exist\n  = help: did you mean"),
+        (
+            "export history small.toml --case r=3",
+            "error: case 'r=3' does not exist\n  = help: did you mean",
+        ),
         (
             "export history small.toml --case r=2 --trial 4",
             "error: trial 4 does not exist: the scenario has 4 trials, numbered from 0",
         ),
         ("export", "Usage: edgelag export"),
     ] {
-        folder.edgelag(args).run().exits(2).prints_nothing().says(words);
+        folder
+            .edgelag(args)
+            .run()
+            .exits(2)
+            .prints_nothing()
+            .says(words);
     }
-    folder.edgelag("export history small.toml --case r=2").run().exits(0);
-    let large = ["client.users.arrivals.poisson=20000/s", "limits.memory=200MiB"];
-    let run =
-        large.iter().fold(folder.edgelag("export history small.toml --case r=1"), |run, set| run.set(set));
-    run.run().exits(2).prints_nothing().says("error: the history would have about 1.0e6 operations and need");
+    folder
+        .edgelag("export history small.toml --case r=2")
+        .run()
+        .exits(0);
+    let large = [
+        "client.users.arrivals.poisson=20000/s",
+        "limits.memory=200MiB",
+    ];
+    let run = large.iter().fold(
+        folder.edgelag("export history small.toml --case r=1"),
+        |run, set| run.set(set),
+    );
+    run.run()
+        .exits(2)
+        .prints_nothing()
+        .says("error: the history would have about 1.0e6 operations and need");
 }
 
 #[test]
 fn invalid_sessions_are_reported() {
     for (sessions, words) in [
-        ("{ users = 0 }", "`users` is 0; it must be from 1 to 10000000 at each location"),
-        ("{ route_change = 0.1 }", "`users` is required in `client.users.sessions`"),
+        (
+            "{ users = 0 }",
+            "`users` is 0; it must be from 1 to 10000000 at each location",
+        ),
+        (
+            "{ route_change = 0.1 }",
+            "`users` is required in `client.users.sessions`",
+        ),
         ("{ users = 5, route_change = 1.5 }", "small.toml:19"),
         (
             "{ users = 5, read_back = { at = \"NOWHERE\", after.constant = \"1s\" } }",
@@ -75,12 +132,26 @@ fn invalid_sessions_are_reported() {
         ),
     ] {
         let folder = small(&format!("sessions = {sessions}"));
-        folder.edgelag("check small.toml").run().exits(2).prints_nothing().says(words);
+        folder
+            .edgelag("check small.toml")
+            .run()
+            .exits(2)
+            .prints_nothing()
+            .says(words);
     }
     let folder = small("sessions = { users = 5, route_change = 0.1 }");
-    let alone = folder.edgelag("check small.toml").set("client.users.at=\"FRA\"").run().exits(2);
+    let alone = folder
+        .edgelag("check small.toml")
+        .set("client.users.at=\"FRA\"")
+        .run()
+        .exits(2);
     alone.says("`route_change` has no effect: these clients have only one location");
-    let folder = small("sessions = { users = 5, read_back = { at = \"FRA\", after.constant = \"1s\" } }");
-    let idle = folder.edgelag("check small.toml").set("client.users.mix={ read = 1 }").run().exits(2);
+    let folder =
+        small("sessions = { users = 5, read_back = { at = \"FRA\", after.constant = \"1s\" } }");
+    let idle = folder
+        .edgelag("check small.toml")
+        .set("client.users.mix={ read = 1 }")
+        .run()
+        .exits(2);
     idle.says("`read_back` has no effect: these clients have no writes in their mix");
 }

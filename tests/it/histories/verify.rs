@@ -1,4 +1,5 @@
-//! `edgelag verify`, compared with the naive checker and with a search through all orders and all subsets.
+//! `edgelag verify`, compared with the naive checker and with a search through all orders and all
+//! subsets.
 
 mod by_hand;
 mod command;
@@ -13,16 +14,28 @@ use crate::laws::draw::Draw;
 
 const NEVER: u64 = u64::MAX;
 
-/// Operations such as `A w x 7 0 10 1`: client, `r`, `w` or `d`, key, value (`-`: none), start, end (`?`: no answer) and
-/// optionally the version. Semicolons separate them.
+/// Operations such as `A w x 7 0 10 1`: client, `r`, `w` or `d`, key, value (`-`: none), start, end
+/// (`?`: no answer) and optionally the version. Semicolons separate them.
 fn csv(history: &str) -> String {
     let mut csv = "client,op,key,value,start_ns,end_ns,ok,version\n".to_owned();
     for operation in history.split(';') {
         let cells: Vec<&str> = operation.split_whitespace().chain([""]).collect();
-        let [client, op, key, value, start, end, version, ..] = cells[..] else { panic!("{operation}") };
-        let op = ["read", "write", "delete"].into_iter().find(|name| name.starts_with(op)).unwrap();
-        let (end, ok) = if end == "?" { ("", "info") } else { (end, "ok") };
-        csv += &format!("{client},{op},{key},{},{start},{end},{ok},{version}\n", value.replace('-', ""));
+        let [client, op, key, value, start, end, version, ..] = cells[..] else {
+            panic!("{operation}")
+        };
+        let op = ["read", "write", "delete"]
+            .into_iter()
+            .find(|name| name.starts_with(op))
+            .unwrap();
+        let (end, ok) = if end == "?" {
+            ("", "info")
+        } else {
+            (end, "ok")
+        };
+        csv += &format!(
+            "{client},{op},{key},{},{start},{end},{ok},{version}\n",
+            value.replace('-', "")
+        );
     }
     csv
 }
@@ -51,7 +64,11 @@ fn findings(csv: &str) -> Vec<Finding> {
 
 /// The positions of the operations of a witness, from 0.
 fn positions(finding: &Finding) -> Vec<usize> {
-    let mut positions: Vec<usize> = finding.witness.iter().map(|it| it.line as usize - 2).collect();
+    let mut positions: Vec<usize> = finding
+        .witness
+        .iter()
+        .map(|it| it.line as usize - 2)
+        .collect();
     positions.sort_unstable();
     positions
 }
@@ -60,13 +77,14 @@ fn positions(finding: &Finding) -> Vec<usize> {
 fn has_order(rest: &[&Op], value: &str) -> bool {
     rest.iter().all(|op| op.end == NEVER)
         || rest.iter().enumerate().any(|(at, op)| {
-            let is_next = rest.iter().all(|other| other.end >= op.start) && (op.writes || op.value == value);
+            let is_next =
+                rest.iter().all(|other| other.end >= op.start) && (op.writes || op.value == value);
             is_next && has_order(&[&rest[..at], &rest[at + 1..]].concat(), &op.value)
         })
 }
 
-/// Whether some operations prove a violation. For linearizability they must include the writes that their reads can have
-/// returned, since any read alone would violate it.
+/// Whether some operations prove a violation. For linearizability they must include the writes that
+/// their reads can have returned, since any read alone would violate it.
 fn proves(all: &[Op], part: &[usize], guarantee: &str) -> bool {
     let ops: Vec<Op> = part.iter().map(|&at| all[at].clone()).collect();
     if guarantee != "linearizability" {
@@ -74,34 +92,56 @@ fn proves(all: &[Op], part: &[usize], guarantee: &str) -> bool {
     }
     let is_source = |write: &Op, read: &Op| {
         let is_equal = |op: &Op| op.writes && op.key == read.key && op.value == read.value;
-        let is_replaced = all.iter().any(|op| is_equal(op) && write.end < op.start && op.end < read.start);
+        let is_replaced = all
+            .iter()
+            .any(|op| is_equal(op) && write.end < op.start && op.end < read.start);
         !read.writes && is_equal(write) && write.start <= read.end && !is_replaced
     };
     let lacks = |at: usize| !part.contains(&at) && ops.iter().any(|read| is_source(&all[at], read));
-    let has_order = |key| has_order(&ops.iter().filter(|op| op.key == key).collect::<Vec<_>>(), "");
+    let has_order = |key| {
+        has_order(
+            &ops.iter().filter(|op| op.key == key).collect::<Vec<_>>(),
+            "",
+        )
+    };
     !(0..all.len()).any(lacks) && !ops.iter().all(|op| has_order(op.key.as_str()))
 }
 
 /// The size of the smallest subset of the operations at `among` that proves a violation.
 fn smallest(all: &[Op], among: &[usize], guarantee: &str) -> Option<usize> {
-    let subset =
-        |bits: u32| (0..among.len()).filter(move |at| bits >> at & 1 == 1).map(|at| among[at]).collect();
+    let subset = |bits: u32| {
+        (0..among.len())
+            .filter(move |at| bits >> at & 1 == 1)
+            .map(|at| among[at])
+            .collect()
+    };
     let mut subsets: Vec<Vec<usize>> = (0..1 << among.len()).map(subset).collect();
     subsets.sort_by_key(Vec::len);
-    subsets.iter().find(|part| proves(all, part, guarantee)).map(Vec::len)
+    subsets
+        .iter()
+        .find(|part| proves(all, part, guarantee))
+        .map(Vec::len)
 }
 
-/// Up to eight operations of two clients on one or two keys, with coarse times. Reads return any written value.
+/// Up to eight operations of two clients on one or two keys, with coarse times. Reads return any
+/// written value.
 fn random_history(index: u64, repeats: bool, has_versions: bool) -> String {
     let mut draw = Draw::new("small histories", index);
-    let (count, keys) = (draw.from(3, 8), draw.one_of(&[&["x"][..], &["x"], &["x", "y"]]));
+    let (count, keys) = (
+        draw.from(3, 8),
+        draw.one_of(&[&["x"][..], &["x"], &["x", "y"]]),
+    );
     let mut writes = Vec::new();
     let mut operations = Vec::new();
     for at in 0..count {
         let (client, start) = (draw.one_of(&["A", "B"]), 2 * at + draw.from(0, 3));
         let mut end = (start + draw.one_of(&[0, 1, 1, 3, 9])).to_string();
         let (op, (key, value, version)) = if at == 0 || draw.from(0, 4) < 2 {
-            end = if draw.from(0, 5) == 0 { "?".to_owned() } else { end };
+            end = if draw.from(0, 5) == 0 {
+                "?".to_owned()
+            } else {
+                end
+            };
             writes.push((
                 draw.one_of(keys),
                 if repeats { draw.from(0, 2) } else { at + 1 },
@@ -113,15 +153,31 @@ fn random_history(index: u64, repeats: bool, has_versions: bool) -> String {
             let (last, any) = (writes[writes.len() - 1], draw.one_of(&writes));
             ("r", draw.one_of(&[initial, last, last, any, any]))
         };
-        let value = if value == 0 { "-".to_owned() } else { value.to_string() };
-        let version = if has_versions { version.to_string() } else { String::new() };
-        operations.push((start, format!("{client} {op} {key} {value} {start} {end} {version}")));
+        let value = if value == 0 {
+            "-".to_owned()
+        } else {
+            value.to_string()
+        };
+        let version = if has_versions {
+            version.to_string()
+        } else {
+            String::new()
+        };
+        operations.push((
+            start,
+            format!("{client} {op} {key} {value} {start} {end} {version}"),
+        ));
     }
     operations.sort_by_key(|(start, _)| *start);
-    operations.into_iter().map(|(_, text)| text).collect::<Vec<_>>().join(";")
+    operations
+        .into_iter()
+        .map(|(_, text)| text)
+        .collect::<Vec<_>>()
+        .join(";")
 }
 
-/// Witnesses are the smallest of all subsets. If values repeat, they have no smaller one within them.
+/// Witnesses are the smallest of all subsets. If values repeat, they have no smaller one within
+/// them.
 #[test]
 fn verdicts_and_witnesses_are_those_of_a_search_through_all_subsets() {
     let (mut violated, mut searched) = ([0; 5], 0);
@@ -130,36 +186,67 @@ fn verdicts_and_witnesses_are_those_of_a_search_through_all_subsets() {
         let history = random_history(index, repeats, has_versions);
         let all = ops(&history);
         let every: Vec<usize> = (0..all.len()).collect();
-        for (at, finding) in
-            findings(&csv(&history)).iter().enumerate().take(if has_versions { 5 } else { 1 })
+        for (at, finding) in findings(&csv(&history))
+            .iter()
+            .enumerate()
+            .take(if has_versions { 5 } else { 1 })
         {
             let (name, witness) = (finding.name(), positions(finding));
             assert_eq!(finding.undecided, None, "{name}: {history}");
-            assert_eq!(finding.violations > 0, proves(&all, &every, name), "{name}: {history}");
+            assert_eq!(
+                finding.violations > 0,
+                proves(&all, &every, name),
+                "{name}: {history}"
+            );
             if finding.violations > 0 {
                 let among = if repeats && at == 0 { &witness } else { &every };
-                assert!(proves(&all, &witness, name), "{name}: {witness:?} of {history}");
-                assert_eq!(smallest(&all, among, name), Some(witness.len()), "{name}: {history}");
+                assert!(
+                    proves(&all, &witness, name),
+                    "{name}: {witness:?} of {history}"
+                );
+                assert_eq!(
+                    smallest(&all, among, name),
+                    Some(witness.len()),
+                    "{name}: {history}"
+                );
                 violated[at] += 1;
                 searched += usize::from(finding.violator.is_none());
             }
         }
     }
-    assert!(violated.iter().all(|&count| count > 50) && searched > 10, "{violated:?} {searched}");
+    assert!(
+        violated.iter().all(|&count| count > 50) && searched > 10,
+        "{violated:?} {searched}"
+    );
 }
 
-/// The naive checker judges each order of the writes that agrees with their times. A violation must be in all of them, and a
-/// guarantee that holds needs one without a violation.
+/// The naive checker judges each order of the writes that agrees with their times. A violation must
+/// be in all of them, and a guarantee that holds needs one without a violation.
 #[test]
 fn without_versions_a_verdict_agrees_with_the_possible_orders_of_writes() {
     fn orders(done: &mut Vec<usize>, all: &[Op], found: &mut Vec<Vec<Op>>) {
-        let rest: Vec<usize> = (0..all.len()).filter(|at| all[*at].writes && !done.contains(at)).collect();
+        let rest: Vec<usize> = (0..all.len())
+            .filter(|at| all[*at].writes && !done.contains(at))
+            .collect();
         if rest.is_empty() {
-            let version =
-                |op: &Op| done.iter().position(|&at| all[at].value == op.value).map_or(0, |at| at + 1);
-            found.push(all.iter().map(|op| Op { version: version(op) as u32, ..op.clone() }).collect());
+            let version = |op: &Op| {
+                done.iter()
+                    .position(|&at| all[at].value == op.value)
+                    .map_or(0, |at| at + 1)
+            };
+            found.push(
+                all.iter()
+                    .map(|op| Op {
+                        version: version(op) as u32,
+                        ..op.clone()
+                    })
+                    .collect(),
+            );
         }
-        for &next in rest.iter().filter(|&&at| rest.iter().all(|&other| all[other].end >= all[at].start)) {
+        for &next in rest
+            .iter()
+            .filter(|&&at| rest.iter().all(|&other| all[other].end >= all[at].start))
+        {
             done.push(next);
             orders(done, all, found);
             done.pop();
@@ -173,11 +260,17 @@ fn without_versions_a_verdict_agrees_with_the_possible_orders_of_writes() {
         let findings = findings(&csv(&history));
         let judged: Vec<_> = possible.iter().map(|ops| broken(ops)).collect();
         for finding in &findings[1..] {
-            let mut violated = judged.iter().map(|ops| ops.iter().any(|it| it.contains(finding.name())));
+            let mut violated = judged
+                .iter()
+                .map(|ops| ops.iter().any(|it| it.contains(finding.name())));
             match (finding.violations, finding.undecided) {
                 (0, Some(_)) => verdicts[0] += 1,
                 (0, None) => {
-                    assert!(violated.any(|it| !it) || touches(&history), "{}: {history}", finding.name());
+                    assert!(
+                        violated.any(|it| !it) || touches(&history),
+                        "{}: {history}",
+                        finding.name()
+                    );
                     verdicts[1] += 1;
                 }
                 _ => {
@@ -190,30 +283,45 @@ fn without_versions_a_verdict_agrees_with_the_possible_orders_of_writes() {
     assert!(verdicts.iter().all(|&count| count > 20), "{verdicts:?}");
 }
 
-/// Whether an operation begins when another one of its client ends. Without versions, they may count as overlapping.
+/// Whether an operation begins when another one of its client ends. Without versions, they may
+/// count as overlapping.
 fn touches(history: &str) -> bool {
     let all = ops(history);
     let pairs = (0..all.len()).flat_map(|a| (0..all.len()).map(move |b| (a, b)));
     { pairs }.any(|(a, b)| a != b && all[a].client == all[b].client && all[a].end == all[b].start)
 }
 
-/// A trial of one of the seven policies in turn, with a fault, as CSV with the verdicts of the simulation.
+/// A trial of one of the seven policies in turn, with a fault, as CSV with the verdicts of the
+/// simulation.
 fn trial(index: u64, mixes: &[&str]) -> String {
     let mut draw = Draw::new("verified histories", index);
     let (head, n) = (draw.head(), if index.is_multiple_of(7) { 1 } else { 3 });
     let namespace = draw.namespace(n, "POLICY");
     let first = &namespace.split_once("replicas = [").unwrap().1[..5];
-    let (r, w, reads) = (draw.from(1, n), draw.from(1, n), draw.one_of(&["lease", "local"]));
+    let (r, w, reads) = (
+        draw.from(1, n),
+        draw.from(1, n),
+        draw.one_of(&["lease", "local"]),
+    );
     let policy = match index % 7 {
         0 => "replication.single = {}".to_owned(),
         1 => draw.quorum(r, w),
-        2 => format!("replication.primary-backup = {{ primary = {first}, promote_after = \"1s\" }}"),
+        2 => {
+            format!("replication.primary-backup = {{ primary = {first}, promote_after = \"1s\" }}")
+        }
         3 => "replication.multi-primary = {}".to_owned(),
         4 => format!("replication.consensus = {{ leader = {first}, reads = \"{reads}\" }}"),
         5 => "replication.gossip = { every = \"500ms\" }".to_owned(),
-        _ => format!("replication.stores.ack = \"{}\"", draw.one_of(&["first", "all"])),
+        _ => format!(
+            "replication.stores.ack = \"{}\"",
+            draw.one_of(&["first", "all"])
+        ),
     };
-    let cache = if draw.from(0, 3) == 0 { draw.any_cache() } else { String::new() };
+    let cache = if draw.from(0, 3) == 0 {
+        draw.any_cache()
+    } else {
+        String::new()
+    };
     let namespace = namespace.replace("POLICY", &format!("{policy}\n{cache}"));
     let (more, clients) = (faults(&mut draw, &namespace), clients(&mut draw, mixes));
     let fault = "[fault.asia]\nwhat.cut-off.at = [\"SIN\"]\nat = \"8s\"\nfor = \"2s\"\n";
@@ -240,16 +348,34 @@ fn assert_naive_verdicts(trials: std::ops::Range<u64>) {
     for index in trials {
         let csv = trial(index, &NO_DELETES);
         let (all, findings) = (parse(csv.as_bytes()), findings(&csv));
-        assert_eq!(findings[0].violations == 0, is_linearizable(&all), "trial {index}");
+        assert_eq!(
+            findings[0].violations == 0,
+            is_linearizable(&all),
+            "trial {index}"
+        );
         let broken = broken(&all);
         for finding in &findings[1..] {
-            let expected = broken.iter().filter(|broken| broken.contains(finding.name())).count();
-            assert_eq!(finding.violations, expected, "trial {index}: {}", finding.name());
+            let expected = broken
+                .iter()
+                .filter(|broken| broken.contains(finding.name()))
+                .count();
+            assert_eq!(
+                finding.violations,
+                expected,
+                "trial {index}: {}",
+                finding.name()
+            );
         }
         for (count, finding) in violated.iter_mut().zip(findings) {
-            assert_eq!((finding.undecided, finding.witness.is_empty()), (None, finding.violations == 0));
+            assert_eq!(
+                (finding.undecided, finding.witness.is_empty()),
+                (None, finding.violations == 0)
+            );
             *count += usize::from(finding.violations > 0);
         }
     }
-    assert!(violated.iter().all(|count| (5..100).contains(count)), "{violated:?}");
+    assert!(
+        violated.iter().all(|count| (5..100).contains(count)),
+        "{violated:?}"
+    );
 }

@@ -25,7 +25,10 @@ fn entries(bytes: &[u8]) -> Vec<Vec<u8>> {
 fn joined(entries: &[Vec<u8>]) -> Vec<u8> {
     let entry = |bytes: &Vec<u8>| {
         let length = (bytes.len() as u64).to_le_bytes();
-        let checksum = Sha256::new().chain_update(length).chain_update(bytes).finalize();
+        let checksum = Sha256::new()
+            .chain_update(length)
+            .chain_update(bytes)
+            .finalize();
         [b"edgelag1", &length[..], &checksum[..16], bytes].concat()
     };
     entries.iter().flat_map(entry).collect()
@@ -40,7 +43,11 @@ fn shard() -> (Folder, Vec<Vec<u8>>) {
 }
 
 /// Merges shares after replacing one entry.
-fn merge_with((folder, entries): &(Folder, Vec<Vec<u8>>), at: usize, entry: Vec<u8>) -> crate::edgelag::Ran {
+fn merge_with(
+    (folder, entries): &(Folder, Vec<Vec<u8>>),
+    at: usize,
+    entry: Vec<u8>,
+) -> crate::edgelag::Ran {
     let mut entries = entries.clone();
     entries[at] = entry;
     fs::write(folder.at(JOURNAL), joined(&entries)).unwrap();
@@ -52,8 +59,17 @@ fn merge_with((folder, entries): &(Folder, Vec<Vec<u8>>), at: usize, entry: Vec<
 fn a_share_cannot_choose_the_results_folder() {
     let shard = shard();
     let header: JournalHeader = postcard::from_bytes(&shard.1[0]).unwrap();
-    for scenario in ["../outside", "..", "", "a/b", shard.0.at("outside").to_str().unwrap()] {
-        let forged = JournalHeader { scenario: scenario.to_owned(), ..header.clone() };
+    for scenario in [
+        "../outside",
+        "..",
+        "",
+        "a/b",
+        shard.0.at("outside").to_str().unwrap(),
+    ] {
+        let forged = JournalHeader {
+            scenario: scenario.to_owned(),
+            ..header.clone()
+        };
         let ran = merge_with(&shard, 0, postcard::to_stdvec(&forged).unwrap());
         ran.exits(2)
             .prints_nothing()
@@ -69,9 +85,13 @@ fn invalid_shares_are_refused() {
     let shard = shard();
     let header: JournalHeader = postcard::from_bytes(&shard.1[0]).unwrap();
     for number in [(0, 0), (0, 1), (2, 1), (1, u32::MAX)] {
-        let forged = JournalHeader { shard: number, ..header.clone() };
+        let forged = JournalHeader {
+            shard: number,
+            ..header.clone()
+        };
         let ran = merge_with(&shard, 0, postcard::to_stdvec(&forged).unwrap());
-        ran.exits(2).says("is damaged, or is not a file of saved trials");
+        ran.exits(2)
+            .says("is damaged, or is not a file of saved trials");
     }
 }
 
@@ -85,9 +105,18 @@ fn names_in_a_share_are_escaped() {
     fs::write(shard.0.at(other), joined(&shard.1)).unwrap();
     let title = "\u{1b}]0;title\u{7}\u{9b}31m".to_owned();
     for forged in [
-        JournalHeader { version: title.clone(), ..header.clone() },
-        JournalHeader { command: title.clone(), ..header.clone() },
-        JournalHeader { scenario: title, ..header },
+        JournalHeader {
+            version: title.clone(),
+            ..header.clone()
+        },
+        JournalHeader {
+            command: title.clone(),
+            ..header.clone()
+        },
+        JournalHeader {
+            scenario: title,
+            ..header
+        },
     ] {
         let ran = merge_with(&shard, 0, postcard::to_stdvec(&forged).unwrap()).exits(2);
         let is_harmless = ran.stderr().chars().all(|c| c == '\n' || !c.is_control());
@@ -113,20 +142,37 @@ fn trials_with_invalid_dimensions_are_refused() {
     let (no_slices, nanos): (Vec<u64>, u64) = (Vec::new(), 1_000);
     for (what, forged) in [
         ("no namespace", change(&|trial| trial.namespaces.clear())),
-        ("a place too few", change(&|trial| drop(trial.namespaces[0].locations.pop()))),
+        (
+            "a place too few",
+            change(&|trial| drop(trial.namespaces[0].locations.pop())),
+        ),
         (
             "coarse for fine",
             change(&|trial| {
-                let place = trial.namespaces[0].locations.iter().flatten().next().unwrap().clone();
+                let place = trial.namespaces[0]
+                    .locations
+                    .iter()
+                    .flatten()
+                    .next()
+                    .unwrap()
+                    .clone();
                 trial.namespaces[0].all = *place;
             }),
         ),
-        ("no slices", change(&|trial| trial.namespaces[0].timeline = forged(&(nanos, 1.0f64, &no_slices)))),
+        (
+            "no slices",
+            change(&|trial| trial.namespaces[0].timeline = forged(&(nanos, 1.0f64, &no_slices))),
+        ),
         (
             "a pulse",
-            change(&|trial| trial.namespaces[0].fine_timeline = Some(forged(&(nanos, nanos, &no_slices)))),
+            change(&|trial| {
+                trial.namespaces[0].fine_timeline = Some(forged(&(nanos, nanos, &no_slices)))
+            }),
         ),
-        ("a fault", change(&|trial| trial.faults = forged(&Vec::from([(7u16, 0u64, 1u64)])))),
+        (
+            "a fault",
+            change(&|trial| trial.faults = forged(&Vec::from([(7u16, 0u64, 1u64)]))),
+        ),
         (
             "a write from nowhere",
             change(&|trial| {
@@ -138,7 +184,11 @@ fn trials_with_invalid_dimensions_are_refused() {
         ),
     ] {
         let ran = merge_with(&shard, 1, encode(case, trial, &forged));
-        assert!(ran.stderr().contains("does not match its scenario"), "{what}: {}", ran.stderr());
+        assert!(
+            ran.stderr().contains("does not match its scenario"),
+            "{what}: {}",
+            ran.stderr()
+        );
         ran.exits(2).prints_nothing();
     }
     merge_with(&shard, 1, encode(case, trial, &honest)).exits(0);

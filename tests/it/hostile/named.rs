@@ -18,15 +18,40 @@ fn an_export_replaces_regular_files_only() {
     symlink("target.csv", folder.at("link.csv")).unwrap();
     folder.edgelag(EXPORT).arg("link.csv").run().exits(0);
     assert!(folder.at("link.csv").is_symlink() && folder.text("target.csv") == history);
-    assert!(Command::new("mkfifo").arg(folder.at("pipe")).status().unwrap().success());
-    let reader =
-        Command::new("cat").arg(folder.at("pipe")).stdout(std::process::Stdio::piped()).spawn().unwrap();
+    assert!(
+        Command::new("mkfifo")
+            .arg(folder.at("pipe"))
+            .status()
+            .unwrap()
+            .success()
+    );
+    let reader = Command::new("cat")
+        .arg(folder.at("pipe"))
+        .stdout(std::process::Stdio::piped())
+        .spawn()
+        .unwrap();
     folder.edgelag(EXPORT).arg("pipe").run().exits(0);
     assert!(reader.wait_with_output().unwrap().stdout == history.as_bytes());
-    assert!(folder.edgelag(EXPORT).arg("/dev/stdout").run().exits(0).stdout() == history);
-    folder.edgelag(EXPORT).arg("/dev/full").run().exits(4).says("No space left");
+    assert!(
+        folder
+            .edgelag(EXPORT)
+            .arg("/dev/stdout")
+            .run()
+            .exits(0)
+            .stdout()
+            == history
+    );
+    folder
+        .edgelag(EXPORT)
+        .arg("/dev/full")
+        .run()
+        .exits(4)
+        .says("No space left");
     folder.edgelag(EXPORT).arg(".").run().exits(4);
-    assert_eq!(folder.names("."), ["h.csv", "link.csv", "pipe", "small.toml", "target.csv"]);
+    assert_eq!(
+        folder.names("."),
+        ["h.csv", "link.csv", "pipe", "small.toml", "target.csv"]
+    );
 }
 
 /// Without its extension `...toml` is `..`, so results would go to the parent of `results`.
@@ -34,7 +59,11 @@ fn an_export_replaces_regular_files_only() {
 fn a_scenario_of_dots_does_not_name_a_folder() {
     let folder = Folder::empty().file("...toml", SMALL);
     for command in ["run ...toml --force", "why ...toml --force"] {
-        folder.edgelag(command).run().exits(2).says("`..` is not a valid folder name");
+        folder
+            .edgelag(command)
+            .run()
+            .exits(2)
+            .says("`..` is not a valid folder name");
     }
     assert_eq!(folder.names("."), ["...toml"]);
 }
@@ -46,9 +75,17 @@ fn the_command_for_another_run_works_for_odd_names() {
         let folder = Folder::empty().file(name, SMALL);
         folder.edgelag("run -q -o out --").arg(name).run().exits(0);
         let before = folder.results("out");
-        let manifest: serde_json::Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
-        let command = manifest["command"].as_str().unwrap().strip_prefix("edgelag ").unwrap();
-        folder.edgelag(&format!("{command} -q -o out")).run().exits(0);
+        let manifest: serde_json::Value =
+            serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+        let command = manifest["command"]
+            .as_str()
+            .unwrap()
+            .strip_prefix("edgelag ")
+            .unwrap();
+        folder
+            .edgelag(&format!("{command} -q -o out"))
+            .run()
+            .exits(0);
         assert!(folder.results("out") == before, "{command}");
     }
 }
@@ -60,35 +97,69 @@ fn read_errors_are_io_failures() {
     let folder = Folder::with_small();
     fs::create_dir_all(folder.at("out/run.json")).unwrap();
     for command in ["report out", "why out"] {
-        folder.edgelag(command).run().exits(4).says("run.json: it is a directory");
+        folder
+            .edgelag(command)
+            .run()
+            .exits(4)
+            .says("run.json: it is a directory");
     }
     // A regular file that cannot be read, as the scenario and as a file that it names.
-    folder.edgelag("check /proc/self/mem").run().exits(4).says("cannot read the scenario");
+    folder
+        .edgelag("check /proc/self/mem")
+        .run()
+        .exits(4)
+        .says("cannot read the scenario");
     let beside = |setting: &str| folder.edgelag("check small.toml").set(setting).run();
-    beside("network.rtt={ matrix = \"/proc/self/mem\" }").exits(4).says("/proc/self/mem");
-    beside("network.rtt={ matrix = \"nowhere.csv\" }").exits(2).says("nowhere.csv");
+    beside("network.rtt={ matrix = \"/proc/self/mem\" }")
+        .exits(4)
+        .says("/proc/self/mem");
+    beside("network.rtt={ matrix = \"nowhere.csv\" }")
+        .exits(2)
+        .says("nowhere.csv");
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
-    folder.edgelag("export history small.toml").stdout_to(writer).run().exits(0).says_nothing();
+    folder
+        .edgelag("export history small.toml")
+        .stdout_to(writer)
+        .run()
+        .exits(0)
+        .says_nothing();
 }
 
-/// System limits set by `ulimit` cause a message and exit code 4, and earlier results remain unchanged.
+/// System limits set by `ulimit` cause a message and exit code 4, and earlier results remain
+/// unchanged.
 #[test]
 fn system_limits_are_failures() {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q -o out").run().exits(0);
     let before = folder.results("out");
     let limited = |limit: &str, command: &str| {
-        let script = format!("ulimit {limit}; exec {} {command}", env!("CARGO_BIN_EXE_edgelag"));
-        let ran = Command::new("sh").arg("-c").arg(script).current_dir(folder.at(".")).output().unwrap();
+        let script = format!(
+            "ulimit {limit}; exec {} {command}",
+            env!("CARGO_BIN_EXE_edgelag")
+        );
+        let ran = Command::new("sh")
+            .arg("-c")
+            .arg(script)
+            .current_dir(folder.at("."))
+            .output()
+            .unwrap();
         (ran.status.code(), String::from_utf8(ran.stderr).unwrap())
     };
     let (code, said) = limited("-f 8", "run small.toml -q -o out --seed 8");
-    assert!(code == Some(4) && said.contains("File too large"), "{code:?}: {said}");
+    assert!(
+        code == Some(4) && said.contains("File too large"),
+        "{code:?}: {said}"
+    );
     assert!(folder.results("out") == before, "{:?}", folder.names("out"));
-    let (code, said) =
-        limited("-v 400000", "run small.toml -q -o out --set namespace.kv.keys.count=90000000");
-    assert!(code == Some(4) && said.contains("memory allocation"), "{code:?}: {said}");
+    let (code, said) = limited(
+        "-v 400000",
+        "run small.toml -q -o out --set namespace.kv.keys.count=90000000",
+    );
+    assert!(
+        code == Some(4) && said.contains("memory allocation"),
+        "{code:?}: {said}"
+    );
     // Rust aborts the program in this case. The lock file remains but is not locked.
     assert_eq!(folder.bytes("out/.edgelag.lock"), b"");
     fs::remove_file(folder.at("out/.edgelag.lock")).unwrap();

@@ -26,7 +26,9 @@ impl DerefMut for Draw {
 impl Draw {
     /// The generator of the `index`-th scenario of a test.
     pub(crate) fn new(law: &str, index: u64) -> Draw {
-        Draw { choices: Choices::new(20_261, law, index) }
+        Draw {
+            choices: Choices::new(20_261, law, index),
+        }
     }
 
     pub(crate) fn from(&mut self, least: u16, most: u16) -> u16 {
@@ -60,7 +62,11 @@ impl Draw {
 
     /// A namespace `kv` with `n` replicas and optional further lines.
     pub(crate) fn namespace(&mut self, n: u16, more: &str) -> String {
-        let keys = self.one_of(&["count = 1", "count = 4", "count = 30, popularity.zipf = 1.1"]);
+        let keys = self.one_of(&[
+            "count = 1",
+            "count = 4",
+            "count = 30, popularity.zipf = 1.1",
+        ]);
         let existing = self.one_of(&["", ", existing = 0.5"]);
         let replicas = self.cities(n);
         format!("[namespace.kv]\nkeys = {{ {keys}{existing} }}\nreplicas = {replicas}\n{more}\n")

@@ -11,8 +11,8 @@ use crate::policies;
 use crate::policies::draw::EDGES;
 use crate::queues::{impatience, site};
 
-/// Without caches, a list of a single key is a read: under every replication policy, with outages and retries, it has
-/// the same latency, version and failures.
+/// Without caches, a list of a single key is a read: under every replication policy, with outages
+/// and retries, it has the same latency, version and failures.
 #[test]
 #[ignore = "slow: 4 s"]
 fn a_list_of_one_key_is_a_read_past_the_caches() {
@@ -20,9 +20,19 @@ fn a_list_of_one_key_is_a_read_past_the_caches() {
     for index in 0..150 {
         let mut draw = policies::draw::Draw::new("lists", index, 2, 5);
         let policy = draw.any_policy();
-        let outages = if draw.coin() { draw.outages() } else { String::new() };
+        let outages = if draw.coin() {
+            draw.outages()
+        } else {
+            String::new()
+        };
         let head = draw.scenario(&policy, &outages);
-        let writers = draw.clients(&["{ write = 1 }", "{ write = 0.5, update = 0.4, delete = 0.1 }"], "");
+        let writers = draw.clients(
+            &[
+                "{ write = 1 }",
+                "{ write = 0.5, update = 0.4, delete = 0.1 }",
+            ],
+            "",
+        );
         let retries = draw.one_of(&["", "retries = { retries = 2, backoff = \"20ms\" }\n"]);
         let with = |operation: &str| {
             format!(
@@ -33,15 +43,22 @@ fn a_list_of_one_key_is_a_read_past_the_caches() {
         let (read, list) = (with("read = 1"), with("list = 1\nkeys_per_list = 1"));
         let of = |text: &str, kind| -> OpTally { trial(text).namespaces[0].all.op(kind).clone() };
         let (read, listed) = (of(&read, OpKind::Read), of(&list, OpKind::List));
-        assert_eq!(format!("{read:?}"), format!("{listed:?}"), "scenario {index}:\n{list}");
+        assert_eq!(
+            format!("{read:?}"),
+            format!("{listed:?}"),
+            "scenario {index}:\n{list}"
+        );
         stale += listed.judged.stale;
         failed += listed.failed.iter().sum::<u64>();
     }
-    assert!(stale > 500 && failed > 100, "tried on {stale} stale keys and {failed} failures");
+    assert!(
+        stale > 500 && failed > 100,
+        "tried on {stale} stale keys and {failed} failures"
+    );
 }
 
-/// Whatever fails, queues or times out, clients get one answer or failure to each request: one every 100 ms for 10 s at
-/// each of three locations.
+/// Whatever fails, queues or times out, clients get one answer or failure to each request: one
+/// every 100 ms for 10 s at each of three locations.
 #[test]
 fn each_list_ends_exactly_once() {
     let (mut lists, mut failed) = (0, 0);
@@ -54,10 +71,22 @@ fn each_list_ends_exactly_once() {
             "cache = { edge = { ttl = \"2s\", sub_caches = 2 }, local.ttl = \"1s\" }\n",
             "cache = { edge.ttl = \"1s\", upper = { ttl = \"1s\", at = [\"SIN\"] } }\n",
         ]);
-        let outages = if draw.coin() { draw.outages() } else { String::new() };
+        let outages = if draw.coin() {
+            draw.outages()
+        } else {
+            String::new()
+        };
         let head = draw.scenario(&policy, &format!("{cache}{outages}"));
-        let faults = if draw.coin() { draw.faults(&EDGES) } else { String::new() };
-        let site = if draw.coin() { site(&mut draw, true, &head) } else { String::new() };
+        let faults = if draw.coin() {
+            draw.faults(&EDGES)
+        } else {
+            String::new()
+        };
+        let site = if draw.coin() {
+            site(&mut draw, true, &head)
+        } else {
+            String::new()
+        };
         let text = format!(
             "{head}[client.writers]\nat = {EDGES:?}\nnamespace = \"kv\"\narrivals.poisson = \"5/s\"\nmix.write = 1\n\
              [client.listers]\nat = {EDGES:?}\nnamespace = \"kv\"\narrivals.every = \"100ms\"\n\
@@ -65,16 +94,24 @@ fn each_list_ends_exactly_once() {
             impatience(&mut draw)
         );
         let trial = trial(&text);
-        let [reads, listed] = [OpKind::Read, OpKind::List].map(|kind| trial.namespaces[0].all.op(kind));
-        assert_eq!(reads.started() + listed.started(), 300, "scenario {index}:\n{text}");
+        let [reads, listed] =
+            [OpKind::Read, OpKind::List].map(|kind| trial.namespaces[0].all.op(kind));
+        assert_eq!(
+            reads.started() + listed.started(),
+            300,
+            "scenario {index}:\n{text}"
+        );
         lists += listed.started();
         failed += listed.failed.iter().sum::<u64>();
     }
-    assert!(lists > 20_000 && failed > 500, "tried on {lists} lists, {failed} of which failed");
+    assert!(
+        lists > 20_000 && failed > 500,
+        "tried on {lists} lists, {failed} of which failed"
+    );
 }
 
-/// Lists pass the caches for values and change nothing in them or at replicas. So all other operations have the same
-/// results without them.
+/// Lists pass the caches for values and change nothing in them or at replicas. So all other
+/// operations have the same results without them.
 #[test]
 fn lists_do_not_affect_other_operations() {
     for index in 0..60 {
@@ -90,7 +127,10 @@ fn lists_do_not_affect_other_operations() {
         );
         let others = |text: &str| -> Vec<Row> {
             // Lists count as useful operations.
-            rows(text).into_iter().filter(|row| row.op != "list" && row.metric != "useful").collect()
+            rows(text)
+                .into_iter()
+                .filter(|row| row.op != "list" && row.metric != "useful")
+                .collect()
         };
         assert_same(others(&without), others(&with), &with);
     }

@@ -1,5 +1,5 @@
-//! Measurement does not affect the simulation: all results of clients are identical with every observer and without
-//! any.
+//! Measurement does not affect the simulation: all results of clients are identical with every
+//! observer and without any.
 
 use edgelag_core::base::{KeyId, NamespaceIx};
 use edgelag_core::model::workload::OpKind;
@@ -36,14 +36,27 @@ pub(super) fn anything(index: u64) -> String {
     let mut draw = Draw::new("observers", index, 2, 5);
     let policy = draw.any_policy();
     let mut more = draw.one_of(&CACHES).to_owned();
-    more +=
-        draw.one_of(&["", "", "quota = { writes_per_key = \"3/s\", requests = \"12/s\", enforced = 0.7 }\n"]);
+    more += draw.one_of(&[
+        "",
+        "",
+        "quota = { writes_per_key = \"3/s\", requests = \"12/s\", enforced = 0.7 }\n",
+    ]);
     if draw.coin() {
         more += &draw.outages();
     }
-    let orders = ["primary", "consensus"].iter().any(|name| policy.starts_with(name));
-    let conflicts = ["", "conflicts = \"siblings\"\n", "conflicts.clock.skew.normal = \"20ms\"\n"];
-    let updates = ["", "updates = \"at-owner\"\n", "updates.compare-and-set = { retries = 2 }\n"];
+    let orders = ["primary", "consensus"]
+        .iter()
+        .any(|name| policy.starts_with(name));
+    let conflicts = [
+        "",
+        "conflicts = \"siblings\"\n",
+        "conflicts.clock.skew.normal = \"20ms\"\n",
+    ];
+    let updates = [
+        "",
+        "updates = \"at-owner\"\n",
+        "updates.compare-and-set = { retries = 2 }\n",
+    ];
     more += draw.one_of(if orders { &updates } else { &conflicts });
     let head = draw.scenario(&policy, &more);
     let users = ["", "sessions = { users = 5, route_change = 0.3 }\n"];
@@ -62,8 +75,11 @@ pub(super) fn anything(index: u64) -> String {
 
 /// The scenario with an additional setting of its namespace, if that is valid.
 fn with(text: &str, visibility: &str) -> Option<Scenario> {
-    let text =
-        text.replacen("[namespace.kv]\n", &format!("[namespace.kv]\nvisibility = {{ {visibility} }}\n"), 1);
+    let text = text.replacen(
+        "[namespace.kv]\n",
+        &format!("[namespace.kv]\nvisibility = {{ {visibility} }}\n"),
+        1,
+    );
     try_load(&text, "").ok()
 }
 
@@ -76,9 +92,15 @@ fn without_observers(mut seen: Observations, other: &Observations) -> String {
         here.thresholds = there.thresholds.clone();
         here.propagation = there.propagation.clone();
         here.spread = there.spread.clone();
-        let places =
-            here.locations.iter_mut().zip(&there.locations).filter_map(|(a, b)| a.as_mut().zip(b.as_ref()));
-        for (here, there) in places.map(|(a, b)| (&mut **a, &**b)).chain([(&mut here.all, &there.all)]) {
+        let places = here
+            .locations
+            .iter_mut()
+            .zip(&there.locations)
+            .filter_map(|(a, b)| a.as_mut().zip(b.as_ref()));
+        for (here, there) in places
+            .map(|(a, b)| (&mut **a, &**b))
+            .chain([(&mut here.all, &there.all)])
+        {
             here.probes.clone_from(&there.probes);
             here.propagation = there.propagation.clone();
         }
@@ -86,8 +108,9 @@ fn without_observers(mut seen: Observations, other: &Observations) -> String {
     format!("{seen:?}")
 }
 
-/// Compares a trial without observers with one in which every write is probed and sampled, every operation is
-/// recorded and a key is traced. Returns `None` if the scenario is invalid or has too many waiting requests.
+/// Compares a trial without observers with one in which every write is probed and sampled, every
+/// operation is recorded and a key is traced. Returns `None` if the scenario is invalid or has too
+/// many waiting requests.
 fn is_undisturbed(text: &str) -> Option<bool> {
     let none = with(text, &format!("delays = [], writes = 0.0, {FROM}"))?;
     let all = format!(
@@ -95,7 +118,9 @@ fn is_undisturbed(text: &str) -> Option<bool> {
     );
     let all = with(text, &format!("{all}, isolated_writes = 20")).or_else(|| with(text, &all))?;
     let alone = run_trial(&none.cases[0], 0, Execution::General, 1, &|_| true).ok()?;
-    let seen = trace_trial(&all.cases[0], 0, NamespaceIx(0), KeyId(0)).ok()?.observations;
+    let seen = trace_trial(&all.cases[0], 0, NamespaceIx(0), KeyId(0))
+        .ok()?
+        .observations;
     Some(without_observers(seen, &alone) == format!("{alone:?}"))
 }
 
@@ -111,7 +136,11 @@ fn assert_undisturbed(texts: impl Iterator<Item = String>, least: usize) {
         }
     }
     let first = disturbed.first().map_or("", String::as_str);
-    assert!(disturbed.is_empty(), "{} of {compared} were disturbed, such as\n{first}", disturbed.len());
+    assert!(
+        disturbed.is_empty(),
+        "{} of {compared} were disturbed, such as\n{first}",
+        disturbed.len()
+    );
     assert!(compared >= least, "{compared} are too few");
 }
 
@@ -129,7 +158,10 @@ fn observers_change_nothing_if_events_coincide() {
         let others = text.lines().filter(|line| !line.starts_with("visibility"));
         others.map(|line| format!("{line}\n")).collect()
     };
-    assert_undisturbed((0..100).map(crate::executions::draw::scenario).map(without), 100);
+    assert_undisturbed(
+        (0..100).map(crate::executions::draw::scenario).map(without),
+        100,
+    );
 }
 
 /// All trials of a scenario with one changed setting.
@@ -137,11 +169,13 @@ fn trials(text: &str, was: &str, is: &str) -> Vec<Observations> {
     assert!(text.contains(was), "{was}");
     let scenario = load(&text.replace(was, is));
     let case = &scenario.cases[0];
-    let trial = |trial| run_trial(case, trial, Execution::General, 1, &|_| true).expect("nothing waits");
+    let trial =
+        |trial| run_trial(case, trial, Execution::General, 1, &|_| true).expect("nothing waits");
     (0..case.trials).map(trial).collect()
 }
 
-/// One key, read every 10 s and written every 50 s. Writes take 20 s on average to reach each replica.
+/// One key, read every 10 s and written every 50 s. Writes take 20 s on average to reach each
+/// replica.
 const REPAIRED: &str = r#"
 trials = 60
 horizon = "2000s"
@@ -169,16 +203,25 @@ arrivals.every = "50s"
 mix = { write = 1 }
 "#;
 
-/// Only clients' reads trigger read repair. An independent Monte Carlo simulation of the first policy gives 15.1 %
-/// stale reads; with 12,000 reads the standard error is below 0.5 %. With repair by probes it would be 2.1 %.
+/// Only clients' reads trigger read repair. An independent Monte Carlo simulation of the first
+/// policy gives 15.1 % stale reads; with 12,000 reads the standard error is below 0.5 %. With
+/// repair by probes it would be 2.1 %.
 #[test]
 fn probes_do_not_trigger_read_repair() {
-    let quorum = "quorum = { r = 1, w = 1, coordinator = \"local\", read_repair = \"asynchronous\" }";
+    let quorum =
+        "quorum = { r = 1, w = 1, coordinator = \"local\", read_repair = \"asynchronous\" }";
     let (mut reads, mut stale) = (0, 0);
     for trial in trials(REPAIRED, "POLICY", quorum) {
         let judged = trial.namespaces[0].all.op(OpKind::Read).judged;
         (reads, stale) = (reads + judged.reads, stale + judged.stale);
-        assert!(trial.namespaces[0].all.probes.iter().flatten().any(|probes| probes.of > 0));
+        assert!(
+            trial.namespaces[0]
+                .all
+                .probes
+                .iter()
+                .flatten()
+                .any(|probes| probes.of > 0)
+        );
     }
     let rate = stale as f64 / reads as f64;
     assert!((rate - 0.151).abs() < 0.015, "{rate}");
@@ -189,13 +232,14 @@ fn probes_do_not_trigger_read_repair() {
     ] {
         let unprobed = format!("{policy}\nvisibility.writes = 0");
         let [with, without] = [policy, &unprobed].map(|policy| trials(REPAIRED, "POLICY", policy));
-        let answers = |trials: &[Observations]| trials.iter().map(|it| it.fingerprint).collect::<Vec<_>>();
+        let answers =
+            |trials: &[Observations]| trials.iter().map(|it| it.fingerprint).collect::<Vec<_>>();
         assert_eq!(answers(&with), answers(&without), "{policy}");
     }
 }
 
-/// Two writes a second under a quota of four. An independent simulation answers 99.2 % of them. If probes counted
-/// towards the quota, it would be 66 %.
+/// Two writes a second under a quota of four. An independent simulation answers 99.2 % of them. If
+/// probes counted towards the quota, it would be 66 %.
 #[test]
 fn probes_do_not_use_quotas() {
     let text = "trials = 4\nhorizon = \"2000s\"\n[network]\nrtt.constant = \"0ms\"\n[namespace.kv]\nkeys.count = 1\n\
@@ -211,9 +255,9 @@ fn probes_do_not_use_quotas() {
     assert!((share - 0.992).abs() < 0.003, "{share}");
 }
 
-/// By hand: a write every 10 s, and a probe 10 s after each commit. The store is down from 10 s to 30 s. The first
-/// probe finds the store down and needs its own fetch. It gets an answer only if the cache may serve stale entries
-/// after errors.
+/// By hand: a write every 10 s, and a probe 10 s after each commit. The store is down from 10 s to
+/// 30 s. The first probe finds the store down and needs its own fetch. It gets an answer only if
+/// the cache may serve stale entries after errors.
 #[test]
 fn probes_get_stale_entries_after_errors_as_readers_do() {
     let text = "trials = 1\nwarmup = \"0s\"\nhorizon = \"60s\"\n[network]\nrtt.constant = \"80ms\"\n[namespace.kv]\n\

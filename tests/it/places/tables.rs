@@ -14,11 +14,15 @@ pub(crate) struct Row(BTreeMap<String, String>);
 
 impl Row {
     pub(crate) fn text(&self, column: &str) -> &str {
-        self.0.get(column).unwrap_or_else(|| panic!("no column {column}"))
+        self.0
+            .get(column)
+            .unwrap_or_else(|| panic!("no column {column}"))
     }
 
     pub(crate) fn number(&self, column: &str) -> f64 {
-        self.text(column).parse().unwrap_or_else(|_| panic!("{column} is no number: {}", self.text(column)))
+        self.text(column)
+            .parse()
+            .unwrap_or_else(|_| panic!("{column} is no number: {}", self.text(column)))
     }
 }
 
@@ -38,7 +42,11 @@ impl Tables {
         let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true)
             .expect("one thread can be started");
         let results = experiment::Results::of(&outcomes);
-        let report = Bundle { name: "case", ..Bundle::new(&scenario, &results) }.report();
+        let report = Bundle {
+            name: "case",
+            ..Bundle::new(&scenario, &results)
+        }
+        .report();
         Tables(report.files(false).0.into_iter().collect())
     }
 
@@ -48,7 +56,9 @@ impl Tables {
 
     pub(crate) fn all(&self, name: &str) -> Vec<Row> {
         let mut reader = csv::Reader::from_reader(&self.0[name][..]);
-        let rows = reader.deserialize().map(|row| Row(row.expect("it is written as CSV")));
+        let rows = reader
+            .deserialize()
+            .map(|row| Row(row.expect("it is written as CSV")));
         rows.collect()
     }
 
@@ -68,10 +78,17 @@ impl Tables {
     ) -> Vec<(String, [f64; K], [f64; K])> {
         let mut sums: BTreeMap<String, [[f64; K]; 2]> = BTreeMap::new();
         for row in self.all(name) {
-            let sum = sums.entry(row.text(key).to_owned()).or_insert([[0.0; K]; 2]);
+            let sum = sums
+                .entry(row.text(key).to_owned())
+                .or_insert([[0.0; K]; 2]);
             let place = usize::from(row.text("location") != "*");
-            sum[place].iter_mut().zip(of(&row)).for_each(|(sum, value)| *sum += value);
+            sum[place]
+                .iter_mut()
+                .zip(of(&row))
+                .for_each(|(sum, value)| *sum += value);
         }
-        sums.into_iter().map(|(key, [all, places])| (key, all, places)).collect()
+        sums.into_iter()
+            .map(|(key, [all, places])| (key, all, places))
+            .collect()
     }
 }

@@ -1,4 +1,5 @@
-//! Sliders and switches: the settings that the page finds, and the changes that they make to the text.
+//! Sliders and switches: the settings that the page finds, and the changes that they make to the
+//! text.
 
 use serde_json::{Value, json};
 
@@ -11,18 +12,27 @@ const PARTITION: &str = include_str!("../../../scenarios/partition.toml");
 /// The controls by path, each with its present choice.
 fn controls(text: &str) -> Vec<(String, String)> {
     let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
-    let controls = answer["controls"].as_array().unwrap_or_else(|| panic!("{answer}")).iter();
+    let controls = answer["controls"]
+        .as_array()
+        .unwrap_or_else(|| panic!("{answer}"))
+        .iter();
     let text = |value: &Value| value.as_str().expect("it is text").to_owned();
     let present = |control: &Value| {
         let at = control["at"].as_u64().expect("a position") as usize;
-        (text(&control["path"]), text(&control["choices"][at]["label"]))
+        (
+            text(&control["path"]),
+            text(&control["choices"][at]["label"]),
+        )
     };
     controls.map(present).collect()
 }
 
 fn set(text: &str, path: &str, value: &str) -> String {
     let answer = ask(&json!({ "request": "set", "text": text, "path": path, "value": value }));
-    answer["text"].as_str().unwrap_or_else(|| panic!("{path} = {value}: {answer}")).to_owned()
+    answer["text"]
+        .as_str()
+        .unwrap_or_else(|| panic!("{path} = {value}: {answer}"))
+        .to_owned()
 }
 
 fn has(controls: &[(String, String)], path: &str, label: &str) -> bool {
@@ -48,10 +58,24 @@ fn settings_are_found_with_their_values() {
 /// A change replaces the value and nothing else.
 #[test]
 fn the_rest_of_the_text_stays() {
-    let changed = set(QUICKSTART, "namespace.preferences.cache.edge.ttl", "\"30s\"");
-    assert_eq!(changed, QUICKSTART.replace("ttl = \"10s\"", "ttl = \"30s\""));
-    let changed = set(QUICKSTART, "client.users.mix", "{ read = 0.9, write = 0.1 }");
-    assert_eq!(changed, QUICKSTART.replace("read = 0.99, write = 0.01", "read = 0.9, write = 0.1"));
+    let changed = set(
+        QUICKSTART,
+        "namespace.preferences.cache.edge.ttl",
+        "\"30s\"",
+    );
+    assert_eq!(
+        changed,
+        QUICKSTART.replace("ttl = \"10s\"", "ttl = \"30s\"")
+    );
+    let changed = set(
+        QUICKSTART,
+        "client.users.mix",
+        "{ read = 0.9, write = 0.1 }",
+    );
+    assert_eq!(
+        changed,
+        QUICKSTART.replace("read = 0.99, write = 0.01", "read = 0.9, write = 0.1")
+    );
 }
 
 /// Each choice of each slider gives a text in which that value is the present one.
@@ -65,10 +89,14 @@ fn every_choice_can_be_set() {
             for choice in control["choices"].as_array().expect("a list") {
                 let changed = set(text, path, choice["value"].as_str().expect("it is text"));
                 let label = choice["label"].as_str().expect("it is text");
-                // Some values contradict others, such as fewer replicas than R. The page shows the error.
+                // Some values contradict others, such as fewer replicas than R. The page shows the
+                // error.
                 let answer = ask(&json!({ "request": "check", "name": "mine", "text": changed }));
                 let is_valid = answer["errors"].is_null();
-                assert!(!is_valid || has(&controls(&changed), path, label), "{path} = {label}:\n{changed}");
+                assert!(
+                    !is_valid || has(&controls(&changed), path, label),
+                    "{path} = {label}:\n{changed}"
+                );
                 valid += usize::from(is_valid);
             }
         }
@@ -81,18 +109,32 @@ fn every_choice_can_be_set() {
 fn lessons_show_the_setting_of_their_task() {
     for lesson in edgelag_scenario::lessons() {
         let answer = ask(&json!({ "request": "check", "name": "mine", "text": lesson.scenario }));
-        let named = answer["controls"].as_array().unwrap_or_else(|| panic!("{}: {answer}", lesson.name));
-        let named: Vec<&Value> = named.iter().take_while(|control| control["is_named"] == true).collect();
-        let paths: Vec<&str> = named.iter().filter_map(|control| control["path"].as_str()).collect();
+        let named = answer["controls"]
+            .as_array()
+            .unwrap_or_else(|| panic!("{}: {answer}", lesson.name));
+        let named: Vec<&Value> = named
+            .iter()
+            .take_while(|control| control["is_named"] == true)
+            .collect();
+        let paths: Vec<&str> = named
+            .iter()
+            .filter_map(|control| control["path"].as_str())
+            .collect();
         for setting in &lesson.solution {
-            let (path, _) = setting.split_once('=').expect("a solution is an assignment");
+            let (path, _) = setting
+                .split_once('=')
+                .expect("a solution is an assignment");
             assert!(paths.contains(&path), "{}: {paths:?}", lesson.name);
         }
         for (path, control) in paths.iter().zip(&named) {
             for choice in control["choices"].as_array().expect("a list") {
-                let [label, value] = ["label", "value"].map(|key| choice[key].as_str().expect("it is text"));
+                let [label, value] =
+                    ["label", "value"].map(|key| choice[key].as_str().expect("it is text"));
                 let changed = set(lesson.scenario, path, value);
-                assert!(has(&controls(&changed), path, label), "{path} = {label}:\n{changed}");
+                assert!(
+                    has(&controls(&changed), path, label),
+                    "{path} = {label}:\n{changed}"
+                );
             }
         }
     }
@@ -104,23 +146,48 @@ const NAMED: &str =
 /// Numbers are in order, with the present value among them.
 #[test]
 fn named_settings_have_their_own_values() {
-    let answer =
-        ask(&json!({ "request": "check", "name": "mine", "text": format!("{QUICKSTART}\n{NAMED}") }));
+    let answer = ask(
+        &json!({ "request": "check", "name": "mine", "text": format!("{QUICKSTART}\n{NAMED}") }),
+    );
     let labels = |at: usize| -> Vec<&str> {
-        let choices = answer["controls"][at]["choices"].as_array().unwrap_or_else(|| panic!("{answer}"));
-        choices.iter().filter_map(|choice| choice["label"].as_str()).collect()
+        let choices = answer["controls"][at]["choices"]
+            .as_array()
+            .unwrap_or_else(|| panic!("{answer}"));
+        choices
+            .iter()
+            .filter_map(|choice| choice["label"].as_str())
+            .collect()
     };
-    assert_eq!((labels(0), labels(1)), (vec!["3", "4", "10"], vec!["5s", "10s", "20s"]));
+    assert_eq!(
+        (labels(0), labels(1)),
+        (vec!["3", "4", "10"], vec!["5s", "10s", "20s"])
+    );
     assert_eq!(answer["controls"][1]["label"], "Edge cache TTL");
-    let others = answer["controls"].as_array().expect("a list").iter().skip(2);
-    assert!(others.clone().count() > 2 && others.into_iter().all(|control| control["is_named"] == false));
+    let others = answer["controls"]
+        .as_array()
+        .expect("a list")
+        .iter()
+        .skip(2);
+    assert!(
+        others.clone().count() > 2
+            && others
+                .into_iter()
+                .all(|control| control["is_named"] == false)
+    );
 }
 
-/// The table has no effect on the run: its text and its identity, by which finished trials are reused, are the same.
+/// The table has no effect on the run: its text and its identity, by which finished trials are
+/// reused, are the same.
 #[test]
 fn named_settings_do_not_change_the_run() {
-    let (with, without) = (lab::load(&format!("{QUICKSTART}\n{NAMED}")), lab::load(QUICKSTART));
-    assert_eq!((with.content, with.resolved), (without.content, without.resolved));
+    let (with, without) = (
+        lab::load(&format!("{QUICKSTART}\n{NAMED}")),
+        lab::load(QUICKSTART),
+    );
+    assert_eq!(
+        (with.content, with.resolved),
+        (without.content, without.resolved)
+    );
 }
 
 /// Errors are at the key or at the value, as in a sweep.
@@ -137,28 +204,57 @@ fn impossible_settings_are_errors() {
             "\"namespace.preference.cache.edge.ttl\"",
             "no namespace",
         ),
-        ("\"namespace.preferences.cache.edge.ttl\" = [\"5s\", \"5 apples\"]", "\"5 apples\"", "apples"),
+        (
+            "\"namespace.preferences.cache.edge.ttl\" = [\"5s\", \"5 apples\"]",
+            "\"5 apples\"",
+            "apples",
+        ),
         ("\"trials\" = 5", "5", "must be a list"),
-        ("ttl = { keys = [\"seed\", \"trials\"], values = [3] }", "\"seed\"", "several keys"),
+        (
+            "ttl = { keys = [\"seed\", \"trials\"], values = [3] }",
+            "\"seed\"",
+            "several keys",
+        ),
     ] {
         let text = format!("{QUICKSTART}\n[play]\n{line}\n");
         let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
-        let errors = answer["errors"].as_array().unwrap_or_else(|| panic!("{line}: {answer}"));
+        let errors = answer["errors"]
+            .as_array()
+            .unwrap_or_else(|| panic!("{line}: {answer}"));
         assert_eq!(errors.len(), 1, "{line}: {answer}");
-        let [start, end] = [0, 1].map(|end| errors[0]["place"][end].as_u64().expect("a place") as usize);
+        let [start, end] =
+            [0, 1].map(|end| errors[0]["place"][end].as_u64().expect("a place") as usize);
         let units: Vec<u16> = text.encode_utf16().collect();
-        assert_eq!(String::from_utf16_lossy(&units[start..end]), marked, "{line}");
-        assert!(errors[0]["message"].as_str().expect("it is text").contains(message), "{line}: {answer}");
+        assert_eq!(
+            String::from_utf16_lossy(&units[start..end]),
+            marked,
+            "{line}"
+        );
+        assert!(
+            errors[0]["message"]
+                .as_str()
+                .expect("it is text")
+                .contains(message),
+            "{line}: {answer}"
+        );
     }
 }
 
-/// The TTL of this scenario comes from a preset, so the text gets a line for it. All other lines stay.
+/// The TTL of this scenario comes from a preset, so the text gets a line for it. All other lines
+/// stay.
 #[test]
 fn inherited_values_get_a_line() {
     let changed = set(PREFERENCES, "namespace.kv.cache.edge.ttl", "\"5min\"");
-    let kept: Vec<&str> = changed.lines().filter(|line| !line.contains("5min")).collect();
+    let kept: Vec<&str> = changed
+        .lines()
+        .filter(|line| !line.contains("5min"))
+        .collect();
     assert_eq!(kept, PREFERENCES.lines().collect::<Vec<_>>());
-    assert!(has(&controls(&changed), "namespace.kv.cache.edge.ttl", "5min"));
+    assert!(has(
+        &controls(&changed),
+        "namespace.kv.cache.edge.ttl",
+        "5min"
+    ));
 }
 
 /// A fault that is switched off stays in the text as a comment.

@@ -28,18 +28,30 @@ WebAssembly.instantiate(engine, {}).then(({ instance }) => {
 /// The answers of the engine for browsers, run by Node.js.
 fn ask_wasm(requests: &[Value]) -> Vec<Value> {
     let mut node = Command::new("node");
-    node.args(["-e", SCRIPT]).current_dir(env!("CARGO_MANIFEST_DIR"));
+    node.args(["-e", SCRIPT])
+        .current_dir(env!("CARGO_MANIFEST_DIR"));
     let child = node.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
     let mut child = child.expect("this test needs Node.js");
-    let lines: String = requests.iter().map(|request| format!("{request}\n")).collect();
-    child.stdin.take().expect("it is a pipe").write_all(lines.as_bytes()).expect("Node.js reads");
+    let lines: String = requests
+        .iter()
+        .map(|request| format!("{request}\n"))
+        .collect();
+    child
+        .stdin
+        .take()
+        .expect("it is a pipe")
+        .write_all(lines.as_bytes())
+        .expect("Node.js reads");
     let output = child.wait_with_output().expect("Node.js ends");
     let answers = String::from_utf8(output.stdout).expect("answers are UTF-8");
-    answers.lines().map(|line| serde_json::from_str(line).expect("answers are JSON")).collect()
+    answers
+        .lines()
+        .map(|line| serde_json::from_str(line).expect("answers are JSON"))
+        .collect()
 }
 
-/// All tables of scenarios with quorums, caches, faults, variants and different clients. The mathematics is the same on
-/// every platform, so the bytes are, too.
+/// All tables of scenarios with quorums, caches, faults, variants and different clients. The
+/// mathematics is the same on every platform, so the bytes are, too.
 #[test]
 #[ignore = "release: tools/wasm/build.sh builds the engine first"]
 fn the_engine_for_browsers_gives_the_same_results() {
@@ -51,16 +63,41 @@ fn the_engine_for_browsers_gives_the_same_results() {
     let requests = [
         of_text("check"),
         of_text("record"),
-        run("quickstart", include_str!("../../../scenarios/quickstart.toml"), 2),
-        run("user-preferences", include_str!("../../../scenarios/user-preferences.toml"), 1),
-        run("quorum-n-r-w", include_str!("../../../scenarios/quorum-n-r-w.toml"), 1),
-        run("partition", include_str!("../../../scenarios/partition.toml"), 1),
-        run("two-namespaces", include_str!("../../../scenarios/two-namespaces.toml"), 1),
+        run(
+            "quickstart",
+            include_str!("../../../scenarios/quickstart.toml"),
+            2,
+        ),
+        run(
+            "user-preferences",
+            include_str!("../../../scenarios/user-preferences.toml"),
+            1,
+        ),
+        run(
+            "quorum-n-r-w",
+            include_str!("../../../scenarios/quorum-n-r-w.toml"),
+            1,
+        ),
+        run(
+            "partition",
+            include_str!("../../../scenarios/partition.toml"),
+            1,
+        ),
+        run(
+            "two-namespaces",
+            include_str!("../../../scenarios/two-namespaces.toml"),
+            1,
+        ),
     ];
     let answers = ask_wasm(&requests);
     assert_eq!(answers.len(), requests.len());
     for (request, answer) in requests.iter().zip(&answers) {
-        assert!(answer["failure"].is_null(), "{}: {}", request["name"], answer["failure"]);
+        assert!(
+            answer["failure"].is_null(),
+            "{}: {}",
+            request["name"],
+            answer["failure"]
+        );
         let native = ask(request);
         for (name, file) in native["files"].as_object().into_iter().flatten() {
             let is_same = answer["files"][name] == *file;

@@ -22,51 +22,79 @@ fn cut_off_leader() -> Scenario {
         .network("rtt.constant = '100ms'")
         .namespace("kv")
         .keys("count = 5")
-        .replicas("a b c", "consensus = { leader = 'a', election_timeout = '1s', lease = '500ms' }")
+        .replicas(
+            "a b c",
+            "consensus = { leader = 'a', election_timeout = '1s', lease = '500ms' }",
+        )
         .with("timeout = '400ms'")
         .clients("readers", "a b", "arrivals.every = '20ms'")
         .clients("writers", "b", "arrivals.every = '100ms', mix.write = 1")
-        .table("fault.cut", "what.cut-off.at = 'a', at = '10s', for = '10s', noticed_after = '1h'");
+        .table(
+            "fault.cut",
+            "what.cut-off.at = 'a', at = '10s', for = '10s', noticed_after = '1h'",
+        );
     load(&text.text())
 }
 
-/// Under its lease the leader answers reads until 10.5 s. One to two seconds after
-/// the cut, another replica becomes a candidate and needs a round trip of 0.1 s to be elected. From then on all
+/// Under its lease the leader answers reads until 10.5 s. One to two seconds after the cut, another
+/// replica becomes a candidate and needs a round trip of 0.1 s to be elected. From then on all
 /// requests outside are answered, and those at the old leader after the cut ends.
 #[test]
 fn a_leader_that_is_cut_off_reads_until_its_lease_ends() {
     let scenario = cut_off_leader();
     let (_, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
     let reads = |place: &str| -> Vec<(f64, Option<Failure>)> {
-        let at = scenario.cases[0].locations.iter().position(|location| location.name == place);
-        let here =
-            history.records.iter().filter(|record| Some(record.location.index()) == at && !record.writes());
-        here.map(|record| (seconds(record.begun), record.failure)).collect()
+        let at = scenario.cases[0]
+            .locations
+            .iter()
+            .position(|location| location.name == place);
+        let here = history
+            .records
+            .iter()
+            .filter(|record| Some(record.location.index()) == at && !record.writes());
+        here.map(|record| (seconds(record.begun), record.failure))
+            .collect()
     };
     let here = reads("a");
     for &(begun, failure) in &here {
         let answered = !(10.5..20.0).contains(&begun);
         // Requests waiting at the old leader are forwarded to the new one when the cut ends.
         let waits = (19.5..20.0).contains(&begun);
-        assert!(waits || failure.is_none() == answered, "{begun} {failure:?}");
+        assert!(
+            waits || failure.is_none() == answered,
+            "{begun} {failure:?}"
+        );
     }
     let last_failure = |reads: &[(f64, Option<Failure>)]| {
-        reads.iter().filter(|(_, failure)| failure.is_some()).map(|&(begun, _)| begun).fold(0.0, f64::max)
+        reads
+            .iter()
+            .filter(|(_, failure)| failure.is_some())
+            .map(|&(begun, _)| begun)
+            .fold(0.0, f64::max)
     };
     let there = reads("b");
-    assert!(there.iter().any(|&(begun, failure)| failure.is_some() && begun > 10.0));
+    assert!(
+        there
+            .iter()
+            .any(|&(begun, failure)| failure.is_some() && begun > 10.0)
+    );
     let healed = last_failure(&there);
     assert!((10.5..12.15).contains(&healed), "{healed}");
-    let stale = history.records.iter().filter(|record| record.cause.is_some()).count();
+    let stale = history
+        .records
+        .iter()
+        .filter(|record| record.cause.is_some())
+        .count();
     assert_eq!(stale, 0);
 }
 
-/// One replica is cut off from 4 s to 7 s and loses its disk at 6 s. All others are up. With W ≥ 2, another of the W
-/// replicas with a committed write remains, and a read asks R of the other replicas, all but W − 2 of them. So reads stay
-/// fresh if R + W > N. The replica is up again at 8.5 s. By then earlier writes have committed or timed out after 2 s, and
-/// it has copied them before it answers. With W = 1, the replica alone acknowledges its own clients' writes during the
-/// cut, unless the coordinator is elsewhere. No other replica has these writes at 6 s, so reads miss them until the keys are
-/// written again.
+/// One replica is cut off from 4 s to 7 s and loses its disk at 6 s. All others are up. With W ≥ 2,
+/// another of the W replicas with a committed write remains, and a read asks R of the other
+/// replicas, all but W − 2 of them. So reads stay fresh if R + W > N. The replica is up again at
+/// 8.5 s. By then earlier writes have committed or timed out after 2 s, and it has copied them
+/// before it answers. With W = 1, the replica alone acknowledges its own clients' writes during the
+/// cut, unless the coordinator is elsewhere. No other replica has these writes at 6 s, so reads
+/// miss them until the keys are written again.
 #[test]
 fn a_quorum_with_one_lost_disk_is_stale_only_with_one_acknowledgement() {
     let (mut reads, mut lost) = (0, 0);
@@ -77,7 +105,11 @@ fn a_quorum_with_one_lost_disk_is_stale_only_with_one_acknowledgement() {
         let r = n + 1 - w;
         let quorum = draw.quorum(r, w, "none");
         let replica = draw.a_replica();
-        let mix = if w == 1 { "{ read = 1 }" } else { "{ read = 0.5, write = 0.5 }" };
+        let mix = if w == 1 {
+            "{ read = 1 }"
+        } else {
+            "{ read = 0.5, write = 0.5 }"
+        };
         let text = draw.scenario(&quorum, "timeout = \"2s\"\n")
             + &draw.clients(&[mix], "")
             + &format!(
@@ -92,14 +124,21 @@ fn a_quorum_with_one_lost_disk_is_stale_only_with_one_acknowledgement() {
         }
         lost += stale;
     }
-    assert!(reads > 5_000 && lost > 0, "{reads} reads, {lost} stale ones with W = 1");
+    assert!(
+        reads > 5_000 && lost > 0,
+        "{reads} reads, {lost} stale ones with W = 1"
+    );
 }
 
-/// A follower 1 ms from the readers is cut off from the leader at 10 s. From about 15 s on, it lacks what the leader had 5
-/// s ago, so the leader answers after 78 ms more. Consul, YugabyteDB, MongoDB and CockroachDB keep their bounds this way.
+/// A follower 1 ms from the readers is cut off from the leader at 10 s. From about 15 s on, it
+/// lacks what the leader had 5 s ago, so the leader answers after 78 ms more. Consul, YugabyteDB,
+/// MongoDB and CockroachDB keep their bounds this way.
 #[test]
 fn the_leader_answers_reads_beyond_the_bounds_of_a_follower() {
-    for policy in ["primary-backup = { primary = 'r1', ", "consensus = { leader = 'r1', reads = 'local', "] {
+    for policy in [
+        "primary-backup = { primary = 'r1', ",
+        "consensus = { leader = 'r1', reads = 'local', ",
+    ] {
         let text = scenario()
             .trials(1)
             .times("0s", "30s")
@@ -116,7 +155,10 @@ fn the_leader_answers_reads_beyond_the_bounds_of_a_follower() {
             let (begun, waited) = (seconds(record.begun), record.ended.since(record.begun));
             let by_leader = begun > 15.0 && waited.as_nanos() == 79_000_000;
             let by_follower = begun < 15.3 && waited.as_nanos() == 1_000_000;
-            assert!(record.failure.is_none() && (by_leader || by_follower), "{policy}: {begun} s, {waited}");
+            assert!(
+                record.failure.is_none() && (by_leader || by_follower),
+                "{policy}: {begun} s, {waited}"
+            );
         }
     }
 }

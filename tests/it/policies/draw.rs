@@ -1,4 +1,5 @@
-//! Random scenarios of all replication policies with all options. Used by tests inside and outside the library.
+//! Random scenarios of all replication policies with all options. Used by tests inside and outside
+//! the library.
 
 use std::ops::{Deref, DerefMut};
 
@@ -65,13 +66,21 @@ impl Draw {
     }
 
     fn maybe(&mut self, option: &str) -> String {
-        if self.coin() { format!(", {option}") } else { String::new() }
+        if self.coin() {
+            format!(", {option}")
+        } else {
+            String::new()
+        }
     }
 
     /// A scenario without clients: a policy and further lines of the namespace.
     pub(crate) fn scenario(&mut self, policy: &str, more: &str) -> String {
         let (seed, network) = (self.from(0, 1_000), self.one_of(&NETWORKS));
-        let keys = self.one_of(&["count = 1", "count = 4", "count = 30, popularity.zipf = 1.1"]);
+        let keys = self.one_of(&[
+            "count = 1",
+            "count = 4",
+            "count = 30, popularity.zipf = 1.1",
+        ]);
         let replicas = &self.replicas;
         format!(
             "seed = {seed}\ntrials = 1\nwarmup = \"2s\"\nhorizon = \"12s\"\n\
@@ -110,10 +119,14 @@ impl Draw {
     }
 
     fn contacts(&mut self, most: u64) -> String {
-        let (every, direction) =
-            (self.one_of(&["20ms", "300ms", "1s"]), self.one_of(&["push", "pull", "both"]));
-        let (timing, scan) =
-            (self.one_of(&["spread", "in-step", "poisson"]), self.one_of(&["0s", "0s", "100ms"]));
+        let (every, direction) = (
+            self.one_of(&["20ms", "300ms", "1s"]),
+            self.one_of(&["push", "pull", "both"]),
+        );
+        let (timing, scan) = (
+            self.one_of(&["spread", "in-step", "poisson"]),
+            self.one_of(&["0s", "0s", "100ms"]),
+        );
         let fan_out = self.from(1, most - 1);
         format!(
             "{{ every = \"{every}\", fan_out = {fan_out}, direction = \"{direction}\", timing = \"{timing}\", \
@@ -136,7 +149,12 @@ impl Draw {
         let lag = if together {
             String::new()
         } else {
-            self.one_of(&["", ", lag.exponential.mean = \"200ms\"", ", lag.constant = \"1s\""]).to_owned()
+            self.one_of(&[
+                "",
+                ", lag.exponential.mean = \"200ms\"",
+                ", lag.constant = \"1s\"",
+            ])
+            .to_owned()
         };
         format!("fan_out = {fan_out}{lag}")
     }
@@ -159,8 +177,16 @@ impl Draw {
             Some(place) if draw.coin() => format!(", {name} = [\"{place}\"]"),
             _ => String::new(),
         };
-        let learners = if members.len() > 3 { member(self, "learners") } else { String::new() };
-        let witnesses = if members.len() > 2 { member(self, "witnesses") } else { String::new() };
+        let learners = if members.len() > 3 {
+            member(self, "learners")
+        } else {
+            String::new()
+        };
+        let witnesses = if members.len() > 2 {
+            member(self, "witnesses")
+        } else {
+            String::new()
+        };
         let timeout = self.one_of(&["200ms", "1s"]);
         let notice = self.one_of(&["0s", "0s", "100ms"]);
         let wait = self.one_of(&["0s", "0s", "10ms"]);
@@ -184,7 +210,11 @@ impl Draw {
             true => self.maybe("hedge = \"30ms\""),
             false => String::new(),
         };
-        let read_repair = if r == 1 && read_repair == "blocking" { "none" } else { read_repair };
+        let read_repair = if r == 1 && read_repair == "blocking" {
+            "none"
+        } else {
+            read_repair
+        };
         format!(
             "quorum = {{ r = {r}, w = {w}, coordinator = {coordinator}, reads_to = \"{reads_to}\", \
              read_repair = \"{read_repair}\"{hints}{anti_entropy}{hedge} }}"
@@ -204,11 +234,15 @@ impl Draw {
         let n = self.n();
         match self.from(0, 3) {
             0 | 1 => self.consensus(&["\"lease\"", "\"read-index\"", "\"log\"", "\"follower\""]),
-            2 => self.primary_backup(&["\"synchronous\"", "\"asynchronous\"", "{ dynamic = 1 }"], "primary"),
+            2 => self.primary_backup(
+                &["\"synchronous\"", "\"asynchronous\"", "{ dynamic = 1 }"],
+                "primary",
+            ),
             _ => {
                 let (r, w) = (self.from(n / 2 + 1, n), self.from(n / 2 + 1, n));
                 let copies = self.from((r.max(w) + 1).min(n), n);
-                self.quorum(r, w, "blocking").replacen("{ r", &format!("{{ n = {copies}, r"), 1)
+                self.quorum(r, w, "blocking")
+                    .replacen("{ r", &format!("{{ n = {copies}, r"), 1)
             }
         }
     }
@@ -242,11 +276,16 @@ impl Draw {
         )
     }
 
-    /// A primary whose backups are bounded in versions and nanoseconds behind; `u64::MAX` for no bound.
+    /// A primary whose backups are bounded in versions and nanoseconds behind; `u64::MAX` for no
+    /// bound.
     pub(crate) fn bounded(&mut self) -> (String, u64, u64) {
         let primary = self.a_replica();
         let versions = self.one_of(&[1, 2, 5, u64::MAX]);
-        let millis = if versions == u64::MAX { 300 } else { self.one_of(&[50, 300, u64::MAX]) };
+        let millis = if versions == u64::MAX {
+            300
+        } else {
+            self.one_of(&[50, 300, u64::MAX])
+        };
         let waits = self.one_of(&["nobody", "reader", "writer"]);
         let fan_out = self.fan_out(true);
         let mut bounds = format!("waits = \"{waits}\"");
@@ -261,7 +300,9 @@ impl Draw {
                 "consensus = {{ leader = \"{primary}\", reads = \"local\", bounds = {{ {bounds} }} }}"
             ),
             false => {
-                format!("primary-backup = {{ primary = \"{primary}\", {fan_out}, bounds = {{ {bounds} }} }}")
+                format!(
+                    "primary-backup = {{ primary = \"{primary}\", {fan_out}, bounds = {{ {bounds} }} }}"
+                )
             }
         };
         (policy, versions, millis.saturating_mul(1_000_000))

@@ -7,8 +7,8 @@ use super::draw::Draw;
 use crate::lab::trial;
 
 impl Draw {
-    /// One or two sites of clients are down for a while. Links to and sites of other locations may be slow, lossy or
-    /// down.
+    /// One or two sites of clients are down for a while. Links to and sites of other locations may
+    /// be slow, lossy or down.
     fn detours(&mut self, clients: &[&str]) -> String {
         let mut faults = String::new();
         for (at, place) in clients.iter().enumerate() {
@@ -31,14 +31,16 @@ impl Draw {
             let end = self.one_of(clients);
             let what = harm.replace("ENDS", &format!("from = \"{end}\"{one_way}"));
             let (from, lasting) = (self.from(500, 6_000), self.one_of(&[1_500, 4_000]));
-            faults += &format!("[fault.link{at}]\nwhat.{what}\nat = \"{from}ms\"\nfor = \"{lasting}ms\"\n");
+            faults += &format!(
+                "[fault.link{at}]\nwhat.{what}\nat = \"{from}ms\"\nfor = \"{lasting}ms\"\n"
+            );
         }
         faults
     }
 }
 
-/// Arrivals every 100 ms with a random phase: exactly 100 in 10 s at each of three locations. Each operation
-/// completes or fails exactly once, wherever it goes and whatever messages are lost.
+/// Arrivals every 100 ms with a random phase: exactly 100 in 10 s at each of three locations. Each
+/// operation completes or fails exactly once, wherever it goes and whatever messages are lost.
 #[test]
 fn each_redirected_operation_ends_exactly_once() {
     let mut failed = [0; 2];
@@ -63,7 +65,11 @@ fn each_redirected_operation_ends_exactly_once() {
         let ops = OpKind::ALL.map(|kind| tally.all.op(kind));
         let answers: u64 = ops.iter().map(|op| op.latency.count()).sum();
         let failures: u64 = ops.iter().map(|op| op.failed.iter().sum::<u64>()).sum();
-        assert_eq!(answers + failures, 300, "{failures} failed in scenario {index}:\n{text}");
+        assert_eq!(
+            answers + failures,
+            300,
+            "{failures} failed in scenario {index}:\n{text}"
+        );
         failed[usize::from(failures > 0)] += 1;
     }
     assert!(failed[1] > 50, "hardly anything failed: {failed:?}");

@@ -14,9 +14,10 @@ const MIXES: [&str; 3] = [
 
 const USERS: &str = "sessions = { users = 5, route_change = 0.3 }";
 
-/// One replica orders all operations of a key: the leader of a log while it has a lease or a majority, or the primary.
-/// With R and W above one half and blocking repair, a read stores its result at enough replicas that no later read
-/// misses it (Attiya, Bar-Noy, Dolev, J. ACM 42(1), 1995). Half of the histories have outages, so leaders are elected.
+/// One replica orders all operations of a key: the leader of a log while it has a lease or a
+/// majority, or the primary. With R and W above one half and blocking repair, a read stores its
+/// result at enough replicas that no later read misses it (Attiya, Bar-Noy, Dolev, J. ACM 42(1),
+/// 1995). Half of the histories have outages, so leaders are elected.
 #[test]
 #[ignore = "slow: 3 s"]
 fn linearizable_policies_are_linearizable() {
@@ -24,7 +25,11 @@ fn linearizable_policies_are_linearizable() {
     for index in 0..400 {
         let mut draw = Draw::new("linearizable", index, 1, 5);
         let policy = draw.linearizable_of_so_many();
-        let outages = if draw.coin() { draw.outages() } else { String::new() };
+        let outages = if draw.coin() {
+            draw.outages()
+        } else {
+            String::new()
+        };
         let mut text = draw.scenario(&policy, &outages) + &draw.clients(&MIXES, USERS);
         if index % 2 == 0 {
             text += &draw.faults(&EDGES);
@@ -35,7 +40,10 @@ fn linearizable_policies_are_linearizable() {
         unknown += returns.iter().filter(|op| op.end == u64::MAX).count();
     }
     println!("{operations} operations, {unknown} writes with an unknown result");
-    assert!(operations > 50_000 && unknown > 100, "{operations} {unknown}");
+    assert!(
+        operations > 50_000 && unknown > 100,
+        "{operations} {unknown}"
+    );
 }
 
 /// Under each of these policies some read returns an older version than an earlier read.
@@ -43,13 +51,19 @@ fn linearizable_policies_are_linearizable() {
 fn other_policies_are_not() {
     type Policy = fn(&mut Draw) -> String;
     let policies: [(&str, Policy); 7] = [
-        ("R + W > N without read repair", |draw| draw.quorum(draw.n() / 2 + 1, draw.n() / 2 + 1, "none")),
+        ("R + W > N without read repair", |draw| {
+            draw.quorum(draw.n() / 2 + 1, draw.n() / 2 + 1, "none")
+        }),
         ("with asynchronous read repair", |draw| {
             draw.quorum(draw.n() / 2 + 1, draw.n() / 2 + 1, "asynchronous")
         }),
-        ("asynchronous backups", |draw| draw.primary_backup(&["\"asynchronous\""], "nearest")),
+        ("asynchronous backups", |draw| {
+            draw.primary_backup(&["\"asynchronous\""], "nearest")
+        }),
         ("a log read locally", |draw| draw.consensus(&["\"local\""])),
-        ("a log read in the past", |draw| draw.consensus(&["{ past = \"1s\" }"])),
+        ("a log read in the past", |draw| {
+            draw.consensus(&["{ past = \"1s\" }"])
+        }),
         ("many primaries", Draw::multi_primary),
         ("gossip", Draw::gossip),
     ];
@@ -67,7 +81,8 @@ fn other_policies_are_not() {
     }
 }
 
-/// A replica or cache answers a read with a token only if it has everything that the user has read or written.
+/// A replica or cache answers a read with a token only if it has everything that the user has read
+/// or written.
 #[test]
 fn tokens_guarantee_read_your_writes_and_monotonic_reads() {
     let mut operations = 0;
@@ -86,7 +101,11 @@ fn tokens_guarantee_read_your_writes_and_monotonic_reads() {
             &["wait", "other-replica", "wait"]
         });
         let timeout = draw.one_of(&["", ", timeout = \"200ms\""]);
-        let mut more = if draw.coin() { draw.outages() } else { String::new() };
+        let mut more = if draw.coin() {
+            draw.outages()
+        } else {
+            String::new()
+        };
         more += draw.one_of(&[
             "",
             "cache.edge = { ttl = \"1s\", write_through = 0.5 }",
@@ -96,8 +115,9 @@ fn tokens_guarantee_read_your_writes_and_monotonic_reads() {
         let text = draw.scenario(&policy, &more) + &draw.clients(&MIXES, &token);
         let [returns, _] = histories(&text);
         for op in &returns {
-            let broken =
-                ["read_your_writes", "monotonic_reads"].iter().any(|&name| op.reported.2.contains(name));
+            let broken = ["read_your_writes", "monotonic_reads"]
+                .iter()
+                .any(|&name| op.reported.2.contains(name));
             assert!(!broken, "{op:?} in scenario {index}:\n{text}");
         }
         operations += returns.len();

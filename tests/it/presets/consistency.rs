@@ -29,7 +29,11 @@ fn strongly_consistent_presets_are_never_stale() {
     for name in strong {
         // Each replica is down in turn, and returns without the writes that it has missed.
         let scenario = load(find(name), &[]);
-        let Case { namespaces, locations, .. } = &scenario.cases[0];
+        let Case {
+            namespaces,
+            locations,
+            ..
+        } = &scenario.cases[0];
         let outage = |(at, replica): (usize, &LocationIx)| {
             format!(
                 "{{ replicas = [{:?}], at = \"{}s\", for = \"3s\" }}",
@@ -37,13 +41,28 @@ fn strongly_consistent_presets_are_never_stale() {
                 4 + 7 * at
             )
         };
-        let outages: Vec<String> =
-            namespaces[0].placement.at.iter().enumerate().take(4).map(outage).collect();
+        let outages: Vec<String> = namespaces[0]
+            .placement
+            .at
+            .iter()
+            .enumerate()
+            .take(4)
+            .map(outage)
+            .collect();
         // The quorums of Riak are sloppy, so it promises nothing then.
-        let outages = if name == "riak" { String::new() } else { outages.join(", ") };
+        let outages = if name == "riak" {
+            String::new()
+        } else {
+            outages.join(", ")
+        };
         let found = show(
             name,
-            &["trials=2", "warmup=2s", "horizon=32s", &format!("namespace.kv.outages=[{outages}]")],
+            &[
+                "trials=2",
+                "warmup=2s",
+                "horizon=32s",
+                &format!("namespace.kv.outages=[{outages}]"),
+            ],
         );
         assert_eq!(found.read("stale_rate", "rate").value, 0.0, "{name}");
     }

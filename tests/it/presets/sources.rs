@@ -2,16 +2,26 @@
 
 use edgelag_scenario as scenario;
 
-/// In the tables of namespaces and clients, each line with a figure must cite a source from the head of the file or
-/// be marked as an assumption, on the line itself or in the comment directly above.
+/// In the tables of namespaces and clients, each line with a figure must cite a source from the
+/// head of the file or be marked as an assumption, on the line itself or in the comment directly
+/// above.
 #[test]
 fn each_figure_has_a_source() {
     let mut wrong = Vec::new();
     for preset in scenario::presets() {
-        let head: String = preset.text.lines().take_while(|line| line.starts_with('#')).collect();
+        let head: String = preset
+            .text
+            .lines()
+            .take_while(|line| line.starts_with('#'))
+            .collect();
         for (number, entry) in figures(preset.text) {
-            let sources: Vec<&str> = entry.match_indices('[').map(|(at, _)| &entry[at..]).collect();
-            let cited = sources.iter().filter_map(|text| text.split_inclusive(']').next());
+            let sources: Vec<&str> = entry
+                .match_indices('[')
+                .map(|(at, _)| &entry[at..])
+                .collect();
+            let cited = sources
+                .iter()
+                .filter_map(|text| text.split_inclusive(']').next());
             let cited: Vec<&str> = cited.filter(|text| is_citation(text)).collect();
             let in_head = cited.iter().all(|source| head.contains(source));
             if !in_head || cited.is_empty() && !entry.contains("ASSUMPTION") {
@@ -19,19 +29,25 @@ fn each_figure_has_a_source() {
             }
         }
     }
-    assert!(wrong.is_empty(), "no source, or one that the head does not list:\n{}", wrong.join("\n"));
+    assert!(
+        wrong.is_empty(),
+        "no source, or one that the head does not list:\n{}",
+        wrong.join("\n")
+    );
 }
 
 /// `[1]` to `[99]`.
 fn is_citation(text: &str) -> bool {
-    let inner = text.strip_prefix('[').and_then(|text| text.strip_suffix(']'));
+    let inner = text
+        .strip_prefix('[')
+        .and_then(|text| text.strip_suffix(']'));
     inner.is_some_and(|inner| {
         (1..=2).contains(&inner.len()) && inner.bytes().all(|byte| byte.is_ascii_digit())
     })
 }
 
-/// The lines with a figure in those tables, with their own comment and the one directly above. A value over several
-/// lines without comments counts as one line.
+/// The lines with a figure in those tables, with their own comment and the one directly above. A
+/// value over several lines without comments counts as one line.
 fn figures(text: &str) -> Vec<(usize, String)> {
     let mut found = Vec::new();
     let (mut table, mut above, mut open) = (String::new(), String::new(), 0_i32);
@@ -71,7 +87,15 @@ fn figures(text: &str) -> Vec<(usize, String)> {
 fn a_figure_without_a_source_is_found() {
     let text = "[namespace.kv]\nttl = \"60s\"\n# [1]\na = 1\nb = 2  # ASSUMPTION\nc = [\n  3,\n]\n[locations]\nd = 4\n";
     let found = figures(text);
-    let entries: Vec<(usize, &str)> = found.iter().map(|(number, entry)| (*number, entry.trim())).collect();
+    let entries: Vec<(usize, &str)> = found
+        .iter()
+        .map(|(number, entry)| (*number, entry.trim()))
+        .collect();
     assert_eq!(entries, [(2, ""), (4, "# [1]"), (5, "ASSUMPTION"), (7, "")]);
-    assert!(is_citation("[1]") && is_citation("[12]") && !is_citation("[\"IAD\"]") && !is_citation("[a]"));
+    assert!(
+        is_citation("[1]")
+            && is_citation("[12]")
+            && !is_citation("[\"IAD\"]")
+            && !is_citation("[a]")
+    );
 }

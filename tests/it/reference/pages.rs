@@ -14,13 +14,18 @@ pub(super) fn head(title: &str, about: &str) -> String {
 
 /// Text in a cell of a table.
 pub(super) fn cell(text: &str) -> String {
-    text.split_whitespace().collect::<Vec<_>>().join(" ").replace('|', "\\|")
+    text.split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ")
+        .replace('|', "\\|")
 }
 
 /// The codes that `edgelag --help` lists.
 pub(super) fn exit_codes() -> String {
     let help = Folder::empty().edgelag("--help").run().exits(0).stdout();
-    let (_, list) = help.split_once("\nExit codes:\n").expect("the help lists exit codes");
+    let (_, list) = help
+        .split_once("\nExit codes:\n")
+        .expect("the help lists exit codes");
     let mut codes: Vec<(&str, String)> = Vec::new();
     for line in list.lines().take_while(|line| line.starts_with("  ")) {
         let first = line.trim_start().split(' ').next().unwrap();
@@ -32,8 +37,14 @@ pub(super) fn exit_codes() -> String {
             }
         }
     }
-    assert!(codes.len() > 4, "exit codes are no longer found in `edgelag --help`:\n{list}");
-    let mut page = head("Exit codes", "Every command ends with one of the following codes.");
+    assert!(
+        codes.len() > 4,
+        "exit codes are no longer found in `edgelag --help`:\n{list}"
+    );
+    let mut page = head(
+        "Exit codes",
+        "Every command ends with one of the following codes.",
+    );
     page += "\n| Code | Meaning |\n|---|---|\n";
     for (code, meaning) in codes {
         let _ = writeln!(page, "| {code} | {} |", cell(&meaning));
@@ -49,13 +60,23 @@ pub(super) fn files() -> String {
     page += "\n| File | Content |\n|---|---|\n";
     for table in TABLES {
         let anchor = anchor(table.name);
-        let _ = writeln!(page, "| [`{}`](#{anchor}) | {} |", table.name, cell(table.about));
+        let _ = writeln!(
+            page,
+            "| [`{}`](#{anchor}) | {} |",
+            table.name,
+            cell(table.about)
+        );
     }
     page += "| `*.svg` | Charts, drawn from the tables. With `--png` also as PNG, if edgelag was built with `--features png`. |\n";
-    page += "| `report.html` | All tables and charts on one page for the browser; works offline. |\n";
+    page +=
+        "| `report.html` | All tables and charts on one page for the browser; works offline. |\n";
     page += "| `run.json` | Scenario, seed, version and command of the run, to repeat it, and all that the page shows. |\n";
     for table in TABLES {
-        let _ = write!(page, "\n## `{}`\n\n{}\n\n| Column | Content |\n|---|---|\n", table.name, table.about);
+        let _ = write!(
+            page,
+            "\n## `{}`\n\n{}\n\n| Column | Content |\n|---|---|\n",
+            table.name, table.about
+        );
         for column in table.columns() {
             let _ = writeln!(page, "| `{}` | {} |", column.name, cell(column.meaning));
         }
@@ -69,7 +90,8 @@ pub(super) fn metrics() -> String {
                  *Independent* names the events that count as independent where a share is 0 or 1: one late write, for \
                  example, makes many stale reads. All other intervals rest on independent trials.";
     let mut page = head("Metrics", about);
-    page += "\n| Metric | Meaning | Unit | Range | Statistics | Operations | Better | Independent |\n";
+    page +=
+        "\n| Metric | Meaning | Unit | Range | Statistics | Operations | Better | Independent |\n";
     page += "|---|---|---|---|---|---|---|---|\n";
     for metric in METRICS {
         let better = match metric.better {
@@ -84,17 +106,43 @@ pub(super) fn metrics() -> String {
             Independent::Fetches => "fetches",
             Independent::WritesOrOperations => "writes or operations",
         };
-        let Metric { name, meaning, unit, ops, .. } = metric;
-        let ops = ops.iter().map(|op| format!("`{op}`")).collect::<Vec<_>>().join(", ");
-        let cells = [cell(meaning), format!("`{unit}`"), metric.range().to_owned(), stats(metric), ops];
-        let _ = writeln!(page, "| `{name}` | {} | {better} | {independent} |", cells.join(" | "));
+        let Metric {
+            name,
+            meaning,
+            unit,
+            ops,
+            ..
+        } = metric;
+        let ops = ops
+            .iter()
+            .map(|op| format!("`{op}`"))
+            .collect::<Vec<_>>()
+            .join(", ");
+        let cells = [
+            cell(meaning),
+            format!("`{unit}`"),
+            metric.range().to_owned(),
+            stats(metric),
+            ops,
+        ];
+        let _ = writeln!(
+            page,
+            "| `{name}` | {} | {better} | {independent} |",
+            cells.join(" | ")
+        );
     }
     page
 }
 
 /// The statistics of a metric, and those at single locations if they differ.
 fn stats(metric: &Metric) -> String {
-    let list = |stats: &[&str]| stats.iter().map(|stat| format!("`{stat}`")).collect::<Vec<_>>().join(", ");
+    let list = |stats: &[&str]| {
+        stats
+            .iter()
+            .map(|stat| format!("`{stat}`"))
+            .collect::<Vec<_>>()
+            .join(", ")
+    };
     match (metric.stats, metric.at_locations) {
         (all, at) if all == at => list(all),
         (all, []) => format!("{}; not by location", list(all)),
@@ -105,6 +153,8 @@ fn stats(metric: &Metric) -> String {
 
 /// Where links find a heading.
 pub(super) fn anchor(heading: &str) -> String {
-    let kept = heading.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_' | ' '));
+    let kept = heading
+        .chars()
+        .filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_' | ' '));
     kept.collect::<String>().to_lowercase().replace(' ', "-")
 }

@@ -55,16 +55,34 @@ pub(super) fn page() -> String {
         prefix: String::new(),
     };
     writer.section(
-        &Section { path: String::new(), schema: schema.as_object().unwrap(), about: "" },
+        &Section {
+            path: String::new(),
+            schema: schema.as_object().unwrap(),
+            about: "",
+        },
         "Top level",
     );
     writer.open_sections();
     let mut written = BTreeSet::new();
-    while let Some((&name, &schema)) = writer.shared.iter().find(|(name, _)| !written.contains(*name)) {
+    while let Some((&name, &schema)) = writer
+        .shared
+        .iter()
+        .find(|(name, _)| !written.contains(*name))
+    {
         written.insert(name);
-        let about = schema.get("description").and_then(Value::as_str).unwrap_or_default();
+        let about = schema
+            .get("description")
+            .and_then(Value::as_str)
+            .unwrap_or_default();
         writer.prefix = format!("{name}: ");
-        writer.section(&Section { path: String::new(), schema, about }, name);
+        writer.section(
+            &Section {
+                path: String::new(),
+                schema,
+                about,
+            },
+            name,
+        );
         writer.open_sections();
     }
     writer.page
@@ -82,9 +100,16 @@ impl<'s> Writer<'s> {
     }
 
     fn section(&mut self, section: &Section<'s>, heading: &str) {
-        assert!(self.anchors.insert(anchor(heading)), "two sections are called {heading}");
+        assert!(
+            self.anchors.insert(anchor(heading)),
+            "two sections are called {heading}"
+        );
         let is_nested = section.path.replace(".NAME", "").contains('.') || !self.prefix.is_empty();
-        let _ = write!(self.page, "\n{} {heading}\n", if is_nested { "###" } else { "##" });
+        let _ = write!(
+            self.page,
+            "\n{} {heading}\n",
+            if is_nested { "###" } else { "##" }
+        );
         if !section.about.is_empty() {
             let _ = write!(self.page, "\n{}\n", sentence(section.about));
         }
@@ -105,8 +130,12 @@ impl<'s> Writer<'s> {
     /// The keys of a table, or the values that a key may have.
     fn rows(&mut self, section: &Section<'s>) -> String {
         let mut rows = String::new();
-        for (key, property) in
-            section.schema.get("properties").and_then(Value::as_object).into_iter().flatten()
+        for (key, property) in section
+            .schema
+            .get("properties")
+            .and_then(Value::as_object)
+            .into_iter()
+            .flatten()
         {
             let property = property.as_object().unwrap();
             let described = described(property);
@@ -114,14 +143,21 @@ impl<'s> Writer<'s> {
         }
         for choice in choices(section.schema).into_iter().flatten() {
             let choice = choice.as_object().unwrap();
-            match (choice.get("const"), choice.get("properties").and_then(Value::as_object)) {
+            match (
+                choice.get("const"),
+                choice.get("properties").and_then(Value::as_object),
+            ) {
                 (Some(value), _) => {
                     let _ = writeln!(rows, "| `{value}` | | | {} |", cell(described(choice)));
                 }
                 (None, Some(properties)) => {
                     for (key, property) in properties {
-                        rows +=
-                            &self.row(&section.path, key, property.as_object().unwrap(), described(choice));
+                        rows += &self.row(
+                            &section.path,
+                            key,
+                            property.as_object().unwrap(),
+                            described(choice),
+                        );
                     }
                 }
                 (None, None) => {
@@ -133,8 +169,18 @@ impl<'s> Writer<'s> {
         rows
     }
 
-    fn row(&mut self, path: &str, key: &str, property: &'s Map<String, Value>, about: &'s str) -> String {
-        let path = if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
+    fn row(
+        &mut self,
+        path: &str,
+        key: &str,
+        property: &'s Map<String, Value>,
+        about: &'s str,
+    ) -> String {
+        let path = if path.is_empty() {
+            key.to_owned()
+        } else {
+            format!("{path}.{key}")
+        };
         let default = property.get("default").filter(|default| !default.is_null());
         let default = default.map_or_else(String::new, |default| format!("`{default}`"));
         let kind = self.kind(property, &path, about);
@@ -150,37 +196,71 @@ impl<'s> Writer<'s> {
                 self.shared.insert(heading, definition);
                 return format!("[{}](#{})", heading.to_lowercase(), anchor(heading));
             }
-            let about = if about.is_empty() { described(definition) } else { about };
+            let about = if about.is_empty() {
+                described(definition)
+            } else {
+                about
+            };
             return self.kind(definition, path, about);
         }
-        if let Some([only]) = schema.get("allOf").and_then(Value::as_array).map(Vec::as_slice) {
+        if let Some([only]) = schema
+            .get("allOf")
+            .and_then(Value::as_array)
+            .map(Vec::as_slice)
+        {
             return self.kind(only.as_object().unwrap(), path, about);
         }
         if let Some(choices) = schema.get("anyOf").and_then(Value::as_array) {
             let choices = choices.iter().map(|choice| choice.as_object().unwrap());
-            let choices = choices.filter(|choice| choice.get("type").is_none_or(|kind| kind != "null"));
-            // Every number can be uncertain; the page says so once.
             let choices =
-                choices.filter(|choice| choice.get("$ref").is_none_or(|it| it != "#/definitions/Uncertain"));
-            let mut kinds: Vec<String> = choices.map(|choice| self.kind(choice, path, about)).collect();
+                choices.filter(|choice| choice.get("type").is_none_or(|kind| kind != "null"));
+            // Every number can be uncertain; the page says so once.
+            let choices = choices.filter(|choice| {
+                choice
+                    .get("$ref")
+                    .is_none_or(|it| it != "#/definitions/Uncertain")
+            });
+            let mut kinds: Vec<String> = choices
+                .map(|choice| self.kind(choice, path, about))
+                .collect();
             kinds.dedup();
             return kinds.join(" or ");
         }
         if choices(schema).is_some() || schema.contains_key("properties") {
-            let what = if choices(schema).is_some() { "choice" } else { "table" };
-            self.open.push(Section { path: path.to_owned(), schema, about });
+            let what = if choices(schema).is_some() {
+                "choice"
+            } else {
+                "table"
+            };
+            self.open.push(Section {
+                path: path.to_owned(),
+                schema,
+                about,
+            });
             return format!("[{what}](#{})", anchor(&self.heading(path)));
         }
         let kind = match schema.get("type") {
             Some(Value::Array(kinds)) => kinds[0].as_str(),
             kind => kind.and_then(Value::as_str),
         };
-        match (kind, schema.get("items"), schema.get("additionalProperties").and_then(Value::as_object)) {
+        match (
+            kind,
+            schema.get("items"),
+            schema
+                .get("additionalProperties")
+                .and_then(Value::as_object),
+        ) {
             (Some("array"), Some(items), _) => {
-                format!("list of {}", self.kind(items.as_object().unwrap(), path, about))
+                format!(
+                    "list of {}",
+                    self.kind(items.as_object().unwrap(), path, about)
+                )
             }
             (Some("object"), _, Some(each)) => {
-                format!("{} per name", self.kind(each, &format!("{path}.NAME"), about))
+                format!(
+                    "{} per name",
+                    self.kind(each, &format!("{path}.NAME"), about)
+                )
             }
             (kind, ..) => kind.unwrap_or("any").replace("object", "table"),
         }
@@ -192,7 +272,10 @@ fn choices(schema: &Map<String, Value>) -> Option<&Vec<Value>> {
 }
 
 fn described(schema: &Map<String, Value>) -> &str {
-    schema.get("description").and_then(Value::as_str).unwrap_or_default()
+    schema
+        .get("description")
+        .and_then(Value::as_str)
+        .unwrap_or_default()
 }
 
 /// With a capital letter and a full stop.

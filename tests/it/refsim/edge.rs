@@ -3,7 +3,8 @@
 use super::{Recorded, compares, quorum_store};
 use crate::lab::{Finding, run};
 
-/// Edges read through caches from a quorum store. Its coordinator is at the origin, where writes begin.
+/// Edges read through caches from a quorum store. Its coordinator is at the origin, where writes
+/// begin.
 struct EdgeStore {
     edges: u32,
     /// Per second.
@@ -28,11 +29,16 @@ impl EdgeStore {
             "request = {up}, response = {down}, write_request = {out}, read_request = {out}, write_ack = {back}, \
              read_response = {back}"
         );
-        let text = quorum_store(&legs, "{ at = 'origin' }", (self.n, self.r, self.w), self.seconds)
-            .keys(self.keys)
-            .with(&format!("cache.edge = {}", self.cache))
-            .readers(&edges.join(" "), &format!("{}/s", self.reads))
-            .writers("origin", self.writes);
+        let text = quorum_store(
+            &legs,
+            "{ at = 'origin' }",
+            (self.n, self.r, self.w),
+            self.seconds,
+        )
+        .keys(self.keys)
+        .with(&format!("cache.edge = {}", self.cache))
+        .readers(&edges.join(" "), &format!("{}/s", self.reads))
+        .writers("origin", self.writes);
         run(&text.text())
     }
 }
@@ -76,8 +82,9 @@ fn ttl0_strict_own_fetches() {
     compares("ttl0-strict-own-fetches", &found, &recorded);
 }
 
-/// The same with coalescing. Reads can be stale despite the strict quorum, because they may share a fetch that had
-/// already been answered. In the reference model reads share a fetch even if the TTL is 0. Here it must be longer.
+/// The same with coalescing. Reads can be stale despite the strict quorum, because they may share a
+/// fetch that had already been answered. In the reference model reads share a fetch even if the TTL
+/// is 0. Here it must be longer.
 ///
 /// ```json
 /// {"model": "edge", "edges": 2, "read_rate": 20, "write_rate": 2, "keys": 20, "zipf": 0.8, "ttl_ms": 0,

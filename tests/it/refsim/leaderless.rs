@@ -21,7 +21,9 @@ struct Leaderless {
 impl Leaderless {
     fn run(&self) -> Finding {
         let [w, a, r, s] = self.legs;
-        let legs = format!("write_request = {w}, write_ack = {a}, read_request = {r}, read_response = {s}");
+        let legs = format!(
+            "write_request = {w}, write_ack = {a}, read_request = {r}, read_response = {s}"
+        );
         let text = quorum_store(&legs, "'local'", (self.n, self.r, self.w), self.seconds)
             .keys(self.keys)
             .readers("hub", &format!("{}/s", self.reads))

@@ -1,12 +1,13 @@
-//! Comparison with an independent simulator: a small Python program (standard library only, no shared code) with the
-//! same definitions. Each setting was run there once, with 20 replications and seed 1. Its specification is next to
-//! the recorded results: mean and 95 % half-width over replications. In specifications, delays are `exp` by mean,
-//! `lognormal` by median and sigma, and `uniform` by bounds, in milliseconds. Rates are per second: `read_rate` per
-//! edge, and `write_rate` at the origin.
+//! Comparison with an independent simulator: a small Python program (standard library only, no
+//! shared code) with the same definitions. Each setting was run there once, with 20 replications
+//! and seed 1. Its specification is next to the recorded results: mean and 95 % half-width over
+//! replications. In specifications, delays are `exp` by mean, `lognormal` by median and sigma, and
+//! `uniform` by bounds, in milliseconds. Rates are per second: `read_rate` per edge, and
+//! `write_rate` at the origin.
 //!
-//! Omits `lat_max`, which is not a stable statistic, and `lat_p95`, which adds nothing to `p50` and `p99`. The Python
-//! percentiles are means over replications, while this program merges all trials. With thousands of reads in each,
-//! the bias is far below the intervals.
+//! Omits `lat_max`, which is not a stable statistic, and `lat_p95`, which adds nothing to `p50` and
+//! `p99`. The Python percentiles are means over replications, while this program merges all trials.
+//! With thousands of reads in each, the bias is far below the intervals.
 
 mod edge;
 mod leaderless;
@@ -25,38 +26,52 @@ const T_975: f64 = 2.093;
 /// The 99.995 % quantile of Student's t with 38 degrees of freedom, for two sets of 20 trials.
 const T_99995: f64 = 4.346;
 
-/// Asserts that the difference from the recorded result lies within its 99.99 % interval. There are more than a hundred
-/// comparisons, so one in ten random seeds would fail at 99.9 %.
+/// Asserts that the difference from the recorded result lies within its 99.99 % interval. There are
+/// more than a hundred comparisons, so one in ten random seeds would fail at 99.9 %.
 fn compares(setting: &str, found: &Finding, recorded: &[Recorded]) {
     for &Recorded(figure, mean, half_width) in recorded {
         let estimate = estimate(found, figure);
-        let here = if estimate.interval.is_some() { standard_error(&estimate) } else { 0.0 };
+        let here = if estimate.interval.is_some() {
+            standard_error(&estimate)
+        } else {
+            0.0
+        };
         let there = half_width / T_975;
         let off = estimate.value - mean;
         let within = T_99995 * here.hypot(there) + resolution(figure) * mean;
-        let comparison =
-            format!("{setting} {figure}: {:.7} for {mean:.7}, {off:+.2e} of {within:.2e}", estimate.value);
+        let comparison = format!(
+            "{setting} {figure}: {:.7} for {mean:.7}, {off:+.2e} of {within:.2e}",
+            estimate.value
+        );
         println!("{comparison}");
         assert!(off.abs() <= within, "{comparison}");
     }
 }
 
 fn resolution(figure: &str) -> f64 {
-    if figure.contains("_p") { RESOLUTION } else { 0.0 }
+    if figure.contains("_p") {
+        RESOLUTION
+    } else {
+        0.0
+    }
 }
 
 fn estimate(found: &Finding, figure: &str) -> Estimate {
     let behind = |k: usize| found.share(|tally| (tally.all.behind_by(k), reads(tally)));
     match figure {
         // Events that never occurred have the value 0 and a bound in both programs.
-        "stale_rate" if found.read("stale_rate", "rate").value == 0.0 => {
-            Estimate { interval: None, ..found.read("stale_rate", "rate") }
-        }
+        "stale_rate" if found.read("stale_rate", "rate").value == 0.0 => Estimate {
+            interval: None,
+            ..found.read("stale_rate", "rate")
+        },
         "stale_rate" => found.read("stale_rate", "rate"),
         "mean_k" => found.read("behind", "mean"),
-        "mean_delta_ms" => {
-            found.ratio(|tally| (tally.all.op(OpKind::Read).judged.overdue as f64 / 1e6, reads(tally)))
-        }
+        "mean_delta_ms" => found.ratio(|tally| {
+            (
+                tally.all.op(OpKind::Read).judged.overdue as f64 / 1e6,
+                reads(tally),
+            )
+        }),
         "P_k0" => behind(0),
         "P_k1" => behind(1),
         "P_k2" => behind(2),

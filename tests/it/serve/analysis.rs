@@ -2,25 +2,36 @@
 
 use super::server::{Server, json};
 
-/// Paris changes a value that Tokyo has in its cache. Two operations later, Tokyo reads the old one.
+/// Paris changes a value that Tokyo has in its cache. Two operations later, Tokyo reads the old
+/// one.
 pub(super) fn session_with_a_stale_read(options: &str) -> Server {
     let server = Server::start(&format!("--clock manual {options}"));
     server.put("CDG", "user123", "light");
     server.get("NRT", "user123");
     server.put("CDG", "user123", "dark");
-    assert_eq!(server.get("NRT", "user123").header("EL-Stale"), Some("edge-cache"));
+    assert_eq!(
+        server.get("NRT", "user123").header("EL-Stale"),
+        Some("edge-cache")
+    );
     server
 }
 
-/// By hand: the cache in Tokyo keeps the first version for 60 s, so a much shorter time to live makes the read fresh.
+/// By hand: the cache in Tokyo keeps the first version for 60 s, so a much shorter time to live
+/// makes the read fresh.
 #[test]
 fn a_stale_read_is_explained() {
     for options in ["", "--no-traffic"] {
         let server = session_with_a_stale_read(options);
         let why = json(&server.request("GET", "/edgelag/why?id=3").send().unwrap());
         let heading = why["heading"].as_str().unwrap();
-        assert!(heading.contains("NRT") && heading.contains("key user123"), "{heading}");
-        assert!(heading.contains("version 1 instead of version 2"), "{heading}");
+        assert!(
+            heading.contains("NRT") && heading.contains("key user123"),
+            "{heading}"
+        );
+        assert!(
+            heading.contains("version 1 instead of version 2"),
+            "{heading}"
+        );
         assert!(!why["events"].as_array().unwrap().is_empty());
         assert!(!why["changes"].as_array().unwrap().is_empty());
         assert!(why["diagram"].as_str().unwrap().contains("<svg"));
@@ -35,13 +46,24 @@ fn results_are_written_on_request() {
     let server = session_with_a_stale_read("--no-traffic --record session");
     let answer = server.request("POST", "/edgelag/results").send().unwrap();
     assert_eq!(json(&answer)["results"], "session/results");
-    assert!(server.folder.text("session/results/summary.csv").contains(",*,read,stale_rate,rate,0.5,"));
+    assert!(
+        server
+            .folder
+            .text("session/results/summary.csv")
+            .contains(",*,read,stale_rate,rate,0.5,")
+    );
     let page = server.request("GET", "/edgelag/report").send().unwrap();
     assert!(page.as_str().unwrap().contains("</html>"));
     server.put("CDG", "user123", "blue");
     let folder = server.stop();
-    assert!(folder.text("session/values.jsonl").contains("blue"), "the end replaces the earlier recording");
-    let unrecorded = Server::start("--clock manual").request("POST", "/edgelag/results").send().unwrap();
+    assert!(
+        folder.text("session/values.jsonl").contains("blue"),
+        "the end replaces the earlier recording"
+    );
+    let unrecorded = Server::start("--clock manual")
+        .request("POST", "/edgelag/results")
+        .send()
+        .unwrap();
     assert_eq!(unrecorded.status_code, 400);
 }
 
@@ -49,7 +71,10 @@ fn results_are_written_on_request() {
 #[test]
 fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
     let limits = "limits = { min_ttl = \"30s\", source = \"made up\" }\nkeys.count";
-    let server = Server::of(&super::SCENARIO.replace("keys.count", limits), "--clock manual --no-traffic");
+    let server = Server::of(
+        &super::SCENARIO.replace("keys.count", limits),
+        "--clock manual --no-traffic",
+    );
     server.put("CDG", "k", "old");
     server.get("NRT", "k");
     server.put("CDG", "k", "new");
@@ -61,28 +86,52 @@ fn a_customer_of_a_service_gets_advice_that_a_customer_can_follow() {
         changes.contains("ttl=30s") && !changes.contains("purge") && !changes.contains(" 20"),
         "{changes}"
     );
-    assert!(advice.contains("Durable Object") && advice.contains("no less than 30 s"), "{advice}");
-    let own = json(&session_with_a_stale_read("").request("GET", "/edgelag/why?id=3").send().unwrap());
-    assert!(own["changes"].to_string().contains("purge") && own["advice"] == serde_json::json!([]), "{own}");
+    assert!(
+        advice.contains("Durable Object") && advice.contains("no less than 30 s"),
+        "{advice}"
+    );
+    let own = json(
+        &session_with_a_stale_read("")
+            .request("GET", "/edgelag/why?id=3")
+            .send()
+            .unwrap(),
+    );
+    assert!(
+        own["changes"].to_string().contains("purge") && own["advice"] == serde_json::json!([]),
+        "{own}"
+    );
 }
 
-/// The rejected request must leave no number of a key behind, which the replay would not have; with two copies on three
-/// replicas, the number decides where a key is. The trace has the key encoded, and no TTL of the scenario has an effect on it.
+/// The rejected request must leave no number of a key behind, which the replay would not have; with
+/// two copies on three replicas, the number decides where a key is. The trace has the key encoded,
+/// and no TTL of the scenario has an effect on it.
 #[test]
 fn a_read_is_explained_with_its_own_key_and_without_useless_tests() {
-    let scenario =
-        super::SCENARIO.replace("[\"CDG\"]", "[\"CDG\", \"IAD\", \"SIN\"]").replace("r = 1", "n = 2, r = 1");
+    let scenario = super::SCENARIO
+        .replace("[\"CDG\"]", "[\"CDG\", \"IAD\", \"SIN\"]")
+        .replace("r = 1", "n = 2, r = 1");
     let server = Server::of(&scenario, "--clock manual --no-traffic");
     let bulk = server.request("PUT", "/client/v4/accounts/a/storage/kv/namespaces/kv/bulk");
     let body = r#"[{"key":"a","value":"1"},{"key":"b","value":"1","expiration_ttl":1}]"#;
     assert_eq!(bulk.with_body(body).send().unwrap().status_code, 400);
     server.put("CDG", "user:1", "old");
     server.advance(5.0);
-    server.request("GET", "/user:1?cache_ttl=3600").with_header("EL-Location", "NRT").send().unwrap();
+    server
+        .request("GET", "/user:1?cache_ttl=3600")
+        .with_header("EL-Location", "NRT")
+        .send()
+        .unwrap();
     server.put("CDG", "user:1", "new");
     server.advance(200.0);
     server.get("NRT", "user:1");
     let why = json(&server.request("GET", "/edgelag/why?id=3").send().unwrap());
-    assert!(why["heading"].as_str().unwrap().contains("key user:1:"), "{why}");
-    assert!(!why["changes"].to_string().contains("TTL"), "{}", why["changes"]);
+    assert!(
+        why["heading"].as_str().unwrap().contains("key user:1:"),
+        "{why}"
+    );
+    assert!(
+        !why["changes"].to_string().contains("TTL"),
+        "{}",
+        why["changes"]
+    );
 }

@@ -10,29 +10,45 @@ use crate::edgelag::{Folder, until};
 /// Sends a request with exactly these headers. Returns the whole answer.
 fn send(address: &str, request: &str, headers: &str) -> String {
     let mut stream = TcpStream::connect(address.trim_start_matches("http://")).unwrap();
-    write!(stream, "{request} HTTP/1.1\r\n{headers}\r\nEL-Location: CDG\r\nConnection: close\r\n\r\n")
-        .unwrap();
+    write!(
+        stream,
+        "{request} HTTP/1.1\r\n{headers}\r\nEL-Location: CDG\r\nConnection: close\r\n\r\n"
+    )
+    .unwrap();
     let mut answer = String::new();
     stream.read_to_string(&mut answer).unwrap();
     answer
 }
 
-/// Headers as browsers send them (Fetch Metadata Request Headers, W3C), and whether they are refused.
+/// Headers as browsers send them (Fetch Metadata Request Headers, W3C), and whether they are
+/// refused.
 const HEADERS: [(&str, bool); 13] = [
     ("Host: 127.0.0.1:9", false),
     ("Host: [::1]:9", false),
-    ("Host: LocalHost:9\r\nOrigin: http://localhost:9\r\nSec-Fetch-Site: same-origin", false),
+    (
+        "Host: LocalHost:9\r\nOrigin: http://localhost:9\r\nSec-Fetch-Site: same-origin",
+        false,
+    ),
     ("Host: localhost:9\r\nSec-Fetch-Site: none", false),
     ("Host: allowed.example:9", false),
     // After DNS rebinding, the page and the server have the same origin.
-    ("Host: evil.example:9\r\nOrigin: http://evil.example:9\r\nSec-Fetch-Site: same-origin", true),
+    (
+        "Host: evil.example:9\r\nOrigin: http://evil.example:9\r\nSec-Fetch-Site: same-origin",
+        true,
+    ),
     ("Host: localhost.evil.example", true),
     // They reach this machine, too, but without `Sec-Fetch-Site`.
     ("Host: 0.0.0.0:9", true),
     ("Host: [::ffff:7f00:1]:9", true),
     // Pictures have no `Origin`.
-    ("Host: 127.0.0.1:9\r\nSec-Fetch-Site: cross-site\r\nSec-Fetch-Dest: image", true),
-    ("Host: 127.0.0.1:9\r\nSec-Fetch-Site: same-site\r\nSec-Fetch-Dest: iframe", true),
+    (
+        "Host: 127.0.0.1:9\r\nSec-Fetch-Site: cross-site\r\nSec-Fetch-Dest: image",
+        true,
+    ),
+    (
+        "Host: 127.0.0.1:9\r\nSec-Fetch-Site: same-site\r\nSec-Fetch-Dest: iframe",
+        true,
+    ),
     ("Host: 127.0.0.1:9\r\nOrigin: http://127.0.0.1:10", true),
     ("Host: 127.0.0.1:9\r\nOrigin: null", true),
 ];
@@ -44,7 +60,11 @@ fn assert_closed(address: &str, page: &str, others: &[&str]) {
         |request: &str, headers: &str| send(address, request, headers).starts_with("HTTP/1.1 403");
     for request in others.iter().chain([&page]) {
         for (headers, refused) in HEADERS.into_iter().chain([(LINK, *request != page)]) {
-            assert_eq!(is_refused(request, headers), refused, "{request}\n{headers}");
+            assert_eq!(
+                is_refused(request, headers),
+                refused,
+                "{request}\n{headers}"
+            );
         }
     }
     assert!(send(address, page, "Host: evil.example:9").contains("--allow-host evil.example"));
@@ -54,15 +74,27 @@ fn assert_closed(address: &str, page: &str, others: &[&str]) {
 fn other_sites_cannot_use_the_store() {
     let server = Server::start("--clock manual --allow-host allowed.example");
     let value = "GET /client/v4/accounts/a/storage/kv/namespaces/kv/values/k";
-    let others = ["GET /k", "DELETE /k", value, "GET /edgelag/log", "POST /edgelag/reset?session=a"];
+    let others = [
+        "GET /k",
+        "DELETE /k",
+        value,
+        "GET /edgelag/log",
+        "POST /edgelag/reset?session=a",
+    ];
     assert_closed(&server.address, "GET /edgelag/", &others);
 }
 
 #[test]
 fn other_sites_cannot_use_the_playground() {
     let folder = Folder::empty();
-    let mut play = folder.edgelag("play --address 127.0.0.1:0 --allow-host allowed.example").start();
-    let line = BufReader::new(play.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+    let mut play = folder
+        .edgelag("play --address 127.0.0.1:0 --allow-host allowed.example")
+        .start();
+    let line = BufReader::new(play.stdout.take().unwrap())
+        .lines()
+        .next()
+        .unwrap()
+        .unwrap();
     let checked = std::panic::catch_unwind(|| {
         assert_closed(line.trim_start_matches("open "), "GET /", &["POST /answer"])
     });
@@ -74,21 +106,40 @@ fn other_sites_cannot_use_the_playground() {
 fn a_browser_does_not_run_a_value() {
     let server = Server::start("--clock manual");
     server.put("CDG", "k", "<!doctype html><script>alert(1)</script>");
-    for path in ["/k", "/client/v4/accounts/a/storage/kv/namespaces/kv/values/k"] {
+    for path in [
+        "/k",
+        "/client/v4/accounts/a/storage/kv/namespaces/kv/values/k",
+    ] {
         let answer = send(&server.address, &format!("GET {path}"), "Host: localhost");
-        let headers = ["200 OK", "content-type: application/octet-stream", "x-content-type-options: nosniff"];
-        assert!(headers.iter().all(|header| answer.contains(header)), "{answer}");
+        let headers = [
+            "200 OK",
+            "content-type: application/octet-stream",
+            "x-content-type-options: nosniff",
+        ];
+        assert!(
+            headers.iter().all(|header| answer.contains(header)),
+            "{answer}"
+        );
     }
 }
 
 /// A day with 20,000 reads a second takes many minutes.
 #[test]
 fn a_long_advance_blocks_neither_requests_nor_the_end() {
-    let server = Server::of(&SCENARIO.replace("\"1/s\"", "\"10000/s\""), "--clock manual");
+    let server = Server::of(
+        &SCENARIO.replace("\"1/s\"", "\"10000/s\""),
+        "--clock manual",
+    );
     server.put("CDG", "k", "value");
     let mut advance = TcpStream::connect(server.address.trim_start_matches("http://")).unwrap();
-    advance.write_all(b"POST /edgelag/advance?seconds=80000 HTTP/1.1\r\n\r\n").unwrap();
-    let now = || json(&server.request("GET", "/edgelag/clock").send().unwrap())["now"].as_f64().unwrap();
+    advance
+        .write_all(b"POST /edgelag/advance?seconds=80000 HTTP/1.1\r\n\r\n")
+        .unwrap();
+    let now = || {
+        json(&server.request("GET", "/edgelag/clock").send().unwrap())["now"]
+            .as_f64()
+            .unwrap()
+    };
     until("time advances", || now() > 1.0);
     assert_eq!(server.get("NRT", "k").as_str().unwrap(), "value");
     assert!(now() < 40_000.0);
@@ -98,25 +149,48 @@ fn a_long_advance_blocks_neither_requests_nor_the_end() {
 /// By hand: of two reads in Tokyo, the second is stale.
 #[test]
 fn a_killed_server_leaves_its_log_and_its_recording() {
-    let mut server = super::analysis::session_with_a_stale_read("--no-traffic --record session --log log");
+    let mut server =
+        super::analysis::session_with_a_stale_read("--no-traffic --record session --log log");
     let messages = server.kill();
-    let link = format!("stale read of \"user123\" at NRT (edge-cache): {}/edgelag/?why=3", server.address);
+    let link = format!(
+        "stale read of \"user123\" at NRT (edge-cache): {}/edgelag/?why=3",
+        server.address
+    );
     assert!(messages.contains(&link), "{messages}");
     assert_eq!(server.folder.text("log").lines().count(), 4);
-    assert_eq!(server.folder.text("session/values.jsonl").lines().count(), 2);
-    server.folder.edgelag("run session/scenario.toml -q -o again").run().exits(0);
-    assert!(server.folder.text("again/summary.csv").contains(",*,read,stale_rate,rate,0.5,"));
+    assert_eq!(
+        server.folder.text("session/values.jsonl").lines().count(),
+        2
+    );
+    server
+        .folder
+        .edgelag("run session/scenario.toml -q -o again")
+        .run()
+        .exits(0);
+    assert!(
+        server
+            .folder
+            .text("again/summary.csv")
+            .contains(",*,read,stale_rate,rate,0.5,")
+    );
 }
 
-/// Two cities read 2,000 times a second for 1,500 s: six million operations, more than the server keeps in memory.
+/// Two cities read 2,000 times a second for 1,500 s: six million operations, more than the server
+/// keeps in memory.
 #[test]
 #[ignore = "release: 15 s"]
 fn a_long_session_is_recorded_completely() {
-    let scenario = SCENARIO.replace("\"1/s\"", "\"2000/s\"").replace("count = 100", "count = 1");
+    let scenario = SCENARIO
+        .replace("\"1/s\"", "\"2000/s\"")
+        .replace("count = 100", "count = 1");
     let server = Server::of(&scenario, "--clock manual --record session");
     server.put("CDG", "a-key-with-a-long-name", "value");
     server.advance(1_500.0);
-    let rows =
-        server.stop().bytes("session/operations-0.csv").into_iter().filter(|&byte| byte == b'\n').count();
+    let rows = server
+        .stop()
+        .bytes("session/operations-0.csv")
+        .into_iter()
+        .filter(|&byte| byte == b'\n')
+        .count();
     assert!((5_990_000..6_010_000).contains(&rows), "{rows}");
 }

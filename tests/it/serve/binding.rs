@@ -11,7 +11,9 @@ const MANUAL: &str = "--clock manual --no-traffic";
 fn a_value_has_metadata_and_expires() {
     let server = Server::start(MANUAL);
     let put = server.request("PUT", "/a%20b%2Fc?urlencoded=true&expiration_ttl=60");
-    let put = put.with_header("EL-Location", "CDG").with_header("CF-KV-Metadata", "{\"name\":\"Zoë\"}");
+    let put = put
+        .with_header("EL-Location", "CDG")
+        .with_header("CF-KV-Metadata", "{\"name\":\"Zoë\"}");
     assert_eq!(put.with_body("value").send().unwrap().status_code, 200);
     let found = server.get("CDG", "a%20b%2Fc");
     assert_eq!((found.status_code, found.as_str().unwrap()), (200, "value"));
@@ -27,7 +29,9 @@ fn a_value_has_metadata_and_expires() {
 fn a_read_sets_how_long_the_cache_keeps_the_value() {
     let server = Server::start(MANUAL);
     server.put("CDG", "k", "old");
-    let read = server.request("GET", "/k?urlencoded=true&cache_ttl=300").with_header("EL-Location", "NRT");
+    let read = server
+        .request("GET", "/k?urlencoded=true&cache_ttl=300")
+        .with_header("EL-Location", "NRT");
     assert_eq!(read.send().unwrap().as_str().unwrap(), "old");
     server.put("CDG", "k", "new");
     server.advance(299.0);
@@ -41,19 +45,33 @@ fn several_keys_are_read_at_once() {
     let server = Server::start(MANUAL);
     server.put("CDG", "b", "{\"theme\":\"dark\"}");
     let read = |body: Value| -> Value {
-        let request = server.request("POST", "/bulk/get").with_header("EL-Location", "CDG");
+        let request = server
+            .request("POST", "/bulk/get")
+            .with_header("EL-Location", "CDG");
         json(&request.with_body(body.to_string()).send().unwrap())
     };
     let text = read(json!({ "keys": ["b", "a"], "cacheTtl": "60" }));
     assert_eq!(text.to_string(), r#"{"b":"{\"theme\":\"dark\"}","a":null}"#);
     let parsed = read(json!({ "keys": ["b"], "type": "json", "withMetadata": true }));
-    assert_eq!(parsed, json!({ "b": { "value": { "theme": "dark" }, "metadata": null } }));
-    let stream = server.request("POST", "/bulk/get").with_header("EL-Location", "CDG");
-    let stream = stream.with_body(json!({ "keys": ["b"], "type": "stream" }).to_string()).send().unwrap();
-    assert_eq!(stream.status_code, 400, "Workers KV reads several keys only as text or JSON");
+    assert_eq!(
+        parsed,
+        json!({ "b": { "value": { "theme": "dark" }, "metadata": null } })
+    );
+    let stream = server
+        .request("POST", "/bulk/get")
+        .with_header("EL-Location", "CDG");
+    let stream = stream
+        .with_body(json!({ "keys": ["b"], "type": "stream" }).to_string())
+        .send()
+        .unwrap();
+    assert_eq!(
+        stream.status_code, 400,
+        "Workers KV reads several keys only as text or JSON"
+    );
 }
 
-/// Keys are in the order of their names, and a cursor continues after the last one. Metadata is text in a string.
+/// Keys are in the order of their names, and a cursor continues after the last one. Metadata is
+/// text in a string.
 #[test]
 fn keys_are_listed_in_pages() {
     let server = Server::start(MANUAL);
@@ -67,16 +85,27 @@ fn keys_are_listed_in_pages() {
         .send()
         .unwrap();
     let list = |query: &str| -> Value {
-        let request = server.request("GET", &format!("/?{query}")).with_header("EL-Location", "CDG");
+        let request = server
+            .request("GET", &format!("/?{query}"))
+            .with_header("EL-Location", "CDG");
         json(&request.send().unwrap())
     };
     let first = list("prefix=user%3A&key_count_limit=2");
-    assert_eq!(first["keys"], json!([{ "name": "user:1" }, { "name": "user:2", "metadata": "{\"a\":1}" }]));
+    assert_eq!(
+        first["keys"],
+        json!([{ "name": "user:1" }, { "name": "user:2", "metadata": "{\"a\":1}" }])
+    );
     assert_eq!(first["list_complete"], false);
     let cursor = first["cursor"].as_str().unwrap();
     let second = list(&format!("prefix=user%3A&key_count_limit=2&cursor={cursor}"));
-    assert_eq!(second, json!({ "keys": [{ "name": "user:3" }], "list_complete": true }));
-    assert_eq!(list("prefix=user%3A&key_count_limit=3")["list_complete"], true);
+    assert_eq!(
+        second,
+        json!({ "keys": [{ "name": "user:3" }], "list_complete": true })
+    );
+    assert_eq!(
+        list("prefix=user%3A&key_count_limit=3")["list_complete"],
+        true
+    );
     server.at("CDG", "DELETE", "other").send().unwrap();
     assert_eq!(list("")["keys"].as_array().unwrap().len(), 3);
 }
@@ -87,13 +116,25 @@ fn a_list_lacks_new_keys_that_can_be_read() {
     let server = Server::start(MANUAL);
     server.put("CDG", "a", "x");
     let count = |location: &str| {
-        let request = server.request("GET", "/").with_header("EL-Location", location);
-        json(&request.send().unwrap())["keys"].as_array().unwrap().len()
+        let request = server
+            .request("GET", "/")
+            .with_header("EL-Location", location);
+        json(&request.send().unwrap())["keys"]
+            .as_array()
+            .unwrap()
+            .len()
     };
     assert_eq!(count("NRT"), 1);
     server.put("CDG", "b", "x");
     server.advance(5.0);
-    assert_eq!((count("NRT"), count("CDG"), server.get("NRT", "b").status_code), (1, 2, 200));
+    assert_eq!(
+        (
+            count("NRT"),
+            count("CDG"),
+            server.get("NRT", "b").status_code
+        ),
+        (1, 2, 200)
+    );
     server.advance(56.0);
     assert_eq!(count("NRT"), 2);
 }
@@ -103,8 +144,13 @@ fn a_list_lacks_new_keys_that_can_be_read() {
 fn limits_are_those_of_workers_kv() {
     let server = Server::start(MANUAL);
     let put = |query: &str, size: usize, metadata: usize| {
-        let request = server.request("PUT", &format!("/k?{query}")).with_header("EL-Location", "CDG");
-        let request = request.with_header("CF-KV-Metadata", format!("\"{}\"", "m".repeat(metadata - 2)));
+        let request = server
+            .request("PUT", &format!("/k?{query}"))
+            .with_header("EL-Location", "CDG");
+        let request = request.with_header(
+            "CF-KV-Metadata",
+            format!("\"{}\"", "m".repeat(metadata - 2)),
+        );
         request.with_body(vec![b'x'; size]).send().unwrap()
     };
     assert_eq!(put("", 25 << 20, 1_024).status_code, 200);
@@ -112,9 +158,17 @@ fn limits_are_those_of_workers_kv() {
     assert_eq!(put("", 1, 1_025).status_code, 413);
     let short = put("expiration_ttl=5", 1, 2);
     let reason = "Invalid expiration_ttl of 5. Expiration TTL must be at least 60.";
-    assert_eq!((short.status_code, short.reason_phrase.as_str()), (400, reason));
+    assert_eq!(
+        (short.status_code, short.reason_phrase.as_str()),
+        (400, reason)
+    );
     let status = |method: &str, path: &str| {
-        server.request(method, path).with_header("EL-Location", "CDG").send().unwrap().status_code
+        server
+            .request(method, path)
+            .with_header("EL-Location", "CDG")
+            .send()
+            .unwrap()
+            .status_code
     };
     assert_eq!(status("GET", "/k?cache_ttl=29"), 400);
     assert_eq!(status("GET", "/?key_count_limit=1001"), 400);
@@ -126,11 +180,15 @@ fn limits_are_those_of_workers_kv() {
 /// The scenario limits the writes of a key to one per second, as Workers KV does.
 #[test]
 fn frequent_writes_of_a_key_are_rejected() {
-    let scenario = super::SCENARIO.replace("keys.count", "quota.writes_per_key = \"1/s\"\nkeys.count");
+    let scenario =
+        super::SCENARIO.replace("keys.count", "quota.writes_per_key = \"1/s\"\nkeys.count");
     let server = Server::of(&scenario, MANUAL);
     server.put("CDG", "k", "1");
     let rejected = server.at("CDG", "PUT", "k").with_body("2").send().unwrap();
-    assert_eq!((rejected.status_code, rejected.reason_phrase.as_str()), (429, "Too Many Requests"));
+    assert_eq!(
+        (rejected.status_code, rejected.reason_phrase.as_str()),
+        (429, "Too Many Requests")
+    );
     server.advance(1.0);
     server.put("CDG", "k", "3");
 }
@@ -138,13 +196,27 @@ fn frequent_writes_of_a_key_are_rejected() {
 /// The limits of the scenario's system replace those of Workers KV.
 #[test]
 fn the_scenario_sets_limits() {
-    let limits = "limits = { value = \"1KiB\", min_ttl = \"5min\", source = \"made up\" }\nkeys.count";
+    let limits =
+        "limits = { value = \"1KiB\", min_ttl = \"5min\", source = \"made up\" }\nkeys.count";
     let server = Server::of(&super::SCENARIO.replace("keys.count", limits), MANUAL);
-    let put =
-        |size: usize| server.at("CDG", "PUT", "k").with_body(vec![b'x'; size]).send().unwrap().status_code;
+    let put = |size: usize| {
+        server
+            .at("CDG", "PUT", "k")
+            .with_body(vec![b'x'; size])
+            .send()
+            .unwrap()
+            .status_code
+    };
     assert_eq!((put(1_024), put(1_025)), (200, 413));
-    let short = server.request("GET", "/k?cache_ttl=299").with_header("EL-Location", "CDG").send().unwrap();
-    assert_eq!(short.reason_phrase, "Invalid cache_ttl of 299. Cache TTL must be at least 300.");
+    let short = server
+        .request("GET", "/k?cache_ttl=299")
+        .with_header("EL-Location", "CDG")
+        .send()
+        .unwrap();
+    assert_eq!(
+        short.reason_phrase,
+        "Invalid cache_ttl of 299. Cache TTL must be at least 300."
+    );
 }
 
 /// Each location has its own port, in the order of the scenario.
@@ -153,8 +225,15 @@ fn a_port_stands_for_a_location() {
     let server = Server::start("--clock manual --no-traffic --port-per-location");
     assert_eq!(server.ports.len(), 2);
     server.put("CDG", "k", "old");
-    let get = |port: usize| minreq::get(format!("http://{}/k", server.ports[port])).send().unwrap();
-    assert_eq!([0, 1].map(|port| get(port).header("EL-Latency-Ms").unwrap().to_owned()), ["0", "100"]);
+    let get = |port: usize| {
+        minreq::get(format!("http://{}/k", server.ports[port]))
+            .send()
+            .unwrap()
+    };
+    assert_eq!(
+        [0, 1].map(|port| get(port).header("EL-Latency-Ms").unwrap().to_owned()),
+        ["0", "100"]
+    );
     let missing = server.request("GET", "/k").send().unwrap();
     assert_eq!(missing.status_code, 400, "no header and no port");
 }

@@ -28,10 +28,15 @@ fn concurrent_requests_get_their_own_answers() {
         }
     });
     let log = json(&server.request("GET", "/edgelag/log").send().unwrap());
-    assert_eq!(log.as_array().unwrap().len(), 8 * 50 * 2, "nothing is lost and nothing is executed twice");
+    assert_eq!(
+        log.as_array().unwrap().len(),
+        8 * 50 * 2,
+        "nothing is lost and nothing is executed twice"
+    );
 }
 
-/// Half requests, clients that do not read, and garbage occupy connections, but others are still served.
+/// Half requests, clients that do not read, and garbage occupy connections, but others are still
+/// served.
 #[test]
 fn broken_clients_do_not_disturb_others() {
     let server = Server::start("--clock manual --no-traffic");
@@ -62,7 +67,9 @@ fn many_connections_can_be_idle() {
     server.put("CDG", "k", "value");
     for at in [0, 699] {
         let stream = &mut idle[at];
-        stream.write_all(b"GET /k HTTP/1.1\r\nEL-Location: CDG\r\n\r\n").unwrap();
+        stream
+            .write_all(b"GET /k HTTP/1.1\r\nEL-Location: CDG\r\n\r\n")
+            .unwrap();
         let mut answer = [0; 12];
         stream.read_exact(&mut answer).unwrap();
         assert_eq!(&answer, b"HTTP/1.1 200");
@@ -79,7 +86,10 @@ fn endless_heads_are_rejected() {
     let _ = stream.write_all(head.as_bytes());
     let mut answer = [0; 12];
     let _ = stream.read_exact(&mut answer);
-    assert!(matches!(&answer, b"HTTP/1.1 431" | b"HTTP/1.1 400" | [0, ..]), "{answer:?}");
+    assert!(
+        matches!(&answer, b"HTTP/1.1 431" | b"HTTP/1.1 400" | [0, ..]),
+        "{answer:?}"
+    );
     assert_eq!(server.get("CDG", "k").status_code, 404);
 }
 
@@ -87,8 +97,16 @@ fn endless_heads_are_rejected() {
 #[test]
 fn what_cannot_be_served_is_explained() {
     let folder = crate::edgelag::Folder::with_small();
-    folder.edgelag("serve small.toml --clock fast").run().exits(2).says("use `manual`, `real`, or a factor");
-    let sweep = folder.edgelag("serve small.toml").set("sweep.seed=[1,2]").run().exits(2);
+    folder
+        .edgelag("serve small.toml --clock fast")
+        .run()
+        .exits(2)
+        .says("use `manual`, `real`, or a factor");
+    let sweep = folder
+        .edgelag("serve small.toml")
+        .set("sweep.seed=[1,2]")
+        .run()
+        .exits(2);
     sweep.says("`serve` needs a single system, but the scenario has 2 cases");
 }
 
@@ -97,7 +115,13 @@ fn what_cannot_be_served_is_explained() {
 fn an_operation_across_the_horizon_is_answered() {
     let server = Server::start("--clock manual --no-traffic --horizon 100s");
     server.advance(99.99);
-    server.request("POST", "/edgelag/clock?pace=0.01x").send().unwrap();
+    server
+        .request("POST", "/edgelag/clock?pace=0.01x")
+        .send()
+        .unwrap();
     let status = server.at("NRT", "PUT", "k").send().unwrap().status_code;
-    assert!([200, 503].contains(&status), "503 if the request comes late, not {status}");
+    assert!(
+        [200, 503].contains(&status),
+        "503 if the request comes late, not {status}"
+    );
 }

@@ -15,14 +15,23 @@ fn busy_scenario() -> String {
     SCENARIO.replace("\"1/s\"", "\"200/s\"")
 }
 
-/// The log of a session and its recording. The puts and gets at two locations include stale reads and a `cacheTtl`.
+/// The log of a session and its recording. The puts and gets at two locations include stale reads
+/// and a `cacheTtl`.
 fn recorded_session(options: &str) -> (Vec<Value>, Folder) {
-    let server =
-        Server::of(&busy_scenario(), &format!("--clock manual --log log.jsonl --record session {options}"));
+    let server = Server::of(
+        &busy_scenario(),
+        &format!("--clock manual --log log.jsonl --record session {options}"),
+    );
     for round in 0..30 {
-        server.put(if round % 3 == 0 { "CDG" } else { "NRT" }, &format!("k%20{}", round % 4), "x");
+        server.put(
+            if round % 3 == 0 { "CDG" } else { "NRT" },
+            &format!("k%20{}", round % 4),
+            "x",
+        );
         server.get("NRT", "k%200");
-        let long = server.request("GET", "/k%201?cache_ttl=300").with_header("EL-Location", "NRT");
+        let long = server
+            .request("GET", "/k%201?cache_ttl=300")
+            .with_header("EL-Location", "NRT");
         assert!(matches!(long.send().unwrap().status_code, 200 | 404));
         server.get("CDG", "k%201");
         if round % 7 == 0 {
@@ -32,20 +41,29 @@ fn recorded_session(options: &str) -> (Vec<Value>, Folder) {
     }
     let folder = server.stop();
     let log = folder.text("log.jsonl");
-    (log.lines().map(|line| serde_json::from_str(line).unwrap()).collect(), folder)
+    (
+        log.lines()
+            .map(|line| serde_json::from_str(line).unwrap())
+            .collect(),
+        folder,
+    )
 }
 
 fn load(folder: &Folder) -> Case {
     let text = folder.bytes("session/scenario.toml");
     let files = |name: &str| Ok(folder.bytes(&format!("session/{name}")).into());
     let loaded = scenario::load("scenario.toml", &text, &[], &files);
-    loaded.unwrap_or_else(|error| panic!("{error}")).cases.remove(0)
+    loaded
+        .unwrap_or_else(|error| panic!("{error}"))
+        .cases
+        .remove(0)
 }
 
 /// The operations of one population in a trial.
 fn operations(case: &Case, clients: &str) -> Vec<Record> {
     let (_, history) = record_trial(case, 0).unwrap();
-    let is_wanted = |record: &Record| case.populations[record.client.population.index()].name == clients;
+    let is_wanted =
+        |record: &Record| case.populations[record.client.population.index()].name == clients;
     history.records.into_iter().filter(is_wanted).collect()
 }
 
@@ -57,11 +75,15 @@ fn a_replayed_session_returns_the_same_versions_and_verdicts() {
 /// The reads of simulated clients keep caches warm, so the recording contains them, too.
 #[test]
 fn simulated_clients_are_replayed_with_the_session() {
-    let (with, without) = (assert_replay_is_equal(""), assert_replay_is_equal("--no-traffic"));
+    let (with, without) = (
+        assert_replay_is_equal(""),
+        assert_replay_is_equal("--no-traffic"),
+    );
     assert_ne!(with, without, "the clients change what others read");
 }
 
-/// Compares the log of a session with its replay. Returns the version and the latency of each operation.
+/// Compares the log of a session with its replay. Returns the version and the latency of each
+/// operation.
 fn assert_replay_is_equal(options: &str) -> Vec<(Value, Value)> {
     let (log, folder) = recorded_session(options);
     let replayed = operations(&load(&folder), "outside kv");
@@ -83,27 +105,40 @@ fn assert_replay_is_equal(options: &str) -> Vec<(Value, Value)> {
         assert_eq!(logged["version"], record.version.number(), "{logged}");
         if let Outcome::Read { behind, .. } = record.outcome {
             let cause = record.cause.map(|cause| cause.name().replace('_', "-"));
-            assert_eq!((&logged["behind"], logged["cause"].as_str()), (&behind.into(), cause.as_deref()));
+            assert_eq!(
+                (&logged["behind"], logged["cause"].as_str()),
+                (&behind.into(), cause.as_deref())
+            );
             stale += u32::from(behind > 0);
         }
     }
     assert!(stale > 0, "the session has stale reads");
-    log.iter().map(|entry| (entry["version"].clone(), entry["latency_ms"].clone())).collect()
+    log.iter()
+        .map(|entry| (entry["version"].clone(), entry["latency_ms"].clone()))
+        .collect()
 }
 
-/// The folder of a session has the results that its replay writes, on any number of threads, and the values.
+/// The folder of a session has the results that its replay writes, on any number of threads, and
+/// the values.
 #[test]
 fn a_recording_has_results_and_values() {
     let (log, folder) = recorded_session("");
     let tables = |name: &str| -> Vec<(String, Vec<u8>)> {
-        folder.results(name).into_iter().filter(|(file, _)| file.ends_with(".csv")).collect()
+        folder
+            .results(name)
+            .into_iter()
+            .filter(|(file, _)| file.ends_with(".csv"))
+            .collect()
     };
     let written = tables("session/results");
     assert!(written.len() > 3);
     for threads in [1, 2] {
         let again = format!("run session/scenario.toml -o again{threads} -q --threads {threads}");
         folder.edgelag(&again).run().exits(0);
-        assert!(tables(&format!("again{threads}")) == written, "{threads} threads");
+        assert!(
+            tables(&format!("again{threads}")) == written,
+            "{threads} threads"
+        );
     }
     let values = folder.text("session/values.jsonl");
     let puts = log.iter().filter(|entry| entry["operation"] == "put");
@@ -115,19 +150,28 @@ fn a_recording_has_results_and_values() {
     );
 }
 
-/// Simulated clients have their own random numbers. In Paris, where the replica is, reads from outside in Tokyo change
-/// nothing for them.
+/// Simulated clients have their own random numbers. In Paris, where the replica is, reads from
+/// outside in Tokyo change nothing for them.
 #[test]
 fn operations_from_outside_do_not_change_the_random_numbers_of_clients() {
-    let rows: String = (0..100).map(|second| format!("{second},k{},NRT\n", second % 10)).collect();
+    let rows: String = (0..100)
+        .map(|second| format!("{second},k{},NRT\n", second % 10))
+        .collect();
     let trace = format!("time,key,location\n{rows}");
-    let outside =
-        "\n[client.\"outside kv\"]\nat = [\"CDG\", \"NRT\"]\nnamespace = \"kv\"\ntrace.file = \"t.csv\"\n";
+    let outside = "\n[client.\"outside kv\"]\nat = [\"CDG\", \"NRT\"]\nnamespace = \"kv\"\ntrace.file = \"t.csv\"\n";
     let clients_in_paris = |text: &str| -> Vec<String> {
-        let loaded = scenario::load("live.toml", text.as_bytes(), &[], &|_| Ok(trace.as_str().into()));
-        let case = loaded.unwrap_or_else(|error| panic!("{error}")).cases.remove(0);
+        let loaded = scenario::load("live.toml", text.as_bytes(), &[], &|_| {
+            Ok(trace.as_str().into())
+        });
+        let case = loaded
+            .unwrap_or_else(|error| panic!("{error}"))
+            .cases
+            .remove(0);
         let records = operations(&case, "users").into_iter();
-        records.filter(|record| record.location.index() == 0).map(|record| format!("{record:?}")).collect()
+        records
+            .filter(|record| record.location.index() == 0)
+            .map(|record| format!("{record:?}"))
+            .collect()
     };
     let alone = clients_in_paris(SCENARIO);
     assert!(alone.len() > 500);

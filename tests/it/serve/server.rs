@@ -31,20 +31,32 @@ impl Server {
         let mut child = command.start();
         let mut output = BufReader::new(child.stdout.take().expect("it is a pipe")).lines();
         let first = output.next().and_then(Result::ok).unwrap_or_default();
-        let Some(address) = first.trim_start_matches("# ").strip_prefix("listening on ").map(str::to_owned)
+        let Some(address) = first
+            .trim_start_matches("# ")
+            .strip_prefix("listening on ")
+            .map(str::to_owned)
         else {
             let output = child.wait_with_output().unwrap();
             panic!("{first}\n{}", String::from_utf8_lossy(&output.stderr));
         };
         let is_last = |line: &String| line == "  sockets = [";
-        let lines = output.map_while(Result::ok).take_while(|line| !is_last(line));
+        let lines = output
+            .map_while(Result::ok)
+            .take_while(|line| !is_last(line));
         let ports: Vec<String> = match options.contains("--port-per-location") {
             true => lines
-                .filter_map(|line| Some(line.split("address = \"").nth(1)?.split('"').next()?.into()))
+                .filter_map(|line| {
+                    Some(line.split("address = \"").nth(1)?.split('"').next()?.into())
+                })
                 .collect(),
             false => Vec::new(),
         };
-        Server { folder, address, ports, child }
+        Server {
+            folder,
+            address,
+            ports,
+            child,
+        }
     }
 
     pub(crate) fn request(&self, method: &str, path: &str) -> Request {
@@ -61,22 +73,35 @@ impl Server {
 
     /// The binding's request for a key.
     pub(crate) fn at(&self, location: &str, method: &str, key: &str) -> Request {
-        self.request(method, &format!("/{key}?urlencoded=true")).with_header("EL-Location", location)
+        self.request(method, &format!("/{key}?urlencoded=true"))
+            .with_header("EL-Location", location)
     }
 
     pub(crate) fn get(&self, location: &str, key: &str) -> Response {
-        self.at(location, "GET", key).send().expect("the server answers")
+        self.at(location, "GET", key)
+            .send()
+            .expect("the server answers")
     }
 
     #[track_caller]
     pub(crate) fn put(&self, location: &str, key: &str, value: &str) {
-        let answer = self.at(location, "PUT", key).with_body(value).send().expect("the server answers");
+        let answer = self
+            .at(location, "PUT", key)
+            .with_body(value)
+            .send()
+            .expect("the server answers");
         assert_eq!(answer.status_code, 200, "{}", answer.reason_phrase);
     }
 
     pub(crate) fn advance(&self, seconds: f64) {
         let path = format!("/edgelag/advance?seconds={seconds}");
-        assert_eq!(self.request("POST", &path).send().expect("the server answers").status_code, 200);
+        assert_eq!(
+            self.request("POST", &path)
+                .send()
+                .expect("the server answers")
+                .status_code,
+            200
+        );
     }
 
     /// Ends the server without a warning. Returns what it has printed on standard error.
@@ -88,7 +113,12 @@ impl Server {
     /// Ends the server as a user does, and returns its folder.
     pub(crate) fn stop(mut self) -> Folder {
         assert!(
-            Command::new("kill").arg("-INT").arg(self.child.id().to_string()).status().unwrap().success()
+            Command::new("kill")
+                .arg("-INT")
+                .arg(self.child.id().to_string())
+                .status()
+                .unwrap()
+                .success()
         );
         assert_eq!(self.child.wait().unwrap().code(), Some(130));
         std::mem::replace(&mut self.folder, Folder::empty())

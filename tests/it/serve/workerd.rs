@@ -1,4 +1,5 @@
-//! Real Workers on the simulated store. `.ci/run` installs workerd; without it, this test reports that and passes.
+//! Real Workers on the simulated store. `.ci/run` installs workerd; without it, this test reports
+//! that and passes.
 
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
@@ -28,13 +29,15 @@ impl Workers {
         let mut text =
             "using Workerd = import \"/workerd/workerd.capnp\";\nconst config :Workerd.Config = (\n"
                 .to_owned();
-        let (mut services, mut sockets, mut workers) = (String::new(), String::new(), String::new());
+        let (mut services, mut sockets, mut workers) =
+            (String::new(), String::new(), String::new());
         for (at, store) in server.ports[..2].iter().enumerate() {
             services += &format!(
                 "(name = \"w{at}\", worker = .worker{at}), (name = \"kv{at}\", external = (address = \"{store}\", http = ())),"
             );
-            sockets +=
-                &format!("(name = \"s{at}\", address = \"127.0.0.1:0\", http = (), service = \"w{at}\"),");
+            sockets += &format!(
+                "(name = \"s{at}\", address = \"127.0.0.1:0\", http = (), service = \"w{at}\"),"
+            );
             workers += &format!(
                 "const worker{at} :Workerd.Worker = ({embed}, compatibilityDate = \"2023-01-01\",\n  \
                  bindings = [(name = \"MY_KV_NAMESPACE\", kvNamespace = \"kv{at}\")]);\n"
@@ -44,8 +47,14 @@ impl Workers {
         std::fs::write(server.folder.at("config.capnp"), text).unwrap();
         std::fs::write(server.folder.at("worker.js"), script).unwrap();
         let mut command = Command::new("workerd");
-        command.args(["serve", "config.capnp", "--control-fd=1"]).current_dir(server.folder.at(""));
-        let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().expect("it is installed");
+        command
+            .args(["serve", "config.capnp", "--control-fd=1"])
+            .current_dir(server.folder.at(""));
+        let mut child = command
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .spawn()
+            .expect("it is installed");
         // For each socket: {"event":"listen","socket":"s0","port":40123}
         let mut ports = [0; 2];
         let messages = BufReader::new(child.stdout.take().expect("it is a pipe")).lines();
@@ -59,7 +68,9 @@ impl Workers {
 
     /// Asks the Worker at a location for the preferences of a user.
     fn get(&self, location: usize, user: &str) -> Response {
-        minreq::get(format!("http://127.0.0.1:{}/{user}", self.ports[location])).send().unwrap()
+        minreq::get(format!("http://127.0.0.1:{}/{user}", self.ports[location]))
+            .send()
+            .unwrap()
     }
 
     fn change(&self, location: usize, user: &str, preferences: &str) {
@@ -69,28 +80,50 @@ impl Workers {
     }
 }
 
-/// A user changes the theme in Paris. In Tokyo, the Worker reads the old one until the entry of its cache ends.
+/// A user changes the theme in Paris. In Tokyo, the Worker reads the old one until the entry of its
+/// cache ends.
 #[test]
 fn workers_read_old_preferences_elsewhere() {
     let tools = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
-    if Command::new("workerd").arg("--version").stdout(Stdio::null()).status().is_err() {
+    if Command::new("workerd")
+        .arg("--version")
+        .stdout(Stdio::null())
+        .status()
+        .is_err()
+    {
         return println!("workerd is not installed: no Worker runs on the simulated store");
     }
     for (file, embed) in [
-        ("worker.js", "modules = [(name = \"worker\", esModule = embed \"worker.js\")]"),
-        ("service-worker.js", "serviceWorkerScript = embed \"worker.js\""),
+        (
+            "worker.js",
+            "modules = [(name = \"worker\", esModule = embed \"worker.js\")]",
+        ),
+        (
+            "service-worker.js",
+            "serviceWorkerScript = embed \"worker.js\"",
+        ),
     ] {
         let script =
-            std::fs::read_to_string(tools.join("tools/npm/examples/preferences").join(file)).unwrap();
+            std::fs::read_to_string(tools.join("tools/npm/examples/preferences").join(file))
+                .unwrap();
         let server = Server::start("--clock manual --no-traffic --port-per-location");
         let workers = Workers::start(&server, &script, embed);
         let (paris, tokyo) = (0, 1);
         assert_eq!(workers.get(tokyo, "nobody").status_code, 404);
         server.put("CDG", "user123", r#"{"theme":"light","language":"fr"}"#);
-        assert_eq!(workers.get(tokyo, "user123").as_str().unwrap(), r#"{"theme":"light","language":"fr"}"#);
+        assert_eq!(
+            workers.get(tokyo, "user123").as_str().unwrap(),
+            r#"{"theme":"light","language":"fr"}"#
+        );
         workers.change(paris, "user123", r#"{"theme":"dark"}"#);
-        assert_eq!(workers.get(tokyo, "user123").as_str().unwrap(), r#"{"theme":"light","language":"fr"}"#);
+        assert_eq!(
+            workers.get(tokyo, "user123").as_str().unwrap(),
+            r#"{"theme":"light","language":"fr"}"#
+        );
         server.advance(61.0);
-        assert_eq!(workers.get(tokyo, "user123").as_str().unwrap(), r#"{"theme":"dark","language":"fr"}"#);
+        assert_eq!(
+            workers.get(tokyo, "user123").as_str().unwrap(),
+            r#"{"theme":"dark","language":"fr"}"#
+        );
     }
 }

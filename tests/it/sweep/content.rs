@@ -12,23 +12,36 @@ use crate::edgelag::Folder;
 /// A scenario with access to the files of the project.
 fn loaded(text: &str, settings: &[&str]) -> Scenario {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
-    let files =
-        |name: &str| fs::read(folder.join(name)).map(SourceFile::from).map_err(|error| error.to_string());
-    let settings: Vec<_> =
-        settings.iter().map(|setting| ("--set".to_owned(), (*setting).to_owned())).collect();
+    let files = |name: &str| {
+        fs::read(folder.join(name))
+            .map(SourceFile::from)
+            .map_err(|error| error.to_string())
+    };
+    let settings: Vec<_> = settings
+        .iter()
+        .map(|setting| ("--set".to_owned(), (*setting).to_owned()))
+        .collect();
     load("scenario", text.as_bytes(), &settings, &files).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// All included scenarios.
 fn scenarios() -> Vec<String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
-    let files = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    let files = files.filter(|path| path.extension().is_some_and(|extension| extension == "toml"));
+    let files = fs::read_dir(folder)
+        .unwrap()
+        .map(|entry| entry.unwrap().path());
+    let files = files.filter(|path| {
+        path.extension()
+            .is_some_and(|extension| extension == "toml")
+    });
     let texts = files.map(|path| fs::read_to_string(path).unwrap());
-    texts.chain(presets().iter().map(|preset| preset.text.to_owned())).collect()
+    texts
+        .chain(presets().iter().map(|preset| preset.text.to_owned()))
+        .collect()
 }
 
-/// Comments, empty lines, the order of merged tables and limits do not change the content. A seed does.
+/// Comments, empty lines, the order of merged tables and limits do not change the content. A seed
+/// does.
 #[test]
 #[ignore = "slow: 5 s"]
 fn formatting_does_not_change_the_content_of_a_scenario() {
@@ -36,12 +49,32 @@ fn formatting_does_not_change_the_content_of_a_scenario() {
         let scenario = loaded(&text, &[]);
         let commented = text.replace("\n[", "\n# a comment\n\n   [");
         assert!(commented != text);
-        assert_eq!(loaded(&commented, &[]).content, scenario.content, "{}", scenario.title);
+        assert_eq!(
+            loaded(&commented, &[]).content,
+            scenario.content,
+            "{}",
+            scenario.title
+        );
         // Variants are not points of a sweep, so their trials are not stored.
         if scenario.variants.is_empty() {
-            assert_eq!(loaded(&scenario.resolved, &[]).content, scenario.content, "{}", scenario.title);
-            assert_eq!(loaded(&text, &["limits.waiting=99"]).content, scenario.content, "{}", scenario.title);
-            assert_ne!(loaded(&text, &["seed=4711"]).content, scenario.content, "{}", scenario.title);
+            assert_eq!(
+                loaded(&scenario.resolved, &[]).content,
+                scenario.content,
+                "{}",
+                scenario.title
+            );
+            assert_eq!(
+                loaded(&text, &["limits.waiting=99"]).content,
+                scenario.content,
+                "{}",
+                scenario.title
+            );
+            assert_ne!(
+                loaded(&text, &["seed=4711"]).content,
+                scenario.content,
+                "{}",
+                scenario.title
+            );
         }
     }
 }
@@ -73,8 +106,10 @@ fn shards_with_an_upper_tier_are_merged() {
     let expected = undisturbed(UPPER);
     let folder = Folder::empty().file("s.toml", UPPER);
     folder.edgelag("sweep s.toml --shard 1/2").run().exits(0);
-    let folder =
-        folder.file("s.toml", format!("# Between the shards somebody has added a comment.\n{UPPER}"));
+    let folder = folder.file(
+        "s.toml",
+        format!("# Between the shards somebody has added a comment.\n{UPPER}"),
+    );
     folder.edgelag("sweep s.toml --shard 2/2").run().exits(0);
     folder.edgelag("merge results/s-shards").run().exits(0);
     assert!(folder.results("results/s") == expected, "the bytes differ");
@@ -86,19 +121,35 @@ fn trials_with_another_matrix_are_not_reused() {
     let text = UPPER.replace("rtt.constant = \"60ms\"", "rtt.matrix = \"m.csv\"");
     let matrix = |rtt: u32| {
         let places = ["GRU", "LHR", "IAD", "SYD", "NRT"];
-        let pairs =
-            places.iter().enumerate().flat_map(|(at, a)| places[at + 1..].iter().map(move |b| (a, b)));
-        pairs.fold("from,to,rtt_ms\n".to_owned(), |text, (a, b)| format!("{text}{a},{b},{rtt}\n"))
+        let pairs = places
+            .iter()
+            .enumerate()
+            .flat_map(|(at, a)| places[at + 1..].iter().map(move |b| (a, b)));
+        pairs.fold("from,to,rtt_ms\n".to_owned(), |text, (a, b)| {
+            format!("{text}{a},{b},{rtt}\n")
+        })
     };
-    let folder = Folder::empty().file("s.toml", text).file("m.csv", matrix(60));
-    folder.edgelag("sweep s.toml -q --shard 1/2 -o shard").run().exits(0);
-    folder.edgelag("sweep s.toml -q --shard 1/2 -o shard").run().exits(0);
+    let folder = Folder::empty()
+        .file("s.toml", text)
+        .file("m.csv", matrix(60));
+    folder
+        .edgelag("sweep s.toml -q --shard 1/2 -o shard")
+        .run()
+        .exits(0);
+    folder
+        .edgelag("sweep s.toml -q --shard 1/2 -o shard")
+        .run()
+        .exits(0);
     let folder = folder.file("m.csv", matrix(80));
-    folder.edgelag("sweep s.toml --shard 1/2 -o shard").run().exits(2).says("of another scenario");
+    folder
+        .edgelag("sweep s.toml --shard 1/2 -o shard")
+        .run()
+        .exits(2)
+        .says("of another scenario");
 }
 
-/// With 99 comparisons and 3 trials, a difference needs 44 standard errors (Student's t), although a longer TTL clearly
-/// gives more stale reads.
+/// With 99 comparisons and 3 trials, a difference needs 44 standard errors (Student's t), although
+/// a longer TTL clearly gives more stale reads.
 #[test]
 fn too_few_trials_for_a_ranking_give_the_range() {
     let (scenario, _) = super::FOUR.split_once("[sweep]").unwrap();

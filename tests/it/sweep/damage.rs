@@ -10,27 +10,42 @@ const JOURNAL: &str = "results/s/trials.edgelag";
 /// A folder as a killed sweep leaves it: the last trial is incomplete.
 fn killed() -> Folder {
     let folder = Folder::empty().file("s.toml", FOUR);
-    folder.edgelag("sweep s.toml --shard 1/1 -o results/s").run().exits(0);
+    folder
+        .edgelag("sweep s.toml --shard 1/1 -o results/s")
+        .run()
+        .exits(0);
     let journal = folder.bytes(JOURNAL);
     fs::write(folder.at(JOURNAL), &journal[..journal.len() / 2]).unwrap();
     folder
 }
 
-/// Each byte belongs to a mark, a length, a checksum or the data. If one is wrong, that trial runs again.
+/// Each byte belongs to a mark, a length, a checksum or the data. If one is wrong, that trial runs
+/// again.
 #[test]
 #[ignore = "slow: 6 s"]
 fn damaged_trials_are_run_again() {
     let expected = undisturbed(FOUR);
     let whole = killed();
     let bytes = whole.bytes(JOURNAL);
-    let second = bytes.windows(8).enumerate().filter(|(_, window)| window == b"edgelag1").nth(1).unwrap().0;
+    let second = bytes
+        .windows(8)
+        .enumerate()
+        .filter(|(_, window)| window == b"edgelag1")
+        .nth(1)
+        .unwrap()
+        .0;
     let cut = bytes[..bytes.len() - 7].to_vec();
     let changed = |at: usize| {
         let mut bytes = bytes.clone();
         bytes[at] ^= 0x55;
         bytes
     };
-    let noise = [&bytes[..second], &b"edgelag1 and then nothing"[..], &bytes[second..]].concat();
+    let noise = [
+        &bytes[..second],
+        &b"edgelag1 and then nothing"[..],
+        &bytes[second..],
+    ]
+    .concat();
     let doubled = [&bytes[..], &bytes[second..]].concat();
     for damaged in [
         cut,
@@ -44,13 +59,17 @@ fn damaged_trials_are_run_again() {
         let folder = Folder::empty().file("s.toml", FOUR);
         fs::create_dir_all(folder.at("results/s")).unwrap();
         fs::write(folder.at(JOURNAL), damaged).unwrap();
-        folder.edgelag("sweep s.toml").run().exits(0).says("resuming: ");
+        folder
+            .edgelag("sweep s.toml")
+            .run()
+            .exits(0)
+            .says("resuming: ");
         assert!(folder.results("results/s") == expected, "the bytes differ");
     }
 }
 
-/// A file without the header of a journal may be a damaged journal or belong to another program. It is not
-/// overwritten.
+/// A file without the header of a journal may be a damaged journal or belong to another program. It
+/// is not overwritten.
 #[test]
 fn a_file_without_a_header_is_not_overwritten() {
     let damaged = {
@@ -63,10 +82,19 @@ fn a_file_without_a_header_is_not_overwritten() {
         fs::create_dir_all(folder.at("results/s")).unwrap();
         fs::write(folder.at(JOURNAL), bytes).unwrap();
         let ran = folder.edgelag("sweep s.toml").run().exits(2);
-        ran.says("trials.edgelag is damaged, or is not a file of saved trials").says("move or delete it");
-        folder.edgelag("merge results/s -o m").run().exits(2).says("is damaged, or");
+        ran.says("trials.edgelag is damaged, or is not a file of saved trials")
+            .says("move or delete it");
+        folder
+            .edgelag("merge results/s -o m")
+            .run()
+            .exits(2)
+            .says("is damaged, or");
         assert!(folder.bytes(JOURNAL) == bytes, "it is lost");
-        folder.edgelag("sweep s.toml --force").run().exits(0).says_nothing();
+        folder
+            .edgelag("sweep s.toml --force")
+            .run()
+            .exits(0)
+            .says_nothing();
     }
 }
 
@@ -84,13 +112,20 @@ fn trials_of_another_scenario_are_refused() {
     let folder = killed();
     let before = folder.bytes(JOURNAL);
     for args in ["--seed 9", "--trials 4", "--set namespace.kv.keys.count=6"] {
-        let ran = folder.edgelag(&format!("sweep s.toml {args}")).run().exits(2);
+        let ran = folder
+            .edgelag(&format!("sweep s.toml {args}"))
+            .run()
+            .exits(2);
         ran.says("of another scenario, seed or settings")
             .says("they were written by `edgelag sweep s.toml")
             .says("this command is `edgelag sweep s.toml")
             .says("or delete the file to start again");
     }
-    folder.edgelag("sweep s.toml --shard 1/2 -o results/s").run().exits(2).says("of shard 1 of 1");
+    folder
+        .edgelag("sweep s.toml --shard 1/2 -o results/s")
+        .run()
+        .exits(2)
+        .says("of shard 1 of 1");
     assert!(folder.bytes(JOURNAL) == before);
 }
 
@@ -100,7 +135,11 @@ fn a_second_process_is_refused() {
     let folder = Folder::empty().file("s.toml", FOUR.replace("10s", "1000000s"));
     let mut first = folder.edgelag("sweep s.toml").start();
     until("the file", || folder.at(JOURNAL).exists());
-    folder.edgelag("sweep s.toml").run().exits(4).says("another run is writing to this folder");
+    folder
+        .edgelag("sweep s.toml")
+        .run()
+        .exits(4)
+        .says("another run is writing to this folder");
     first.kill().unwrap();
     first.wait().unwrap();
 }

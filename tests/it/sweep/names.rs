@@ -6,11 +6,18 @@ use super::FOUR;
 use crate::lab::load;
 
 fn swept(axis: &str) -> String {
-    format!("{}[sweep]\n{axis}\n", FOUR.split_once("[sweep]\n").unwrap().0)
+    format!(
+        "{}[sweep]\n{axis}\n",
+        FOUR.split_once("[sweep]\n").unwrap().0
+    )
 }
 
 fn labels(scenario: &Scenario) -> Vec<&str> {
-    scenario.cases.iter().map(|case| case.label.as_str()).collect()
+    scenario
+        .cases
+        .iter()
+        .map(|case| case.label.as_str())
+        .collect()
 }
 
 #[test]
@@ -20,8 +27,7 @@ fn values_can_have_names() {
     assert_eq!(labels(&scenario), ["replicas=two", "replicas=all of them"]);
     assert_eq!(scenario.cases[1].namespaces[0].placement.at.len(), 3);
     assert_eq!(labels(&load(&scenario.resolved)), labels(&scenario));
-    let joint =
-        "time = { keys = ['horizon', 'namespace.kv.timeout'], values = { short = '2s', long = '9s' } }";
+    let joint = "time = { keys = ['horizon', 'namespace.kv.timeout'], values = { short = '2s', long = '9s' } }";
     let scenario = load(&swept(joint));
     assert_eq!(labels(&scenario), ["time=short", "time=long"]);
     assert_eq!(scenario.axes[0].numbers, [2.0, 9.0]);
@@ -30,8 +36,14 @@ fn values_can_have_names() {
 /// These lists have the same beginning and the same end, so they look alike in a narrow table.
 #[test]
 fn long_values_without_names_are_numbered() {
-    let lists =
-        ["LHR", "CDG"].map(|city| format!("['FRA', 'SIN', 'IAD', 'NRT', '{city}', 'GRU', 'SYD', 'BOM']"));
-    let axis = format!("\"namespace.kv.replicas\" = [['FRA'], {}]", lists.join(", "));
-    assert_eq!(labels(&load(&swept(&axis))), ["replicas=[FRA]", "replicas=#2", "replicas=#3"]);
+    let lists = ["LHR", "CDG"]
+        .map(|city| format!("['FRA', 'SIN', 'IAD', 'NRT', '{city}', 'GRU', 'SYD', 'BOM']"));
+    let axis = format!(
+        "\"namespace.kv.replicas\" = [['FRA'], {}]",
+        lists.join(", ")
+    );
+    assert_eq!(
+        labels(&load(&swept(&axis))),
+        ["replicas=[FRA]", "replicas=#2", "replicas=#3"]
+    );
 }

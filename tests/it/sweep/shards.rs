@@ -8,7 +8,11 @@ use crate::edgelag::Folder;
 fn shared(of: u32) -> Folder {
     let folder = Folder::empty().file("s.toml", FOUR);
     for number in 1..=of {
-        folder.edgelag(&format!("sweep s.toml --shard {number}/{of}")).run().exits(0).says_nothing();
+        folder
+            .edgelag(&format!("sweep s.toml --shard {number}/{of}"))
+            .run()
+            .exits(0)
+            .says_nothing();
     }
     folder
 }
@@ -18,19 +22,34 @@ fn shared(of: u32) -> Folder {
 fn three_shards_give_the_results_of_the_whole_sweep() {
     let expected = undisturbed(FOUR);
     let folder = shared(3);
-    assert_eq!(folder.names("results/s-shards"), ["1-of-3", "2-of-3", "3-of-3"]);
+    assert_eq!(
+        folder.names("results/s-shards"),
+        ["1-of-3", "2-of-3", "3-of-3"]
+    );
     folder.edgelag("merge results/s-shards").run().exits(0);
     assert!(folder.results("results/s") == expected, "the bytes differ");
     let again = folder.edgelag("sweep s.toml --shard 2/3").run().exits(0);
-    assert!(again.stdout().contains("shard 2 of 3 is complete: 4 trials"), "{}", again.stdout());
+    assert!(
+        again
+            .stdout()
+            .contains("shard 2 of 3 is complete: 4 trials"),
+        "{}",
+        again.stdout()
+    );
     folder
-        .edgelag("merge results/s-shards/1-of-3 results/s-shards/3-of-3 results/s-shards/2-of-3 -o m")
+        .edgelag(
+            "merge results/s-shards/1-of-3 results/s-shards/3-of-3 results/s-shards/2-of-3 -o m",
+        )
         .run()
         .exits(0);
-    assert!(folder.results("m") == expected, "the order of folders does not matter");
+    assert!(
+        folder.results("m") == expected,
+        "the order of folders does not matter"
+    );
 }
 
-/// Ranges are tables, which TOML writers put after lists. The order of axes, and so of cases, must not change.
+/// Ranges are tables, which TOML writers put after lists. The order of axes, and so of cases, must
+/// not change.
 #[test]
 #[ignore = "slow: 6 s"]
 fn the_order_of_axes_survives_merging() {
@@ -43,15 +62,22 @@ fn the_order_of_axes_survives_merging() {
     let expected = undisturbed(&text);
     let folder = Folder::empty().file("s.toml", text);
     for number in [1, 2] {
-        folder.edgelag(&format!("sweep s.toml --shard {number}/2")).run().exits(0);
+        folder
+            .edgelag(&format!("sweep s.toml --shard {number}/2"))
+            .run()
+            .exits(0);
     }
     folder.edgelag("merge results/s-shards").run().exits(0);
     assert!(folder.results("results/s") == expected, "the bytes differ");
-    let manifest: serde_json::Value = serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
+    let manifest: serde_json::Value =
+        serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
     let merged = manifest["resolved"].as_str().unwrap();
     let folder = folder.file("s.toml", merged);
     folder.edgelag("sweep s.toml -o again").run().exits(0);
-    assert_eq!(folder.text("again/summary.csv"), folder.text("results/s/summary.csv"));
+    assert_eq!(
+        folder.text("again/summary.csv"),
+        folder.text("results/s/summary.csv")
+    );
 }
 
 #[test]
@@ -59,20 +85,43 @@ fn missing_incomplete_or_unrelated_shards_are_reported() {
     let folder = shared(3);
     fs::rename(folder.at("results/s-shards/2-of-3"), folder.at("away")).unwrap();
     let said = folder.edgelag("merge results/s-shards").run().exits(5);
-    said.says("the results are partial: 8 of 12 trials").says("1 shard missing or incomplete: 2 of 3");
-    assert!(folder.text("results/s/run.json").contains("\"partial\": true"));
+    said.says("the results are partial: 8 of 12 trials")
+        .says("1 shard missing or incomplete: 2 of 3");
+    assert!(
+        folder
+            .text("results/s/run.json")
+            .contains("\"partial\": true")
+    );
     let journal = folder.bytes("away/trials.edgelag");
     fs::create_dir(folder.at("results/s-shards/cut")).unwrap();
-    fs::write(folder.at("results/s-shards/cut/trials.edgelag"), &journal[..journal.len() - 1]).unwrap();
-    folder.edgelag("merge results/s-shards").run().exits(5).says("partial: 11 of 12 trials");
+    fs::write(
+        folder.at("results/s-shards/cut/trials.edgelag"),
+        &journal[..journal.len() - 1],
+    )
+    .unwrap();
+    folder
+        .edgelag("merge results/s-shards")
+        .run()
+        .exits(5)
+        .says("partial: 11 of 12 trials");
     // A complete copy supplies what the other copy lacks.
     folder.edgelag("merge results/s-shards away").run().exits(0);
-    assert!(folder.results("results/s") == undisturbed(FOUR), "the bytes differ");
+    assert!(
+        folder.results("results/s") == undisturbed(FOUR),
+        "the bytes differ"
+    );
     fs::remove_dir_all(folder.at("results/s-shards/cut")).unwrap();
-    folder.edgelag("sweep s.toml --shard 2/3 --seed 4 -o results/s-shards/other").run().exits(0);
+    folder
+        .edgelag("sweep s.toml --shard 2/3 --seed 4 -o results/s-shards/other")
+        .run()
+        .exits(0);
     let said = folder.edgelag("merge results/s-shards").run().exits(2);
     said.says("are not shards of the same sweep: their scenarios, seeds or settings differ");
-    folder.edgelag("merge results").run().exits(2).says("contains no shard of a sweep");
+    folder
+        .edgelag("merge results")
+        .run()
+        .exits(2)
+        .says("contains no shard of a sweep");
     folder.edgelag("merge nowhere").run().exits(4);
     for shard in ["0/3", "4/3", "1", "a/b", "1/0"] {
         folder
@@ -84,27 +133,40 @@ fn missing_incomplete_or_unrelated_shards_are_reported() {
     }
 }
 
-/// Shards 4 to 6 of 12 are the three trials of the second point. Its rows must be those of the whole sweep, and must not
-/// get the values of the first point.
+/// Shards 4 to 6 of 12 are the three trials of the second point. Its rows must be those of the
+/// whole sweep, and must not get the values of the first point.
 #[test]
 fn partial_results_have_the_rows_of_their_points() {
     let folder = Folder::empty().file("s.toml", FOUR);
     folder.edgelag("sweep s.toml -o whole").run().exits(0);
     for number in 4..=6 {
-        folder.edgelag(&format!("sweep s.toml --shard {number}/12")).run().exits(0);
+        folder
+            .edgelag(&format!("sweep s.toml --shard {number}/12"))
+            .run()
+            .exits(0);
     }
-    folder.edgelag("merge results/s-shards").run().exits(5).says("1,2,3,7,8,9,10,11,12 of 12");
+    folder
+        .edgelag("merge results/s-shards")
+        .run()
+        .exits(5)
+        .says("1,2,3,7,8,9,10,11,12 of 12");
     let rows = |name: &str| {
-        let is_wanted = |line: &&str| line.starts_with("s,w=1 poisson=20/s,") && line.contains(",latency,");
-        folder.text(name).lines().filter(is_wanted).map(str::to_owned).collect::<Vec<_>>()
+        let is_wanted =
+            |line: &&str| line.starts_with("s,w=1 poisson=20/s,") && line.contains(",latency,");
+        folder
+            .text(name)
+            .lines()
+            .filter(is_wanted)
+            .map(str::to_owned)
+            .collect::<Vec<_>>()
     };
     assert!(!rows("whole/summary.csv").is_empty());
     assert_eq!(rows("results/s/summary.csv"), rows("whole/summary.csv"));
     assert!(!folder.names("results/s").contains(&"sweep.csv".to_owned()));
 }
 
-/// The variables and their first values are from the manuals of the schedulers: Kubernetes and AWS Batch count from 0; the
-/// users of Slurm and HyperQueue choose.
+/// The variables and their first values are from the manuals of the schedulers: Kubernetes and AWS
+/// Batch count from 0; the users of Slurm and HyperQueue choose.
 #[test]
 fn schedulers_number_the_shards() {
     let expected = undisturbed(FOUR);
@@ -118,19 +180,38 @@ fn schedulers_number_the_shards() {
         let folder = Folder::empty().file("s.toml", FOUR);
         for index in [first, first + 1] {
             let task = folder.edgelag(&format!("sweep s.toml --shard {shard} -o shards"));
-            task.env("SLURM_ARRAY_TASK_COUNT", "2").env(variable, &index.to_string()).run().exits(0);
+            task.env("SLURM_ARRAY_TASK_COUNT", "2")
+                .env(variable, &index.to_string())
+                .run()
+                .exits(0);
         }
         assert_eq!(folder.names("shards"), ["1-of-2", "2-of-2"], "{variable}");
         folder.edgelag("merge shards").run().exits(0);
-        assert!(folder.results("results/s") == expected, "{variable}: the bytes differ");
+        assert!(
+            folder.results("results/s") == expected,
+            "{variable}: the bytes differ"
+        );
     }
     let folder = Folder::empty().file("s.toml", FOUR);
     let task = |shard: &str| folder.edgelag(&format!("sweep s.toml --shard {shard}"));
-    task("auto/2").run().exits(2).says("this is no task of a job array");
-    task("auto/2").env("HQ_TASK_ID", "3").run().exits(2).says("HQ_TASK_ID is \"3\"");
+    task("auto/2")
+        .run()
+        .exits(2)
+        .says("this is no task of a job array");
+    task("auto/2")
+        .env("HQ_TASK_ID", "3")
+        .run()
+        .exits(2)
+        .says("HQ_TASK_ID is \"3\"");
     // The count of the Slurm job in which HyperQueue runs is not that of its tasks.
-    let nested = task("auto").env("SLURM_ARRAY_TASK_ID", "1").env("SLURM_ARRAY_TASK_COUNT", "2");
-    nested.env("HQ_TASK_ID", "1").run().exits(2).says("does not give the number of tasks");
+    let nested = task("auto")
+        .env("SLURM_ARRAY_TASK_ID", "1")
+        .env("SLURM_ARRAY_TASK_COUNT", "2");
+    nested
+        .env("HQ_TASK_ID", "1")
+        .run()
+        .exits(2)
+        .says("does not give the number of tasks");
 }
 
 /// One of two shards has half of the twelve trials.
@@ -139,7 +220,9 @@ fn each_format_says_that_results_are_partial() {
     let folder = Folder::empty().file("s.toml", FOUR);
     folder.edgelag("sweep s.toml --shard 1/2").run().exits(0);
     let merged = |format: &str| {
-        let ran = folder.edgelag(&format!("merge results/s-shards --format {format}")).run();
+        let ran = folder
+            .edgelag(&format!("merge results/s-shards --format {format}"))
+            .run();
         ran.exits(5).says("--shard auto/2").stdout()
     };
     let notice = "Partial results: only 6 of 12 trials have finished";
@@ -148,7 +231,10 @@ fn each_format_says_that_results_are_partial() {
     let json: serde_json::Value = serde_json::from_str(&merged("json")).unwrap();
     assert!(json["partial"] == true && json["answer"][0] == format!("{notice}."));
     let junit = merged("junit");
-    assert!(junit.contains("errors=\"1\"") && junit.contains(&format!("message=\"{notice}")), "{junit}");
+    assert!(
+        junit.contains("errors=\"1\"") && junit.contains(&format!("message=\"{notice}")),
+        "{junit}"
+    );
     let page = folder.text("results/s/report.html");
     assert!(page.contains(notice) && !page.contains("interrupted"));
 }
@@ -158,8 +244,14 @@ fn each_format_says_that_results_are_partial() {
 fn an_interrupted_sweep_with_a_precision_is_not_merged() {
     let folder = Folder::empty().file("s.toml", FOUR.replace("10s", "1000000s"));
     let mut sweep = folder.edgelag("sweep s.toml --until 2%").start();
-    crate::edgelag::until("the file", || folder.at("results/s/trials.edgelag").exists());
+    crate::edgelag::until("the file", || {
+        folder.at("results/s/trials.edgelag").exists()
+    });
     sweep.kill().unwrap();
     sweep.wait().unwrap();
-    folder.edgelag("merge results/s -o merged").run().exits(2).says("resume it: edgelag sweep s.toml");
+    folder
+        .edgelag("merge results/s -o merged")
+        .run()
+        .exits(2)
+        .says("resume it: edgelag sweep s.toml");
 }

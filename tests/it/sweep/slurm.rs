@@ -36,18 +36,34 @@ mix = { read = 0.9, write = 0.1 }
 fn output(folder: &Folder, program: impl AsRef<Path>, args: &[&str]) -> Option<String> {
     let edgelag = Path::new(env!("CARGO_BIN_EXE_edgelag")).parent()?;
     let mut command = Command::new("sh");
-    command.args(["-c", r#"PATH="$1:$PATH"; shift; exec "$@""#, "sh"]).arg(edgelag).arg(program.as_ref());
-    let done = command.args(args).current_dir(folder.at("")).output().ok()?;
-    done.status.success().then(|| String::from_utf8_lossy(&done.stdout).trim().to_owned())
+    command
+        .args(["-c", r#"PATH="$1:$PATH"; shift; exec "$@""#, "sh"])
+        .arg(edgelag)
+        .arg(program.as_ref());
+    let done = command
+        .args(args)
+        .current_dir(folder.at(""))
+        .output()
+        .ok()?;
+    done.status
+        .success()
+        .then(|| String::from_utf8_lossy(&done.stdout).trim().to_owned())
 }
 
 fn example(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tools/slurm").join(name)
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("tools/slurm")
+        .join(name)
 }
 
 fn wait_for_end(folder: &Folder, job: &str) {
     let after = format!("--dependency=afterany:{job}");
-    output(folder, "sbatch", &["--wait", "--output=/dev/null", &after, "--wrap=true"]).expect("it ends");
+    output(
+        folder,
+        "sbatch",
+        &["--wait", "--output=/dev/null", &after, "--wrap=true"],
+    )
+    .expect("it ends");
 }
 
 /// Waits until a shard has stored trials: its journal has grown since its header was written.
@@ -60,13 +76,19 @@ fn wait_for_trials(folder: &Folder, shard: &str) {
     });
 }
 
-/// Slurm ends tasks of the array by SIGKILL. Submitting the example again resumes them and merges the shards.
+/// Slurm ends tasks of the array by SIGKILL. Submitting the example again resumes them and merges
+/// the shards.
 #[test]
 fn an_interrupted_job_array_gives_the_same_results() {
     let folder = Folder::empty().file("s.toml", HUNDRED);
-    if !output(&folder, "sinfo", &["--noheader", "--format=%t"]).is_some_and(|state| state.contains("idle")) {
+    if !output(&folder, "sinfo", &["--noheader", "--format=%t"])
+        .is_some_and(|state| state.contains("idle"))
+    {
         // Bypasses the capture of test output, so that a skipped test is visible.
-        let _ = writeln!(std::io::stderr(), "no idle Slurm here: the job array is not tried");
+        let _ = writeln!(
+            std::io::stderr(),
+            "no idle Slurm here: the job array is not tried"
+        );
         return;
     }
     let expected = undisturbed(HUNDRED);
@@ -77,14 +99,26 @@ fn an_interrupted_job_array_gives_the_same_results() {
     wait_for_trials(&folder, "results/s-shards/1-of-4");
     output(&folder, "scancel", &["--signal=KILL", "--full", &killed]).expect("tasks are killed");
     wait_for_end(&folder, &killed);
-    let complete = folder.text(&format!("slurm-{killed}_1.out")).contains("complete");
+    let complete = folder
+        .text(&format!("slurm-{killed}_1.out"))
+        .contains("complete");
     assert!(!complete, "task 1 was to be killed");
 
-    let joined =
-        output(&folder, example("submit.sh"), &["s.toml", TASKS, "results/s"]).expect("it takes jobs");
+    let joined = output(
+        &folder,
+        example("submit.sh"),
+        &["s.toml", TASKS, "results/s"],
+    )
+    .expect("it takes jobs");
     wait_for_end(&folder, &joined);
-    let outputs = folder.names("").into_iter().filter(|name| name.ends_with("_1.out"));
+    let outputs = folder
+        .names("")
+        .into_iter()
+        .filter(|name| name.ends_with("_1.out"));
     let said: String = outputs.map(|name| folder.text(&name)).collect();
-    assert!(said.contains("resuming: "), "the second array goes on where the first was killed: {said}");
+    assert!(
+        said.contains("resuming: "),
+        "the second array goes on where the first was killed: {said}"
+    );
     assert!(folder.results("results/s") == expected, "the bytes differ");
 }

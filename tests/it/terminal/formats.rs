@@ -5,15 +5,18 @@ use serde_json::Value;
 use crate::edgelag::{Folder, SMALL};
 
 /// Gates that pass, fail, and cannot be decided by a single interval.
-const GATES: &str =
-    "gates = ['stale_rate < 90%', 'latency{op=\"read\"}.p50 > 1h', 'stale_rate{op=\"read\"} < BOUND']\n";
+const GATES: &str = "gates = ['stale_rate < 90%', 'latency{op=\"read\"}.p50 > 1h', 'stale_rate{op=\"read\"} < BOUND']\n";
 
-/// A folder with the small scenario and the three gates. The bound of the last one is the measured value.
+/// A folder with the small scenario and the three gates. The bound of the last one is the measured
+/// value.
 fn with_gates() -> Folder {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q").run().exits(0);
     let summary = folder.text("results/small/summary.csv");
-    let row = summary.lines().find(|line| line.contains(",*,read,stale_rate,")).unwrap();
+    let row = summary
+        .lines()
+        .find(|line| line.contains(",*,read,stale_rate,"))
+        .unwrap();
     let gates = GATES.replace("BOUND", row.split(',').nth(7).unwrap());
     folder.file("gates.toml", format!("{gates}{SMALL}"))
 }
@@ -21,41 +24,93 @@ fn with_gates() -> Folder {
 #[test]
 fn junit_has_a_test_for_each_gate() {
     let folder = with_gates();
-    let xml = folder.edgelag("run gates.toml --format junit").run().exits(1).says_nothing().stdout();
+    let xml = folder
+        .edgelag("run gates.toml --format junit")
+        .run()
+        .exits(1)
+        .says_nothing()
+        .stdout();
     assert!(
-        xml.starts_with("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"gates\" tests=\"3\""),
+        xml.starts_with(
+            "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"gates\" tests=\"3\""
+        ),
         "{xml}"
     );
-    assert!(xml.contains("<testsuite name=\"gates\" tests=\"3\" failures=\"1\" errors=\"1\">"), "{xml}");
+    assert!(
+        xml.contains("<testsuite name=\"gates\" tests=\"3\" failures=\"1\" errors=\"1\">"),
+        "{xml}"
+    );
     // A gate that passes shows its value, too.
     let passed = "name=\"stale_rate &lt; 90% (kv · read)\"><system-out>kv · read: ";
     let (_, measured) = xml.split_once(passed).unwrap_or_else(|| panic!("{xml}"));
-    assert!(measured.split_once("</system-out></testcase>").unwrap().0.ends_with(" %"), "{xml}");
-    assert!(xml.contains("<failure type=\"fail\" message=\"kv · read: "), "{xml}");
+    assert!(
+        measured
+            .split_once("</system-out></testcase>")
+            .unwrap()
+            .0
+            .ends_with(" %"),
+        "{xml}"
+    );
+    assert!(
+        xml.contains("<failure type=\"fail\" message=\"kv · read: "),
+        "{xml}"
+    );
     assert!(
         xml.contains("<error type=\"inconclusive\" message=\"")
             && xml.contains("too close to the bound to decide\""),
         "{xml}"
     );
     // Differences never fail a build, as they do not change the exit code.
-    let xml = folder.edgelag("compare small.toml small.toml --format junit").run().exits(0).stdout();
-    assert!(xml.contains("<testsuite name=\"comparison\" tests=\"1\" failures=\"0\" errors=\"0\">"), "{xml}");
-    assert!(xml.contains("<system-out>\n  useful operations, stale reads, "), "{xml}");
+    let xml = folder
+        .edgelag("compare small.toml small.toml --format junit")
+        .run()
+        .exits(0)
+        .stdout();
+    assert!(
+        xml.contains("<testsuite name=\"comparison\" tests=\"1\" failures=\"0\" errors=\"0\">"),
+        "{xml}"
+    );
+    assert!(
+        xml.contains("<system-out>\n  useful operations, stale reads, "),
+        "{xml}"
+    );
 }
 
 #[test]
 fn markdown_has_the_answer_and_tables() {
-    let text = with_gates().edgelag("run gates.toml --format markdown").run().exits(1).stdout();
-    assert!(text.starts_with("## gates\n\n- ") && text.contains(" of reads are stale, "), "{text}");
-    assert!(text.contains("\n| ±: 95 % confidence | kv |\n|---|---:|\n| useful operations | "), "{text}");
-    assert!(text.contains("\n- ✓ pass: \\`stale\\_rate \\< 90%\\` (kv · read: "), "{text}");
-    assert!(text.contains("\n- ✗ fail: ") && text.contains("\n- ? inconclusive: "), "{text}");
+    let text = with_gates()
+        .edgelag("run gates.toml --format markdown")
+        .run()
+        .exits(1)
+        .stdout();
+    assert!(
+        text.starts_with("## gates\n\n- ") && text.contains(" of reads are stale, "),
+        "{text}"
+    );
+    assert!(
+        text.contains("\n| ±: 95 % confidence | kv |\n|---|---:|\n| useful operations | "),
+        "{text}"
+    );
+    assert!(
+        text.contains("\n- ✓ pass: \\`stale\\_rate \\< 90%\\` (kv · read: "),
+        "{text}"
+    );
+    assert!(
+        text.contains("\n- ✗ fail: ") && text.contains("\n- ? inconclusive: "),
+        "{text}"
+    );
 }
 
-/// Lists the places where a value does not match its schema. Covers what the schema of results uses.
+/// Lists the places where a value does not match its schema. Covers what the schema of results
+/// uses.
 fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<String> {
     if let Some(name) = schema["$ref"].as_str() {
-        return mismatches(value, root.pointer(&name[1..]).expect("the definition exists"), root, place);
+        return mismatches(
+            value,
+            root.pointer(&name[1..]).expect("the definition exists"),
+            root,
+            place,
+        );
     }
     if let Some(alternatives) = schema["anyOf"].as_array().or(schema["allOf"].as_array()) {
         let fits = |schema| mismatches(value, schema, root, place).is_empty();
@@ -81,20 +136,34 @@ fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<S
     };
     let mut found = Vec::new();
     if !kinds.is_empty()
-        && !kinds.iter().any(|known| known == kind || (known == "number" && kind == "integer"))
+        && !kinds
+            .iter()
+            .any(|known| known == kind || (known == "number" && kind == "integer"))
     {
         found.push(format!("{place}: {kind}, not {kinds:?}"));
     }
-    let required = schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    found.extend(required.filter(|key| value.get(key).is_none()).map(|key| format!("{place}: no {key}")));
+    let required = schema["required"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str);
+    found.extend(
+        required
+            .filter(|key| value.get(key).is_none())
+            .map(|key| format!("{place}: no {key}")),
+    );
     for (key, value) in value.as_object().into_iter().flatten() {
         match schema["properties"].get(key) {
-            Some(schema) => found.extend(mismatches(value, schema, root, &format!("{place}.{key}"))),
+            Some(schema) => {
+                found.extend(mismatches(value, schema, root, &format!("{place}.{key}")))
+            }
             None => found.push(format!("{place}: {key} is not described")),
         }
     }
     let items = value.as_array().into_iter().flatten();
-    found.extend(items.flat_map(|item| mismatches(item, &schema["items"], root, &format!("{place}[]"))));
+    found.extend(
+        items.flat_map(|item| mismatches(item, &schema["items"], root, &format!("{place}[]"))),
+    );
     found
 }
 
@@ -104,7 +173,12 @@ fn json_results_match_the_published_schema() {
     let folder = with_gates();
     let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n[solve]\nminimise = 'stale_rate{op=\"read\"}'\n";
     let folder = folder.file("solve.toml", format!("{SMALL}{sweep}"));
-    let schema = folder.edgelag("schema results").run().exits(0).says_nothing().stdout();
+    let schema = folder
+        .edgelag("schema results")
+        .run()
+        .exits(0)
+        .says_nothing()
+        .stdout();
     let schema: Value = serde_json::from_str(&schema).unwrap();
     assert_eq!(schema["title"], "edgelag results");
     for (args, code, field) in [
@@ -112,7 +186,10 @@ fn json_results_match_the_published_schema() {
         ("compare small.toml small.toml", 0, "comparison"),
         ("solve solve.toml", 0, "solve"),
     ] {
-        let ran = folder.edgelag(&format!("{args} --format json")).run().exits(code);
+        let ran = folder
+            .edgelag(&format!("{args} --format json"))
+            .run()
+            .exits(code);
         let results: Value = serde_json::from_str(&ran.stdout()).unwrap();
         assert_eq!(results["version"], 1);
         assert!(
@@ -120,6 +197,10 @@ fn json_results_match_the_published_schema() {
             "{args}"
         );
         let found = mismatches(&results, &schema, &schema, "results");
-        assert!(found.is_empty(), "{args}: {}", found[..found.len().min(9)].join("\n"));
+        assert!(
+            found.is_empty(),
+            "{args}: {}",
+            found[..found.len().min(9)].join("\n")
+        );
     }
 }

@@ -2,9 +2,10 @@
 
 use crate::edgelag::Folder;
 
-/// A write fills the edge cache for 1 s. Then the edge fetches from the upper cache, whose entry lives for 10 s and may be
-/// older than the write. With 20 reads per second, the edge fetches every 1.05 s, and the upper cache every 10.5 s: it
-/// still has the old value at 1.05 s with probability (10 − 1.05)/10.5 = 0.85, and at 5.25 s with 0.45.
+/// A write fills the edge cache for 1 s. Then the edge fetches from the upper cache, whose entry
+/// lives for 10 s and may be older than the write. With 20 reads per second, the edge fetches every
+/// 1.05 s, and the upper cache every 10.5 s: it still has the old value at 1.05 s with probability
+/// (10 − 1.05)/10.5 = 0.85, and at 5.25 s with 0.45.
 #[test]
 fn a_write_can_become_invisible_again() {
     let text = r#"seed = 3
@@ -32,15 +33,27 @@ mix.write = 1
 "#;
     let folder = Folder::empty().file("s.toml", text);
     let output = folder.edgelag("run s.toml -v").run().exits(0).stdout();
-    assert!(output.contains("A write can become invisible again"), "{output}");
+    assert!(
+        output.contains("A write can become invisible again"),
+        "{output}"
+    );
     let table = folder.text("results/s/visibility.csv");
     let visible = |delay: &str| -> f64 {
         let start = format!("s,,kv,*,probe,own,{delay},");
         let row = table.lines().find_map(|line| line.strip_prefix(&start));
-        row.unwrap_or_else(|| panic!("{table}")).split(',').next().unwrap().parse().unwrap()
+        row.unwrap_or_else(|| panic!("{table}"))
+            .split(',')
+            .next()
+            .unwrap()
+            .parse()
+            .unwrap()
     };
     for (delay, expected) in [("0.1", 1.0), ("1.5", 0.15), ("5.5", 0.55), ("12", 1.0)] {
         // Three standard deviations of 400 writes.
-        assert!((visible(delay) - expected).abs() < 0.075, "{delay}: {}", visible(delay));
+        assert!(
+            (visible(delay) - expected).abs() < 0.075,
+            "{delay}: {}",
+            visible(delay)
+        );
     }
 }

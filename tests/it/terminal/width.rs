@@ -1,4 +1,5 @@
-//! Everything that the program prints fits a terminal of 80 columns, and hidden characters become visible.
+//! Everything that the program prints fits a terminal of 80 columns, and hidden characters become
+//! visible.
 
 use std::fs;
 use std::path::PathBuf;
@@ -45,15 +46,26 @@ fn run(folder: &Folder, command: &str) -> Ran {
     for entry in fs::read_dir(&scenarios).unwrap() {
         let path = entry.unwrap().path();
         if path.is_file() {
-            fs::copy(&path, folder.at(&path.file_name().unwrap().to_string_lossy())).unwrap();
+            fs::copy(
+                &path,
+                folder.at(&path.file_name().unwrap().to_string_lossy()),
+            )
+            .unwrap();
         }
     }
-    folder.edgelag(&command.replace('@', "")).env("COLUMNS", "80").run()
+    folder
+        .edgelag(&command.replace('@', ""))
+        .env("COLUMNS", "80")
+        .run()
 }
 
 /// Words that cannot be broken, such as paths, may be wider.
 fn is_too_wide(line: &str) -> bool {
-    let longest = line.split_whitespace().map(UnicodeWidthStr::width).max().unwrap_or(0);
+    let longest = line
+        .split_whitespace()
+        .map(UnicodeWidthStr::width)
+        .max()
+        .unwrap_or(0);
     width(line) > 80 && longest < 60
 }
 
@@ -64,8 +76,11 @@ fn every_command_fits_80_columns() {
         let ran = run(&Folder::empty(), command);
         let (output, messages) = (ran.stdout(), ran.stderr());
         assert!(!output.is_empty() || !messages.is_empty(), "{command}");
-        let wide: Vec<&str> =
-            output.lines().chain(messages.lines()).filter(|line| is_too_wide(line)).collect();
+        let wide: Vec<&str> = output
+            .lines()
+            .chain(messages.lines())
+            .filter(|line| is_too_wide(line))
+            .collect();
         assert!(
             wide.is_empty(),
             "{command}: {} lines, such as\n{}",
@@ -75,14 +90,24 @@ fn every_command_fits_80_columns() {
     }
 }
 
-/// Tables use the width of the terminal. Without one, lists keep whole lines, which other programs can search.
+/// Tables use the width of the terminal. Without one, lists keep whole lines, which other programs
+/// can search.
 #[test]
 fn other_widths_are_used() {
     let folder = Folder::with_small();
     let widest = |args: &str, columns: Option<&str>| {
         let command = folder.edgelag(args);
-        let command = columns.into_iter().fold(command, |command, columns| command.env("COLUMNS", columns));
-        command.run().exits(0).stdout().lines().map(width).max().unwrap()
+        let command = columns
+            .into_iter()
+            .fold(command, |command, columns| command.env("COLUMNS", columns));
+        command
+            .run()
+            .exits(0)
+            .stdout()
+            .lines()
+            .map(width)
+            .max()
+            .unwrap()
     };
     assert!(widest("metrics", None) > 120);
     assert!((100..=120).contains(&widest("metrics", Some("120"))));
@@ -91,13 +116,16 @@ fn other_widths_are_used() {
     assert!(widest("run small.toml -v", Some("50")) <= 50);
 }
 
-/// A title that changes its own direction and hides a letter. The loader refuses control characters.
+/// A title that changes its own direction and hides a letter. The loader refuses control
+/// characters.
 #[test]
 fn hidden_characters_in_names_become_visible() {
     const HIDDEN: &str = "\\u202E \\U000E0041";
     let text = format!("title = \"{HIDDEN}\"\n{SMALL}");
     let labels = format!("{text}[sweep]\n\"title\" = [\"{HIDDEN} a\", \"{HIDDEN} b\"]\n");
-    let folder = Folder::empty().file("s.toml", text).file("labels.toml", labels);
+    let folder = Folder::empty()
+        .file("s.toml", text)
+        .file("labels.toml", labels);
     for command in [
         "check s.toml",
         "check s.toml --resolved",
@@ -111,8 +139,9 @@ fn hidden_characters_in_names_become_visible() {
     ] {
         let ran = folder.edgelag(command).run();
         let printed = ran.stdout() + &ran.stderr();
-        let hidden =
-            printed.chars().find(|c| (c.is_control() && *c != '\n') || "\u{202e}\u{e0041}".contains(*c));
+        let hidden = printed
+            .chars()
+            .find(|c| (c.is_control() && *c != '\n') || "\u{202e}\u{e0041}".contains(*c));
         assert!(hidden.is_none(), "{command}: {hidden:?} in\n{printed}");
     }
     let title = folder.edgelag("check s.toml").run().exits(0).stdout();

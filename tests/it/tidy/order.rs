@@ -6,10 +6,18 @@ use super::{assert_none, code, files, modules_after, without_tests};
 
 /// The folders and files within a part, the lowest first. Each may use only lower ones.
 const SUBSYSTEMS: &[(&str, &[&str])] = &[
-    ("core", &["base", "engine", "dist", "stats", "model", "truth", "observe", "case"]),
+    (
+        "core",
+        &[
+            "base", "engine", "dist", "stats", "model", "truth", "observe", "case",
+        ],
+    ),
     (
         "scenario",
-        &["text", "spec", "check", "start", "resolve", "presets", "lessons", "cards", "load", "schema"],
+        &[
+            "text", "spec", "check", "start", "resolve", "presets", "lessons", "cards", "load",
+            "schema",
+        ],
     ),
     (
         "world",
@@ -57,10 +65,15 @@ fn subsystems_use_lower_subsystems_only() {
     for &(part, order) in SUBSYSTEMS {
         let position = |module: &str| {
             let found = order.iter().position(|&other| other == module);
-            found.unwrap_or_else(|| panic!("`{part}/{module}` has no place in the order; add it here"))
+            found.unwrap_or_else(|| {
+                panic!("`{part}/{module}` has no place in the order; add it here")
+            })
         };
         for (name, text) in files(&format!("src/{part}"), &["rs"]) {
-            let own = name.strip_prefix(&format!("src/{part}/")).unwrap().trim_end_matches(".rs");
+            let own = name
+                .strip_prefix(&format!("src/{part}/"))
+                .unwrap()
+                .trim_end_matches(".rs");
             let own = own.split('/').next().unwrap();
             if own == "lib" {
                 continue;
@@ -68,9 +81,14 @@ fn subsystems_use_lower_subsystems_only() {
             for (number, line) in code(without_tests(&text)) {
                 let used = modules_after(line, "crate::");
                 // Types of the part itself, such as `World`, are not modules.
-                let used = used.into_iter().filter(|used| used.starts_with(char::is_lowercase));
-                let upward = used.filter(|&used| order.contains(&used) && position(used) > position(own));
-                wrong.extend(upward.map(|used| format!("{name}:{number}: `{own}` is not above `{used}`")));
+                let used = used
+                    .into_iter()
+                    .filter(|used| used.starts_with(char::is_lowercase));
+                let upward =
+                    used.filter(|&used| order.contains(&used) && position(used) > position(own));
+                wrong.extend(
+                    upward.map(|used| format!("{name}:{number}: `{own}` is not above `{used}`")),
+                );
             }
         }
     }
@@ -82,7 +100,9 @@ fn imports(own: &str, text: &str, modules: &BTreeSet<String>) -> BTreeSet<String
     let part = own.split('/').next().unwrap();
     let mut used = BTreeSet::new();
     for statement in without_tests(text).split(';') {
-        let Some((_, path)) = statement.rsplit_once("use ") else { continue };
+        let Some((_, path)) = statement.rsplit_once("use ") else {
+            continue;
+        };
         let parent = own.rsplit_once('/').map_or("", |(parent, _)| parent);
         let path = match (path.strip_prefix("crate::"), path.strip_prefix("super::")) {
             (Some(path), _) => format!("{part}::{path}"),
@@ -91,8 +111,13 @@ fn imports(own: &str, text: &str, modules: &BTreeSet<String>) -> BTreeSet<String
         };
         let (base, group) = path.split_once('{').unwrap_or((&path, ""));
         let base = base.replace("::", "/");
-        let members = group.split([',', '}']).map(|member| member.trim().split("::").next().unwrap());
-        for path in members.map(|member| format!("{base}{member}")).chain([base.clone()]) {
+        let members = group
+            .split([',', '}'])
+            .map(|member| member.trim().split("::").next().unwrap());
+        for path in members
+            .map(|member| format!("{base}{member}"))
+            .chain([base.clone()])
+        {
             let mut path = path.trim_end_matches('/').to_owned();
             while !modules.contains(&path) && path.contains('/') {
                 path.truncate(path.rfind('/').unwrap());
@@ -103,7 +128,9 @@ fn imports(own: &str, text: &str, modules: &BTreeSet<String>) -> BTreeSet<String
     let is_mutual = |used: &str| MUTUAL.contains(&own) && MUTUAL.contains(&used);
     // A folder's `mod.rs` imports from its files to export them.
     let is_below = |used: &str| used.starts_with(&format!("{own}/"));
-    used.retain(|used| modules.contains(used) && used != own && !is_below(used) && !is_mutual(used));
+    used.retain(|used| {
+        modules.contains(used) && used != own && !is_below(used) && !is_mutual(used)
+    });
     used
 }
 
@@ -119,12 +146,21 @@ fn no_files_import_each_other_in_a_circle() {
     });
     let files: BTreeMap<String, String> = files.collect();
     let modules: BTreeSet<String> = files.keys().cloned().collect();
-    let mut open: BTreeMap<&str, BTreeSet<String>> =
-        files.iter().map(|(name, text)| (name.as_str(), imports(name, text, &modules))).collect();
+    let mut open: BTreeMap<&str, BTreeSet<String>> = files
+        .iter()
+        .map(|(name, text)| (name.as_str(), imports(name, text, &modules)))
+        .collect();
     // Removes files that import no remaining file, until only circles and their users remain.
-    while let Some(free) = open.iter().find(|(_, used)| used.is_empty()).map(|(&name, _)| name) {
+    while let Some(free) = open
+        .iter()
+        .find(|(_, used)| used.is_empty())
+        .map(|(&name, _)| name)
+    {
         open.remove(free);
         open.values_mut().for_each(|used| _ = used.remove(free));
     }
-    assert_none(open.iter().map(|(name, used)| format!("{name} imports {used:?}")));
+    assert_none(
+        open.iter()
+            .map(|(name, used)| format!("{name} imports {used:?}")),
+    );
 }

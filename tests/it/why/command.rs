@@ -12,32 +12,47 @@ fn manifest(folder: &Folder, name: &str) -> Value {
 
 fn listed(folder: &Folder, name: &str) -> Vec<String> {
     let manifest = manifest(folder, name);
-    let mut listed: Vec<String> =
-        manifest["files"].as_array().unwrap().iter().map(|it| it.as_str().unwrap().to_owned()).collect();
+    let mut listed: Vec<String> = manifest["files"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|it| it.as_str().unwrap().to_owned())
+        .collect();
     listed.push("run.json".to_owned());
     listed.sort();
     listed
 }
 
-/// Explanations in a results folder are listed in its manifest. The next explanation replaces them, and the next run
-/// removes them.
+/// Explanations in a results folder are listed in its manifest. The next explanation replaces them,
+/// and the next run removes them.
 #[test]
 fn explanations_are_part_of_the_results() {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q").run().exits(0);
     let before = folder.results("results/small");
-    let output = folder.edgelag("why results/small --count 2").run().exits(0).stdout();
+    let output = folder
+        .edgelag("why results/small --count 2")
+        .run()
+        .exits(0)
+        .stdout();
     assert!(
-        output.contains("   The most overdue of ") && output.contains("files written to results/small"),
+        output.contains("   The most overdue of ")
+            && output.contains("files written to results/small"),
         "{output}"
     );
     let names = folder.names("results/small");
-    assert!(names.contains(&"why.csv".to_owned()) && names.contains(&"why-2.svg".to_owned()), "{names:?}");
+    assert!(
+        names.contains(&"why.csv".to_owned()) && names.contains(&"why-2.svg".to_owned()),
+        "{names:?}"
+    );
     assert_eq!(listed(&folder, "results/small"), names);
     let changed = ["run.json", "report.html", "why.csv", "why-1.svg"];
     let kept = |(name, _): &&(String, Vec<u8>)| !changed.contains(&name.as_str());
     for (name, bytes) in before.iter().filter(kept) {
-        assert!(folder.bytes(&format!("results/small/{name}")) == *bytes, "{name}");
+        assert!(
+            folder.bytes(&format!("results/small/{name}")) == *bytes,
+            "{name}"
+        );
     }
     let page = folder.text("results/small/report.html");
     assert!(page.contains("✓ With "));
@@ -45,7 +60,10 @@ fn explanations_are_part_of_the_results() {
     assert!(folder.text("results/small/report.html") == page);
     folder.edgelag("why results/small --at 10s").run().exits(0);
     let names = folder.names("results/small");
-    assert!(names.contains(&"why-1.svg".to_owned()) && !names.contains(&"why-2.svg".to_owned()), "{names:?}");
+    assert!(
+        names.contains(&"why-1.svg".to_owned()) && !names.contains(&"why-2.svg".to_owned()),
+        "{names:?}"
+    );
     assert_eq!(listed(&folder, "results/small"), names);
     folder.edgelag("run small.toml -q").run().exits(0);
     assert_eq!(folder.results("results/small"), before);
@@ -59,15 +77,34 @@ fn a_scenario_is_explained_without_a_run() {
     let names = folder.names("results/small");
     assert_eq!(listed(&folder, "results/small"), names);
     let table = folder.text("results/small/why.csv");
-    assert!(folder.text("results/small/report.html").contains("instead of version"));
+    assert!(
+        folder
+            .text("results/small/report.html")
+            .contains("instead of version")
+    );
     let again = folder.edgelag("why results/small").run().exits(0).stdout();
-    assert_eq!((output, table), (again, folder.text("results/small/why.csv")));
+    assert_eq!(
+        (output, table),
+        (again, folder.text("results/small/why.csv"))
+    );
     folder.edgelag("run small.toml -q").run().exits(0);
     // The run explains one read itself, without tested changes.
-    assert!(!folder.names("results/small").contains(&"why-2.svg".to_owned()));
+    assert!(
+        !folder
+            .names("results/small")
+            .contains(&"why-2.svg".to_owned())
+    );
     assert!(!folder.text("results/small/report.html").contains("✓ With "));
-    folder.edgelag("why small.toml --seed 8").run().exits(2).says("contains results of another scenario");
-    folder.edgelag("why small.toml --seed 8 -o other -q").run().exits(0).prints_nothing();
+    folder
+        .edgelag("why small.toml --seed 8")
+        .run()
+        .exits(2)
+        .says("contains results of another scenario");
+    folder
+        .edgelag("why small.toml --seed 8 -o other -q")
+        .run()
+        .exits(0)
+        .prints_nothing();
     assert!(folder.names("other").contains(&"why-1.svg".to_owned()));
 }
 
@@ -75,8 +112,12 @@ fn a_scenario_is_explained_without_a_run() {
 fn a_read_can_be_selected_by_its_properties() {
     let folder = Folder::with_small();
     let json = |args: &str| -> Value {
-        let run =
-            folder.edgelag(&format!("why small.toml --force -o out --format json {args}")).run().exits(0);
+        let run = folder
+            .edgelag(&format!(
+                "why small.toml --force -o out --format json {args}"
+            ))
+            .run()
+            .exits(0);
         serde_json::from_str(&run.stdout()).unwrap()
     };
     let all = json("--each-cause");
@@ -84,26 +125,56 @@ fn a_read_can_be_selected_by_its_properties() {
     assert_eq!(read["pick"], read["cause"]);
     let nanos = read["begun_ns"].as_u64().unwrap();
     let (location, key) = (read["location"].as_str().unwrap(), &read["key"]);
-    let same = json(&format!("--location {location} --key {key} --at {}us", nanos / 1_000));
+    let same = json(&format!(
+        "--location {location} --key {key} --at {}us",
+        nanos / 1_000
+    ));
     for field in ["begun_ns", "overdue_ns", "missed", "sentences"] {
         assert_eq!(same["reads"][0][field], read[field]);
     }
     assert_eq!(same["reads"][0]["pick"], "chosen");
     assert_eq!(same["reads"].as_array().unwrap().len(), 1);
-    // Each change has a distinct name, and each time span a distinct value. Those of 2 s are multiples of 20 ms.
+    // Each change has a distinct name, and each time span a distinct value. Those of 2 s are
+    // multiples of 20 ms.
     let tried = read["counterfactuals"].as_array().unwrap();
-    let what: Vec<&str> = tried.iter().map(|it| it["what"].as_str().unwrap()).collect();
-    assert_eq!(what, ["edge_ttl", "write_through", "purge", "r", "r", "w", "elsewhere"]);
+    let what: Vec<&str> = tried
+        .iter()
+        .map(|it| it["what"].as_str().unwrap())
+        .collect();
+    assert_eq!(
+        what,
+        [
+            "edge_ttl",
+            "write_through",
+            "purge",
+            "r",
+            "r",
+            "w",
+            "elsewhere"
+        ]
+    );
     let lengths = tried[0]["trials"].as_array().unwrap().iter();
-    let lengths: Vec<u64> = lengths.map(|it| it["length_ns"].as_u64().unwrap() / 1_000_000).collect();
+    let lengths: Vec<u64> = lengths
+        .map(|it| it["length_ns"].as_u64().unwrap() / 1_000_000)
+        .collect();
     assert_eq!(lengths, [0, 40, 160, 340, 500, 660, 1_000, 1_340, 1_660]);
     // W = 2, and the second and third acknowledgements arrive simultaneously.
     let committed = read["sentences"][1].as_str().unwrap();
-    let places = committed.split_once("the acknowledgements from ").unwrap().1.split(';').next().unwrap();
-    assert!(places.contains(" and ") && !places.contains(','), "{committed}");
+    let places = committed
+        .split_once("the acknowledgements from ")
+        .unwrap()
+        .1
+        .split(';')
+        .next()
+        .unwrap();
+    assert!(
+        places.contains(" and ") && !places.contains(','),
+        "{committed}"
+    );
 }
 
-/// Keys of a trace have names, which may be numbers. By hand: the read of `7` at 3 s returns what was written before 2 s.
+/// Keys of a trace have names, which may be numbers. By hand: the read of `7` at 3 s returns what
+/// was written before 2 s.
 #[test]
 fn keys_of_a_trace_are_named() {
     let text = "trials = 1\nhorizon = \"9s\"\n[namespace.kv]\nreplicas = [\"FRA\"]\nreplication.single = {}\n\
@@ -112,15 +183,30 @@ fn keys_of_a_trace_are_named() {
     let rows = "time,key,op\n1,8,get\n1,7,get\n2,7,set\n3,7,get\n";
     let folder = Folder::empty().file("case.toml", text).file("t.csv", rows);
     for key in ["", " --key 7"] {
-        let run = folder.edgelag(&format!("why case.toml{key}")).run().exits(0);
-        assert!(run.stdout().contains("FRA at 3.000 s, key 7: version 0"), "{}", run.stdout());
+        let run = folder
+            .edgelag(&format!("why case.toml{key}"))
+            .run()
+            .exits(0);
+        assert!(
+            run.stdout().contains("FRA at 3.000 s, key 7: version 0"),
+            "{}",
+            run.stdout()
+        );
     }
-    let fresh = folder.edgelag("why case.toml --key 8").run().exits(0).stdout();
-    assert!(fresh.starts_with("No stale reads: all 1 measured reads of key 8"), "{fresh}");
+    let fresh = folder
+        .edgelag("why case.toml --key 8")
+        .run()
+        .exits(0)
+        .stdout();
+    assert!(
+        fresh.starts_with("No stale reads: all 1 measured reads of key 8"),
+        "{fresh}"
+    );
 }
 
-/// By hand: the cache fetches the key in the first second, and the client writes it in the next one. With a TTL of 5 s, the
-/// three later reads are stale. With 500 ms, the cache fetches the key again.
+/// By hand: the cache fetches the key in the first second, and the client writes it in the next
+/// one. With a TTL of 5 s, the three later reads are stale. With 500 ms, the cache fetches the key
+/// again.
 #[test]
 fn a_read_of_a_trace_is_selected_by_its_time_there() {
     let text = "trials = 1\nhorizon = \"9s\"\n[namespace.kv]\nreplicas = [\"FRA\"]\nreplication.single = {}\n\
@@ -129,18 +215,38 @@ fn a_read_of_a_trace_is_selected_by_its_time_there() {
     let time = |second: u32| format!("2026-03-02T08:00:0{second}Z");
     let rows = [(1, "get"), (2, "set"), (3, "get"), (4, "get"), (5, "get")];
     let rows = rows.map(|(second, op)| format!("{},7,{op}\n", time(second)));
-    let folder =
-        Folder::empty().file("case.toml", text).file("t.csv", format!("time,key,op\n{}", rows.concat()));
-    let explained = folder.edgelag(&format!("why case.toml --at {}", time(4))).run().exits(0).stdout();
+    let folder = Folder::empty()
+        .file("case.toml", text)
+        .file("t.csv", format!("time,key,op\n{}", rows.concat()));
+    let explained = folder
+        .edgelag(&format!("why case.toml --at {}", time(4)))
+        .run()
+        .exits(0)
+        .stdout();
     assert!(explained.contains("FRA at 3.000 s, key 7"), "{explained}");
-    assert!(explained.contains("With writes that also fill the local edge cache: fresh"), "{explained}");
+    assert!(
+        explained.contains("With writes that also fill the local edge cache: fresh"),
+        "{explained}"
+    );
     // From `date --date=2026-03-02T08:00:01Z +%s` of GNU coreutils.
-    assert!(explained.contains("0 s is 1772438401 s (2026-03-02T08:00:01Z) in t.csv\n"), "{explained}");
-    let early = folder.edgelag(&format!("why case.toml --at {}", time(0))).run().exits(2);
+    assert!(
+        explained.contains("0 s is 1772438401 s (2026-03-02T08:00:01Z) in t.csv\n"),
+        "{explained}"
+    );
+    let early = folder
+        .edgelag(&format!("why case.toml --at {}", time(0)))
+        .run()
+        .exits(2);
     early.says("the trial covers only 9 s of t.csv, from 1772438401 s (2026-03-02T08:00:01Z)");
-    let unmeasured = folder.edgelag(&format!("why case.toml --at {} --set warmup=3500ms -o near", time(4)));
+    let unmeasured = folder.edgelag(&format!(
+        "why case.toml --at {} --set warmup=3500ms -o near",
+        time(4)
+    ));
     let nearest = unmeasured.run().exits(0).stdout();
-    assert!(nearest.contains("No matching read started then. The nearest stale read would"), "{nearest}");
+    assert!(
+        nearest.contains("No matching read started then. The nearest stale read would"),
+        "{nearest}"
+    );
 }
 
 /// Clocks order the writes by time stamps. Texts count versions: there are about 90 writes.
@@ -148,13 +254,26 @@ fn a_read_of_a_trace_is_selected_by_its_time_there() {
 fn versions_with_time_stamps_are_counted() {
     let policy = "multi-primary = {}\nconflicts.clock.skew.normal = \"1ms\"";
     let text = SMALL.replace("quorum = { r = 1, w = 2 }", policy);
-    let text = Folder::empty().file("case.toml", text).edgelag("why case.toml").run().exits(0).stdout();
+    let text = Folder::empty()
+        .file("case.toml", text)
+        .edgelag("why case.toml")
+        .run()
+        .exits(0)
+        .stdout();
     let numbers: Vec<u32> = text
         .split("version ")
         .skip(1)
-        .filter_map(|rest| rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok())
+        .filter_map(|rest| {
+            rest.split(|c: char| !c.is_ascii_digit())
+                .next()?
+                .parse()
+                .ok()
+        })
         .collect();
-    assert!(numbers.len() > 4 && numbers.iter().all(|number| *number < 150), "{text}");
+    assert!(
+        numbers.len() > 4 && numbers.iter().all(|number| *number < 150),
+        "{text}"
+    );
 }
 
 /// Both namespaces have a key 0. The names say which one is meant.
@@ -168,20 +287,46 @@ fn the_name_of_a_key_selects_its_namespace() {
         )
     };
     let rows = |[one, other]: [&str; 2]| {
-        let operations = [(1, one, "get"), (1, other, "get"), (2, one, "set"), (2, other, "set")];
-        let rows = operations.into_iter().chain([(3, one, "get"), (3, other, "get")]);
-        rows.fold("time,key,op\n".to_owned(), |text, (time, key, op)| format!("{text}{time},{key},{op}\n"))
+        let operations = [
+            (1, one, "get"),
+            (1, other, "get"),
+            (2, one, "set"),
+            (2, other, "set"),
+        ];
+        let rows = operations
+            .into_iter()
+            .chain([(3, one, "get"), (3, other, "get")]);
+        rows.fold("time,key,op\n".to_owned(), |text, (time, key, op)| {
+            format!("{text}{time},{key},{op}\n")
+        })
     };
     let folder = Folder::empty()
-        .file("case.toml", "trials = 1\nhorizon = \"9s\"\n".to_owned() + &namespace("a") + &namespace("b"))
+        .file(
+            "case.toml",
+            "trials = 1\nhorizon = \"9s\"\n".to_owned() + &namespace("a") + &namespace("b"),
+        )
         .file("a.csv", rows(["x", "both"]))
         .file("b.csv", rows(["-y", "both"]));
-    for (key, of) in [("x", "key x of a"), ("-y", "key -y of b"), ("both --namespace b", "key both of b")] {
-        let run = folder.edgelag(&format!("why case.toml --key {key}")).run().exits(0);
+    for (key, of) in [
+        ("x", "key x of a"),
+        ("-y", "key -y of b"),
+        ("both --namespace b", "key both of b"),
+    ] {
+        let run = folder
+            .edgelag(&format!("why case.toml --key {key}"))
+            .run()
+            .exits(0);
         assert!(run.stdout().contains(of), "{}", run.stdout());
     }
-    for (key, words) in [("both", "several namespaces have a key both"), ("1", "key 1 does not exist")] {
-        folder.edgelag(&format!("why case.toml --key {key}")).run().exits(2).says(words);
+    for (key, words) in [
+        ("both", "several namespaces have a key both"),
+        ("1", "key 1 does not exist"),
+    ] {
+        folder
+            .edgelag(&format!("why case.toml --key {key}"))
+            .run()
+            .exits(2)
+            .says(words);
     }
 }
 
@@ -189,23 +334,46 @@ fn the_name_of_a_key_selects_its_namespace() {
 fn invalid_requests_are_reported() {
     let folder = Folder::with_small();
     for (args, words) in [
-        ("why small.toml --location FRB", "error: unknown location `FRB`\n  = help: did you mean `FRA`?"),
+        (
+            "why small.toml --location FRB",
+            "error: unknown location `FRB`\n  = help: did you mean `FRA`?",
+        ),
         ("why small.toml --namespace k", "unknown namespace `k`"),
-        ("why small.toml --key 5", "error: key 5 does not exist: there are 5 keys, numbered from 0"),
+        (
+            "why small.toml --key 5",
+            "error: key 5 does not exist: there are 5 keys, numbered from 0",
+        ),
         ("why small.toml --at 5", "no unit"),
         ("why small.toml --at 5s --each-cause", "cannot be used with"),
         (
             "why small.toml --trial 4",
             "error: trial 4 does not exist: the scenario has 4 trials, numbered from 0",
         ),
-        ("why small.toml --location IAD", "error: no measured read in IAD was answered in trial 0"),
+        (
+            "why small.toml --location IAD",
+            "error: no measured read in IAD was answered in trial 0",
+        ),
         ("why nothing.toml", "cannot read the scenario nothing.toml"),
-        ("why .", "is not a results folder of edgelag: run.json is missing"),
+        (
+            "why .",
+            "is not a results folder of edgelag: run.json is missing",
+        ),
     ] {
-        folder.edgelag(args).run().exits(2).prints_nothing().says(words);
+        folder
+            .edgelag(args)
+            .run()
+            .exits(2)
+            .prints_nothing()
+            .says(words);
     }
-    let merging = folder.edgelag("why small.toml").set("namespace.kv.conflicts=\"counter\"");
-    merging.set("namespace.kv.cache={}").run().exits(2).says("merge concurrent versions");
+    let merging = folder
+        .edgelag("why small.toml")
+        .set("namespace.kv.conflicts=\"counter\"");
+    merging
+        .set("namespace.kv.cache={}")
+        .run()
+        .exits(2)
+        .says("merge concurrent versions");
     assert_eq!(folder.names("."), ["small.toml"]);
 }
 
@@ -213,8 +381,14 @@ fn invalid_requests_are_reported() {
 #[test]
 fn no_stale_reads_are_not_an_error() {
     let folder = Folder::with_small();
-    let strict = folder.edgelag("why small.toml").set("namespace.kv.cache={}");
-    let output = strict.set("namespace.kv.replication.quorum.r=2").run().exits(0).stdout();
+    let strict = folder
+        .edgelag("why small.toml")
+        .set("namespace.kv.cache={}");
+    let output = strict
+        .set("namespace.kv.replication.quorum.r=2")
+        .run()
+        .exits(0)
+        .stdout();
     assert!(
         output.starts_with("No stale reads: all ") && output.contains(" measured reads in trial 0"),
         "{output}"
@@ -226,9 +400,16 @@ fn no_stale_reads_are_not_an_error() {
 #[test]
 fn trials_without_reads_are_reported() {
     let folder = Folder::with_small();
-    let writes = folder.edgelag("why small.toml").set("client.users.mix={ write = 1 }").run().exits(0);
+    let writes = folder
+        .edgelag("why small.toml")
+        .set("client.users.mix={ write = 1 }")
+        .run()
+        .exits(0);
     let output = writes.stdout();
-    assert!(output.contains("no measured read in trial 0 was answered"), "{output}");
+    assert!(
+        output.contains("no measured read in trial 0 was answered"),
+        "{output}"
+    );
 }
 
 /// An unsuitable folder is refused with a solution.
@@ -240,23 +421,59 @@ fn an_unsuitable_folder_is_refused() {
     let mut older: Value = serde_json::from_str(&folder.text("results/small/run.json")).unwrap();
     older.as_object_mut().unwrap().remove("cases");
     fs::write(folder.at("results/small/run.json"), older.to_string()).unwrap();
-    folder.edgelag("why results/small").run().exits(2).prints_nothing().says(help);
-    assert!(!folder.names("results/small").contains(&"why-2.svg".to_owned()));
-    folder.edgelag("why results/small -q -o other").run().exits(0).prints_nothing();
-    folder.edgelag("why small.toml -o small.toml/x").run().exits(4).says("another folder with --out");
-    folder.edgelag("why small.toml -q --seed 8 -o other").run().exits(2).says("--force");
-    folder.edgelag("why small.toml -q --seed 8 -o other --force").run().exits(0).prints_nothing();
+    folder
+        .edgelag("why results/small")
+        .run()
+        .exits(2)
+        .prints_nothing()
+        .says(help);
+    assert!(
+        !folder
+            .names("results/small")
+            .contains(&"why-2.svg".to_owned())
+    );
+    folder
+        .edgelag("why results/small -q -o other")
+        .run()
+        .exits(0)
+        .prints_nothing();
+    folder
+        .edgelag("why small.toml -o small.toml/x")
+        .run()
+        .exits(4)
+        .says("another folder with --out");
+    folder
+        .edgelag("why small.toml -q --seed 8 -o other")
+        .run()
+        .exits(2)
+        .says("--force");
+    folder
+        .edgelag("why small.toml -q --seed 8 -o other --force")
+        .run()
+        .exits(0)
+        .prints_nothing();
 }
 
 /// Results of another version cause a warning.
 #[test]
 fn results_of_another_version_cause_a_warning() {
     let folder = Folder::with_small();
-    folder.edgelag("run small.toml -q --trials 1 -o out").run().exits(0);
+    folder
+        .edgelag("run small.toml -q --trials 1 -o out")
+        .run()
+        .exits(0);
     let manifest_text = folder.text("out/run.json");
     let version = env!("CARGO_PKG_VERSION");
-    fs::write(folder.at("out/run.json"), manifest_text.replacen(version, "0.0.1", 1)).unwrap();
-    folder.edgelag("why out").run().exits(0).says("written by edgelag 0.0.1");
+    fs::write(
+        folder.at("out/run.json"),
+        manifest_text.replacen(version, "0.0.1", 1),
+    )
+    .unwrap();
+    folder
+        .edgelag("why out")
+        .run()
+        .exits(0)
+        .says("written by edgelag 0.0.1");
     let mut other: Value = serde_json::from_str(&manifest_text).unwrap();
     other["cases"][0]["fingerprint"] = "0000000000000000".into();
     fs::write(folder.at("out/run.json"), other.to_string()).unwrap();
@@ -270,7 +487,11 @@ fn results_of_another_version_cause_a_warning() {
 /// Names are escaped in the text, the table and the diagrams.
 #[test]
 fn hostile_names_are_escaped() {
-    let names = ["<script>alert(1)</script>", "=HYPERLINK(\"http://x\")", "🦀 & 'co' \"x\" مرحبا"];
+    let names = [
+        "<script>alert(1)</script>",
+        "=HYPERLINK(\"http://x\")",
+        "🦀 & 'co' \"x\" مرحبا",
+    ];
     let [a, b, c] = names.map(|name| format!("{name:?}"));
     let own = format!("[locations.own.{a}]\n[locations.own.{b}]\n[locations.own.{c}]\n[network]");
     let text = SMALL
@@ -282,27 +503,51 @@ fn hostile_names_are_escaped() {
         .replace("namespace = \"kv\"", &format!("namespace = {a}"));
     let folder = Folder::empty().file("small.toml", text);
     let output = folder.edgelag("why small.toml").run().exits(0).stdout();
-    assert!(output.contains(names[0]) && !output.contains('\u{1b}'), "{output}");
+    assert!(
+        output.contains(names[0]) && !output.contains('\u{1b}'),
+        "{output}"
+    );
     let table = folder.text("results/small/why.csv");
-    let rows =
-        csv::Reader::from_reader(table.as_bytes()).into_records().map(Result::unwrap).collect::<Vec<_>>();
-    assert!(rows.iter().all(|row| row.iter().all(|cell| !cell.starts_with(['=', '+', '-', '@']))));
-    let diagrams = folder.names("results/small").into_iter().filter(|name| name.ends_with(".svg"));
+    let rows = csv::Reader::from_reader(table.as_bytes())
+        .into_records()
+        .map(Result::unwrap)
+        .collect::<Vec<_>>();
+    assert!(rows.iter().all(|row| {
+        row.iter()
+            .all(|cell| !cell.starts_with(['=', '+', '-', '@']))
+    }));
+    let diagrams = folder
+        .names("results/small")
+        .into_iter()
+        .filter(|name| name.ends_with(".svg"));
     for name in diagrams {
         let svg = folder.text(&format!("results/small/{name}"));
-        assert!(!svg.contains("<script") && svg.contains("&lt;script&gt;"), "{name}");
+        assert!(
+            !svg.contains("<script") && svg.contains("&lt;script&gt;"),
+            "{name}"
+        );
         assert_well_formed(&svg);
     }
     // The suggested settings are valid.
-    let json: Value =
-        serde_json::from_str(&folder.edgelag("why small.toml -o out --format json").run().exits(0).stdout())
-            .unwrap();
+    let json: Value = serde_json::from_str(
+        &folder
+            .edgelag("why small.toml -o out --format json")
+            .run()
+            .exits(0)
+            .stdout(),
+    )
+    .unwrap();
     let trial = &json["reads"][0]["counterfactuals"][0]["trials"][0];
     let setting = trial["settings"][0].as_str().unwrap();
-    folder.edgelag("check small.toml").set(setting).run().exits(0);
+    folder
+        .edgelag("check small.toml")
+        .set(setting)
+        .run()
+        .exits(0);
 }
 
-/// Checks that tags are nested and special characters escaped. This is sufficient for XML without comments and CDATA.
+/// Checks that tags are nested and special characters escaped. This is sufficient for XML without
+/// comments and CDATA.
 #[track_caller]
 fn assert_well_formed(svg: &str) {
     let mut open = Vec::new();
@@ -334,12 +579,23 @@ fn assert_well_formed(svg: &str) {
 fn the_number_of_explained_reads_is_limited() {
     let folder = Folder::with_small();
     let count = |args: &str| {
-        let ran =
-            folder.edgelag(&format!("why small.toml --force -o out --format json {args}")).run().exits(0);
+        let ran = folder
+            .edgelag(&format!(
+                "why small.toml --force -o out --format json {args}"
+            ))
+            .run()
+            .exits(0);
         let json: Value = serde_json::from_str(&ran.stdout()).unwrap();
         json["reads"].as_array().unwrap().len()
     };
-    assert_eq!((count(""), count("--count 2"), count("--all-changes")), (1, 2, 1));
+    assert_eq!(
+        (count(""), count("--count 2"), count("--all-changes")),
+        (1, 2, 1)
+    );
     assert_eq!(count("--each-cause"), count("--each-cause --count 9"));
-    folder.edgelag("why small.toml --count 0").run().exits(2).says("0 is not in 1..");
+    folder
+        .edgelag("why small.toml --count 0")
+        .run()
+        .exits(2)
+        .says("0 is not in 1..");
 }

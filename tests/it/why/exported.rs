@@ -27,7 +27,11 @@ pub(crate) fn rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<R
     write_history(&mut bytes, case, history, write_end, true).unwrap();
     let mut reader = csv::Reader::from_reader(&bytes[..]);
     let number = |text: &str| text.parse::<u64>().ok();
-    let time = |text: &str| text.parse::<i64>().ok().map(|nanos| ZERO.wrapping_add_signed(nanos));
+    let time = |text: &str| {
+        text.parse::<i64>()
+            .ok()
+            .map(|nanos| ZERO.wrapping_add_signed(nanos))
+    };
     let rows = reader.records().map(|row| {
         let row = row.unwrap();
         Row {

@@ -13,14 +13,19 @@ const ROUND_TRIPS: &str = "from,to,rtt_ms\nFRA,SIN,160\nFRA,IAD,90\nSIN,IAD,220\
 fn with_files() -> String {
     SMALL
         .replace("rtt.constant = \"80ms\"", "rtt.matrix = \"rtt.csv\"")
-        .replace("at = \"edges\"", "at = \"edges\"\nweights.csv = \"weights.csv\"")
+        .replace(
+            "at = \"edges\"",
+            "at = \"edges\"\nweights.csv = \"weights.csv\"",
+        )
 }
 
 /// `run.json` contains the text of small files, so the originals are not needed.
 #[test]
 fn small_files_are_stored_with_the_results() {
     let folder = Folder::empty().file("s.toml", with_files());
-    let folder = folder.file("weights.csv", WEIGHTS).file("rtt.csv", ROUND_TRIPS);
+    let folder = folder
+        .file("weights.csv", WEIGHTS)
+        .file("rtt.csv", ROUND_TRIPS);
     folder.edgelag("run s.toml -q").run().exits(0);
     let manifest: Value = serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
     let inputs = serde_json::json!([
@@ -28,10 +33,19 @@ fn small_files_are_stored_with_the_results() {
         { "name": "weights.csv", "text": WEIGHTS },
     ]);
     assert_eq!(manifest["inputs"], inputs);
-    let of_scenario = folder.edgelag("why s.toml -o other").run().exits(0).stdout();
+    let of_scenario = folder
+        .edgelag("why s.toml -o other")
+        .run()
+        .exits(0)
+        .stdout();
     fs::remove_file(folder.at("weights.csv")).unwrap();
     fs::remove_file(folder.at("rtt.csv")).unwrap();
-    let of_results = folder.edgelag("why results/s").run().exits(0).says_nothing().stdout();
+    let of_results = folder
+        .edgelag("why results/s")
+        .run()
+        .exits(0)
+        .says_nothing()
+        .stdout();
     let explanation = |text: &str| text.rsplit_once("\n\n").unwrap().0.to_owned();
     assert_eq!(explanation(&of_results), explanation(&of_scenario));
 }
@@ -46,12 +60,23 @@ fn compared_scenarios_have_their_own_files() {
         fs::write(folder.at(&format!("{name}/weights.csv")), weights).unwrap();
         fs::write(folder.at(&format!("{name}/rtt.csv")), ROUND_TRIPS).unwrap();
     }
-    folder.edgelag("compare a/a.toml b/b.toml -q -o out").run().exits(0);
-    let of_scenario = folder.edgelag("why b/b.toml -o other --format json").run().exits(0).stdout();
+    folder
+        .edgelag("compare a/a.toml b/b.toml -q -o out")
+        .run()
+        .exits(0);
+    let of_scenario = folder
+        .edgelag("why b/b.toml -o other --format json")
+        .run()
+        .exits(0)
+        .stdout();
     for name in ["a", "b"] {
         fs::remove_dir_all(folder.at(name)).unwrap();
     }
-    let of_results = folder.edgelag("why out --case b --format json").run().exits(0).stdout();
+    let of_results = folder
+        .edgelag("why out --case b --format json")
+        .run()
+        .exits(0)
+        .stdout();
     let reads = |text: &str| serde_json::from_str::<Value>(text).unwrap()["reads"].clone();
     assert_eq!(reads(&of_results), reads(&of_scenario));
 }
@@ -61,12 +86,19 @@ fn compared_scenarios_have_their_own_files() {
 fn large_files_are_found_again() {
     let rows = (0..4_000).map(|row| {
         let (second, location) = (f64::from(row) / 200.0, ["FRA", "SIN"][row as usize % 2]);
-        format!("{second},{location},k{},{}\n", row % 5, if row % 10 == 0 { "set" } else { "get" })
+        format!(
+            "{second},{location},k{},{}\n",
+            row % 5,
+            if row % 10 == 0 { "set" } else { "get" }
+        )
     });
     let trace = "time,location,key,op\n".to_owned() + &rows.collect::<String>();
     assert!(trace.len() > 64 << 10);
     let text = SMALL
-        .replace("arrivals.poisson = \"20/s\"", "trace = { file = \"t.csv\", start = \"0\" }")
+        .replace(
+            "arrivals.poisson = \"20/s\"",
+            "trace = { file = \"t.csv\", start = \"0\" }",
+        )
         .replace("mix = { read = 0.9, write = 0.1 }\n", "");
     let folder = Folder::empty().file("s.toml", text).file("t.csv", &trace);
     folder.edgelag("run s.toml -q").run().exits(0);
@@ -74,5 +106,9 @@ fn large_files_are_found_again() {
     assert_eq!(manifest["inputs"][0]["file"]["path"], "t.csv");
     folder.edgelag("why results/s -q").run().exits(0);
     fs::write(folder.at("t.csv"), trace.replace("k1", "k2")).unwrap();
-    folder.edgelag("why results/s -q").run().exits(2).says("t.csv has changed since the run");
+    folder
+        .edgelag("why results/s -q")
+        .run()
+        .exits(2)
+        .says("t.csv has changed since the run");
 }

@@ -2,8 +2,8 @@
 
 use crate::edgelag::Folder;
 
-/// One key and one replica in IAD, where a client writes every 20 s. A client in SIN reads every 4 s through a cache
-/// with a TTL of 10 s. A round trip between the locations takes 100 ms.
+/// One key and one replica in IAD, where a client writes every 20 s. A client in SIN reads every
+/// 4 s through a cache with a TTL of 10 s. A round trip between the locations takes 100 ms.
 const BY_HAND: &str = r#"horizon = "20s"
 start = "cold"
 trials = 2
@@ -31,16 +31,25 @@ fn instant(nanos: u64) -> String {
 
 /// The start of a client's first operation.
 pub(super) fn begin(folder: &Folder, seed: u64, client: &str) -> u64 {
-    let history = folder.edgelag(&format!("export history hand.toml --seed {seed}")).run().exits(0).stdout();
-    let line = history.lines().find(|line| line.starts_with(client)).unwrap().to_owned();
+    let history = folder
+        .edgelag(&format!("export history hand.toml --seed {seed}"))
+        .run()
+        .exits(0)
+        .stdout();
+    let line = history
+        .lines()
+        .find(|line| line.starts_with(client))
+        .unwrap()
+        .to_owned();
     line.split(',').nth(4).unwrap().parse().unwrap()
 }
 
-/// Everything follows from the start times of the writer (w) and the reader (p). The cache is filled at p + 100 ms
-/// with the state of the replica at p + 50 ms, and uses it until p + 10.1 s. It answers the reads at p + 4 s and p +
-/// 8 s; the read at p + 12 s gets the write. The read at p + 8 s is stale if w lies between p + 50 ms and p + 8 s.
-/// With a TTL of at most 3.9 s the reads at p + 4 s and p + 8 s miss, with at most 7.9 s only the latter, and with
-/// more it is stale. If w > p + 4.05 s it is the only stale read.
+/// Everything follows from the start times of the writer (w) and the reader (p). The cache is
+/// filled at p + 100 ms with the state of the replica at p + 50 ms, and uses it until p + 10.1 s.
+/// It answers the reads at p + 4 s and p + 8 s; the read at p + 12 s gets the write. The read at
+/// p + 8 s is stale if w lies between p + 50 ms and p + 8 s. With a TTL of at most 3.9 s the reads
+/// at p + 4 s and p + 8 s miss, with at most 7.9 s only the latter, and with more it is stale. If
+/// w > p + 4.05 s it is the only stale read.
 #[test]
 fn the_explanation_matches_the_calculation_by_hand() {
     let folder = Folder::empty().file("hand.toml", BY_HAND);
@@ -52,17 +61,29 @@ fn the_explanation_matches_the_calculation_by_hand() {
     let seed = (1..60).find(fits).expect("one in five fits");
     let (w, p) = (begin(seed, "writer/IAD/0"), begin(seed, "reader/SIN/0"));
     let (read, millis) = (p + 8_000_000_000, 1_000_000);
-    folder.edgelag(&format!("why hand.toml --seed {seed}")).run().exits(0);
+    folder
+        .edgelag(&format!("why hand.toml --seed {seed}"))
+        .run()
+        .exits(0);
     let table = folder.text("results/hand/why.csv");
-    let rows: Vec<csv::StringRecord> =
-        csv::Reader::from_reader(table.as_bytes()).records().map(Result::unwrap).collect();
+    let rows: Vec<csv::StringRecord> = csv::Reader::from_reader(table.as_bytes())
+        .records()
+        .map(Result::unwrap)
+        .collect();
     let sentences: Vec<&str> = rows.iter().map(|row| &row[5]).collect();
     let span = |nanos: u64| {
-        let (value, unit) =
-            if nanos < 1_000 * millis { (nanos as f64 / 1e6, "ms") } else { (nanos as f64 / 1e9, "s") };
+        let (value, unit) = if nanos < 1_000 * millis {
+            (nanos as f64 / 1e6, "ms")
+        } else {
+            (nanos as f64 / 1e9, "s")
+        };
         let places = (2 - value.log10().floor() as i32).max(0) as usize;
         let digits = format!("{value:.places$}");
-        let digits = if places > 0 { digits.trim_end_matches('0').trim_end_matches('.') } else { &digits };
+        let digits = if places > 0 {
+            digits.trim_end_matches('0').trim_end_matches('.')
+        } else {
+            &digits
+        };
         format!("{digits} {unit}")
     };
     let (t, overdue) = (instant(read), span(read - w));
@@ -81,31 +102,44 @@ fn the_explanation_matches_the_calculation_by_hand() {
     ];
     assert_eq!(sentences, expected);
     let header = table.lines().next().unwrap();
-    assert_eq!(header, "case,namespace,pick,number,kind,sentence,outcome,settings");
+    assert_eq!(
+        header,
+        "case,namespace,pick,number,kind,sentence,outcome,settings"
+    );
     let kinds: Vec<(&str, &str)> = rows.iter().map(|row| (&row[2], &row[4])).collect();
     assert_eq!(
         (kinds[0], kinds[1], kinds[2], kinds[9]),
-        (("worst", "verdict"), ("worst", "heading"), ("worst", "sentence"), ("worst", "counterfactual"))
+        (
+            ("worst", "verdict"),
+            ("worst", "heading"),
+            ("worst", "sentence"),
+            ("worst", "counterfactual")
+        )
     );
 }
 
-/// Clients start before time zero, earlier with a long TTL than with a short one. Writes do not depend on the TTL, so with
-/// every shorter one the missed write has committed as well, with the same version.
+/// Clients start before time zero, earlier with a long TTL than with a short one. Writes do not
+/// depend on the TTL, so with every shorter one the missed write has committed as well, with the
+/// same version.
 #[test]
 fn shorter_ttls_are_tested_with_the_same_writes() {
     let folder = Folder::empty().file("hand.toml", BY_HAND.replace("start = \"cold\"\n", ""));
     let explained = (1..12).filter(|seed| {
-        let text = folder.edgelag(&format!("why hand.toml --seed {seed} --force")).run().exits(0).stdout();
+        let text = folder
+            .edgelag(&format!("why hand.toml --seed {seed} --force"))
+            .run()
+            .exits(0)
+            .stdout();
         assert!(!text.contains("had not yet committed"), "{text}");
         text.contains("version 1 instead of version 2") && text.contains("edge TTL")
     });
     assert!(explained.count() > 0, "no write before time zero");
 }
 
-/// Readers at two further locations: one in FRA (f), also every 4 s, and one in GRU (g), only once. When the read in
-/// SIN begins at p + 8 s, FRA still has the state of the replica at f + 50 ms if p + 8 s < f + 10.1 s. That state is
-/// older than the write, because f < 4 s < w. If g is later, GRU has no entry yet and asks the replica, which has the
-/// write.
+/// Readers at two further locations: one in FRA (f), also every 4 s, and one in GRU (g), only once.
+/// When the read in SIN begins at p + 8 s, FRA still has the state of the replica at f + 50 ms if
+/// p + 8 s < f + 10.1 s. That state is older than the write, because f < 4 s < w. If g is later,
+/// GRU has no entry yet and asks the replica, which has the write.
 #[test]
 fn the_state_of_other_locations_matches_the_calculation_by_hand() {
     let more = "[client.near]\nat = \"FRA\"\nnamespace = \"kv\"\narrivals.every = \"4s\"\n\
@@ -121,31 +155,44 @@ fn the_state_of_other_locations_matches_the_calculation_by_hand() {
     };
     let seed = (1..100).find(fits).expect("one in fifteen fits");
     let at = begin(&folder, seed, "reader/SIN/0") + 8 * second;
-    folder.edgelag(&format!("why hand.toml --seed {seed} --location SIN --at {at}ns")).run().exits(0);
+    folder
+        .edgelag(&format!(
+            "why hand.toml --seed {seed} --location SIN --at {at}ns"
+        ))
+        .run()
+        .exits(0);
     let table = folder.text("results/hand/why.csv");
     let last = table.lines().last().unwrap();
     let probes = "Probes at other locations at the same moment: fresh in GRU; stale in FRA.";
     assert!(last.contains(probes), "{table}");
     let page = folder.text("results/hand/run.json");
-    assert!(page.contains(&format!("--location SIN --at {}.", at / second)), "{page}");
+    assert!(
+        page.contains(&format!("--location SIN --at {}.", at / second)),
+        "{page}"
+    );
 }
 
-/// A local cache with a TTL of 5 s in front of the edge cache. It stores the value at p + 100 ms and answers the read at
-/// p + 4 s. The read at p + 8 s comes from the edge cache, whose entry ends at p + 10.1 s, and is stored locally until p
-/// + 13 s. So the read at p + 12 s is the only stale one if w lies between p + 8 s and p + 12 s.
+/// A local cache with a TTL of 5 s in front of the edge cache. It stores the value at p + 100 ms
+/// and answers the read at p + 4 s. The read at p + 8 s comes from the edge cache, whose entry ends
+/// at p + 10.1 s, and is stored locally until p + 13 s. So the read at p + 12 s is the only stale
+/// one if w lies between p + 8 s and p + 12 s.
 #[test]
 fn a_local_cache_is_part_of_the_explanation() {
     let text = BY_HAND.replace("cache.edge", "cache.local.ttl = \"5s\"\ncache.edge");
     let folder = Folder::empty().file("hand.toml", text);
     let second = 1_000_000_000;
-    let begins = |seed: u64| ["writer/IAD/0", "reader/SIN/0"].map(|client| begin(&folder, seed, client));
+    let begins =
+        |seed: u64| ["writer/IAD/0", "reader/SIN/0"].map(|client| begin(&folder, seed, client));
     let fits = |&seed: &u64| {
         let [w, p] = begins(seed);
         w > p + 8 * second && w < p + 12 * second
     };
     let seed = (1..60).find(fits).expect("one in five fits");
     let [_, p] = begins(seed);
-    folder.edgelag(&format!("why hand.toml --seed {seed}")).run().exits(0);
+    folder
+        .edgelag(&format!("why hand.toml --seed {seed}"))
+        .run()
+        .exits(0);
     let table = folder.text("results/hand/why.csv");
     let read = instant(p + 12 * second);
     for expected in [

@@ -7,8 +7,8 @@ use edgelag_world::record_trial;
 use crate::edgelag::SMALL;
 use crate::lab::load;
 
-/// The changes are nine TTLs, write-through, a purge, R = 2, R = 3, W = 3, and the same read elsewhere: 15 trials. With
-/// fewer, the TTLs are omitted first.
+/// The changes are nine TTLs, write-through, a purge, R = 2, R = 3, W = 3, and the same read
+/// elsewhere: 15 trials. With fewer, the TTLs are omitted first.
 #[test]
 fn changes_that_need_most_trials_are_omitted_first() {
     let scenario = load(SMALL);
@@ -18,12 +18,20 @@ fn changes_that_need_most_trials_are_omitted_first() {
         panic!("no stale reads")
     };
     let files = |_: &str| Err("no files".to_owned());
-    let context = TrialContext { case, single_case, trial: 0, files: &files };
+    let context = TrialContext {
+        case,
+        single_case,
+        trial: 0,
+        files: &files,
+    };
     let facts = why::facts(&context, &history, picks[0]);
     let plan = |max_trials| {
         let plan = ChangePlan::new(&context, &facts, max_trials);
         let tested = why::test_changes(&context, &facts, &plan, &|_| true).unwrap();
         (plan.trials, plan.omitted, tested.len())
     };
-    assert_eq!([u64::MAX, 15, 14, 3, 0].map(plan), [(15, 0, 7), (15, 0, 7), (6, 1, 6), (3, 4, 3), (1, 6, 1)]);
+    assert_eq!(
+        [u64::MAX, 15, 14, 3, 0].map(plan),
+        [(15, 0, 7), (15, 0, 7), (6, 1, 6), (3, 4, 3), (1, 6, 1)]
+    );
 }

@@ -1,8 +1,9 @@
-//! Checks explanations of the published scenarios against exported histories: the read, the newest version, missed
-//! versions and time overdue; the missed write with its start, commit and answer; and the first later read that
-//! returned it. Cache entries, replica answers and acknowledgements, purges and outages come from the trace and are
-//! not in the history; `known` covers some of them by hand. Also runs the scenario with each suggested change, and
-//! with every third length, and compares the result.
+//! Checks explanations of the published scenarios against exported histories: the read, the newest
+//! version, missed versions and time overdue; the missed write with its start, commit and answer;
+//! and the first later read that returned it. Cache entries, replica answers and acknowledgements,
+//! purges and outages come from the trace and are not in the history; `known` covers some of them
+//! by hand. Also runs the scenario with each suggested change, and with every third length, and
+//! compares the result.
 
 use std::fs;
 use std::path::Path;
@@ -10,7 +11,8 @@ use std::path::Path;
 use edgelag_core::case::Case;
 use edgelag_experiment::why;
 use edgelag_experiment::why::{
-    ChangePlan, ChangeResult, Explanation, ReadOutcome, ReadSelector, Selection, TestedChange, TrialContext,
+    ChangePlan, ChangeResult, Explanation, ReadOutcome, ReadSelector, Selection, TestedChange,
+    TrialContext,
 };
 use edgelag_report::WriteEnd;
 use edgelag_report::why::{LineKind, Why};
@@ -21,20 +23,29 @@ use super::exported::{Row, ZERO, rows};
 use crate::lab::load_with;
 
 fn text(scenario: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios").join(format!("{scenario}.toml"));
+    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("scenarios")
+        .join(format!("{scenario}.toml"));
     fs::read_to_string(path).unwrap()
 }
 
-/// Calls a function with the explanations of the first trial of each case with stale reads. Returns the number of
-/// such cases.
+/// Calls a function with the explanations of the first trial of each case with stale reads. Returns
+/// the number of such cases.
 fn each_case(scenario: &Scenario, mut look: impl FnMut(&Why, &History, &[Explanation])) -> usize {
     let no_files = |_: &str| Err("there are no files here".to_owned());
     let mut stale = 0;
     for (at, case) in scenario.cases.iter().enumerate() {
         let (_, history) = record_trial(case, 0).expect("nothing waits");
-        let Selection::Stale(picks) = why::pick(&history, &ReadSelector::default()) else { continue };
+        let Selection::Stale(picks) = why::pick(&history, &ReadSelector::default()) else {
+            continue;
+        };
         let single_case = scenario.single_case(at, 0);
-        let trial_context = TrialContext { case, single_case: &single_case, trial: 0, files: &no_files };
+        let trial_context = TrialContext {
+            case,
+            single_case: &single_case,
+            trial: 0,
+            files: &no_files,
+        };
         let explain = |pick| {
             let facts = why::facts(&trial_context, &history, pick);
             let plan = ChangePlan::new(&trial_context, &facts, u64::MAX);
@@ -42,7 +53,15 @@ fn each_case(scenario: &Scenario, mut look: impl FnMut(&Why, &History, &[Explana
             Explanation { pick, facts, tried }
         };
         let reads: Vec<Explanation> = picks.into_iter().map(explain).collect();
-        look(&Why { scenario: "case", trial_context, reads: &reads }, &history, &reads);
+        look(
+            &Why {
+                scenario: "case",
+                trial_context,
+                reads: &reads,
+            },
+            &history,
+            &reads,
+        );
         stale += 1;
     }
     stale
@@ -51,13 +70,20 @@ fn each_case(scenario: &Scenario, mut look: impl FnMut(&Why, &History, &[Explana
 /// The text between two others.
 #[track_caller]
 fn between<'t>(text: &'t str, before: &str, after: &str) -> &'t str {
-    let rest = text.split_once(before).unwrap_or_else(|| panic!("no `{before}` in: {text}")).1;
-    rest.split_once(after).unwrap_or_else(|| panic!("no `{after}` in: {rest}")).0
+    let rest = text
+        .split_once(before)
+        .unwrap_or_else(|| panic!("no `{before}` in: {text}"))
+        .1;
+    rest.split_once(after)
+        .unwrap_or_else(|| panic!("no `{after}` in: {rest}"))
+        .0
 }
 
 #[track_caller]
 fn number(text: &str) -> u64 {
-    text.trim().parse().unwrap_or_else(|_| panic!("`{text}` is no number"))
+    text.trim()
+        .parse()
+        .unwrap_or_else(|_| panic!("`{text}` is no number"))
 }
 
 /// Parses a time in a sentence.
@@ -85,14 +111,22 @@ fn length(text: &str) -> f64 {
 #[track_caller]
 fn is_length(text: &str, nanos: u64) {
     let stated = length(text);
-    assert!((stated - nanos as f64).abs() <= 0.0051 * nanos as f64 + 1.0, "`{text}` for {nanos} ns");
+    assert!(
+        (stated - nanos as f64).abs() <= 0.0051 * nanos as f64 + 1.0,
+        "`{text}` for {nanos} ns"
+    );
 }
 
 /// Checks the sentences about one read against the rows of the history.
 #[track_caller]
 fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
     let lines = why.lines(read);
-    let of = |kind| lines.iter().filter(move |line| line.kind == kind).map(|line| line.text.as_str());
+    let of = |kind| {
+        lines
+            .iter()
+            .filter(move |line| line.kind == kind)
+            .map(|line| line.text.as_str())
+    };
     let heading = of(LineKind::Heading).next().unwrap();
     let sentences: Vec<&str> = of(LineKind::Sentence).collect();
     let find = |words: &str| {
@@ -102,7 +136,10 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
             .unwrap_or_else(|| panic!("no `{words}`: {sentences:?}"))
     };
     let namespace = &why.trial_context.case.namespaces[read.facts.read.namespace.index()].name;
-    let key = format!("{namespace}/{}", number(between(heading, ", key ", ":").split(' ').next().unwrap()));
+    let key = format!(
+        "{namespace}/{}",
+        number(between(heading, ", key ", ":").split(' ').next().unwrap())
+    );
     // Sentences count the versions that clocks order; the history has their time stamps.
     let recorded = |text: &str| match (number(text), &read.facts.stamps[..]) {
         (0, _) => 0,
@@ -118,7 +155,11 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
         false => recorded(between(
             returned,
             "version ",
-            if returned.contains("(\"not found\")") { " (" } else { ":" },
+            if returned.contains("(\"not found\")") {
+                " ("
+            } else {
+                ":"
+            },
         )),
     };
     let behind = number(between(returned, ": ", " version"));
@@ -129,34 +170,71 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
             && instant(row.end.unwrap()) == between(begun, "the answer arrived at ", " s.")
             && (row.version, row.behind) == (Some(version), Some(behind))
     };
-    let row = rows.iter().find(is_it).unwrap_or_else(|| panic!("not in the history: {sentences:?}"));
+    let row = rows
+        .iter()
+        .find(is_it)
+        .unwrap_or_else(|| panic!("not in the history: {sentences:?}"));
     for text in [returned, heading] {
-        let overdue: Vec<&str> = text.split_once("overdue by ").unwrap().1.split(' ').take(2).collect();
-        is_length(overdue.join(" ").trim_end_matches('.'), row.overdue.unwrap());
+        let overdue: Vec<&str> = text
+            .split_once("overdue by ")
+            .unwrap()
+            .1
+            .split(' ')
+            .take(2)
+            .collect();
+        is_length(
+            overdue.join(" ").trim_end_matches('.'),
+            row.overdue.unwrap(),
+        );
     }
     assert_eq!(between(heading, " at ", " s, key"), begins);
     let newest_text = between(heading, "instead of version ", ",");
     assert_eq!(recorded(newest_text), newest(committed, &key, row.start));
-    let behind_text = between(heading, &format!("instead of version {newest_text}, "), " version");
+    let behind_text = between(
+        heading,
+        &format!("instead of version {newest_text}, "),
+        " version",
+    );
     assert_eq!(number(behind_text), behind);
     // The write that it missed.
     let wrote = sentences[0];
     let missed = recorded(between(wrote, "version ", " of key"));
-    let write = committed.iter().filter(|row| row.key == key && !row.reads());
+    let write = committed
+        .iter()
+        .filter(|row| row.key == key && !row.reads());
     let missing = write.filter(|row| row.version.is_some_and(|it| it > version));
-    let first = missing.min_by_key(|row| (row.end.unwrap_or(u64::MAX), row.version)).unwrap();
-    assert_eq!((first.version, first.end), (Some(missed), Some(row.start - row.overdue.unwrap())));
+    let first = missing
+        .min_by_key(|row| (row.end.unwrap_or(u64::MAX), row.version))
+        .unwrap();
+    assert_eq!(
+        (first.version, first.end),
+        (Some(missed), Some(row.start - row.overdue.unwrap()))
+    );
     assert_eq!(instant(first.start), between(wrote, " at ", " s."));
-    assert_eq!(instant(first.end.unwrap()), between(sentences[1], "committed at ", " s"));
+    assert_eq!(
+        instant(first.end.unwrap()),
+        between(sentences[1], "committed at ", " s")
+    );
     if let Some((_, rest)) = sentences[1].split_once("received the answer at ") {
-        let answer = rows.iter().find(|row| !row.reads() && row.version == Some(missed)).unwrap();
+        let answer = rows
+            .iter()
+            .find(|row| !row.reads() && row.version == Some(missed))
+            .unwrap();
         assert_eq!(rest.trim_end_matches(" s."), instant(answer.end.unwrap()));
     }
     if let Some(user) = wrote.strip_prefix("User ") {
         let (user, home) = user.split_once(' ').unwrap();
-        assert!(first.client.ends_with(&format!("/{}/{user}", between(home, "of ", " "))), "{wrote}");
+        assert!(
+            first
+                .client
+                .ends_with(&format!("/{}/{user}", between(home, "of ", " "))),
+            "{wrote}"
+        );
     }
-    if let Some(seen) = sentences.iter().find(|line| line.starts_with("The first later read")) {
+    if let Some(seen) = sentences
+        .iter()
+        .find(|line| line.starts_with("The first later read"))
+    {
         check_seen(why, seen, (row, missed), &rows);
     }
 }
@@ -164,36 +242,63 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
 /// The first read that returned the missed version.
 #[track_caller]
 fn check_seen(why: &Why, seen: &str, (row, missed): (&Row, u64), rows: &[&Row]) {
-    let (here, began) = (between(seen, " in ", " that"), between(seen, "newer began at ", " s,"));
+    let (here, began) = (
+        between(seen, " in ", " that"),
+        between(seen, "newer began at ", " s,"),
+    );
     let has_it = |row: &Row| row.reads() && row.ok && row.version.is_some_and(|it| it >= missed);
     let is_it = |it: &&&Row| has_it(it) && instant(it.start) == began;
     let found = rows.iter().find(is_it).unwrap_or_else(|| panic!("{seen}"));
-    is_length(between(seen, " s, ", " after this one"), found.start - row.start);
+    is_length(
+        between(seen, " s, ", " after this one"),
+        found.start - row.start,
+    );
     let is_between = |it: &Row| it.start > row.start && it.start < found.start;
     let is_here = |it: &Row| it.client.split('/').nth(1) == Some(here);
     // Users who move may use another location than their home.
-    let moves = why.trial_context.case.populations.iter().any(|clients| clients.sessions.is_some());
-    assert!(moves || !rows.iter().any(|it| has_it(it) && is_between(it) && is_here(it)), "{seen}");
+    let moves = why
+        .trial_context
+        .case
+        .populations
+        .iter()
+        .any(|clients| clients.sessions.is_some());
+    assert!(
+        moves
+            || !rows
+                .iter()
+                .any(|it| has_it(it) && is_between(it) && is_here(it)),
+        "{seen}"
+    );
 }
 
 /// The newest version of a key that had committed by then.
 fn newest(committed: &[Row], key: &str, by: u64) -> u64 {
-    let had =
-        committed.iter().filter(|row| row.key == key && !row.reads() && row.ok && row.end.unwrap() <= by);
+    let had = committed
+        .iter()
+        .filter(|row| row.key == key && !row.reads() && row.ok && row.end.unwrap() <= by);
     had.filter_map(|row| row.version).max().unwrap()
 }
 
 /// Runs a trial with the settings of a suggested change and finds the same read.
 #[track_caller]
 fn holds(text: &str, why: &Why, read: &Explanation, trialled: &ChangeResult) {
-    let settings: Vec<String> =
-        why.trial_context.single_case.settings.iter().chain(&trialled.settings).cloned().collect();
+    let settings: Vec<String> = why
+        .trial_context
+        .single_case
+        .settings
+        .iter()
+        .chain(&trialled.settings)
+        .cloned()
+        .collect();
     let scenario = load_with(text, &settings);
     let label = &why.trial_context.case.label;
     // A point of a sweep becomes a scenario with one case.
     let case = match &scenario.cases[..] {
         [only] => only,
-        several => several.iter().find(|case| case.label == *label).expect("the case is one of them"),
+        several => several
+            .iter()
+            .find(|case| case.label == *label)
+            .expect("the case is one of them"),
     };
     let case = &case.clone().starting_like(why.trial_context.case);
     let (_, history) = record_trial(case, why.trial_context.trial).expect("nothing waits");
@@ -211,10 +316,15 @@ fn holds(text: &str, why: &Why, read: &Explanation, trialled: &ChangeResult) {
             && (record.namespace, record.key, record.begun) == (was.namespace, was.key, was.begun)
             && whose(case, record) == whose(why.trial_context.case, was)
     });
-    let behind = found.filter(|record| record.failure.is_none()).map(|record| match record.outcome {
-        Of::Read { behind, first_missed } => (behind, record.begun.since(first_missed), record.version),
-        Of::Write { .. } => panic!("a read"),
-    });
+    let behind = found
+        .filter(|record| record.failure.is_none())
+        .map(|record| match record.outcome {
+            Of::Read {
+                behind,
+                first_missed,
+            } => (behind, record.begun.since(first_missed), record.version),
+            Of::Write { .. } => panic!("a read"),
+        });
     match (trialled.outcome, behind) {
         (ReadOutcome::Fresh { version }, Some((0, _, returned))) => assert_eq!(version, returned),
         (ReadOutcome::Stale { behind, overdue }, Some((now, since, _))) => {
@@ -229,17 +339,27 @@ fn holds(text: &str, why: &Why, read: &Explanation, trialled: &ChangeResult) {
 
 /// The results that repeat the read itself. `cached.rs` tests those that repeat a fetch.
 fn trials_of(read: &Explanation) -> impl Iterator<Item = &ChangeResult> {
-    let repeats_read = |result: &&ChangeResult| !matches!(result.outcome, ReadOutcome::Refetched(_));
+    let repeats_read =
+        |result: &&ChangeResult| !matches!(result.outcome, ReadOutcome::Refetched(_));
     let results = read.tried.iter().flat_map(|tried| match tried {
         TestedChange::Single(_, trialled) => vec![trialled],
-        TestedChange::Duration(_, tried) => tried.iter().step_by(3).map(|(_, trialled)| trialled).collect(),
+        TestedChange::Duration(_, tried) => tried
+            .iter()
+            .step_by(3)
+            .map(|(_, trialled)| trialled)
+            .collect(),
         TestedChange::OtherLocations(_) => Vec::new(),
     });
     results.filter(repeats_read)
 }
 
 /// Checks all cases with stale reads. For those in `rerun`, also runs the suggested changes.
-fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize, rerun: &dyn Fn(&str) -> bool) {
+fn assert_explanations_hold(
+    text: &str,
+    settings: &[&str],
+    cases: usize,
+    rerun: &dyn Fn(&str) -> bool,
+) {
     let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
     let scenario = load_with(text, &settings);
     let mut tried = 0;
@@ -251,7 +371,10 @@ fn assert_explanations_hold(text: &str, settings: &[&str], cases: usize, rerun: 
             if rerun(&why.trial_context.case.label) {
                 let label = &why.trial_context.case.label;
                 // Systems have a text each; variants share that of their scenario.
-                let own = scenario.variants.iter().find(|variant| variant.name == *label);
+                let own = scenario
+                    .variants
+                    .iter()
+                    .find(|variant| variant.name == *label);
                 let text = own
                     .filter(|_| scenario.resolved.is_empty())
                     .map_or(&scenario.resolved, |own| &own.resolved);
@@ -274,20 +397,28 @@ fn user_preferences() {
     assert_explanations_hold(&text("user-preferences"), &settings, 1, &|_| true);
 }
 
-/// Cases with R + W > 3 have no stale reads. The other three do, the one with R = 1 and W = 2 for two in a thousand
-/// reads.
+/// Cases with R + W > 3 have no stale reads. The other three do, the one with R = 1 and W = 2 for
+/// two in a thousand reads.
 #[test]
 #[ignore = "slow: 5 s"]
 fn quorum_n_r_w() {
     assert_explanations_hold(&text("quorum-n-r-w"), &[], 3, &|_| true);
 }
 
-/// From a minute before the outage to its end, for all seventeen policies. The six strongly consistent ones have no
-/// stale reads, nor has `etcd-serializable` in this trial.
+/// From a minute before the outage to its end, for all seventeen policies. The six strongly
+/// consistent ones have no stale reads, nor has `etcd-serializable` in this trial.
 #[test]
 #[ignore = "release: 31 s"]
 fn policies_side_by_side() {
-    let some = ["alibaba-esa", "tao", "turso-embedded", "corrosion", "cosmos-session"];
+    let some = [
+        "alibaba-esa",
+        "tao",
+        "turso-embedded",
+        "corrosion",
+        "cosmos-session",
+    ];
     let settings = ["warmup=190s", "horizon=255s"];
-    assert_explanations_hold(&text("policies-side-by-side"), &settings, 10, &|case| some.contains(&case));
+    assert_explanations_hold(&text("policies-side-by-side"), &settings, 10, &|case| {
+        some.contains(&case)
+    });
 }

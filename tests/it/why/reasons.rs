@@ -5,7 +5,11 @@ use crate::edgelag::Folder;
 #[track_caller]
 fn explained(text: &str, args: &str) -> String {
     let folder = Folder::empty().file("s.toml", text);
-    let said = folder.edgelag(&format!("why s.toml {args}")).run().exits(0).stdout();
+    let said = folder
+        .edgelag(&format!("why s.toml {args}"))
+        .run()
+        .exits(0)
+        .stdout();
     said.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
@@ -24,11 +28,14 @@ fn failed_reads_are_explained() {
         assert!(said.contains(sentence), "{sentence}\n{said}");
     }
     // Without a time, one of the failed reads is explained.
-    assert!(explained(text, "").contains("reads failed. The read of key 0 in SIN"), "{said}");
+    assert!(
+        explained(text, "").contains("reads failed. The read of key 0 in SIN"),
+        "{said}"
+    );
 }
 
-/// Backups receive writes 3 s later. The primary is lost for 15 s, and after 5 s a backup takes its place without the last
-/// writes.
+/// Backups receive writes 3 s later. The primary is lost for 15 s, and after 5 s a backup takes its
+/// place without the last writes.
 #[test]
 fn writes_lost_by_a_promotion_never_reach_the_replica() {
     let text = "seed = 3\nhorizon = '60s'\nnetwork.rtt.constant = '80ms'\n[namespace.kv]\nkeys.count = 3\n\
@@ -39,7 +46,10 @@ fn writes_lost_by_a_promotion_never_reach_the_replica() {
                 mix = { read = 0.97, write = 0.03 }\n";
     let said = explained(text, "--at 25.948s");
     assert!(said.contains("(write lost with a replica)"), "{said}");
-    assert!(said.contains("Version 10 was lost before it reached SIN."), "{said}");
+    assert!(
+        said.contains("Version 10 was lost before it reached SIN."),
+        "{said}"
+    );
     assert!(!said.contains("later. The read"), "{said}");
 }
 
@@ -54,7 +64,10 @@ fn older_changes_replace_newer_ones() {
                 [client.readers]\nat = 'FRA'\nnamespace = 'kv'\narrivals.poisson = '20/s'\nmix = { read = 1 }\n";
     let explanations = (3..20).map(|second| explained(text, &format!("--at {second}s --force")));
     let replaced = explanations.filter(|said| {
-        assert!(!said.contains("answers with the value of an earlier time"), "{said}");
+        assert!(
+            !said.contains("answers with the value of an earlier time"),
+            "{said}"
+        );
         said.contains("but an older change replaced it at ")
     });
     assert!(replaced.count() > 0);

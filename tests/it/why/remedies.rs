@@ -5,13 +5,22 @@ use crate::edgelag::Folder;
 /// The outcomes of a tested change for all explained reads, and the sentences about them.
 fn explained(text: &str, trace: &str, change: &str) -> (Vec<String>, String) {
     let folder = Folder::empty().file("s.toml", text).file("t.csv", trace);
-    let output = folder.edgelag("why s.toml --format json").run().exits(0).stdout();
+    let output = folder
+        .edgelag("why s.toml --format json")
+        .run()
+        .exits(0)
+        .stdout();
     let found: serde_json::Value = serde_json::from_str(&output).unwrap();
     let reads = found["reads"].as_array().unwrap();
-    let tried = reads.iter().flat_map(|read| read["counterfactuals"].as_array().unwrap());
+    let tried = reads
+        .iter()
+        .flat_map(|read| read["counterfactuals"].as_array().unwrap());
     let outcomes = tried.filter(|it| it["what"] == change).map(|it| {
         let trials = it["trials"].as_array().unwrap();
-        trials.first().unwrap()["outcome"].as_str().unwrap().to_owned()
+        trials.first().unwrap()["outcome"]
+            .as_str()
+            .unwrap()
+            .to_owned()
     });
     (outcomes.collect(), output)
 }
@@ -32,31 +41,47 @@ const WRITER: &str =
 fn remedies_of_stale_reads_are_tested() {
     let late = "ttl = '1d', stale_while_revalidate = '1d', purge.soft = true";
     let soft = scenario(&format!("cache.edge = {{ {late} }}")) + WRITER;
-    // Refreshes fail at once while the replica is down. 100 keys are read once a second each, and each is written every 50 s.
+    // Refreshes fail at once while the replica is down. 100 keys are read once a second each, and
+    // each is written every 50 s.
     let outage = scenario("cache.edge = { ttl = '2s', stale_if_error = '1d' }")
         + WRITER
         + "[fault.outage]\nwhat.store-down.namespaces = ['kv']\nat = '30s'\nfor = '20s'\nnoticed_after = '0s'\n";
-    let outage =
-        outage.replace("count = 1", "count = 100").replace("'5/s'", "'100/s'").replace("'10s'", "'500ms'");
+    let outage = outage
+        .replace("count = 1", "count = 100")
+        .replace("'5/s'", "'100/s'")
+        .replace("'10s'", "'500ms'");
     let fed = |source: &str| {
-        let source = format!("source = {{ namespace = 'db', {source} }}\n[namespace.db]\nkeys.count = 1\n");
-        scenario(&(source + "replicas = ['db']\nreplication.single = {}")) + &WRITER.replace("'kv'", "'db'")
+        let source =
+            format!("source = {{ namespace = 'db', {source} }}\n[namespace.db]\nkeys.count = 1\n");
+        scenario(&(source + "replicas = ['db']\nreplication.single = {}"))
+            + &WRITER.replace("'kv'", "'db'")
     };
     let paused = fed("batch = '0s'")
         + "[fault.consumer]\nwhat.changes-paused.namespaces = ['kv']\nat = '20s'\nfor = '25s'\n";
     for (text, change, sentence) in [
         (&soft, "hard_purge", "that a purge had marked as expired"),
-        (&outage, "no_fault", "because the replicas were known to be unavailable"),
+        (
+            &outage,
+            "no_fault",
+            "because the replicas were known to be unavailable",
+        ),
         (&paused, "no_fault", "Without the fault `consumer`: fresh"),
         (
             &fed("lag.exponential.mean = '3s'"),
             "no_change_lag",
             "Without the lag of the stream of changes: fresh",
         ),
-        (&fed("batch = '6s'"), "change_batch", "batch interval of changes"),
+        (
+            &fed("batch = '6s'"),
+            "change_batch",
+            "batch interval of changes",
+        ),
     ] {
         let (outcomes, output) = explained(text, "", change);
-        assert!(outcomes.contains(&"fresh".to_owned()) && output.contains(sentence), "{change}: {output}");
+        assert!(
+            outcomes.contains(&"fresh".to_owned()) && output.contains(sentence),
+            "{change}: {output}"
+        );
     }
 }
 

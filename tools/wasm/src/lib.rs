@@ -1,5 +1,6 @@
-//! The playground's requests for WebAssembly: `input(length)` returns where to write a request, `answer()` answers it
-//! and returns the length of the answer, and `output()` returns where the answer is.
+//! The playground's requests for WebAssembly: `input(length)` returns where to write a request,
+//! `answer()` answers it and returns the length of the answer, and `output()` returns where the
+//! answer is.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -26,5 +27,8 @@ pub extern "C" fn answer() -> usize {
 /// The address of the answer.
 #[unsafe(no_mangle)]
 pub extern "C" fn output() -> *const u8 {
-    ANSWER.lock().unwrap_or_else(PoisonError::into_inner).as_ptr()
+    ANSWER
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .as_ptr()
 }

@@ -17,8 +17,8 @@ struct Plan {
     steps: Vec<Step>,
 }
 
-/// The disk of a thread. It applies to all folders that the thread opens and to their files, whichever thread uses
-/// them.
+/// The disk of a thread. It applies to all folders that the thread opens and to their files,
+/// whichever thread uses them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Disk(Arc<Mutex<Plan>>);
 
@@ -31,10 +31,15 @@ impl Disk {
         DISK.with_borrow(Disk::clone)
     }
 
-    /// Installs a disk for this thread on which the given step fails; a write fails after half of its bytes if
-    /// `is_short`.
+    /// Installs a disk for this thread on which the given step fails; a write fails after half of
+    /// its bytes if `is_short`.
     pub(crate) fn fail_at(step: usize, error: rustix::io::Errno, is_short: bool) -> Disk {
-        let plan = Plan { failing_step: Some(step), error: Some(error), is_short, steps: Vec::new() };
+        let plan = Plan {
+            failing_step: Some(step),
+            error: Some(error),
+            is_short,
+            steps: Vec::new(),
+        };
         let disk = Disk(Arc::new(Mutex::new(plan)));
         DISK.set(disk.clone());
         disk

@@ -1,17 +1,18 @@
-//! Exponential function, logarithm and cosine from operations that IEEE 754 defines to the last bit: `+ - * /` and
-//! operations on bits. Compilers neither reorder nor fuse them. There are no branches, so that a loop over many values
-//! uses vector instructions where the processor has them.
+//! Exponential function, logarithm and cosine from operations that IEEE 754 defines to the last
+//! bit: `+ - * /` and operations on bits. Compilers neither reorder nor fuse them. There are no
+//! branches, so that a loop over many values uses vector instructions where the processor has them.
 //!
 //! The coefficients approximate each function at Chebyshev nodes, computed with 50 digits.
 
 use super::tables::{LOGARITHMS, POWERS};
 
-/// Adding this number to a much smaller one rounds it to an integer, which is then in the lowest bits.
+/// Adding this number to a much smaller one rounds it to an integer, which is then in the lowest
+/// bits.
 const ROUNDING: f64 = 1.5 * (1u64 << 52) as f64;
 const MANTISSA_BITS: u32 = f64::MANTISSA_DIGITS - 1;
 
-/// e^x, with an error below 0.6 units in the last place. Results below 10⁻³⁰⁷ are 0, and results above 1.6 · 10³⁰⁸ are
-/// infinite.
+/// e^x, with an error below 0.6 units in the last place. Results below 10⁻³⁰⁷ are 0, and results
+/// above 1.6 · 10³⁰⁸ are infinite.
 #[inline(always)]
 pub const fn exp(x: f64) -> f64 {
     // (ln 2) / 64 in two parts. The first has 36 bits, so its products with k are exact.
@@ -21,7 +22,11 @@ pub const fn exp(x: f64) -> f64 {
     let k = shifted - ROUNDING;
     let r = (x - k * STEP[0]) - k * STEP[1];
     let [power, rounding] = POWERS[(shifted.to_bits() % 64) as usize];
-    let power = f64::from_bits(power.to_bits().wrapping_add((shifted.to_bits() / 64) << MANTISSA_BITS));
+    let power = f64::from_bits(
+        power
+            .to_bits()
+            .wrapping_add((shifted.to_bits() / 64) << MANTISSA_BITS),
+    );
     let square = r * r;
     let third_and_fourth = 0.041_666_707_476_689_775 + r * 0.008_333_339_163_336_04;
     let first_and_second = 0.499_999_999_999_850_1 + r * 0.166_666_666_666_645_26;
@@ -36,12 +41,14 @@ pub const fn exp(x: f64) -> f64 {
     }
 }
 
-/// The natural logarithm, with an error below 1.1 units in the last place. Numbers below 2.3 · 10⁻³⁰⁸ count as 0.
+/// The natural logarithm, with an error below 1.1 units in the last place. Numbers below 2.3 ·
+/// 10⁻³⁰⁸ count as 0.
 #[inline(always)]
 pub const fn ln(x: f64) -> f64 {
     // ln 2 in two parts. The first has 42 bits, so its products with exponents are exact.
     const LN_2: [f64; 2] = [0.693_147_180_559_890_3, 5.497_923_018_708_371e-14];
-    /// The first mantissa, 0.70. With it, 1 is the centre of an interval, where the result must be exact.
+    /// The first mantissa, 0.70. With it, 1 is the centre of an interval, where the result must be
+    /// exact.
     const FIRST: u64 = 0x3FE6_7000_0000_0000;
     const INTERVAL_BITS: u32 = MANTISSA_BITS - 7;
     const TWO_52: f64 = (1u64 << MANTISSA_BITS) as f64;

@@ -1,14 +1,16 @@
-//! Mathematical functions with the same results on every platform. Those of the standard library call the platform's,
-//! which differ in the last digits.
+//! Mathematical functions with the same results on every platform. Those of the standard library
+//! call the platform's, which differ in the last digits.
 //!
-//! [`exp`], [`ln`] and [`cos_of_turns`] are for frequent use. The others, from the crate `libm`, are slower.
+//! [`exp`], [`ln`] and [`cos_of_turns`] are for frequent use. The others, from the crate `libm`,
+//! are slower.
 
 mod functions;
 mod tables;
 
 pub use functions::{cos_of_turns, exp, ln};
 pub use libm::{
-    asin, cos, erfc, exp2, expm1 as exp_m1, hypot, lgamma as ln_gamma, log1p as ln_1p, log2, log10, pow, sin,
+    asin, cos, erfc, exp2, expm1 as exp_m1, hypot, lgamma as ln_gamma, log1p as ln_1p, log2, log10,
+    pow, sin,
 };
 
 /// 10^k; exactly the nearest number for k from −22 to 22.

@@ -1,4 +1,5 @@
-//! The key metrics: those in the first table and in comparisons. Gates know them by these names, too.
+//! The key metrics: those in the first table and in comparisons. Gates know them by these names,
+//! too.
 
 use Quantity::{Count, Dollars, Seconds, Share};
 
@@ -26,40 +27,105 @@ pub enum Quantity {
 }
 
 const fn key_metric(name: &'static str, key: [&'static str; 3], quantity: Quantity) -> KeyMetric {
-    KeyMetric { name, heading: name, key, quantity, in_single_runs: true }
+    KeyMetric {
+        name,
+        heading: name,
+        key,
+        quantity,
+        in_single_runs: true,
+    }
 }
 
 const fn headed(heading: &'static str, key_metric: KeyMetric) -> KeyMetric {
-    KeyMetric { heading, ..key_metric }
+    KeyMetric {
+        heading,
+        ..key_metric
+    }
 }
 
-const fn comparison_only(name: &'static str, key: [&'static str; 3], quantity: Quantity) -> KeyMetric {
-    KeyMetric { name, heading: name, key, quantity, in_single_runs: false }
+const fn comparison_only(
+    name: &'static str,
+    key: [&'static str; 3],
+    quantity: Quantity,
+) -> KeyMetric {
+    KeyMetric {
+        name,
+        heading: name,
+        key,
+        quantity,
+        in_single_runs: false,
+    }
 }
 
 /// In the order of tables.
 pub static KEY_METRICS: [KeyMetric; 23] = [
-    headed("useful", key_metric("useful operations", ["*", "useful", "rate"], Share)),
+    headed(
+        "useful",
+        key_metric("useful operations", ["*", "useful", "rate"], Share),
+    ),
     key_metric("stale reads", ["read", "stale_rate", "rate"], Share),
-    headed("stale in lists", key_metric("stale keys in lists", ["list", "stale_rate", "rate"], Share)),
-    comparison_only("stale read-backs", ["read", "stale_read_backs", "rate"], Share),
+    headed(
+        "stale in lists",
+        key_metric("stale keys in lists", ["list", "stale_rate", "rate"], Share),
+    ),
+    comparison_only(
+        "stale read-backs",
+        ["read", "stale_read_backs", "rate"],
+        Share,
+    ),
     comparison_only("versions behind", ["read", "behind", "mean"], Count),
     key_metric("read p50", ["read", "latency", "p50"], Seconds),
-    headed("p99", key_metric("read p99", ["read", "latency", "p99"], Seconds)),
+    headed(
+        "p99",
+        key_metric("read p99", ["read", "latency", "p99"], Seconds),
+    ),
     key_metric("write p50", ["write", "latency", "p50"], Seconds),
-    headed("p99", key_metric("write p99", ["write", "latency", "p99"], Seconds)),
+    headed(
+        "p99",
+        key_metric("write p99", ["write", "latency", "p99"], Seconds),
+    ),
     key_metric("update p50", ["update", "latency", "p50"], Seconds),
-    headed("p99", key_metric("update p99", ["update", "latency", "p99"], Seconds)),
+    headed(
+        "p99",
+        key_metric("update p99", ["update", "latency", "p99"], Seconds),
+    ),
     key_metric("edge hits", ["read", "hit_ratio", "rate"], Share),
-    headed("byte hits", key_metric("edge byte hits", ["read", "byte_hit_ratio", "rate"], Share)),
-    key_metric("fresh at commit", ["read", "fresh_at_commit", "rate"], Share),
-    key_metric("visible everywhere p99", ["write", "propagation_100", "p99"], Seconds),
+    headed(
+        "byte hits",
+        key_metric("edge byte hits", ["read", "byte_hit_ratio", "rate"], Share),
+    ),
+    key_metric(
+        "fresh at commit",
+        ["read", "fresh_at_commit", "rate"],
+        Share,
+    ),
+    key_metric(
+        "visible everywhere p99",
+        ["write", "propagation_100", "p99"],
+        Seconds,
+    ),
     key_metric("read availability", ["read", "availability", "rate"], Share),
-    key_metric("write availability", ["write", "availability", "rate"], Share),
-    key_metric("update availability", ["update", "availability", "rate"], Share),
+    key_metric(
+        "write availability",
+        ["write", "availability", "rate"],
+        Share,
+    ),
+    key_metric(
+        "update availability",
+        ["update", "availability", "rate"],
+        Share,
+    ),
     key_metric("lost writes", ["write", "lost_writes", "rate"], Share),
-    comparison_only("read-your-writes violations", ["read", "ryw_violations", "rate"], Share),
+    comparison_only(
+        "read-your-writes violations",
+        ["read", "ryw_violations", "rate"],
+        Share,
+    ),
     key_metric("lost updates", ["update", "lost_updates", "rate"], Share),
     key_metric("monthly cost", ["*", "cost", "per_month"], Dollars),
-    comparison_only("monotonic-read violations", ["read", "monotonic_reads_violations", "rate"], Share),
+    comparison_only(
+        "monotonic-read violations",
+        ["read", "monotonic_reads_violations", "rate"],
+        Share,
+    ),
 ];

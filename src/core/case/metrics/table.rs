@@ -58,23 +58,48 @@ const fn named(name: &'static str, unit: &'static str) -> Metric {
 }
 
 /// A metric that is reported for all locations together and for each one.
-const fn all_and_each_location(name: &'static str, unit: &'static str, stats: Names, ops: Names) -> Metric {
-    Metric { stats, at_locations: stats, ops, ..named(name, unit) }
+const fn all_and_each_location(
+    name: &'static str,
+    unit: &'static str,
+    stats: Names,
+    ops: Names,
+) -> Metric {
+    Metric {
+        stats,
+        at_locations: stats,
+        ops,
+        ..named(name, unit)
+    }
 }
 
 /// A metric that is reported only for all locations together.
-const fn all_locations_only(name: &'static str, unit: &'static str, stats: Names, ops: Names) -> Metric {
-    Metric { stats, ops, ..named(name, unit) }
+const fn all_locations_only(
+    name: &'static str,
+    unit: &'static str,
+    stats: Names,
+    ops: Names,
+) -> Metric {
+    Metric {
+        stats,
+        ops,
+        ..named(name, unit)
+    }
 }
 
 /// A metric of servers and links, reported for all namespaces together.
 const fn of_sites(name: &'static str, unit: &'static str, stats: Names) -> Metric {
-    Metric { at_locations: stats, ops: SITE, ..named(name, unit) }
+    Metric {
+        at_locations: stats,
+        ops: SITE,
+        ..named(name, unit)
+    }
 }
 
 /// A metric that counts operations whose results a write has made wrong.
 const fn of_anomalies(name: &'static str, unit: &'static str, stats: Names, ops: Names) -> Metric {
-    all_and_each_location(name, unit, stats, ops).counts(Writes).less_is_better()
+    all_and_each_location(name, unit, stats, ops)
+        .counts(Writes)
+        .less_is_better()
 }
 
 /// A metric that counts failed attempts, so that it ignores no failure.
@@ -87,24 +112,39 @@ const fn of_failures(name: &'static str, unit: &'static str, stats: Names, ops: 
 
 impl Metric {
     const fn at_locations(self, at_locations: Names) -> Metric {
-        Metric { at_locations, ..self }
+        Metric {
+            at_locations,
+            ..self
+        }
     }
 
     const fn less_is_better(self) -> Metric {
-        Metric { better: Better::Lower, ..self }
+        Metric {
+            better: Better::Lower,
+            ..self
+        }
     }
 
     const fn more_is_better(self) -> Metric {
-        Metric { better: Better::Higher, ..self }
+        Metric {
+            better: Better::Higher,
+            ..self
+        }
     }
 
     /// Sets the independent events behind a share.
     const fn counts(self, independent: Independent) -> Metric {
-        Metric { independent, ..self }
+        Metric {
+            independent,
+            ..self
+        }
     }
 
     const fn ignores(self, ignored_failures: IgnoredFailures) -> Metric {
-        Metric { ignored_failures, ..self }
+        Metric {
+            ignored_failures,
+            ..self
+        }
     }
 
     const fn means(self, meaning: &'static str) -> Metric {

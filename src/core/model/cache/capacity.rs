@@ -53,7 +53,11 @@ impl BoundedCache {
     /// Creates an empty cache.
     pub fn new(capacity: Capacity) -> BoundedCache {
         let limit = capacity.limit.amount();
-        BoundedCache { capacity, arena: Arena::new(limit), eviction: capacity.eviction.policy(limit) }
+        BoundedCache {
+            capacity,
+            arena: Arena::new(limit),
+            eviction: capacity.eviction.policy(limit),
+        }
     }
 
     /// Removes all objects.
@@ -80,12 +84,21 @@ impl BoundedCache {
         self.arena.find(object).is_some()
     }
 
-    /// Offers an object that is not cached; `bits` are uniformly random. Returns whether it was stored, and adds
-    /// evicted objects to `evicted`.
-    pub fn store(&mut self, object: Object, size: Bytes, bits: u64, evicted: &mut Vec<Object>) -> bool {
+    /// Offers an object that is not cached; `bits` are uniformly random. Returns whether it was
+    /// stored, and adds evicted objects to `evicted`.
+    pub fn store(
+        &mut self,
+        object: Object,
+        size: Bytes,
+        bits: u64,
+        evicted: &mut Vec<Object>,
+    ) -> bool {
         let weight = self.capacity.limit.weight(size);
         debug_assert!(!self.contains(object));
-        let is_admitted = self.capacity.admission.is_none_or(|admission| admission.admits(size, bits));
+        let is_admitted = self
+            .capacity
+            .admission
+            .is_none_or(|admission| admission.admits(size, bits));
         if !is_admitted || weight > self.arena.limit() {
             return false;
         }

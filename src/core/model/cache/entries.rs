@@ -1,5 +1,6 @@
-//! A compact hash table for the entries of one cache, with open addressing and linear probing (Knuth, TAOCP 3, section
-//! 6.4, algorithm L). A slot takes half a cache line, so that most lookups access one line.
+//! A compact hash table for the entries of one cache, with open addressing and linear probing
+//! (Knuth, TAOCP 3, section 6.4, algorithm L). A slot takes half a cache line, so that most lookups
+//! access one line.
 
 use super::snapshot::{Entry, Snapshot};
 use crate::base::{KeyId, Time, Version};
@@ -25,7 +26,8 @@ struct EntrySlot {
     key: u32,
     version: Version,
     read_at: Time,
-    /// The ordinal of the instant, doubled, plus one if the upper cache served the entry past its TTL.
+    /// The ordinal of the instant, doubled, plus one if the upper cache served the entry past its
+    /// TTL.
     relayed_at: u64,
     expires: Time,
 }
@@ -55,7 +57,8 @@ impl Entries {
 
     #[inline]
     pub(super) fn insert(&mut self, key: KeyId, entry: Entry) {
-        // The load factor is at most 5/8, so the search for a missing key reads about one additional line.
+        // The load factor is at most 5/8, so the search for a missing key reads about one
+        // additional line.
         if self.used * 8 >= self.lines.len() * SLOTS * 5 && self.lines.len() != 1 {
             self.grow();
         }
@@ -69,13 +72,16 @@ impl Entries {
         if !self.lines.is_empty() {
             let slot = self.slot_mut(self.find(key));
             if slot.key == key.0 {
-                *slot = EntrySlot { key: key.0, ..EMPTY };
+                *slot = EntrySlot {
+                    key: key.0,
+                    ..EMPTY
+                };
             }
         }
     }
 
-    /// Removes an entry together with its slot; later entries of the probe sequence move up (Knuth, TAOCP 3, section
-    /// 6.4, algorithm R).
+    /// Removes an entry together with its slot; later entries of the probe sequence move up (Knuth,
+    /// TAOCP 3, section 6.4, algorithm R).
     pub(super) fn remove_slot(&mut self, key: KeyId) {
         if self.lines.is_empty() {
             return;
@@ -93,7 +99,8 @@ impl Entries {
             if slot.key == NO_KEY {
                 break;
             }
-            // Compares the distances of the current and the free slot from the start of the entry's probe sequence.
+            // Compares the distances of the current and the free slot from the start of the entry's
+            // probe sequence.
             let home = home(KeyId(slot.key), self.lines.len()) * SLOTS;
             if (at.wrapping_sub(home) & mask) >= (at.wrapping_sub(free) & mask) {
                 *self.slot_mut(free) = slot;
@@ -106,7 +113,9 @@ impl Entries {
     /// Prefetches the line at which the search for a key begins.
     #[inline]
     pub(super) fn prefetch(&self, key: KeyId) -> u32 {
-        self.lines.get(home(key, self.lines.len())).map_or(0, |line| line.0[0].key)
+        self.lines
+            .get(home(key, self.lines.len()))
+            .map_or(0, |line| line.0[0].key)
     }
 
     /// The number of cache lines.
@@ -121,7 +130,12 @@ impl Entries {
         mut report_removed: impl FnMut(KeyId),
     ) {
         let is_present = |slot: &&mut EntrySlot| slot.key != NO_KEY && slot.relayed_at != REMOVED;
-        for slot in self.lines.iter_mut().flat_map(|line| &mut line.0).filter(is_present) {
+        for slot in self
+            .lines
+            .iter_mut()
+            .flat_map(|line| &mut line.0)
+            .filter(is_present)
+        {
             let key = slot.key;
             if matches(KeyId(key)) {
                 *slot = EntrySlot { key, ..EMPTY };
@@ -175,15 +189,19 @@ impl Entries {
 
     fn resize(&mut self, lines: usize) {
         let lines = std::mem::replace(&mut self.lines, vec![Line([EMPTY; SLOTS]); lines]);
-        for slot in lines.into_iter().flat_map(|line| line.0).filter(|slot| slot.key != NO_KEY) {
+        for slot in lines
+            .into_iter()
+            .flat_map(|line| line.0)
+            .filter(|slot| slot.key != NO_KEY)
+        {
             let at = self.find(KeyId(slot.key));
             *self.slot_mut(at) = slot;
         }
     }
 }
 
-/// Multiplicative hashing by the golden ratio (Knuth, TAOCP 3, section 6.4). The highest bits select the line: they
-/// spread successive keys evenly. Lower ones would not.
+/// Multiplicative hashing by the golden ratio (Knuth, TAOCP 3, section 6.4). The highest bits
+/// select the line: they spread successive keys evenly. Lower ones would not.
 fn home(key: KeyId, lines: usize) -> usize {
     let hash = u64::from(key.0).wrapping_mul(0x9E37_79B9_7F4A_7C15);
     (((hash >> 32) * lines as u64) >> 32) as usize
@@ -194,7 +212,13 @@ impl EntrySlot {
         let Entry { snapshot, expires } = entry;
         let relayed_at = snapshot.relayed_at.ordinal().min((REMOVED >> 1) - 1);
         let relayed_at = relayed_at << 1 | u64::from(snapshot.past_ttl);
-        EntrySlot { key: key.0, version: snapshot.version, read_at: snapshot.read_at, relayed_at, expires }
+        EntrySlot {
+            key: key.0,
+            version: snapshot.version,
+            read_at: snapshot.read_at,
+            relayed_at,
+            expires,
+        }
     }
 
     fn entry(&self) -> Entry {
@@ -223,20 +247,29 @@ mod tests {
             let key = KeyId(rand::RngExt::random_range(&mut rng, 0..300));
             if rand::RngExt::random(&mut rng) {
                 let snapshot = Snapshot::of_replica(Version::new(step, false), Time::ZERO);
-                entries.insert(key, Entry { snapshot, expires: Time::ZERO });
+                entries.insert(
+                    key,
+                    Entry {
+                        snapshot,
+                        expires: Time::ZERO,
+                    },
+                );
                 expected.insert(key, snapshot.version);
             } else {
                 entries.remove_slot(key);
                 expected.remove(&key);
             }
             let key = KeyId(step % 300);
-            assert_eq!(entries.get(key).map(|entry| entry.snapshot.version), expected.get(&key).copied());
+            assert_eq!(
+                entries.get(key).map(|entry| entry.snapshot.version),
+                expected.get(&key).copied()
+            );
             assert_eq!(entries.used, expected.len());
         }
     }
 
-    /// Keys are numbered by popularity or first use, so a cache mostly contains successive ones. With random lines, a
-    /// search would read 1.10 lines, and that for a missing key 1.69 lines.
+    /// Keys are numbered by popularity or first use, so a cache mostly contains successive ones.
+    /// With random lines, a search would read 1.10 lines, and that for a missing key 1.69 lines.
     #[test]
     fn searches_read_hardly_more_than_one_line() {
         let mut entries = Entries::default();
@@ -244,9 +277,18 @@ mod tests {
         // The most popular 60,000 keys, and every 20th of the others.
         let is_present = |key: &u32| *key < 60_000 || key.is_multiple_of(20);
         let keys = || (0..800_000).filter(is_present).map(KeyId);
-        keys().for_each(|key| entries.insert(key, Entry { snapshot, expires: Time::ZERO }));
+        keys().for_each(|key| {
+            entries.insert(
+                key,
+                Entry {
+                    snapshot,
+                    expires: Time::ZERO,
+                },
+            )
+        });
         let lines_read = |key: KeyId| {
-            let distance = entries.find(key) / SLOTS + entries.lines.len() - home(key, entries.lines.len());
+            let distance =
+                entries.find(key) / SLOTS + entries.lines.len() - home(key, entries.lines.len());
             distance % entries.lines.len() + 1
         };
         let mean = |keys: Vec<KeyId>| {
@@ -256,13 +298,19 @@ mod tests {
         assert!(mean((800_000..900_000).map(KeyId).collect()) < 1.3);
     }
 
-    /// Removing a missing key must not use a slot. Otherwise free slots would run out, and searches would not
-    /// terminate.
+    /// Removing a missing key must not use a slot. Otherwise free slots would run out, and searches
+    /// would not terminate.
     #[test]
     fn removing_a_missing_key_uses_no_slot() {
         let mut entries = Entries::default();
         let snapshot = Snapshot::of_replica(Version::new(1, false), Time::ZERO);
-        entries.insert(KeyId(0), Entry { snapshot, expires: Time::ZERO });
+        entries.insert(
+            KeyId(0),
+            Entry {
+                snapshot,
+                expires: Time::ZERO,
+            },
+        );
         (1..1_000).for_each(|key| entries.remove(KeyId(key)));
         assert_eq!((entries.lines.len(), entries.used), (MIN_LINES, 1));
         assert!(entries.get(KeyId(0)).is_some() && entries.get(KeyId(1)).is_none());

@@ -1,4 +1,5 @@
-//! Local caches: in the memory of each process at a location, in front of the edge cache that the processes share.
+//! Local caches: in the memory of each process at a location, in front of the edge cache that the
+//! processes share.
 
 use rustc_hash::FxHashMap;
 use schemars::JsonSchema;
@@ -8,18 +9,20 @@ use super::capacity::{BoundedCache, Capacity, Limit};
 use super::eviction::{EvictionSpec, Object};
 use crate::base::{Bytes, KeyId, NamespaceIx, Span, Time, defaults};
 
-/// Local caches: each process at a location keeps the hottest keys in its memory, in front of the edge cache. Hits take
-/// no time at the location, not even on its servers.
+/// Local caches: each process at a location keeps the hottest keys in its memory, in front of the
+/// edge cache. Hits take no time at the location, not even on its servers.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LocalSpec {
-    /// Time to live of an entry, "not found" included, from when it is stored. Writes and purges do not remove entries.
+    /// Time to live of an entry, "not found" included, from when it is stored. Writes and purges do
+    /// not remove entries.
     pub ttl: Span,
-    /// Number of processes at each location, 1 to 1,000; default 1. Each request reaches a random one.
+    /// Number of processes at each location, 1 to 1,000; default 1. Each request reaches a random
+    /// one.
     #[serde(default = "defaults::number::<u16, 1>")]
     pub sub_caches: u16,
-    /// Maximum number of entries in each process, 1 or more; a full cache evicts the least recently used one. Unlimited
-    /// by default.
+    /// Maximum number of entries in each process, 1 or more; a full cache evicts the least recently
+    /// used one. Unlimited by default.
     pub entries: Option<u32>,
 }
 
@@ -39,15 +42,25 @@ impl<V: Copy> LocalCache<V> {
     pub fn new(rules: &LocalSpec) -> LocalCache<V> {
         let bounded = |entries| {
             let limit = Limit::Entries(u64::from(entries));
-            let capacity = Capacity { limit, eviction: EvictionSpec::Lru, admission: None };
+            let capacity = Capacity {
+                limit,
+                eviction: EvictionSpec::Lru,
+                admission: None,
+            };
             BoundedCache::new(capacity)
         };
-        LocalCache { entries: FxHashMap::default(), bounded: rules.entries.map(bounded) }
+        LocalCache {
+            entries: FxHashMap::default(),
+            bounded: rules.entries.map(bounded),
+        }
     }
 
     /// The value of a key and its expiry, if it has not expired.
     pub fn entry(&self, key: KeyId, now: Time) -> Option<(V, Time)> {
-        self.entries.get(&key).copied().filter(|&(_, expires)| now < expires)
+        self.entries
+            .get(&key)
+            .copied()
+            .filter(|&(_, expires)| now < expires)
     }
 
     /// Records that a request was answered with the entry of a key.
@@ -86,13 +99,18 @@ mod tests {
     #[test]
     fn a_full_cache_evicts_the_least_recently_used_entry() {
         let at = |nanos| Time::ZERO + Span::from_nanos(nanos);
-        let rules = LocalSpec { ttl: Span::from_nanos(10), sub_caches: 1, entries: Some(2) };
+        let rules = LocalSpec {
+            ttl: Span::from_nanos(10),
+            sub_caches: 1,
+            entries: Some(2),
+        };
         let mut cache = LocalCache::new(&rules);
         assert_eq!(cache.store(KeyId(1), 'a', at(10)), None);
         assert_eq!(cache.store(KeyId(2), 'b', at(11)), None);
         cache.record_use(KeyId(1));
         assert_eq!(cache.store(KeyId(3), 'c', at(12)), Some(KeyId(2)));
-        let held = |now| [1, 2, 3].map(|key| cache.entry(KeyId(key), at(now)).map(|(value, _)| value));
+        let held =
+            |now| [1, 2, 3].map(|key| cache.entry(KeyId(key), at(now)).map(|(value, _)| value));
         assert_eq!(held(9), [Some('a'), None, Some('c')]);
         assert_eq!(held(10), [None, None, Some('c')]);
     }

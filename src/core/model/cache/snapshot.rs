@@ -23,12 +23,22 @@ impl Snapshot {
     /// The result of reading a replica.
     pub const fn of_replica(version: Version, read_at: Time) -> Snapshot {
         let (past_ttl, outlives_upper) = (false, false);
-        Snapshot { version, read_at, relayed_at: read_at, past_ttl, outlives_upper, failure: None }
+        Snapshot {
+            version,
+            read_at,
+            relayed_at: read_at,
+            past_ttl,
+            outlives_upper,
+            failure: None,
+        }
     }
 
     /// A failed read at `now`.
     pub const fn failed(failure: Failure, now: Time) -> Snapshot {
-        Snapshot { failure: Some(failure), ..Snapshot::of_replica(Version::new(0, true), now) }
+        Snapshot {
+            failure: Some(failure),
+            ..Snapshot::of_replica(Version::new(0, true), now)
+        }
     }
 }
 

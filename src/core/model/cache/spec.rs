@@ -11,11 +11,13 @@ use crate::dist::Dist;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TierSpec {
-    /// Time to live of an entry. An entry is fresh while fill ≤ t < fill + TTL; hits do not extend it. With a distribution
-    /// (jitter), each entry draws its own, so that entries stored together do not expire together.
+    /// Time to live of an entry. An entry is fresh while fill ≤ t < fill + TTL; hits do not extend
+    /// it. With a distribution (jitter), each entry draws its own, so that entries stored together
+    /// do not expire together.
     #[schemars(with = "Dist<Span>")]
     pub ttl: Ttl,
-    /// Start of the TTL: when the entry is stored (default) or when its value was read from a replica.
+    /// Start of the TTL: when the entry is stored (default) or when its value was read from a
+    /// replica.
     #[serde(default)]
     pub ttl_from: TtlFrom,
     /// Whether "not found" results are cached; default true.
@@ -23,33 +25,38 @@ pub struct TierSpec {
     pub negative: bool,
     /// TTL of cached "not found" results; default `ttl`.
     pub negative_ttl: Option<Span>,
-    /// Request coalescing: whether a miss waits for a fetch of the same key that is in progress; default true. If the
-    /// answer cannot be stored, the requests that wait are fetched one after another.
+    /// Request coalescing: whether a miss waits for a fetch of the same key that is in progress;
+    /// default true. If the answer cannot be stored, the requests that wait are fetched one after
+    /// another.
     #[serde(default = "defaults::yes")]
     pub coalesce: bool,
-    /// Refresh ahead: a hit within this time before expiry fetches the key again in the background; default 0s, no
-    /// refresh.
+    /// Refresh ahead: a hit within this time before expiry fetches the key again in the background;
+    /// default 0s, no refresh.
     #[serde(default)]
     pub refresh_ahead: Span,
-    /// For this long after expiry, an entry is still served while a background fetch refreshes it; default 0s.
+    /// For this long after expiry, an entry is still served while a background fetch refreshes it;
+    /// default 0s.
     #[serde(default)]
     pub stale_while_revalidate: Span,
     /// For this long after expiry, an entry is served if fetching the key fails; default 0s.
     #[serde(default)]
     pub stale_if_error: Span,
-    /// Number of independent caches at each location, 1 to 1,000; default 1. Each request uses a random one.
+    /// Number of independent caches at each location, 1 to 1,000; default 1. Each request uses a
+    /// random one.
     #[serde(default = "defaults::number::<u16, 1>")]
     pub sub_caches: u16,
-    /// Edge caches only: probability that a write stores its value in the edge cache it passes; default 0.
+    /// Edge caches only: probability that a write stores its value in the edge cache it passes;
+    /// default 0.
     #[serde(default)]
     pub write_through: Probability,
     /// Invalidation: purge messages after writes that remove cached entries; default none.
     pub purge: Option<PurgeSpec>,
-    /// Upper caches only: whether the background refresh of an edge cache also refreshes an entry of the upper tier that
-    /// is not newer; false by default, so a fresh entry answers.
+    /// Upper caches only: whether the background refresh of an edge cache also refreshes an entry
+    /// of the upper tier that is not newer; false by default, so a fresh entry answers.
     #[serde(default)]
     pub refresh_with_edge: bool,
-    /// Upper caches only: locations of this tier, or groups such as `"edges"`. Each edge cache uses the nearest one.
+    /// Upper caches only: locations of this tier, or groups such as `"edges"`. Each edge cache uses
+    /// the nearest one.
     pub at: Option<Spanned<Vec<Spanned<String>>>>,
 }
 
@@ -68,11 +75,22 @@ pub struct Ttl {
 impl From<Dist<Span>> for Ttl {
     fn from(dist: Dist<Span>) -> Ttl {
         if let Some(ttl) = dist.as_constant() {
-            return Ttl { mean: ttl, longest: ttl, random: None };
+            return Ttl {
+                mean: ttl,
+                longest: ttl,
+                random: None,
+            };
         }
         let mut rng = RngStream::of_trial(0, 0).rng();
-        let longest = (0..1_000).map(|_| dist.sample(&mut rng)).max().unwrap_or_default();
-        Ttl { mean: Span::from_nanos_f64(dist.clamped_mean(longest)), longest, random: Some(dist) }
+        let longest = (0..1_000)
+            .map(|_| dist.sample(&mut rng))
+            .max()
+            .unwrap_or_default();
+        Ttl {
+            mean: Span::from_nanos_f64(dist.clamped_mean(longest)),
+            longest,
+            random: Some(dist),
+        }
     }
 }
 
@@ -85,8 +103,14 @@ impl Ttl {
     /// The time to live of an entry. `rng_stream` belongs to the cache.
     #[inline]
     pub(super) fn draw(&self, rng_stream: RngStream, key: KeyId, now: Time) -> Span {
-        let Some(random) = &self.random else { return self.mean };
-        random.first_of(rng_stream.substream(u64::from(key.0)).substream(now.label()))
+        let Some(random) = &self.random else {
+            return self.mean;
+        };
+        random.first_of(
+            rng_stream
+                .substream(u64::from(key.0))
+                .substream(now.label()),
+        )
     }
 }
 
@@ -102,7 +126,8 @@ pub enum TtlFrom {
 }
 
 impl TierSpec {
-    /// The expiry time of a value with this TTL that is stored at `now`; `None` if the cache must not store it.
+    /// The expiry time of a value with this TTL that is stored at `now`; `None` if the cache must
+    /// not store it.
     pub fn expiry(&self, snapshot: Snapshot, now: Time, ttl: Span) -> Option<Time> {
         let ttl = match snapshot.version.is_absent() {
             true if !self.negative => return None,
@@ -116,14 +141,18 @@ impl TierSpec {
         Some(from + ttl)
     }
 
-    /// Whether a value with this TTL that is stored at `now` can answer other requests at this moment.
+    /// Whether a value with this TTL that is stored at `now` can answer other requests at this
+    /// moment.
     pub fn shares(&self, snapshot: Snapshot, now: Time, ttl: Span) -> bool {
-        self.expiry(snapshot, now, ttl).is_some_and(|expires| now < expires + self.stale_while_revalidate)
+        self.expiry(snapshot, now, ttl)
+            .is_some_and(|expires| now < expires + self.stale_while_revalidate)
     }
 
     /// The mean TTL of entries with this version.
     pub fn ttl_of(&self, version: Version) -> Span {
-        self.negative_ttl.filter(|_| version.is_absent()).unwrap_or(self.ttl.mean)
+        self.negative_ttl
+            .filter(|_| version.is_absent())
+            .unwrap_or(self.ttl.mean)
     }
 
     /// The longest time after expiry that an entry can be served, for any reason.
@@ -133,20 +162,24 @@ impl TierSpec {
 
     /// The longest time after storing that an entry can be served, except after failed fetches.
     pub fn longest_use(&self) -> Span {
-        self.ttl.longest.max(self.negative_ttl.unwrap_or(Span::ZERO)) + self.stale_while_revalidate
+        self.ttl
+            .longest
+            .max(self.negative_ttl.unwrap_or(Span::ZERO))
+            + self.stale_while_revalidate
     }
 }
 
-/// Invalidation messages. When a write commits, its coordinator sends one to each location of the tier.
+/// Invalidation messages. When a write commits, its coordinator sends one to each location of the
+/// tier.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PurgeSpec {
-    /// Which entries a message removes: those of the written key (default) or of all keys with the same tag. It removes
-    /// them whatever their version.
+    /// Which entries a message removes: those of the written key (default) or of all keys with the
+    /// same tag. It removes them whatever their version.
     #[serde(default)]
     pub by: PurgeBy,
-    /// Soft purge: whether a message marks entries as expired instead of removing them; default false. They can then be
-    /// served as `stale_while_revalidate` and `stale_if_error` allow.
+    /// Soft purge: whether a message marks entries as expired instead of removing them; default
+    /// false. They can then be served as `stale_while_revalidate` and `stale_if_error` allow.
     #[serde(default)]
     pub soft: bool,
     /// Delay added to the network delay of each message; default none.
@@ -154,13 +187,14 @@ pub struct PurgeSpec {
     /// Probability that a message is lost, independently of others; default 0.
     #[serde(default)]
     pub loss: Probability,
-    /// Whether a message that arrives during a fetch prevents the cache from storing the result; default false.
-    /// Requests that wait for the fetch still receive the result (R. Nishtala et al., Scaling Memcache at Facebook,
-    /// NSDI 2013, section 3.2.1).
+    /// Whether a message that arrives during a fetch prevents the cache from storing the result;
+    /// default false. Requests that wait for the fetch still receive the result (R. Nishtala et
+    /// al., Scaling Memcache at Facebook, NSDI 2013, section 3.2.1).
     #[serde(default)]
     pub lease: bool,
-    /// Time after which each message is sent again, with a delay and a loss of its own, to remove old values that were
-    /// fetched meanwhile; default never. Faults that are active when the write commits affect both messages.
+    /// Time after which each message is sent again, with a delay and a loss of its own, to remove
+    /// old values that were fetched meanwhile; default never. Faults that are active when the write
+    /// commits affect both messages.
     pub repeat_after: Option<Span>,
 }
 
@@ -171,8 +205,8 @@ pub enum PurgeBy {
     /// Those of the written key.
     #[default]
     Key,
-    /// Those of all keys with the written key's tag; the value is the number of tags, 1 or more. Keys are assigned to
-    /// tags in turn, so the most popular keys have different tags.
+    /// Those of all keys with the written key's tag; the value is the number of tags, 1 or more.
+    /// Keys are assigned to tags in turn, so the most popular keys have different tags.
     Tags(u32),
 }
 
@@ -189,7 +223,9 @@ impl PurgeSpec {
 
     /// The mean of [`PurgeSpec::delay`] in nanoseconds, with delays clamped to `max`.
     pub fn mean_delay(&self, max: Span) -> f64 {
-        self.delay.as_ref().map_or(0.0, |delay| delay.clamped_mean(max))
+        self.delay
+            .as_ref()
+            .map_or(0.0, |delay| delay.clamped_mean(max))
     }
 }
 
@@ -205,6 +241,8 @@ impl PurgeBy {
     /// The keys, out of `count`, that a purge after a write of `written` removes.
     pub(super) fn keys(self, written: KeyId, count: usize) -> impl ExactSizeIterator<Item = KeyId> {
         let tags = self.tags(count);
-        (written.0 as usize % tags..count).step_by(tags).map(|key| KeyId(key as u32))
+        (written.0 as usize % tags..count)
+            .step_by(tags)
+            .map(|key| KeyId(key as u32))
     }
 }

@@ -1,4 +1,5 @@
-//! One cache: its entries and the fetches in progress. A [`BoundedCache`](super::BoundedCache) limits its capacity.
+//! One cache: its entries and the fetches in progress. A [`BoundedCache`](super::BoundedCache)
+//! limits its capacity.
 
 use rustc_hash::FxHashMap;
 
@@ -12,8 +13,8 @@ use crate::base::{KeyId, RngStream, Span, Time};
 pub struct Cache<F> {
     pub(super) entries: Entries,
     pub(super) fetches: Fetches<F>,
-    /// For keys with fetches in progress: the time of the latest write that passed the cache since the first of the
-    /// fetches began, or [`Time::NEVER`] if a purge revoked their lease.
+    /// For keys with fetches in progress: the time of the latest write that passed the cache since
+    /// the first of the fetches began, or [`Time::NEVER`] if a purge revoked their lease.
     pub(super) passed_writes: FxHashMap<KeyId, Time>,
     /// For random times to live.
     pub rng_stream: RngStream,
@@ -59,23 +60,28 @@ impl<F: Copy> Fetches<F> {
     fn get(&self, key: KeyId) -> Option<&InProgress<F>> {
         match self {
             Fetches::ManyKeys(fetches) => fetches.get(&key),
-            Fetches::OneKey(fetch) => {
-                fetch.as_ref().filter(|(fetched_key, _)| *fetched_key == key).map(|(_, fetch)| fetch)
-            }
+            Fetches::OneKey(fetch) => fetch
+                .as_ref()
+                .filter(|(fetched_key, _)| *fetched_key == key)
+                .map(|(_, fetch)| fetch),
         }
     }
 
     fn get_mut(&mut self, key: KeyId) -> Option<&mut InProgress<F>> {
         match self {
             Fetches::ManyKeys(fetches) => fetches.get_mut(&key),
-            Fetches::OneKey(fetch) => {
-                fetch.as_mut().filter(|(fetched_key, _)| *fetched_key == key).map(|(_, fetch)| fetch)
-            }
+            Fetches::OneKey(fetch) => fetch
+                .as_mut()
+                .filter(|(fetched_key, _)| *fetched_key == key)
+                .map(|(_, fetch)| fetch),
         }
     }
 
     fn get_or_insert(&mut self, key: KeyId) -> &mut InProgress<F> {
-        let empty = InProgress { count: 0, joinable: None };
+        let empty = InProgress {
+            count: 0,
+            joinable: None,
+        };
         match self {
             Fetches::ManyKeys(fetches) => fetches.entry(key).or_insert(empty),
             Fetches::OneKey(fetch) => &mut fetch.get_or_insert((key, empty)).1,
@@ -94,7 +100,9 @@ impl<F: Copy + PartialEq> Cache<F> {
     /// Looks up a key at `now` according to the rules of the tier.
     #[inline(always)]
     pub fn look_up(&self, key: KeyId, now: Time, rules: &TierSpec) -> Lookup {
-        let Some(entry) = self.entries.get(key) else { return Lookup::Miss };
+        let Some(entry) = self.entries.get(key) else {
+            return Lookup::Miss;
+        };
         if now < entry.expires.before(rules.refresh_ahead) {
             Lookup::Hit(entry.snapshot)
         } else if now < entry.expires {
@@ -136,7 +144,14 @@ impl<F: Copy + PartialEq> Cache<F> {
 
     /// Stores a value with its own TTL, or replaces the TTL of a value just stored.
     #[inline]
-    pub fn set_ttl(&mut self, key: KeyId, snapshot: Snapshot, now: Time, rules: &TierSpec, ttl: Span) {
+    pub fn set_ttl(
+        &mut self,
+        key: KeyId,
+        snapshot: Snapshot,
+        now: Time,
+        rules: &TierSpec,
+        ttl: Span,
+    ) {
         match rules.expiry(snapshot, now, ttl) {
             Some(expires) if expires + rules.longest_stale() > now => {
                 self.entries.insert(key, Entry { snapshot, expires });
@@ -185,8 +200,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
-    /// Removes everything. From now on, the cache keeps only the entry stored last. For callers that process one key
-    /// after another.
+    /// Removes everything. From now on, the cache keeps only the entry stored last. For callers
+    /// that process one key after another.
     pub fn keep_one(&mut self) {
         self.entries.keep_last_only();
         self.passed_writes.clear();
@@ -204,7 +219,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         self.fetches.get(key).is_some()
     }
 
-    /// The time of the latest write that passed during a key's fetches; removed with the last fetch.
+    /// The time of the latest write that passed during a key's fetches; removed with the last
+    /// fetch.
     fn latest_passed_write(&mut self, key: KeyId, is_last: bool) -> Option<Time> {
         match (self.passed_writes.is_empty(), is_last) {
             (true, _) => None,
@@ -222,8 +238,9 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
-    /// Ends a fetch at `now`. A successful result replaces the entry, unless a write passed after the fetch had read
-    /// the replica: storing the result would undo that write. Returns whether the result was stored.
+    /// Ends a fetch at `now`. A successful result replaces the entry, unless a write passed after
+    /// the fetch had read the replica: storing the result would undo that write. Returns whether
+    /// the result was stored.
     #[inline]
     pub fn end_fetch(
         &mut self,
@@ -233,7 +250,9 @@ impl<F: Copy + PartialEq> Cache<F> {
         now: Time,
         rules: &TierSpec,
     ) -> bool {
-        let Some(in_progress) = self.fetches.get_mut(key) else { return false };
+        let Some(in_progress) = self.fetches.get_mut(key) else {
+            return false;
+        };
         in_progress.count -= 1;
         if in_progress.joinable == Some(fetch) {
             in_progress.joinable = None;

@@ -55,14 +55,17 @@ impl TryFrom<f64> for DriftPpm {
     fn try_from(ppm: f64) -> Result<DriftPpm, String> {
         match (0.0..=1_000.0).contains(&ppm) {
             true => Ok(DriftPpm(ppm)),
-            false => Err(format!("`drift_ppm` is {ppm} ppm; it must be from 0 to 1000")),
+            false => Err(format!(
+                "`drift_ppm` is {ppm} ppm; it must be from 0 to 1000"
+            )),
         }
     }
 }
 
-/// The clocks of all locations in one trial. Time stamps are whole ticks, long enough that all stamps of a trial fit
-/// into 30 bits: one microsecond for trials up to a quarter of an hour, longer for longer trials. Slow clients or
-/// messages can cause writes long after the horizon: see `ticks_beyond`.
+/// The clocks of all locations in one trial. Time stamps are whole ticks, long enough that all
+/// stamps of a trial fit into 30 bits: one microsecond for trials up to a quarter of an hour,
+/// longer for longer trials. Slow clients or messages can cause writes long after the horizon: see
+/// `ticks_beyond`.
 pub struct Clocks {
     stamp_clock: StampClock,
     is_hybrid: bool,
@@ -94,15 +97,16 @@ pub struct ClockFault {
 
 const TICK: f64 = 1_000.0;
 const MAX_TICKS: f64 = (1u32 << 30) as f64;
-/// Beyond this number of ticks, each doubling of the clock is divided into 2^25 longer ticks, up to the end of
-/// simulated time.
+/// Beyond this number of ticks, each doubling of the clock is divided into 2^25 longer ticks, up to
+/// the end of simulated time.
 const BITS_PER_DOUBLING: u32 = 25;
 /// Clock errors are clamped to this number of standard deviations.
 const MAX_DEVIATIONS: f64 = 8.0;
 
 impl Clocks {
-    /// Creates the clocks of a trial from `begins` to `horizon`, each with its own random stream. `faults` lists all
-    /// clock faults that can occur. Returns `None` if the conflict rule uses no clocks.
+    /// Creates the clocks of a trial from `begins` to `horizon`, each with its own random stream.
+    /// `faults` lists all clock faults that can occur. Returns `None` if the conflict rule uses no
+    /// clocks.
     pub fn new(
         spec: &ConflictsSpec,
         rng_stream: impl ExactSizeIterator<Item = RngStream>,
@@ -127,11 +131,13 @@ impl Clocks {
         // Writes in progress at the horizon are followed beyond it.
         let max_elapsed = 2.0 * horizon.since(begins).as_nanos() as f64;
         let offset = max_skew + max_elapsed * MAX_DEVIATIONS * ppm * 1e-6 + TICK;
-        let offset =
-            faults.fold(offset, |max, fault| max + fault.ahead.abs() + max_elapsed * fault.drift.abs());
+        let offset = faults.fold(offset, |max, fault| {
+            max + fault.ahead.abs() + max_elapsed * fault.drift.abs()
+        });
         let latest_seen = vec![0; rng_stream.len()];
-        let clock_errors =
-            rng_stream.map(|rng_stream| draw_clock_error(spec.skew, ppm, rng_stream)).collect();
+        let clock_errors = rng_stream
+            .map(|rng_stream| draw_clock_error(spec.skew, ppm, rng_stream))
+            .collect();
         let tick = ((max_elapsed + 2.0 * offset) / MAX_TICKS).max(TICK);
         Some(Clocks {
             stamp_clock: spec.whose,
@@ -145,7 +151,8 @@ impl Clocks {
         })
     }
 
-    /// The time stamp, 1 or more, of a write that enters at one location and is coordinated at another now.
+    /// The time stamp, 1 or more, of a write that enters at one location and is coordinated at
+    /// another now.
     pub fn stamp(&mut self, entered: LocationIx, coordinator: LocationIx, now: Time) -> u32 {
         let location = match self.stamp_clock {
             StampClock::Coordinator => coordinator,
@@ -153,13 +160,20 @@ impl Clocks {
         };
         let (skew, drift) = self.clock_errors[location.index()];
         let nanos = now.since(self.begins).as_nanos() as f64;
-        let faults = self.active_faults.iter().filter(|fault| fault.location == location);
+        let faults = self
+            .active_faults
+            .iter()
+            .filter(|fault| fault.location == location);
         let fault_offset = faults.fold(0.0, |sum, fault| {
             sum + fault.ahead + fault.drift * now.since(fault.since).as_nanos() as f64
         });
         let clock_time = (nanos + skew + nanos * drift + fault_offset + self.offset).max(TICK);
         let ticks = clock_time / self.tick;
-        let stamp = if ticks < MAX_TICKS { ticks as u32 } else { ticks_beyond(ticks) } + 1;
+        let stamp = if ticks < MAX_TICKS {
+            ticks as u32
+        } else {
+            ticks_beyond(ticks)
+        } + 1;
         match self.is_hybrid {
             true => stamp.max(self.latest_seen[location.index()] + 1),
             false => stamp,
@@ -185,11 +199,12 @@ impl Clocks {
     }
 }
 
-/// The tick number beyond the first [`MAX_TICKS`], which have equal length. The bit patterns of positive
-/// floating-point numbers sort like the numbers: first the exponent, then the mantissa, of which the leading bits are
-/// kept.
+/// The tick number beyond the first [`MAX_TICKS`], which have equal length. The bit patterns of
+/// positive floating-point numbers sort like the numbers: first the exponent, then the mantissa, of
+/// which the leading bits are kept.
 fn ticks_beyond(ticks: f64) -> u32 {
-    let leading_bits = |ticks: f64| ticks.to_bits() >> (f64::MANTISSA_DIGITS - 1 - BITS_PER_DOUBLING);
+    let leading_bits =
+        |ticks: f64| ticks.to_bits() >> (f64::MANTISSA_DIGITS - 1 - BITS_PER_DOUBLING);
     MAX_TICKS as u32 + (leading_bits(ticks) - leading_bits(MAX_TICKS)) as u32
 }
 
@@ -212,24 +227,35 @@ mod tests {
 
     const LOCATION: LocationIx = LocationIx(0);
 
-    /// Pairs of writes up to the end of simulated time, separated by a ten-millionth of the elapsed time or by one tick
-    /// if that is longer. The later write must have the later time stamp, and the stamp must fit into the 31 bits of a
-    /// version.
+    /// Pairs of writes up to the end of simulated time, separated by a ten-millionth of the elapsed
+    /// time or by one tick if that is longer. The later write must have the later time stamp, and
+    /// the stamp must fit into the 31 bits of a version.
     #[test]
     fn later_writes_have_later_stamps_long_after_the_horizon() {
-        let (skew, whose) = (Skew::Normal(Span::from_nanos(1_000_000)), StampClock::Coordinator);
-        let spec = ConflictsSpec::Clock(ClockSpec { skew, drift_ppm: DriftPpm(1_000.0), whose });
+        let (skew, whose) = (
+            Skew::Normal(Span::from_nanos(1_000_000)),
+            StampClock::Coordinator,
+        );
+        let spec = ConflictsSpec::Clock(ClockSpec {
+            skew,
+            drift_ppm: DriftPpm(1_000.0),
+            whose,
+        });
         for horizon in [1_000_000_000, 10_000_000_000, 3_600_000_000_000, 1 << 55] {
             let horizon = Time::ZERO + Span::from_nanos(horizon);
             let rng_stream = std::iter::once(RngStream::of_trial(0, 0));
             let clocks = Clocks::new(&spec, rng_stream, (Time::ZERO, horizon), std::iter::empty());
             let mut clocks = clocks.expect("it has clocks");
-            let mut stamp = |nanos| clocks.stamp(LOCATION, LOCATION, Time::ZERO + Span::from_nanos(nanos));
+            let mut stamp =
+                |nanos| clocks.stamp(LOCATION, LOCATION, Time::ZERO + Span::from_nanos(nanos));
             let tick = (horizon.as_nanos() / (1 << 28)).max(2_000);
             let (mut nanos, mut previous) = (1_000_000_000, 0);
             while nanos < Time::END.as_nanos() {
                 let (first, second) = (stamp(nanos), stamp(nanos + nanos / 10_000_000 + tick));
-                assert!(previous <= first && first < second, "{previous}, {first}, {second} at {nanos} ns");
+                assert!(
+                    previous <= first && first < second,
+                    "{previous}, {first}, {second} at {nanos} ns"
+                );
                 assert!(second < 1 << 31, "{second} at {nanos} ns");
                 (nanos, previous) = (nanos + nanos / 1_000, first);
             }

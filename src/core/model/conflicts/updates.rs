@@ -12,9 +12,11 @@ pub enum UpdatesSpec {
     /// The client reads, then writes. Writes of others between the two steps are lost.
     #[default]
     ReadThenWrite,
-    /// The write succeeds only if the value is unchanged since the read. Otherwise the client reads again and retries.
+    /// The write succeeds only if the value is unchanged since the read. Otherwise the client reads
+    /// again and retries.
     CompareAndSet(Retries),
-    /// The replica that orders the writes applies the changes itself, one after another, as in a Durable Object.
+    /// The replica that orders the writes applies the changes itself, one after another, as in a
+    /// Durable Object.
     AtOwner,
 }
 
@@ -34,14 +36,15 @@ pub struct Retries {
     /// Maximum wait; default 20 s, as in the AWS SDKs.
     #[serde(default = "defaults::seconds::<20>")]
     pub longest: Span,
-    /// Whether each wait is random, uniform between 0 and twice as long; default true. Without jitter, operations that
-    /// fail together are also repeated together.
+    /// Whether each wait is random, uniform between 0 and twice as long; default true. Without
+    /// jitter, operations that fail together are also repeated together.
     #[serde(default = "defaults::yes")]
     pub jitter: bool,
     /// No retry begins later than this after the first attempt; default unlimited.
     pub give_up_after: Option<Span>,
-    /// Retry budget of the clients at one location, as a share of the operations they begin; default unlimited. A token
-    /// bucket also allows bursts of up to 10 retries, as in Finagle and gRPC.
+    /// Retry budget of the clients at one location, as a share of the operations they begin;
+    /// default unlimited. A token bucket also allows bursts of up to 10 retries, as in Finagle and
+    /// gRPC.
     pub budget: Option<Probability>,
 }
 

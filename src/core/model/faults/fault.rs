@@ -19,7 +19,8 @@ pub struct Fault {
     pub effect: FaultEffect,
     /// The schedule.
     pub schedule: Schedule,
-    /// Detection delay: the time until other locations know of the fault and can fail over, if the policy allows it.
+    /// Detection delay: the time until other locations know of the fault and can fail over, if the
+    /// policy allows it.
     pub detection_delay: Span,
 }
 
@@ -90,8 +91,8 @@ pub enum FaultEffect {
     },
     /// Takes all replicas of the namespaces down.
     Store(Vec<NamespaceIx>),
-    /// Pauses the streams that bring changes to the namespaces. Meanwhile they deliver those of this time before the fault
-    /// again.
+    /// Pauses the streams that bring changes to the namespaces. Meanwhile they deliver those of
+    /// this time before the fault again.
     ChangeStreams(Vec<NamespaceIx>, Span),
     /// Takes some replicas of a namespace down, given by their positions in its list.
     Replicas(NamespaceIx, Vec<u16>, Disk),
@@ -100,20 +101,29 @@ pub enum FaultEffect {
 impl FaultEffect {
     /// Whether replicas lose their data.
     pub fn loses_disk(&self) -> bool {
-        matches!(self, FaultEffect::Site { disk: Disk::Lost, .. } | FaultEffect::Replicas(_, _, Disk::Lost))
+        matches!(
+            self,
+            FaultEffect::Site {
+                disk: Disk::Lost,
+                ..
+            } | FaultEffect::Replicas(_, _, Disk::Lost)
+        )
     }
 
-    /// What happens to the disk of a namespace's replica at a location; `None` if the fault does not take it down. `replicas`
-    /// are the locations of all its replicas.
+    /// What happens to the disk of a namespace's replica at a location; `None` if the fault does
+    /// not take it down. `replicas` are the locations of all its replicas.
     pub fn takes_down(
         &self,
         at: LocationIx,
         (namespace, replicas): (NamespaceIx, &[LocationIx]),
     ) -> Option<Disk> {
         match self {
-            FaultEffect::Site { at: down, disk, caches_only: false, .. } => {
-                down.contains(&at).then_some(*disk)
-            }
+            FaultEffect::Site {
+                at: down,
+                disk,
+                caches_only: false,
+                ..
+            } => down.contains(&at).then_some(*disk),
             FaultEffect::Store(affected) => {
                 (affected.contains(&namespace) && replicas.contains(&at)).then_some(Disk::Kept)
             }
@@ -160,8 +170,8 @@ pub enum Disk {
     /// Replicas return with their data.
     #[default]
     Kept,
-    /// Replicas return with the data from the start of the trial, as from an old backup. They serve no requests until
-    /// they have copied the data of the other replicas that are up.
+    /// Replicas return with the data from the start of the trial, as from an old backup. They serve
+    /// no requests until they have copied the data of the other replicas that are up.
     Lost,
 }
 
@@ -172,8 +182,8 @@ pub enum ClientsOfSite {
     /// Their operations fail immediately.
     #[default]
     Fail,
-    /// After the detection delay, the nearest other client location of their namespace that is not known to be down or
-    /// unreachable serves them. The network delay applies.
+    /// After the detection delay, the nearest other client location of their namespace that is not
+    /// known to be down or unreachable serves them. The network delay applies.
     NextNearest,
 }
 
@@ -181,7 +191,8 @@ impl LinkEnds {
     /// Whether messages from one location to the other are affected.
     pub fn affects(&self, from: LocationIx, to: LocationIx) -> bool {
         let (from, to) = (from.index(), to.index());
-        from != to && (self.from[from] && self.to[to] || !self.one_way && self.to[from] && self.from[to])
+        from != to
+            && (self.from[from] && self.to[to] || !self.one_way && self.to[from] && self.from[to])
     }
 }
 
@@ -198,7 +209,8 @@ impl FaultEffect {
         }
     }
 
-    /// Whether the fault affects a namespace. `by_clock`: clocks order its writes. `purged`: its caches are purged.
+    /// Whether the fault affects a namespace. `by_clock`: clocks order its writes. `purged`: its
+    /// caches are purged.
     pub fn affects_namespace(&self, namespace: NamespaceIx, by_clock: bool, purged: bool) -> bool {
         match self {
             FaultEffect::Store(namespaces) | FaultEffect::ChangeStreams(namespaces, _) => {

@@ -23,12 +23,17 @@ impl Fault {
     /// Maximum expected number of occurrences of a random fault in one trial.
     pub const MAX_OCCURRENCES: f64 = 10_000.0;
 
-    /// The occurrences of the fault with this index in one trial, with the random stream `rng_stream`. Times between
-    /// the end of an occurrence and the next start are exponential.
+    /// The occurrences of the fault with this index in one trial, with the random stream
+    /// `rng_stream`. Times between the end of an occurrence and the next start are exponential.
     pub fn occurrences(&self, fault: u16, rng_stream: RngStream, horizon: Time) -> Vec<Occurrence> {
         let occurrence = |from: Time, until: Time| {
             let detected = from + self.detection_delay;
-            Occurrence { fault, from, until: until.min(horizon), detected }
+            Occurrence {
+                fault,
+                from,
+                until: until.min(horizon),
+                detected,
+            }
         };
         let (rate, lasting) = match &self.schedule {
             &Schedule::At { from, until } => return vec![occurrence(from, until)],

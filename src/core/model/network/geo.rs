@@ -1,12 +1,13 @@
-//! Round-trip times from geography. Cables do not follow great circles: from Europe to the Gulf they pass through the
-//! Red Sea. The path length is therefore the great circle within a region, and the shortest path over a graph of hubs
-//! between regions.
+//! Round-trip times from geography. Cables do not follow great circles: from Europe to the Gulf
+//! they pass through the Red Sea. The path length is therefore the great circle within a region,
+//! and the shortest path over a graph of hubs between regions.
 //!
-//! Hubs, links and the constants of the backbone were fitted to round-trip times from public measurements of two
-//! clouds, 2026; see the guide, page Network. There, half of all pairs are within 7 % and nine tenths within 22 %; on
-//! clouds not used for the fit, 6 to 7 % and 12 to 21 %. Two providers between the same two cities differ by 5.5 to 7.7
-//! % in the median. The largest errors occur where a cloud seems to route traffic around the other side of the world,
-//! between India and Europe or Africa and Asia: up to three times the estimate.
+//! Hubs, links and the constants of the backbone were fitted to round-trip times from public
+//! measurements of two clouds, 2026; see the guide, page Network. There, half of all pairs are
+//! within 7 % and nine tenths within 22 %; on clouds not used for the fit, 6 to 7 % and 12 to 21 %.
+//! Two providers between the same two cities differ by 5.5 to 7.7 % in the median. The largest
+//! errors occur where a cloud seems to route traffic around the other side of the world, between
+//! India and Europe or Africa and Asia: up to three times the estimate.
 
 mod profile;
 
@@ -29,7 +30,10 @@ impl PathEnd {
     /// An end that uses the region of the nearest hub.
     #[must_use]
     pub fn near(coordinates: Coordinates) -> Self {
-        Self { coordinates, region: area_near(coordinates) }
+        Self {
+            coordinates,
+            region: area_near(coordinates),
+        }
     }
 }
 
@@ -44,7 +48,10 @@ pub struct HubDistances {
 #[must_use]
 fn area_near(coordinates: Coordinates) -> Area {
     let km = |hub: &&Hub| great_circle_km(hub.coordinates, coordinates);
-    let nearest = HubGraph::world().hubs.iter().min_by(|a, b| km(a).total_cmp(&km(b)));
+    let nearest = HubGraph::world()
+        .hubs
+        .iter()
+        .min_by(|a, b| km(a).total_cmp(&km(b)));
     nearest.expect("the world has hubs").region
 }
 
@@ -59,8 +66,8 @@ struct Hub {
     code: &'static str,
     coordinates: Coordinates,
     region: Area,
-    /// A landing point without a land route to the other hubs of its region. Other locations of the region still reach
-    /// it: Cairo, for example, connects through Alexandria.
+    /// A landing point without a land route to the other hubs of its region. Other locations of the
+    /// region still reach it: Cairo, for example, connects through Alexandria.
     sea_only: bool,
 }
 
@@ -75,17 +82,23 @@ impl HubGraph {
     }
 
     fn new(hubs: &'static str, links: &'static str) -> Self {
-        let hubs: Vec<Hub> =
-            rows(hubs).map(|line| Hub::parse(line).unwrap_or_else(|| panic!("hubs.csv: {line}"))).collect();
-        let mut km: Vec<Vec<f64>> =
-            hubs.iter().map(|a| hubs.iter().map(|b| a.land_km(b)).collect()).collect();
+        let hubs: Vec<Hub> = rows(hubs)
+            .map(|line| Hub::parse(line).unwrap_or_else(|| panic!("hubs.csv: {line}")))
+            .collect();
+        let mut km: Vec<Vec<f64>> = hubs
+            .iter()
+            .map(|a| hubs.iter().map(|b| a.land_km(b)).collect())
+            .collect();
         for line in rows(links) {
             let [a, b] = link(&hubs, line).unwrap_or_else(|| panic!("hub_links.csv: {line}"));
             let length = great_circle_km(hubs[a].coordinates, hubs[b].coordinates);
             (km[a][b], km[b][a]) = (length, length);
         }
         floyd_warshall(&mut km);
-        assert!(km.iter().flatten().all(|km| km.is_finite()), "the hub graph must be connected");
+        assert!(
+            km.iter().flatten().all(|km| km.is_finite()),
+            "the hub graph must be connected"
+        );
         Self { hubs, km }
     }
 
@@ -100,7 +113,8 @@ impl HubGraph {
         HubDistances { end, legs }
     }
 
-    /// The path length in kilometres: at least the great circle, and bitwise equal in both directions.
+    /// The path length in kilometres: at least the great circle, and bitwise equal in both
+    /// directions.
     #[must_use]
     pub fn path_km(&self, a: &HubDistances, b: &HubDistances) -> f64 {
         if a.end.region == b.end.region {
@@ -183,11 +197,17 @@ mod tests {
     }
 
     fn end(latitude_deg: f64, longitude_deg: f64, region: Area) -> PathEnd {
-        PathEnd { coordinates: at(latitude_deg, longitude_deg), region }
+        PathEnd {
+            coordinates: at(latitude_deg, longitude_deg),
+            region,
+        }
     }
 
     fn assert_close(actual: f64, expected: f64, tolerance: f64) {
-        assert!((actual - expected).abs() <= tolerance, "{actual} is not within {tolerance} of {expected}");
+        assert!(
+            (actual - expected).abs() <= tolerance,
+            "{actual} is not within {tolerance} of {expected}"
+        );
     }
 
     /// Poles, antipodes, the date line, and cities near and far from hubs, each in every region.
@@ -204,39 +224,63 @@ mod tests {
             at(-1.3, 36.9),
         ];
         let in_all_regions = |&coordinates: &Coordinates| {
-            let in_region = move |region| PathEnd { coordinates, region };
+            let in_region = move |region| PathEnd {
+                coordinates,
+                region,
+            };
             Area::ALL.map(in_region)
         };
         points.iter().flat_map(in_all_regions).collect()
     }
 
-    /// By hand, from the rounded lengths of the links in km. Marseille to Dubai by sea: 2537 to Alexandria, 1421
-    /// Jeddah, 1176 Djibouti, 1328 Salalah, 920 Dubai. Perth to Mumbai: 3916 to Singapore, 3901 Mumbai; through Chennai
-    /// it would be 27 more.
+    /// By hand, from the rounded lengths of the links in km. Marseille to Dubai by sea: 2537 to
+    /// Alexandria, 1421 Jeddah, 1176 Djibouti, 1328 Salalah, 920 Dubai. Perth to Mumbai: 3916 to
+    /// Singapore, 3901 Mumbai; through Chennai it would be 27 more.
     #[test]
     fn paths_follow_the_cables() {
         let world = HubGraph::world();
         let marseille = end(43.3, 5.4, Area::Europe);
         let dubai = end(25.2, 55.3, Area::MiddleEast);
-        assert_close(world.path_km(&world.approach(marseille), &world.approach(dubai)), 7_382.0, 3.0);
+        assert_close(
+            world.path_km(&world.approach(marseille), &world.approach(dubai)),
+            7_382.0,
+            3.0,
+        );
         let perth = end(-31.95, 115.9, Area::Oceania);
         let mumbai = end(19.1, 72.9, Area::SouthAsia);
-        assert_close(world.path_km(&world.approach(perth), &world.approach(mumbai)), 7_817.0, 1.0);
+        assert_close(
+            world.path_km(&world.approach(perth), &world.approach(mumbai)),
+            7_817.0,
+            1.0,
+        );
     }
 
-    /// By hand: from Tel Aviv to an end at the same coordinates that uses the hubs of Europe, packets travel to the
-    /// nearest of the hubs, Alexandria, and back: twice 472 km.
+    /// By hand: from Tel Aviv to an end at the same coordinates that uses the hubs of Europe,
+    /// packets travel to the nearest of the hubs, Alexandria, and back: twice 472 km.
     #[test]
     fn ends_reach_the_hubs_of_their_own_region_only() {
         let world = HubGraph::world();
         let tel_aviv = at(32.0, 34.8);
-        let approach_in = |region| world.approach(PathEnd { coordinates: tel_aviv, region });
-        assert_eq!(world.path_km(&approach_in(Area::Levant), &approach_in(Area::Levant)), 0.0);
-        assert_close(world.path_km(&approach_in(Area::Levant), &approach_in(Area::Europe)), 944.0, 1.5);
+        let approach_in = |region| {
+            world.approach(PathEnd {
+                coordinates: tel_aviv,
+                region,
+            })
+        };
+        assert_eq!(
+            world.path_km(&approach_in(Area::Levant), &approach_in(Area::Levant)),
+            0.0
+        );
+        assert_close(
+            world.path_km(&approach_in(Area::Levant), &approach_in(Area::Europe)),
+            944.0,
+            1.5,
+        );
     }
 
-    /// Invariants: both directions have the same length; no path is shorter than the great circle (except for
-    /// rounding); no packet is faster than light in glass, 0.979 ms per 100 km and back.
+    /// Invariants: both directions have the same length; no path is shorter than the great circle
+    /// (except for rounding); no packet is faster than light in glass, 0.979 ms per 100 km and
+    /// back.
     #[test]
     fn invariants_hold_even_at_poles_and_antipodes() {
         let world = HubGraph::world();
@@ -244,7 +288,12 @@ mod tests {
         for &a in &ends {
             for &b in &ends {
                 let km = world.path_km(&world.approach(a), &world.approach(b));
-                assert_eq!(km.to_bits(), world.path_km(&world.approach(b), &world.approach(a)).to_bits());
+                assert_eq!(
+                    km.to_bits(),
+                    world
+                        .path_km(&world.approach(b), &world.approach(a))
+                        .to_bits()
+                );
                 assert!(km >= great_circle_km(a.coordinates, b.coordinates) - 1e-3);
                 for profile in PROFILES {
                     let ms = world.round_trip_ms(profile, &world.approach(a), &world.approach(b));

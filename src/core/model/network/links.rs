@@ -32,9 +32,10 @@ pub struct Route {
 }
 
 impl Network {
-    /// Creates a network of named locations. `round_trip` returns the base round-trip time of a pair; each direction
-    /// takes half of it. `jitter` is added to each message. `detours` selects the profile for random detours. The last
-    /// of the `routes` that matches a pair and leg overrides all other delays.
+    /// Creates a network of named locations. `round_trip` returns the base round-trip time of a
+    /// pair; each direction takes half of it. `jitter` is added to each message. `detours` selects
+    /// the profile for random detours. The last of the `routes` that matches a pair and leg
+    /// overrides all other delays.
     pub fn new(
         names: Vec<String>,
         round_trip: impl Fn(LocationIx, LocationIx) -> Span,
@@ -44,14 +45,28 @@ impl Network {
     ) -> Network {
         let count = names.len();
         let pair = |index: usize| {
-            (LocationIx::from_position(index / count), LocationIx::from_position(index % count))
+            (
+                LocationIx::from_position(index / count),
+                LocationIx::from_position(index % count),
+            )
         };
-        let one_way =
-            (0..count * count).map(|index| round_trip(pair(index).0, pair(index).1).half()).collect();
-        let halves_round_trips =
-            routes.iter().flat_map(|route| route.legs.iter().flatten()).any(Dist::is_half);
+        let one_way = (0..count * count)
+            .map(|index| round_trip(pair(index).0, pair(index).1).half())
+            .collect();
+        let halves_round_trips = routes
+            .iter()
+            .flat_map(|route| route.legs.iter().flatten())
+            .any(Dist::is_half);
         let (legs, leg_of_pair) = (Vec::new(), Vec::new());
-        let mut network = Network { names, one_way, jitter, detours, legs, leg_of_pair, halves_round_trips };
+        let mut network = Network {
+            names,
+            one_way,
+            jitter,
+            detours,
+            legs,
+            leg_of_pair,
+            halves_round_trips,
+        };
         for route in routes {
             network.add_route(route);
         }
@@ -60,16 +75,20 @@ impl Network {
 
     fn add_route(&mut self, route: Route) {
         let count = self.names.len();
-        self.leg_of_pair.resize(Leg::ALL.len() * count * count, None);
+        self.leg_of_pair
+            .resize(Leg::ALL.len() * count * count, None);
         let all = || (0..count).collect();
         let ends = |ends: Option<Vec<LocationIx>>| -> Vec<usize> {
-            ends.map_or_else(all, |ends| ends.into_iter().map(LocationIx::index).collect())
+            ends.map_or_else(all, |ends| {
+                ends.into_iter().map(LocationIx::index).collect()
+            })
         };
         let (from, to) = (ends(route.from), ends(route.to));
         for (leg, dist) in route.legs.into_iter().enumerate() {
             let Some(dist) = dist else { continue };
             self.legs.push(dist);
-            let index = u16::try_from(self.legs.len() - 1).expect("the number of routes is limited");
+            let index =
+                u16::try_from(self.legs.len() - 1).expect("the number of routes is limited");
             for initiator in &from {
                 for responder in &to {
                     self.leg_of_pair[(leg * count + initiator) * count + responder] = Some(index);
@@ -78,11 +97,19 @@ impl Network {
         }
     }
 
-    /// Whether the round trips of a pair have a distribution. Request and answer then take half of one draw each: independent
-    /// halves would make long round trips too rare.
+    /// Whether the round trips of a pair have a distribution. Request and answer then take half of
+    /// one draw each: independent halves would make long round trips too rare.
     #[inline]
-    pub fn halves_round_trips(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> bool {
-        self.halves_round_trips && self.leg_delay(leg, initiator, responder).is_some_and(Dist::is_half)
+    pub fn halves_round_trips(
+        &self,
+        leg: Leg,
+        initiator: LocationIx,
+        responder: LocationIx,
+    ) -> bool {
+        self.halves_round_trips
+            && self
+                .leg_delay(leg, initiator, responder)
+                .is_some_and(Dist::is_half)
     }
 
     /// Sorts locations by base round-trip time from `from`, nearest first; ties keep their order.
@@ -102,9 +129,15 @@ impl Network {
         &self.legs
     }
 
-    /// The index in [`Network::legs`] for a leg between the initiator and the responder, if it has its own delay.
+    /// The index in [`Network::legs`] for a leg between the initiator and the responder, if it has
+    /// its own delay.
     #[inline]
-    pub(super) fn own_leg(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Option<usize> {
+    pub(super) fn own_leg(
+        &self,
+        leg: Leg,
+        initiator: LocationIx,
+        responder: LocationIx,
+    ) -> Option<usize> {
         if self.leg_of_pair.is_empty() {
             return None;
         }
@@ -114,30 +147,51 @@ impl Network {
     }
 
     /// The delay distribution of a leg between the initiator and the responder, if it has its own.
-    pub fn leg_delay(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Option<&Dist<Span>> {
-        self.own_leg(leg, initiator, responder).map(|index| &self.legs[index])
+    pub fn leg_delay(
+        &self,
+        leg: Leg,
+        initiator: LocationIx,
+        responder: LocationIx,
+    ) -> Option<&Dist<Span>> {
+        self.own_leg(leg, initiator, responder)
+            .map(|index| &self.legs[index])
     }
 
     /// The travel time of a leg, if it is the same for all messages in all trials.
-    pub fn constant_delay(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Option<Span> {
+    pub fn constant_delay(
+        &self,
+        leg: Leg,
+        initiator: LocationIx,
+        responder: LocationIx,
+    ) -> Option<Span> {
         match self.leg_delay(leg, initiator, responder) {
             Some(delay) => delay.as_constant(),
             None if self.detours.is_some() => None,
             None => {
-                let jitter = self.jitter.as_ref().map_or(Some(Span::ZERO), Dist::as_constant)?;
+                let jitter = self
+                    .jitter
+                    .as_ref()
+                    .map_or(Some(Span::ZERO), Dist::as_constant)?;
                 Some(self.base_of(leg, initiator, responder) + jitter)
             }
         }
     }
 
-    /// The typical travel time of a request and its response over all trials, without jitter. Legs with their own delay
-    /// contribute its median.
-    pub fn median_round_trip(&self, legs: [Leg; 2], initiator: LocationIx, responder: LocationIx) -> Span {
+    /// The typical travel time of a request and its response over all trials, without jitter. Legs
+    /// with their own delay contribute its median.
+    pub fn median_round_trip(
+        &self,
+        legs: [Leg; 2],
+        initiator: LocationIx,
+        responder: LocationIx,
+    ) -> Span {
         let one_way = |leg| match self.own_leg(leg, initiator, responder) {
             Some(index) => self.legs[index].median(),
             None => self.base_of(leg, initiator, responder),
         };
-        legs.into_iter().map(one_way).fold(Span::ZERO, |sum, delay| sum + delay)
+        legs.into_iter()
+            .map(one_way)
+            .fold(Span::ZERO, |sum, delay| sum + delay)
     }
 
     /// The base delay in one direction, without jitter and detour.
@@ -152,7 +206,11 @@ impl Network {
 
     /// The base delay of a leg between the initiator and the responder.
     pub(super) fn base_of(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Span {
-        if leg.is_back() { self.base(responder, initiator) } else { self.base(initiator, responder) }
+        if leg.is_back() {
+            self.base(responder, initiator)
+        } else {
+            self.base(initiator, responder)
+        }
     }
 }
 
@@ -176,11 +234,18 @@ impl<'a> TrialNetwork<'a> {
         let names = &network.names;
         TrialNetwork::with_detours(network, |a, b| {
             let (low, high) = if names[a] < names[b] { (a, b) } else { (b, a) };
-            Some(rng_stream.named(&names[low]).named(&names[high]).rng().sample(Open01))
+            Some(
+                rng_stream
+                    .named(&names[low])
+                    .named(&names[high])
+                    .rng()
+                    .sample(Open01),
+            )
         })
     }
 
-    /// Determines the detour of each pair by a random number between 0 and 1, exclusive. Pairs without one have none.
+    /// Determines the detour of each pair by a random number between 0 and 1, exclusive. Pairs
+    /// without one have none.
     pub fn with_detours(
         network: &'a Network,
         uniform: impl Fn(usize, usize) -> Option<f64>,
@@ -194,7 +259,8 @@ impl<'a> TrialNetwork<'a> {
                     let typical_ms = (a_b + b_a).as_secs_f64() * 1e3;
                     let factor = profile.detour(typical_ms, uniform);
                     for index in [a * count + b, b * count + a] {
-                        one_way[index] = Span::from_nanos_f64(one_way[index].as_nanos() as f64 * factor);
+                        one_way[index] =
+                            Span::from_nanos_f64(one_way[index].as_nanos() as f64 * factor);
                     }
                 }
             }
@@ -214,11 +280,21 @@ impl<'a> TrialNetwork<'a> {
     pub fn delay_of(&self, leg: Leg, from: LocationIx, to: LocationIx) -> LinkDelay<'a> {
         let network = self.network;
         let count = network.names.len();
-        let (initiator, responder) = if leg.is_back() { (to, from) } else { (from, to) };
+        let (initiator, responder) = if leg.is_back() {
+            (to, from)
+        } else {
+            (from, to)
+        };
         if let Some(index) = network.own_leg(leg, initiator, responder) {
-            return LinkDelay { base: Span::ZERO, random: Some(&network.legs[index]) };
+            return LinkDelay {
+                base: Span::ZERO,
+                random: Some(&network.legs[index]),
+            };
         }
-        LinkDelay { base: self.one_way[from.index() * count + to.index()], random: network.jitter.as_ref() }
+        LinkDelay {
+            base: self.one_way[from.index() * count + to.index()],
+            random: network.jitter.as_ref(),
+        }
     }
 }
 

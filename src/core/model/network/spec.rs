@@ -26,8 +26,14 @@ pub enum Leg {
 
 impl Leg {
     /// All legs, in the order of [`LegsSpec`].
-    pub const ALL: [Leg; 6] =
-        [Leg::Request, Leg::Response, Leg::ReadRequest, Leg::ReadResponse, Leg::WriteRequest, Leg::WriteAck];
+    pub const ALL: [Leg; 6] = [
+        Leg::Request,
+        Leg::Response,
+        Leg::ReadRequest,
+        Leg::ReadResponse,
+        Leg::WriteRequest,
+        Leg::WriteAck,
+    ];
 
     /// Whether the message returns to the initiator of the exchange.
     pub const fn is_back(self) -> bool {
@@ -41,14 +47,14 @@ impl Leg {
 pub struct GeoSpec {
     /// Type of network path.
     pub profile: Profile,
-    /// Whether each pair of locations draws a random detour in each trial; default true. The detours vary as much as
-    /// the residual error of the model.
+    /// Whether each pair of locations draws a random detour in each trial; default true. The
+    /// detours vary as much as the residual error of the model.
     #[serde(default = "defaults::yes")]
     pub detour: bool,
 }
 
-/// Delay distributions for individual steps of an exchange, drawn for each message. Steps without a value use the
-/// delays of the rest of the network.
+/// Delay distributions for individual steps of an exchange, drawn for each message. Steps without a
+/// value use the delays of the rest of the network.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LegsSpec {

@@ -37,6 +37,10 @@ impl PriceList {
     /// The text of the list in the file, with its source and notes; `None` if the name is unknown.
     pub fn text(name: &str) -> Option<&'static str> {
         let mut texts = TEXT.split("\n\n").filter(|text| text.starts_with('['));
-        texts.find(|text| text[1..].strip_prefix(name).is_some_and(|rest| rest.starts_with(']')))
+        texts.find(|text| {
+            text[1..]
+                .strip_prefix(name)
+                .is_some_and(|rest| rest.starts_with(']'))
+        })
     }
 }

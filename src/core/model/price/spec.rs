@@ -7,12 +7,13 @@ use super::tariff::{GIGABYTE, Part, PriceStep, Tariff};
 use super::{CostItem, Price};
 use crate::base::{Bytes, Spanned};
 
-/// Prices of a namespace in US dollars: a public price list, individual prices, or a list with some prices replaced.
+/// Prices of a namespace in US dollars: a public price list, individual prices, or a list with some
+/// prices replaced.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PriceSpec {
-    /// Name of a built-in price list; `edgelag prices` shows them. Other keys in this table replace the corresponding
-    /// prices of the list.
+    /// Name of a built-in price list; `edgelag prices` shows them. Other keys in this table replace
+    /// the corresponding prices of the list.
     pub list: Option<Spanned<String>>,
     /// Successful client reads and the reads of updates, whether or not a cache answered.
     pub reads: Option<Requests>,
@@ -50,9 +51,9 @@ impl TryFrom<f64> for Money {
     fn try_from(amount: f64) -> Result<Money, String> {
         match (0.0..=1e9).contains(&amount) {
             true => Ok(Money(amount)),
-            false => {
-                Err(format!("`{amount}` is not a price\nhelp: write US dollars, 0 or more, such as 0.50"))
-            }
+            false => Err(format!(
+                "`{amount}` is not a price\nhelp: write US dollars, 0 or more, such as 0.50"
+            )),
         }
     }
 }
@@ -69,11 +70,12 @@ pub struct RequestsSpec {
     /// Price steps for higher monthly use, in increasing order of `from`.
     #[serde(default)]
     pub beyond: Vec<RequestsStep>,
-    /// Whether each replica is billed, with its own allowance; default false: each request is billed once.
+    /// Whether each replica is billed, with its own allowance; default false: each request is
+    /// billed once.
     #[serde(default)]
     pub each_replica: bool,
-    /// Size of a billed unit: a request with a larger value is billed as several. Only for `origin_requests`, `writes` and
-    /// `deletes`; by default values of any size are one unit.
+    /// Size of a billed unit: a request with a larger value is billed as several. Only for
+    /// `origin_requests`, `writes` and `deletes`; by default values of any size are one unit.
     pub unit: Option<Bytes>,
 }
 
@@ -109,7 +111,8 @@ pub struct VolumeSpec {
     /// Price steps for larger volumes, in increasing order of `from`.
     #[serde(default)]
     pub beyond: Vec<VolumeStep>,
-    /// Only for `storage`: whether each replica is billed, with its own allowance; default false: each value is billed once.
+    /// Only for `storage`: whether each replica is billed, with its own allowance; default false:
+    /// each value is billed once.
     #[serde(default)]
     pub each_replica: bool,
 }
@@ -130,12 +133,21 @@ impl TryFrom<RequestsSpec> for Requests {
     type Error = String;
 
     fn try_from(spec: RequestsSpec) -> Result<Requests, String> {
-        let first = PriceStep { from: spec.included as f64, each: spec.each_million.0 };
-        let beyond =
-            spec.beyond.iter().map(|step| PriceStep { from: step.from as f64, each: step.each_million.0 });
+        let first = PriceStep {
+            from: spec.included as f64,
+            each: spec.each_million.0,
+        };
+        let beyond = spec.beyond.iter().map(|step| PriceStep {
+            from: step.from as f64,
+            each: step.each_million.0,
+        });
         let tariff = Tariff::new(1e6, first, beyond)?;
         let unit = spec.unit.map(|unit| unit.as_u64().max(1));
-        Ok(Requests(Part { tariff, each_replica: spec.each_replica, unit }))
+        Ok(Requests(Part {
+            tariff,
+            each_replica: spec.each_replica,
+            unit,
+        }))
     }
 }
 
@@ -143,24 +155,37 @@ impl TryFrom<VolumeSpec> for Volume {
     type Error = String;
 
     fn try_from(spec: VolumeSpec) -> Result<Volume, String> {
-        let step = |from: Bytes, each: Money| PriceStep { from: from.as_u64() as f64, each: each.0 };
+        let step = |from: Bytes, each: Money| PriceStep {
+            from: from.as_u64() as f64,
+            each: each.0,
+        };
         let beyond = spec.beyond.iter().map(|next| step(next.from, next.each_gb));
         let tariff = Tariff::new(GIGABYTE, step(spec.included, spec.each_gb), beyond)?;
-        Ok(Volume(Part { tariff, each_replica: spec.each_replica, unit: None }))
+        Ok(Volume(Part {
+            tariff,
+            each_replica: spec.each_replica,
+            unit: None,
+        }))
     }
 }
 
 impl PriceSpec {
     /// Resolves the prices; `list` supplies those that the scenario does not set.
     pub fn over(&self, list: Option<&PriceSpec>) -> Price {
-        let flat = |money: Money| Part { tariff: Tariff::flat(money.0), each_replica: false, unit: None };
+        let flat = |money: Money| Part {
+            tariff: Tariff::flat(money.0),
+            each_replica: false,
+            unit: None,
+        };
         let parts = CostItem::ALL.into_iter().filter_map(|item| {
             let part_of = |spec: &PriceSpec| match item {
                 CostItem::Reads => spec.reads.as_ref().map(|price| price.0.clone()),
                 CostItem::Writes => spec.writes.as_ref().map(|price| price.0.clone()),
                 CostItem::Deletes => spec.deletes.as_ref().map(|price| price.0.clone()),
                 CostItem::Lists => spec.lists.as_ref().map(|price| price.0.clone()),
-                CostItem::OriginRequests => spec.origin_requests.as_ref().map(|price| price.0.clone()),
+                CostItem::OriginRequests => {
+                    spec.origin_requests.as_ref().map(|price| price.0.clone())
+                }
                 CostItem::OriginBytes => spec.origin_bytes.as_ref().map(|price| price.0.clone()),
                 CostItem::Egress => spec.egress.as_ref().map(|price| price.0.clone()),
                 CostItem::Transfer => spec.transfer.as_ref().map(|price| price.0.clone()),
@@ -170,6 +195,8 @@ impl PriceSpec {
             };
             Some((item, part_of(self).or_else(|| list.and_then(part_of))?))
         });
-        Price { parts: parts.collect() }
+        Price {
+            parts: parts.collect(),
+        }
     }
 }

@@ -16,20 +16,27 @@ pub struct Part {
     pub tariff: Tariff,
     /// Whether the quantity is billed for each replica.
     pub each_replica: bool,
-    /// The largest value, in bytes, that a request may have to be billed once; `None` if any size is.
+    /// The largest value, in bytes, that a request may have to be billed once; `None` if any size
+    /// is.
     pub unit: Option<u64>,
 }
 
 impl Price {
     /// Whether a cost item can cost anything.
     pub fn charges(&self, item: CostItem) -> bool {
-        self.parts.iter().any(|(priced_item, part)| *priced_item == item && !part.tariff.is_free())
+        self.parts
+            .iter()
+            .any(|(priced_item, part)| *priced_item == item && !part.tariff.is_free())
     }
 
     /// How many units beyond the first are billed for a request with a value of this size.
     pub fn further_units(&self, item: CostItem, bytes: u64) -> u64 {
-        let part = self.parts.iter().find(|(priced_item, _)| *priced_item == item);
-        part.and_then(|(_, part)| part.unit).map_or(0, |unit| bytes.saturating_sub(1) / unit)
+        let part = self
+            .parts
+            .iter()
+            .find(|(priced_item, _)| *priced_item == item);
+        part.and_then(|(_, part)| part.unit)
+            .map_or(0, |unit| bytes.saturating_sub(1) / unit)
     }
 }
 
@@ -82,12 +89,21 @@ impl Tariff {
 
     /// A price per unit.
     pub(super) fn flat(each: f64) -> Tariff {
-        Tariff { unit: 1.0, steps: vec![PriceStep { from: 0.0, each }] }
+        Tariff {
+            unit: 1.0,
+            steps: vec![PriceStep { from: 0.0, each }],
+        }
     }
 
-    /// The cost of a quantity in US dollars. Each step applies only to the part of the quantity within it.
+    /// The cost of a quantity in US dollars. Each step applies only to the part of the quantity
+    /// within it.
     pub fn cost(&self, quantity: f64) -> f64 {
-        let ends = self.steps.iter().skip(1).map(|step| step.from).chain([f64::INFINITY]);
+        let ends = self
+            .steps
+            .iter()
+            .skip(1)
+            .map(|step| step.from)
+            .chain([f64::INFINITY]);
         let costs = self.steps.iter().zip(ends).map(|(step, end)| {
             let within = (quantity.min(end) - step.from).max(0.0);
             within / self.unit * step.each

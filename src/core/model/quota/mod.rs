@@ -6,8 +6,8 @@ use serde::Deserialize;
 
 use crate::base::{KeyId, Probability, Rate, Span, Time, defaults};
 
-/// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429. Bursts may contain the
-/// requests of one second, and at least one.
+/// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429.
+/// Bursts may contain the requests of one second, and at least one.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QuotaSpec {
@@ -22,8 +22,8 @@ pub struct QuotaSpec {
     /// Number of partitions, to which successive keys belong in turn; default 1.
     #[serde(default = "defaults::number::<u32, 1>")]
     pub partitions: u32,
-    /// Probability that an excess request is rejected; default 1. Use less for quotas that are enforced on a
-    /// best-effort basis.
+    /// Probability that an excess request is rejected; default 1. Use less for quotas that are
+    /// enforced on a best-effort basis.
     #[serde(default = "defaults::all")]
     pub enforced: Probability,
 }
@@ -32,15 +32,20 @@ impl QuotaSpec {
     /// The error in the quota, if any.
     pub fn validate(&self) -> Option<&'static str> {
         let rates = [self.writes_per_key, self.requests, self.reads, self.writes];
-        if rates.iter().flatten().any(|rate| rate.as_per_second() <= 0.0) {
+        if rates
+            .iter()
+            .flatten()
+            .any(|rate| rate.as_per_second() <= 0.0)
+        {
             return Some("a quota must be greater than 0/s");
         }
         if self.partitions == 0 {
             return Some("`partitions` is 0; it must be 1 or more");
         }
         let has_no_limit = rates.iter().all(Option::is_none);
-        has_no_limit
-            .then_some("the quota has no limit: set `writes_per_key`, `requests`, `reads` or `writes`")
+        has_no_limit.then_some(
+            "the quota has no limit: set `writes_per_key`, `requests`, `reads` or `writes`",
+        )
     }
 
     /// Whether reads count against a limit.
@@ -49,8 +54,8 @@ impl QuotaSpec {
     }
 }
 
-/// The state of a quota. Its times tell when all accepted requests would be complete if served one by one: generic cell
-/// rate algorithm (ITU-T I.371).
+/// The state of a quota. Its times tell when all accepted requests would be complete if served one
+/// by one: generic cell rate algorithm (ITU-T I.371).
 #[derive(Debug)]
 pub struct Quota {
     spec: QuotaSpec,
@@ -61,13 +66,23 @@ pub struct Quota {
 impl Quota {
     /// An unused quota.
     pub fn new(spec: QuotaSpec) -> Quota {
-        Quota { spec, accepted: FxHashMap::default() }
+        Quota {
+            spec,
+            accepted: FxHashMap::default(),
+        }
     }
 
-    /// Whether a request is accepted now. `random_bits` decide where enforcement is best-effort. Rejected requests, and
-    /// excess requests that are accepted, do not count against the quota.
+    /// Whether a request is accepted now. `random_bits` decide where enforcement is best-effort.
+    /// Rejected requests, and excess requests that are accepted, do not count against the quota.
     pub fn accepts(&mut self, key: KeyId, is_write: bool, now: Time, random_bits: u64) -> bool {
-        let QuotaSpec { writes_per_key, requests, reads, writes, partitions, enforced } = self.spec;
+        let QuotaSpec {
+            writes_per_key,
+            requests,
+            reads,
+            writes,
+            partitions,
+            enforced,
+        } = self.spec;
         let partition = key.0 % partitions;
         let limits = [
             (requests, partition),
@@ -78,13 +93,21 @@ impl Quota {
         let mut completed = [Time::MIN; 4];
         for (limit, (rate, of)) in limits.into_iter().enumerate() {
             let Some(rate) = rate else { continue };
-            let accepted = self.accepted.get(&(limit, of)).copied().unwrap_or(Time::MIN);
+            let accepted = self
+                .accepted
+                .get(&(limit, of))
+                .copied()
+                .unwrap_or(Time::MIN);
             let Some(with_this) = completion(accepted, rate, now) else {
                 return !enforced.occurs(random_bits);
             };
             completed[limit] = with_this;
         }
-        for (limit, (_, of)) in limits.into_iter().enumerate().filter(|(_, (rate, _))| rate.is_some()) {
+        for (limit, (_, of)) in limits
+            .into_iter()
+            .enumerate()
+            .filter(|(_, (rate, _))| rate.is_some())
+        {
             self.accepted.insert((limit, of), completed[limit]);
         }
         true
@@ -110,7 +133,8 @@ mod tests {
         Quota::new(toml::from_str(text).unwrap())
     }
 
-    /// One write per second and key: accepted at 0 s, rejected at 0.9 s, accepted at 1 s; another key at any time.
+    /// One write per second and key: accepted at 0 s, rejected at 0.9 s, accepted at 1 s; another
+    /// key at any time.
     #[test]
     fn the_write_rate_of_each_key_is_limited() {
         let mut quota = quota("writes_per_key = '1/s'");
@@ -122,8 +146,8 @@ mod tests {
     #[test]
     fn quotas_may_be_below_one_request_per_second() {
         let mut quota = quota("requests = '30/min'");
-        let accepted =
-            [0, 1_999, 2_000, 3_999, 4_000].map(|millis| quota.accepts(KeyId(0), true, at(millis), 0));
+        let accepted = [0, 1_999, 2_000, 3_999, 4_000]
+            .map(|millis| quota.accepts(KeyId(0), true, at(millis), 0));
         assert_eq!(accepted, [true, false, true, false, true]);
     }
 }

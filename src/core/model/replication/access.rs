@@ -1,5 +1,5 @@
-//! Access of a policy to the replicas of its namespace: read-write for clients, read-only for observers. The policy
-//! behaves the same in both cases; writes of an observer have no effect.
+//! Access of a policy to the replicas of its namespace: read-write for clients, read-only for
+//! observers. The policy behaves the same in both cases; writes of an observer have no effect.
 
 use super::read_joins::Joins;
 use super::replicas::{CurrentVersions, Replicas};
@@ -35,7 +35,9 @@ impl Access<'_> {
     /// Whether a replica that holds `held` ignores `version` of the same key.
     pub(super) fn covers(&self, key: KeyId, held: Version, version: Version) -> bool {
         match self {
-            Access::ReadOnly(replicas, joins) if replicas.merge() => joins.covers(replicas, held, version),
+            Access::ReadOnly(replicas, joins) if replicas.merge() => {
+                joins.covers(replicas, held, version)
+            }
             _ => self.replicas().ignores(key, held, version),
         }
     }
@@ -48,8 +50,15 @@ impl Access<'_> {
         }
     }
 
-    /// Stores a version at a replica if access is read-write. Returns the version that the replica then has.
-    pub(super) fn store(&mut self, replica: u16, key: KeyId, version: Version, now: Time) -> Version {
+    /// Stores a version at a replica if access is read-write. Returns the version that the replica
+    /// then has.
+    pub(super) fn store(
+        &mut self,
+        replica: u16,
+        key: KeyId,
+        version: Version,
+        now: Time,
+    ) -> Version {
         match self {
             Access::ReadWrite(replicas) => replicas.store(replica, key, version, now),
             Access::ReadOnly(replicas, _) => replicas.version_at(replica, key, now),
@@ -62,7 +71,10 @@ impl Access<'_> {
             && !replicas.merge()
         {
             let before = replicas.replace(replica, key, version);
-            replicas.recent_mut().iter_mut().for_each(|recent| recent.record(now, key, replica, before));
+            replicas
+                .recent_mut()
+                .iter_mut()
+                .for_each(|recent| recent.record(now, key, replica, before));
         }
     }
 }
@@ -78,7 +90,11 @@ impl Replicas {
 
     /// A change is accepted. Does nothing if replicas compare versions.
     pub fn accept(&mut self, key: KeyId, version: Version) {
-        if let Replicas::Live(CurrentVersions { arrivals: Some(arrivals), .. }) = self {
+        if let Replicas::Live(CurrentVersions {
+            arrivals: Some(arrivals),
+            ..
+        }) = self
+        {
             arrivals.accept(key, version);
         }
     }
@@ -86,9 +102,10 @@ impl Replicas {
     /// Whether a replica that holds `held` ignores `version` of the same key.
     pub(super) fn ignores(&self, key: KeyId, held: Version, version: Version) -> bool {
         match self {
-            Replicas::Live(CurrentVersions { arrivals: Some(arrivals), .. }) => {
-                arrivals.last_of(key, held, version) == held
-            }
+            Replicas::Live(CurrentVersions {
+                arrivals: Some(arrivals),
+                ..
+            }) => arrivals.last_of(key, held, version) == held,
             _ => self.covers(held, version),
         }
     }

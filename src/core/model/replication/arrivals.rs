@@ -1,4 +1,5 @@
-//! Stores that take every change that a stream delivers, even if they have a newer version of the key.
+//! Stores that take every change that a stream delivers, even if they have a newer version of the
+//! key.
 
 use rustc_hash::FxHashMap;
 
@@ -18,11 +19,18 @@ impl Arrivals {
     }
 
     fn last(&self, key: KeyId, version: Version) -> u32 {
-        self.last.get(&(key, version.number())).copied().unwrap_or_default()
+        self.last
+            .get(&(key, version.number()))
+            .copied()
+            .unwrap_or_default()
     }
 
     /// The version that was accepted last.
     pub(super) fn last_of(&self, key: KeyId, a: Version, b: Version) -> Version {
-        if self.last(key, a) >= self.last(key, b) { a } else { b }
+        if self.last(key, a) >= self.last(key, b) {
+            a
+        } else {
+            b
+        }
     }
 }

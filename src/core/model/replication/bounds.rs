@@ -8,8 +8,8 @@ use super::effect::Effect;
 use super::exchange::Exchange;
 use crate::base::{KeyId, Span, Version};
 
-/// Maximum staleness of reads at followers, relative to the leader or primary and for each key. Set at least one of
-/// `versions` and `age`.
+/// Maximum staleness of reads at followers, relative to the leader or primary and for each key. Set
+/// at least one of `versions` and `age`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Bounds {
@@ -26,7 +26,8 @@ pub struct Bounds {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum WhoWaits {
-    /// Nobody: the client asks the leader instead, as with Consul, YugabyteDB, MongoDB and CockroachDB.
+    /// Nobody: the client asks the leader instead, as with Consul, YugabyteDB, MongoDB and
+    /// CockroachDB.
     #[default]
     Nobody,
     /// The reader, until the follower has caught up.
@@ -40,12 +41,12 @@ impl Bounds {
     pub(super) fn problem(self) -> Option<&'static str> {
         match (self.versions, self.age) {
             (None, None) => Some("the bounds have no limit: set `versions`, `age` or both"),
-            (Some(0), _) => {
-                Some("`versions` must be 1 or more; for current reads, use `read_from = \"primary\"` instead")
-            }
-            (_, Some(Span::ZERO)) => {
-                Some("`age` must be longer than 0s; for current reads, use `read_from = \"primary\"` instead")
-            }
+            (Some(0), _) => Some(
+                "`versions` must be 1 or more; for current reads, use `read_from = \"primary\"` instead",
+            ),
+            (_, Some(Span::ZERO)) => Some(
+                "`age` must be longer than 0s; for current reads, use `read_from = \"primary\"` instead",
+            ),
             _ => None,
         }
     }
@@ -59,7 +60,8 @@ impl Bounds {
         self.age.is_some()
     }
 
-    /// The version that a replica must reach before it can answer a read now; `None` if it is within the bounds.
+    /// The version that a replica must reach before it can answer a read now; `None` if it is
+    /// within the bounds.
     fn missing_version(
         self,
         replica: u16,
@@ -69,7 +71,8 @@ impl Bounds {
     ) -> Option<Version> {
         let newest = context.replicas.version_at(primary, key, context.now);
         let required = self.required_version(newest, key, context);
-        Some(required).filter(|&required| context.replicas.version_at(replica, key, context.now) < required)
+        Some(required)
+            .filter(|&required| context.replicas.version_at(replica, key, context.now) < required)
     }
 
     /// The version that a replica must reach before `next` can be written within the bounds.
@@ -87,15 +90,18 @@ impl Bounds {
     }
 
     fn required_version(self, newest: Version, key: KeyId, context: &PolicyContext) -> Version {
-        let by_versions =
-            self.versions.map(|versions| Version::new(newest.number().saturating_sub(versions), false));
-        let by_age = self.age.map(|age| context.replicas.newest_at(key, context.now.before(age)));
+        let by_versions = self
+            .versions
+            .map(|versions| Version::new(newest.number().saturating_sub(versions), false));
+        let by_age = self
+            .age
+            .map(|age| context.replicas.newest_at(key, context.now.before(age)));
         by_versions.max(by_age).unwrap_or(newest)
     }
 }
 
-/// Answers a read from the version of a replica if that is within the bounds. Otherwise the leader answers, or the read
-/// waits.
+/// Answers a read from the version of a replica if that is within the bounds. Otherwise the leader
+/// answers, or the read waits.
 pub(super) fn read(
     bounds: Option<Bounds>,
     (replica, leader): (u16, u16),
@@ -103,13 +109,20 @@ pub(super) fn read(
     context: &mut PolicyContext,
 ) {
     let missing = bounds.and_then(|bounds| {
-        Some((bounds.waits, bounds.missing_version(replica, leader, exchange.key, context)?))
+        Some((
+            bounds.waits,
+            bounds.missing_version(replica, leader, exchange.key, context)?,
+        ))
     });
     match missing {
         None => context.reply_stored(replica, exchange.key),
-        Some((WhoWaits::Nobody, _)) if exchange.coordinator != context.placement.at[usize::from(leader)] => {
+        Some((WhoWaits::Nobody, _))
+            if exchange.coordinator != context.placement.at[usize::from(leader)] =>
+        {
             context.effects.push(Effect::Redirect { to: leader });
         }
-        Some((_, version)) => context.effects.push(Effect::AwaitVersion { replica, version }),
+        Some((_, version)) => context
+            .effects
+            .push(Effect::AwaitVersion { replica, version }),
     }
 }

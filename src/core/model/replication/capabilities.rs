@@ -11,25 +11,31 @@ pub struct Capabilities {
     pub reaches_all: bool,
     /// How reads are answered.
     pub reads: ReadPath,
-    /// Whether replicas answer each read with every write that had committed when it began, as long as nothing fails.
+    /// Whether replicas answer each read with every write that had committed when it began, as long
+    /// as nothing fails.
     pub reads_are_fresh: bool,
-    /// Why reads and writes must be simulated together in order of time; `None` if they can be separated.
+    /// Why reads and writes must be simulated together in order of time; `None` if they can be
+    /// separated.
     pub coupled: Option<Coupling>,
     /// Whether older versions must be recorded.
     pub keeps_history: bool,
-    /// Whether writes of different keys wait for one another, because their messages arrive in the order of sending.
+    /// Whether writes of different keys wait for one another, because their messages arrive in the
+    /// order of sending.
     pub keeps_message_order: bool,
     /// Whether one replica orders all writes and therefore knows the newest version.
     pub orders_writes: bool,
-    /// Whether a replica coordinates each write, and so can merge it into its value and propagate the result.
+    /// Whether a replica coordinates each write, and so can merge it into its value and propagate
+    /// the result.
     pub merges: bool,
     /// Whether the policy counts how many versions a replica is behind.
     pub counts_versions: bool,
     /// The initial leader, through which all writes pass, if any.
     pub leader: Option<u16>,
-    /// Whether a replica that was down receives its missed writes when it returns: from the leader, if there is one.
+    /// Whether a replica that was down receives its missed writes when it returns: from the leader,
+    /// if there is one.
     pub resends_missed: bool,
-    /// Whether replicas forward writes: a write missed by one replica is then also missed by those after it.
+    /// Whether replicas forward writes: a write missed by one replica is then also missed by those
+    /// after it.
     pub relays: bool,
     /// How a failed leader is replaced, if the policy elects leaders.
     pub election: Option<Election>,
@@ -38,7 +44,8 @@ pub struct Capabilities {
 /// How reads are answered.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ReadPath {
-    /// Replicas send their versions to the coordinator, which returns the newest of the first responses.
+    /// Replicas send their versions to the coordinator, which returns the newest of the first
+    /// responses.
     Collected,
     /// The coordinating replica returns its stored version immediately.
     Local,
@@ -63,7 +70,8 @@ pub enum Coupling {
     /// Reads return earlier states.
     #[error("reads from an earlier state")]
     Past,
-    /// Reads wait for earlier reads, because members request one confirmation of the leadership at a time.
+    /// Reads wait for earlier reads, because members request one confirmation of the leadership at
+    /// a time.
     #[error("makes reads share confirmations of the leader")]
     SharedConfirmations,
 }
@@ -71,14 +79,16 @@ pub enum Coupling {
 /// Settings for leader election.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Election {
-    /// Election timeout: a replica starts an election after one to two times this time without contact to the leader. A
-    /// promotion takes exactly this time.
+    /// Election timeout: a replica starts an election after one to two times this time without
+    /// contact to the leader. A promotion takes exactly this time.
     pub timeout: Span,
-    /// Bit set of the replicas that vote; 0 if a service outside promotes one of them, without votes.
+    /// Bit set of the replicas that vote; 0 if a service outside promotes one of them, without
+    /// votes.
     pub voters: u64,
     /// Bit set of the replicas that can lead.
     pub electable: u64,
-    /// How long a leader without contact to a majority continues to answer reads alone; `None` if it never does.
+    /// How long a leader without contact to a majority continues to answer reads alone; `None` if
+    /// it never does.
     pub lease: Option<Span>,
 }
 
@@ -95,7 +105,8 @@ impl Capabilities {
         self.election.is_some_and(Election::is_promotion)
     }
 
-    /// The properties of a policy that sends each write to all replicas and answers reads from their stored versions.
+    /// The properties of a policy that sends each write to all replicas and answers reads from
+    /// their stored versions.
     pub(super) const DEFAULT: Capabilities = Capabilities {
         reaches_all: true,
         reads: ReadPath::Collected,

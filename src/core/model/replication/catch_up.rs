@@ -5,21 +5,26 @@ use serde::Deserialize;
 
 use crate::base::{Rate, Span};
 
-/// How a replica that returns after an outage catches up, if the policy resends missed writes. It receives all of them
-/// at once, at the end. With a leader, it applies newer writes only afterwards.
+/// How a replica that returns after an outage catches up, if the policy resends missed writes. It
+/// receives all of them at once, at the end. With a leader, it applies newer writes only
+/// afterwards.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CatchUp {
-    /// Number of missed writes that it receives per second, after a round trip; default 100_000/s. Without a leader,
-    /// only the last write of each key counts.
+    /// Number of missed writes that it receives per second, after a round trip; default 100_000/s.
+    /// Without a leader, only the last write of each key counts.
     pub rate: Rate,
-    /// Whether it serves clients from its old data until then; default true. Otherwise other replicas serve them.
+    /// Whether it serves clients from its old data until then; default true. Otherwise other
+    /// replicas serve them.
     pub serves: bool,
 }
 
 impl Default for CatchUp {
     fn default() -> CatchUp {
-        CatchUp { rate: Rate::per_second(100_000.0).unwrap_or_default(), serves: true }
+        CatchUp {
+            rate: Rate::per_second(100_000.0).unwrap_or_default(),
+            serves: true,
+        }
     }
 }
 

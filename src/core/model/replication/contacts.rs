@@ -1,5 +1,6 @@
-//! Periodic contacts between replicas, as in gossip and anti-entropy (Demers et al.: Epidemic algorithms for replicated
-//! database maintenance, PODC 1987). The schedule of contacts is the same for all keys.
+//! Periodic contacts between replicas, as in gossip and anti-entropy (Demers et al.: Epidemic
+//! algorithms for replicated database maintenance, PODC 1987). The schedule of contacts is the same
+//! for all keys.
 
 use rand::RngExt;
 use schemars::JsonSchema;
@@ -26,13 +27,13 @@ pub struct ContactsSpec {
     /// When in each interval a replica starts its contacts; default `spread`.
     #[serde(default)]
     pub timing: Timing,
-    /// Time to find the differences before data is sent; default 0s. It is negligible with change logs or Merkle trees,
-    /// and longer with full scans.
+    /// Time to find the differences before data is sent; default 0s. It is negligible with change
+    /// logs or Merkle trees, and longer with full scans.
     #[serde(default)]
     pub scan: Span,
-    /// Lifetime of tombstones, the marks of deleted keys; default unlimited. After it, a replica that has missed a delete
-    /// gives the old value back to those that have forgotten the delete, as in Cassandra (`gc_grace_seconds`). Replicas
-    /// that merge never forget deletes.
+    /// Lifetime of tombstones, the marks of deleted keys; default unlimited. After it, a replica
+    /// that has missed a delete gives the old value back to those that have forgotten the delete,
+    /// as in Cassandra (`gc_grace_seconds`). Replicas that merge never forget deletes.
     pub tombstones: Option<Span>,
 }
 
@@ -93,7 +94,9 @@ impl ContactsSpec {
             (0, _) => "periodic contacts need at least two replicas".to_owned(),
             (others, fan_out) if (1..=others).contains(&fan_out) => return None,
             (others, fan_out) => {
-                format!("`fan_out` is {fan_out}; it must be from 1 to the number of other replicas, {others}")
+                format!(
+                    "`fan_out` is {fan_out}; it must be from 1 to the number of other replicas, {others}"
+                )
             }
         };
         Some(ConfigError::new("fan_out", problem))
@@ -102,7 +105,9 @@ impl ContactsSpec {
     /// Whether an exchange has deleted a key and its tombstone has expired.
     pub(super) fn has_expired(&self, exchange: &Exchange, now: Time) -> bool {
         exchange.version.is_absent()
-            && self.tombstones.is_some_and(|lifetime| now.since(exchange.begun) >= lifetime)
+            && self
+                .tombstones
+                .is_some_and(|lifetime| now.since(exchange.begun) >= lifetime)
     }
 }
 
@@ -141,7 +146,8 @@ impl Contacts {
         self.contacts[first..end].iter().filter(are_homes)
     }
 
-    /// Each period has its own random stream, so the result does not depend on the order of the queries.
+    /// Each period has its own random stream, so the result does not depend on the order of the
+    /// queries.
     fn draw(&mut self, spec: &ContactsSpec, replicas: u16, period: i64, rng_stream: RngStream) {
         if self.period != Some(period) {
             std::mem::swap(&mut self.period, &mut self.previous.0);
@@ -155,7 +161,10 @@ impl Contacts {
         let every = spec.every.as_nanos();
         let rng_stream = rng_stream.named("contacts");
         for from in 0..replicas {
-            let mut rng = rng_stream.substream(period as u64).substream(u64::from(from)).rng();
+            let mut rng = rng_stream
+                .substream(period as u64)
+                .substream(u64::from(from))
+                .rng();
             let count = match spec.timing {
                 Timing::Poisson => poisson(1.0, &mut rng),
                 Timing::Spread | Timing::InStep => 1,
@@ -163,7 +172,10 @@ impl Contacts {
             for _ in 0..count {
                 let offset = match spec.timing {
                     Timing::InStep => 0,
-                    Timing::Spread => rng_stream.substream(u64::from(from)).rng().random_range(0..every),
+                    Timing::Spread => rng_stream
+                        .substream(u64::from(from))
+                        .rng()
+                        .random_range(0..every),
                     Timing::Poisson => rng.random_range(0..every),
                 };
                 let at = Time::of_period(period, spec.every) + Span::from_nanos(offset);
@@ -176,9 +188,15 @@ impl Contacts {
     }
 }
 
-/// Chooses `needed` of the other replicas at random, all subsets equally likely (selection sampling; Knuth, TAOCP 2,
-/// algorithm 3.4.2 S).
-fn choose_others(from: u16, replicas: u16, needed: u16, rng: &mut Rng, mut choose: impl FnMut(u16)) {
+/// Chooses `needed` of the other replicas at random, all subsets equally likely (selection
+/// sampling; Knuth, TAOCP 2, algorithm 3.4.2 S).
+fn choose_others(
+    from: u16,
+    replicas: u16,
+    needed: u16,
+    rng: &mut Rng,
+    mut choose: impl FnMut(u16),
+) {
     let mut needed = needed;
     let mut remaining = replicas - 1;
     for other in (0..replicas).filter(|&other| other != from) {

@@ -17,7 +17,8 @@ pub struct PolicyContext<'a> {
     pub replicas: Access<'a>,
     /// The current time.
     pub now: Time,
-    /// Whether no other message or timer of the exchange could still deliver the version; pull requests do not count.
+    /// Whether no other message or timer of the exchange could still deliver the version; pull
+    /// requests do not count.
     pub no_other_delivery: bool,
     /// The periodic contacts between replicas, if the policy has any.
     pub contacts: &'a mut Contacts,
@@ -40,13 +41,19 @@ impl PolicyContext<'_> {
     pub(super) fn write_locally(&mut self, replica: u16, exchange: &Exchange) {
         self.apply(replica, exchange.key, exchange.version);
         self.effects.push(Effect::Commit);
-        self.effects.push(Effect::Reply { version: exchange.version, read_at: self.now });
+        self.effects.push(Effect::Reply {
+            version: exchange.version,
+            read_at: self.now,
+        });
     }
 
     /// Responds with the current version of a replica.
     pub(super) fn reply_stored(&mut self, replica: u16, key: KeyId) {
         let version = self.replicas.version_at(replica, key, self.now);
-        self.effects.push(Effect::Reply { version, read_at: self.now });
+        self.effects.push(Effect::Reply {
+            version,
+            read_at: self.now,
+        });
     }
 
     /// Stores a version at a replica unless it has a newer one.
@@ -57,7 +64,12 @@ impl PolicyContext<'_> {
 }
 
 /// The default response of a replica: it stores a write or returns its version.
-pub(super) fn answer(replica: u16, message: Message, exchange: &Exchange, context: &mut PolicyContext) {
+pub(super) fn answer(
+    replica: u16,
+    message: Message,
+    exchange: &Exchange,
+    context: &mut PolicyContext,
+) {
     let Exchange { key, version, .. } = *exchange;
     let message = match message {
         Message::Store => {
@@ -66,23 +78,36 @@ pub(super) fn answer(replica: u16, message: Message, exchange: &Exchange, contex
         }
         _ => {
             let version = context.replicas.version_at(replica, key, context.now);
-            Message::ReadReply { by: replica, version, read_at: context.now }
+            Message::ReadReply {
+                by: replica,
+                version,
+                read_at: context.now,
+            }
         }
     };
-    context.effects.push(Effect::send(Node::Replica(replica), Node::Coordinator, message));
+    context.effects.push(Effect::send(
+        Node::Replica(replica),
+        Node::Coordinator,
+        message,
+    ));
 }
 
-/// Counts an acknowledgement. After `needed` acknowledgements, the write commits and its client receives the response.
+/// Counts an acknowledgement. After `needed` acknowledgements, the write commits and its client
+/// receives the response.
 pub(super) fn acknowledge(exchange: &mut Exchange, needed: u16, context: &mut PolicyContext) {
     exchange.responses += 1;
     commit_if(exchange.responses >= needed, exchange, context);
 }
 
-/// Commits a write once it has enough acknowledgements, and responds to its client. Does nothing on further calls.
+/// Commits a write once it has enough acknowledgements, and responds to its client. Does nothing on
+/// further calls.
 pub(super) fn commit_if(has_enough: bool, exchange: &mut Exchange, context: &mut PolicyContext) {
     if has_enough && !exchange.has_enough {
         exchange.has_enough = true;
         context.effects.push(Effect::Commit);
-        context.effects.push(Effect::Reply { version: exchange.version, read_at: context.now });
+        context.effects.push(Effect::Reply {
+            version: exchange.version,
+            read_at: context.now,
+        });
     }
 }

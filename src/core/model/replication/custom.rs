@@ -1,5 +1,5 @@
-//! A policy that a program defines with the library. The location of the client coordinates. A write commits when the
-//! policy accepts the acknowledgements that have arrived there.
+//! A policy that a program defines with the library. The location of the client coordinates. A
+//! write commits when the policy accepts the acknowledgements that have arrived there.
 
 use std::sync::Arc;
 
@@ -33,12 +33,19 @@ impl Custom {
         let problem = match names.policies.get(name) {
             Some(policy) if placement.count() <= 64 => return Ok(Custom(Arc::clone(policy))),
             Some(_) => "a custom policy can have at most 64 replicas".to_owned(),
-            None => format!("there is no policy {name:?}; a program adds its own with `Options::policy`"),
+            None => format!(
+                "there is no policy {name:?}; a program adds its own with `Options::policy`"
+            ),
         };
         Err(ConfigError::new("", problem))
     }
 
-    pub(super) fn coordinator(&self, _: ExchangeKind, location: LocationIx, _: &Placement) -> LocationIx {
+    pub(super) fn coordinator(
+        &self,
+        _: ExchangeKind,
+        location: LocationIx,
+        _: &Placement,
+    ) -> LocationIx {
         location
     }
 
@@ -47,9 +54,14 @@ impl Custom {
             return self.send(None, exchange, context);
         }
         let needed = self.asked(exchange, context.placement, |replica| {
-            context.effects.push(Effect::send(Node::Coordinator, Node::Replica(replica), Message::Read));
+            context.effects.push(Effect::send(
+                Node::Coordinator,
+                Node::Replica(replica),
+                Message::Read,
+            ));
         });
-        // The policy may answer differently later. A read has no pulls, and a further field would slow all policies down.
+        // The policy may answer differently later. A read has no pulls, and a further field would
+        // slow all policies down.
         exchange.pulls = needed;
     }
 
@@ -68,18 +80,35 @@ impl Custom {
                 }
             }
             _ if exchange.has_enough => {}
-            (_, Message::ReadReply { by, version, read_at }) => {
+            (
+                _,
+                Message::ReadReply {
+                    by,
+                    version,
+                    read_at,
+                },
+            ) => {
                 exchange.add_response(by, version, read_at, &mut context.replicas);
                 exchange.has_enough = exchange.responses >= exchange.pulls;
-                let Exchange { version, read_at, has_enough, .. } = *exchange;
-                context.effects.extend(has_enough.then_some(Effect::Reply { version, read_at }));
+                let Exchange {
+                    version,
+                    read_at,
+                    has_enough,
+                    ..
+                } = *exchange;
+                context
+                    .effects
+                    .extend(has_enough.then_some(Effect::Reply { version, read_at }));
             }
             (_, Message::Stored { by }) => {
                 exchange.responded |= bit(by);
                 let replicas = 0..context.placement.count();
-                let acknowledged: Vec<u16> =
-                    replicas.filter(|&it| exchange.responded & bit(it) != 0).collect();
-                let commits = self.0.commits(&Operation::of(exchange, context.placement), &acknowledged);
+                let acknowledged: Vec<u16> = replicas
+                    .filter(|&it| exchange.responded & bit(it) != 0)
+                    .collect();
+                let commits = self
+                    .0
+                    .commits(&Operation::of(exchange, context.placement), &acknowledged);
                 commit_if(commits, exchange, context);
             }
             _ => {}
@@ -88,7 +117,10 @@ impl Custom {
 
     /// Sends a write to the replicas that get it from `sender`.
     fn send(&self, sender: Option<u16>, exchange: &Exchange, context: &mut PolicyContext) {
-        let (write, replicas) = (Operation::of(exchange, context.placement), context.placement.count());
+        let (write, replicas) = (
+            Operation::of(exchange, context.placement),
+            context.placement.count(),
+        );
         for to in 0..replicas {
             let mut way = std::iter::successors(Some(to), |&at| self.0.sender(&write, at)).zip(0..);
             assert!(
@@ -109,16 +141,30 @@ impl Custom {
     }
 
     pub(super) fn capabilities(&self) -> Capabilities {
-        Capabilities { resends_missed: true, ..Capabilities::DEFAULT }
+        Capabilities {
+            resends_missed: true,
+            ..Capabilities::DEFAULT
+        }
     }
 
-    pub(super) fn asked(&self, exchange: &Exchange, placement: &Placement, ask: impl FnMut(u16)) -> u16 {
+    pub(super) fn asked(
+        &self,
+        exchange: &Exchange,
+        placement: &Placement,
+        ask: impl FnMut(u16),
+    ) -> u16 {
         let (mut replicas, needed) = self.0.read(&Operation::of(exchange, placement));
         replicas.sort_unstable();
         replicas.dedup();
-        let exist = replicas.last().is_some_and(|&last| last < placement.count());
+        let exist = replicas
+            .last()
+            .is_some_and(|&last| last < placement.count());
         let is_valid = exist && (1..=replicas.len()).contains(&usize::from(needed));
-        assert!(is_valid, "{:?}: a read cannot wait for {needed} of the replicas {replicas:?}", self.0);
+        assert!(
+            is_valid,
+            "{:?}: a read cannot wait for {needed} of the replicas {replicas:?}",
+            self.0
+        );
         replicas.into_iter().for_each(ask);
         needed
     }

@@ -25,7 +25,8 @@ pub enum Message {
     },
     /// Store this version, which spreads between replicas. No acknowledgement is expected.
     Spread,
-    /// Store this older version again if the receiver has the delete of the exchange, whose tombstone has expired.
+    /// Store this older version again if the receiver has the delete of the exchange, whose
+    /// tombstone has expired.
     Revive(Version),
     /// Requests the stored version of the key.
     Read,
@@ -112,7 +113,8 @@ pub enum Effect {
         /// The purpose.
         timer: Timer,
     },
-    /// Delivers [`Message::CaughtUp`] to a replica as soon as it has this version of the exchange's key or a newer one.
+    /// Delivers [`Message::CaughtUp`] to a replica as soon as it has this version of the exchange's
+    /// key or a newer one.
     AwaitVersion {
         /// The replica.
         replica: u16,
@@ -124,7 +126,8 @@ pub enum Effect {
         /// The other replica.
         to: u16,
     },
-    /// Reports that a replica has received the exchange's version of the key, or already had a newer one.
+    /// Reports that a replica has received the exchange's version of the key, or already had a
+    /// newer one.
     Applied {
         /// The replica.
         replica: u16,
@@ -147,7 +150,13 @@ pub enum Effect {
 impl Effect {
     /// A message that is sent immediately and independently of others.
     pub(super) const fn send(from: Node, to: Node, message: Message) -> Effect {
-        Effect::Send { from, to, message, extra_delay: Span::ZERO, delivery: Delivery::Independent }
+        Effect::Send {
+            from,
+            to,
+            message,
+            extra_delay: Span::ZERO,
+            delivery: Delivery::Independent,
+        }
     }
 }
 

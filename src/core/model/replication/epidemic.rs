@@ -1,4 +1,5 @@
-//! Epidemic spread of one version through contacts between replicas, within the exchange that wrote it.
+//! Epidemic spread of one version through contacts between replicas, within the exchange that wrote
+//! it.
 
 use super::contacts::{Contact, ContactsSpec, Direction};
 use super::context::PolicyContext;
@@ -7,7 +8,8 @@ use super::exchange::Exchange;
 use super::homes::Homes;
 use crate::base::{Span, Time, Version};
 
-/// Schedules the next contacts, unless all home replicas have the version or the simulated time has ended.
+/// Schedules the next contacts, unless all home replicas have the version or the simulated time has
+/// ended.
 pub(super) fn schedule_contact(
     spec: &ContactsSpec,
     homes: Homes,
@@ -34,7 +36,9 @@ pub(super) fn receive(
         }
         (Node::Replica(replica), Message::Revive(old)) => revive(replica, old, exchange, context),
         (Node::Replica(replica), Message::Pull { by }) if context.holds(replica, exchange) => {
-            context.effects.push(spread_message(at, Node::Replica(by), spec.scan));
+            context
+                .effects
+                .push(spread_message(at, Node::Replica(by), spec.scan));
         }
         (_, Message::Timer(Timer::Contact)) => run_contacts(spec, homes, exchange, context),
         _ => {}
@@ -42,20 +46,43 @@ pub(super) fn receive(
 }
 
 fn schedule_next(spec: &ContactsSpec, homes: Homes, context: &mut PolicyContext) {
-    let next = context.contacts.next(spec, homes, context.now, context.rng_stream);
+    let next = context
+        .contacts
+        .next(spec, homes, context.now, context.rng_stream);
     let after = next.since(context.now);
-    context.effects.push(Effect::StartTimer { at: Node::Coordinator, after, timer: Timer::Contact });
+    context.effects.push(Effect::StartTimer {
+        at: Node::Coordinator,
+        after,
+        timer: Timer::Contact,
+    });
 }
 
-/// Carries out the contacts of this instant. They end if no home replica has the version and none can still receive it,
-/// for example after the loss of the only disk that stored it.
-fn run_contacts(spec: &ContactsSpec, homes: Homes, exchange: &Exchange, context: &mut PolicyContext) {
+/// Carries out the contacts of this instant. They end if no home replica has the version and none
+/// can still receive it, for example after the loss of the only disk that stored it.
+fn run_contacts(
+    spec: &ContactsSpec,
+    homes: Homes,
+    exchange: &Exchange,
+    context: &mut PolicyContext,
+) {
     if spec.has_expired(exchange, context.now) {
         return revive_old_values(spec, homes, exchange, context);
     }
-    let PolicyContext { replicas, now, no_other_delivery, rng_stream, contacts, effects, .. } = context;
+    let PolicyContext {
+        replicas,
+        now,
+        no_other_delivery,
+        rng_stream,
+        contacts,
+        effects,
+        ..
+    } = context;
     let holds = |replica: u16| {
-        replicas.covers(exchange.key, replicas.version_at(replica, exchange.key, *now), exchange.version)
+        replicas.covers(
+            exchange.key,
+            replicas.version_at(replica, exchange.key, *now),
+            exchange.version,
+        )
     };
     if *no_other_delivery && !homes.iter().any(holds) {
         return;
@@ -72,10 +99,22 @@ fn run_contacts(spec: &ContactsSpec, homes: Homes, exchange: &Exchange, context:
     schedule_contact(spec, homes, exchange, context);
 }
 
-/// Carries out the contacts of this instant after the tombstone has expired: replicas that have missed the delete give the
-/// old value back to the others. They end when no such pair is left.
-fn revive_old_values(spec: &ContactsSpec, homes: Homes, exchange: &Exchange, context: &mut PolicyContext) {
-    let PolicyContext { replicas, now, rng_stream, contacts, effects, .. } = context;
+/// Carries out the contacts of this instant after the tombstone has expired: replicas that have
+/// missed the delete give the old value back to the others. They end when no such pair is left.
+fn revive_old_values(
+    spec: &ContactsSpec,
+    homes: Homes,
+    exchange: &Exchange,
+    context: &mut PolicyContext,
+) {
+    let PolicyContext {
+        replicas,
+        now,
+        rng_stream,
+        contacts,
+        effects,
+        ..
+    } = context;
     let held = |replica| replicas.version_at(replica, exchange.key, *now);
     let is_old = |replica| held(replica) < exchange.version && !held(replica).is_absent();
     let has_forgotten = |replica| held(replica) == exchange.version;
@@ -83,13 +122,25 @@ fn revive_old_values(spec: &ContactsSpec, homes: Homes, exchange: &Exchange, con
         return;
     }
     for &Contact { from, to, .. } in contacts.at(spec, homes, *now, *rng_stream) {
-        let (pushes, pulls) = (spec.direction != Direction::Pull, spec.direction != Direction::Push);
+        let (pushes, pulls) = (
+            spec.direction != Direction::Pull,
+            spec.direction != Direction::Push,
+        );
         for (sender, receiver, sends) in [(from, to, pushes), (to, from, pulls)] {
             if sends && is_old(sender) && has_forgotten(receiver) {
-                let (from, to, message) =
-                    (Node::Replica(sender), Node::Replica(receiver), Message::Revive(held(sender)));
+                let (from, to, message) = (
+                    Node::Replica(sender),
+                    Node::Replica(receiver),
+                    Message::Revive(held(sender)),
+                );
                 let (extra_delay, delivery) = (spec.scan, Delivery::Independent);
-                effects.push(Effect::Send { from, to, message, extra_delay, delivery });
+                effects.push(Effect::Send {
+                    from,
+                    to,
+                    message,
+                    extra_delay,
+                    delivery,
+                });
             }
         }
     }
@@ -98,13 +149,31 @@ fn revive_old_values(spec: &ContactsSpec, homes: Homes, exchange: &Exchange, con
 
 /// Stores an old value again at a replica that has forgotten the delete.
 fn revive(replica: u16, old: Version, exchange: &Exchange, context: &mut PolicyContext) {
-    if context.replicas.version_at(replica, exchange.key, context.now) == exchange.version {
-        context.replicas.revert(replica, exchange.key, old, context.now);
-        let held = context.replicas.version_at(replica, exchange.key, context.now);
-        context.effects.push(Effect::Applied { replica, key: exchange.key, held });
+    if context
+        .replicas
+        .version_at(replica, exchange.key, context.now)
+        == exchange.version
+    {
+        context
+            .replicas
+            .revert(replica, exchange.key, old, context.now);
+        let held = context
+            .replicas
+            .version_at(replica, exchange.key, context.now);
+        context.effects.push(Effect::Applied {
+            replica,
+            key: exchange.key,
+            held,
+        });
     }
 }
 
 fn spread_message(from: Node, to: Node, extra_delay: Span) -> Effect {
-    Effect::Send { from, to, message: Message::Spread, extra_delay, delivery: Delivery::Independent }
+    Effect::Send {
+        from,
+        to,
+        message: Message::Spread,
+        extra_delay,
+        delivery: Delivery::Independent,
+    }
 }

@@ -26,7 +26,8 @@ pub struct Exchange {
     pub rng_stream: RngStream,
     /// Number of responses or acknowledgements so far.
     pub responses: u16,
-    /// Number of [`Message::Pull`] messages in transit; in a read of a custom policy, of the responses that it needs.
+    /// Number of [`Message::Pull`] messages in transit; in a read of a custom policy, of the
+    /// responses that it needs.
     pub pulls: u16,
     /// For a write, the version it writes; for a read, the join of the responses so far.
     pub version: Version,
@@ -38,14 +39,19 @@ pub struct Exchange {
     pub begun: Time,
     /// Bit set of the first 64 replicas: those that have responded.
     pub responded: u64,
-    /// Bit set of the first 64 replicas. For a read: those that returned the newest version so far. For a write: those
-    /// with a [`Message::Store`] in transit or in their queue.
+    /// Bit set of the first 64 replicas. For a read: those that returned the newest version so far.
+    /// For a write: those with a [`Message::Store`] in transit or in their queue.
     pub up_to_date: u64,
 }
 
 impl Exchange {
     /// A new exchange, before any message.
-    pub fn new(key: KeyId, kind: ExchangeKind, coordinator: LocationIx, rng_stream: RngStream) -> Exchange {
+    pub fn new(
+        key: KeyId,
+        kind: ExchangeKind,
+        coordinator: LocationIx,
+        rng_stream: RngStream,
+    ) -> Exchange {
         Exchange {
             key,
             kind,
@@ -66,7 +72,9 @@ impl Exchange {
     pub fn sent(&mut self, to: Node, message: Message) {
         match (to, message) {
             (_, Message::Pull { .. }) => self.pulls += 1,
-            (Node::Replica(replica), Message::Store | Message::Relay) if self.kind == ExchangeKind::Write => {
+            (Node::Replica(replica), Message::Store | Message::Relay)
+                if self.kind == ExchangeKind::Write =>
+            {
                 self.up_to_date |= bit(replica);
             }
             _ => {}
@@ -77,7 +85,9 @@ impl Exchange {
     pub fn delivered(&mut self, to: Node, message: Message) {
         match (to, message) {
             (_, Message::Pull { .. }) => self.pulls -= 1,
-            (Node::Replica(replica), Message::Store | Message::Relay) if self.kind == ExchangeKind::Write => {
+            (Node::Replica(replica), Message::Store | Message::Relay)
+                if self.kind == ExchangeKind::Write =>
+            {
                 self.up_to_date &= !bit(replica);
             }
             _ => {}
@@ -85,7 +95,13 @@ impl Exchange {
     }
 
     /// Adds a response: the newest version wins, or versions are merged.
-    pub fn add_response(&mut self, by: u16, version: Version, read_at: Time, replicas: &mut Access) {
+    pub fn add_response(
+        &mut self,
+        by: u16,
+        version: Version,
+        read_at: Time,
+        replicas: &mut Access,
+    ) {
         let joined = match self.responses {
             0 => version,
             _ => replicas.join(self.key, self.version, version),

@@ -1,5 +1,5 @@
-//! Values that expire. A write can set a time from which its value reads as "not found". This time travels with the value,
-//! so the expiry needs no message and is no write.
+//! Values that expire. A write can set a time from which its value reads as "not found". This time
+//! travels with the value, so the expiry needs no message and is no write.
 
 use rustc_hash::FxHashMap;
 

@@ -20,12 +20,14 @@ pub enum FanOut {
     PerKey,
     /// In log order.
     Log,
-    /// Snapshots at this interval: all new writes travel together, to all followers at the same time.
+    /// Snapshots at this interval: all new writes travel together, to all followers at the same
+    /// time.
     Snapshot(Span),
-    /// Each follower polls for new writes at this interval. The model counts a poll as sent when it arrives.
+    /// Each follower polls for new writes at this interval. The model counts a poll as sent when it
+    /// arrives.
     Pull(Span),
-    /// Along a tree by distance: the source sends to this many nearest followers, and each of them forwards to as many
-    /// others. In log order.
+    /// Along a tree by distance: the source sends to this many nearest followers, and each of them
+    /// forwards to as many others. In log order.
     Tree(u16),
 }
 
@@ -46,7 +48,9 @@ impl FanOut {
     /// Checks its values, and that `lag` has an effect.
     pub(super) fn check(self, lag: Option<&Dist<Span>>) -> Result<(), ConfigError> {
         let (field, problem) = match self {
-            FanOut::Snapshot(Span::ZERO) => ("fan_out", "the snapshot interval must be longer than 0s"),
+            FanOut::Snapshot(Span::ZERO) => {
+                ("fan_out", "the snapshot interval must be longer than 0s")
+            }
             FanOut::Pull(Span::ZERO) => ("fan_out", "the pull interval must be longer than 0s"),
             FanOut::Tree(0) => ("fan_out", "`tree` is 0; it must be 1 or more"),
             FanOut::Snapshot(_) | FanOut::Pull(_) if lag.is_some() => (
@@ -66,15 +70,29 @@ impl FanOut {
         exchange: &Exchange,
         context: &mut PolicyContext,
     ) {
-        let PolicyContext { placement, now, rng_stream, effects, .. } = context;
+        let PolicyContext {
+            placement,
+            now,
+            rng_stream,
+            effects,
+            ..
+        } = context;
         let lag = |replica| self::lag(lag, exchange, replica);
         let send = |to, extra_delay, delivery| {
             let message = Message::Store;
-            Effect::Send { from: Node::Coordinator, to: Node::Replica(to), message, extra_delay, delivery }
+            Effect::Send {
+                from: Node::Coordinator,
+                to: Node::Replica(to),
+                message,
+                extra_delay,
+                delivery,
+            }
         };
         let others = (0..placement.count()).filter(|&replica| replica != from);
         match self {
-            FanOut::PerKey => effects.extend(others.map(|to| send(to, lag(to), Delivery::Independent))),
+            FanOut::PerKey => {
+                effects.extend(others.map(|to| send(to, lag(to), Delivery::Independent)))
+            }
             FanOut::Log => effects.extend(others.map(|to| send(to, lag(to), Delivery::InOrder))),
             FanOut::Snapshot(every) => {
                 let (tick, extra_delay) = now.next_period(every);
@@ -82,14 +100,18 @@ impl FanOut {
                 effects.extend(others.map(|to| send(to, extra_delay, delivery)));
             }
             FanOut::Pull(every) => effects.extend(others.map(|to| {
-                let phase =
-                    rng_stream.named("pull").substream(u64::from(to)).rng().random_range(0..every.as_nanos());
+                let phase = rng_stream
+                    .named("pull")
+                    .substream(u64::from(to))
+                    .rng()
+                    .random_range(0..every.as_nanos());
                 let (tick, extra_delay) = now.before(Span::from_nanos(phase)).next_period(every);
                 send(to, extra_delay, Delivery::Batched((tick + 1) as u32))
             })),
             FanOut::Tree(_) => {
                 effects.extend(
-                    self.children(from, from, placement).map(|to| send(to, lag(to), Delivery::InOrder)),
+                    self.children(from, from, placement)
+                        .map(|to| send(to, lag(to), Delivery::InOrder)),
                 );
             }
         }
@@ -112,24 +134,40 @@ impl FanOut {
             extra_delay: self::lag(lag, exchange, to),
             delivery: Delivery::InOrder,
         };
-        context.effects.extend(self.children(root, replica, context.placement).map(send));
+        context
+            .effects
+            .extend(self.children(root, replica, context.placement).map(send));
     }
 
-    /// The children of a replica in the tree. The replicas are sorted by distance from the root; the children of the
-    /// k-th are the (k f + 1)-th to the (k f + f)-th.
+    /// The children of a replica in the tree. The replicas are sorted by distance from the root;
+    /// the children of the k-th are the (k f + 1)-th to the (k f + f)-th.
     fn children(self, root: u16, replica: u16, placement: &Placement) -> impl Iterator<Item = u16> {
         let mut order = vec![root];
         if let FanOut::Tree(_) = self {
             let nearest = &placement.nearest[placement.at[usize::from(root)].index()];
             order.extend(nearest.iter().copied().filter(|&other| other != root));
         }
-        let width = if let FanOut::Tree(width) = self { usize::from(width) } else { 0 };
-        let position = order.iter().position(|&other| other == replica).unwrap_or(order.len());
+        let width = if let FanOut::Tree(width) = self {
+            usize::from(width)
+        } else {
+            0
+        };
+        let position = order
+            .iter()
+            .position(|&other| other == replica)
+            .unwrap_or(order.len());
         order.into_iter().skip(position * width + 1).take(width)
     }
 }
 
 /// Draws the additional delay of a write to a replica.
 pub(super) fn lag(lag: Option<&Dist<Span>>, exchange: &Exchange, replica: u16) -> Span {
-    lag.map_or(Span::ZERO, |lag| lag.first_of(exchange.rng_stream.named("lag").substream(u64::from(replica))))
+    lag.map_or(Span::ZERO, |lag| {
+        lag.first_of(
+            exchange
+                .rng_stream
+                .named("lag")
+                .substream(u64::from(replica)),
+        )
+    })
 }

@@ -1,5 +1,6 @@
-//! Gossip: every replica accepts writes, and contacts between replicas spread them, as in Corrosion or in Demers et al.
-//! (PODC 1987). A write commits when the replica where it entered has applied it.
+//! Gossip: every replica accepts writes, and contacts between replicas spread them, as in Corrosion
+//! or in Demers et al. (PODC 1987). A write commits when the replica where it entered has applied
+//! it.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -25,8 +26,14 @@ pub struct GossipSpec(ContactsSpec);
 pub struct Gossip(ContactsSpec);
 
 impl Gossip {
-    pub(super) fn new(spec: &GossipSpec, placement: &Placement, _: &Names) -> Result<Gossip, ConfigError> {
-        spec.0.problem(placement.count()).map_or_else(|| Ok(Gossip(spec.0.clone())), Err)
+    pub(super) fn new(
+        spec: &GossipSpec,
+        placement: &Placement,
+        _: &Names,
+    ) -> Result<Gossip, ConfigError> {
+        spec.0
+            .problem(placement.count())
+            .map_or_else(|| Ok(Gossip(spec.0.clone())), Err)
     }
 
     pub(super) fn coordinator(
@@ -44,7 +51,12 @@ impl Gossip {
             return context.reply_stored(replica, exchange.key);
         }
         context.write_locally(replica, exchange);
-        epidemic::schedule_contact(&self.0, Homes::all(context.placement.count()), exchange, context);
+        epidemic::schedule_contact(
+            &self.0,
+            Homes::all(context.placement.count()),
+            exchange,
+            context,
+        );
     }
 
     pub(super) fn receive(
@@ -54,7 +66,13 @@ impl Gossip {
         exchange: &mut Exchange,
         context: &mut PolicyContext,
     ) {
-        epidemic::receive((&self.0, Homes::all(context.placement.count())), at, message, exchange, context);
+        epidemic::receive(
+            (&self.0, Homes::all(context.placement.count())),
+            at,
+            message,
+            exchange,
+            context,
+        );
     }
 
     pub(super) const fn contacts(&self) -> &ContactsSpec {
@@ -62,11 +80,20 @@ impl Gossip {
     }
 
     pub(super) fn capabilities(&self) -> Capabilities {
-        Capabilities { reads: ReadPath::Local, merges: true, ..Capabilities::DEFAULT }
+        Capabilities {
+            reads: ReadPath::Local,
+            merges: true,
+            ..Capabilities::DEFAULT
+        }
     }
 
     #[inline]
-    pub(super) fn asked(&self, exchange: &Exchange, placement: &Placement, mut ask: impl FnMut(u16)) -> u16 {
+    pub(super) fn asked(
+        &self,
+        exchange: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(u16),
+    ) -> u16 {
         ask(placement.nearest_to(exchange.coordinator));
         1
     }

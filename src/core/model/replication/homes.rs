@@ -14,12 +14,21 @@ pub(super) struct Homes {
 impl Homes {
     /// The first `count` replicas, for all keys.
     pub(super) const fn all(count: u16) -> Homes {
-        Homes { first: 0, count, ring: count }
+        Homes {
+            first: 0,
+            count,
+            ring: count,
+        }
     }
 
-    /// `count` of the replicas on a ring. Successive keys begin at successive replicas, so each replica has an equal share.
+    /// `count` of the replicas on a ring. Successive keys begin at successive replicas, so each
+    /// replica has an equal share.
     pub(super) const fn on_ring(key: KeyId, count: u16, ring: u16) -> Homes {
-        Homes { first: (key.0 % ring as u32) as u16, count, ring }
+        Homes {
+            first: (key.0 % ring as u32) as u16,
+            count,
+            ring,
+        }
     }
 
     /// The number of home replicas.
@@ -36,11 +45,16 @@ impl Homes {
     #[inline]
     pub(super) const fn contains(self, replica: u16) -> bool {
         let Homes { first, count, ring } = self;
-        let distance = if replica >= first { replica - first } else { replica + ring - first };
+        let distance = if replica >= first {
+            replica - first
+        } else {
+            replica + ring - first
+        };
         replica < ring && distance < count
     }
 
-    /// The home replicas in the order of their numbers, in which both executions count answers of the same instant.
+    /// The home replicas in the order of their numbers, in which both executions count answers of
+    /// the same instant.
     #[inline]
     pub(super) fn iter(self) -> impl Iterator<Item = u16> + Clone {
         (0..self.ring).filter(move |&replica| self.contains(replica))

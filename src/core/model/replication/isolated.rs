@@ -1,4 +1,5 @@
-//! Isolated writes: writes without concurrent operations. Their progress follows from message delays alone.
+//! Isolated writes: writes without concurrent operations. Their progress follows from message
+//! delays alone.
 
 use crate::base::{Span, Time};
 
@@ -14,12 +15,15 @@ pub struct RoundTrip {
 impl RoundTrip {
     /// The round trip of a message that leaves later.
     pub(super) fn delayed(self, by: Span) -> RoundTrip {
-        RoundTrip { out: by + self.out, total: by + self.total }
+        RoundTrip {
+            out: by + self.out,
+            total: by + self.total,
+        }
     }
 }
 
-/// The progress of an isolated write, relative to its start at [`Time::ZERO`]. The buffers are reused for the next
-/// write.
+/// The progress of an isolated write, relative to its start at [`Time::ZERO`]. The buffers are
+/// reused for the next write.
 #[derive(Debug)]
 pub struct IsolatedWrite {
     /// When each replica has applied it.
@@ -59,7 +63,9 @@ impl IsolatedWrite {
         self.committed = match usize::from(needed) {
             0 => Time::ZERO,
             1 => acknowledged.iter().copied().fold(Time::NEVER, Time::min),
-            all if all == acknowledged.len() => acknowledged.iter().copied().fold(Time::ZERO, Time::max),
+            all if all == acknowledged.len() => {
+                acknowledged.iter().copied().fold(Time::ZERO, Time::max)
+            }
             needed => {
                 acknowledged.sort_unstable();
                 acknowledged[needed - 1]

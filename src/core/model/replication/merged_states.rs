@@ -1,12 +1,13 @@
-//! States of keys whose replicas merge concurrent writes. The value of a key at a replica is a state, and any two
-//! states have a join: the least state above both. A version then carries the number of a state, and versions are only
-//! partially ordered.
+//! States of keys whose replicas merge concurrent writes. The value of a key at a replica is a
+//! state, and any two states have a join: the least state above both. A version then carries the
+//! number of a state, and versions are only partially ordered.
 //!
-//! A state is defined by the writes it includes. For each replica, these are the first n writes it coordinated, because
-//! a replica merges a write into its state and propagates the whole state (Shapiro et al.: Conflict-free replicated
-//! data types, SSS 2011). The writes that a write replaces have the same form, because they are the state its client
-//! read or its coordinator had. So for each replica, the first of the included writes are replaced and the others are
-//! siblings: the dotted version vector sets of Preguiça et al. (arXiv:1011.5808), without the values.
+//! A state is defined by the writes it includes. For each replica, these are the first n writes it
+//! coordinated, because a replica merges a write into its state and propagates the whole state
+//! (Shapiro et al.: Conflict-free replicated data types, SSS 2011). The writes that a write
+//! replaces have the same form, because they are the state its client read or its coordinator had.
+//! So for each replica, the first of the included writes are replaced and the others are siblings:
+//! the dotted version vector sets of Preguiça et al. (arXiv:1011.5808), without the values.
 
 use rustc_hash::FxHashMap;
 
@@ -27,8 +28,9 @@ pub enum ReplacedWrites {
 #[derive(Clone, Debug)]
 pub(super) struct States {
     replicas: usize,
-    /// For each state three rows with one number per replica: how many of the writes it coordinated are included; how
-    /// many of them are replaced; and the last one of them that wrote a value (0: none).
+    /// For each state three rows with one number per replica: how many of the writes it coordinated
+    /// are included; how many of them are replaced; and the last one of them that wrote a value (0:
+    /// none).
     rows: Vec<u32>,
     /// For each state, whether the initial value is still present.
     has_initial: Vec<bool>,
@@ -51,7 +53,10 @@ impl<'a> State<'a> {
 
     /// Whether the state includes all writes of another one.
     pub(super) fn covers(self, other: State) -> bool {
-        self.included().iter().zip(other.included()).all(|(own, other)| own >= other)
+        self.included()
+            .iter()
+            .zip(other.included())
+            .all(|(own, other)| own >= other)
     }
 
     /// The join of two states: its rows, and whether the initial value is still present.
@@ -62,22 +67,39 @@ impl<'a> State<'a> {
 
     /// Whether the state contains a value, not only deletes.
     pub(super) fn has_value(self) -> bool {
-        let (replaced, last_value) = self.rows[self.included().len()..].split_at(self.included().len());
-        self.has_initial || replaced.iter().zip(last_value).any(|(replaced, last)| last > replaced)
+        let (replaced, last_value) =
+            self.rows[self.included().len()..].split_at(self.included().len());
+        self.has_initial
+            || replaced
+                .iter()
+                .zip(last_value)
+                .any(|(replaced, last)| last > replaced)
     }
 }
 
 impl States {
     /// Creates the table with the initial state only, which all keys share.
     pub(super) fn new(replicas: usize) -> States {
-        States { replicas, rows: vec![0; 3 * replicas], has_initial: vec![true], joins: FxHashMap::default() }
+        States {
+            replicas,
+            rows: vec![0; 3 * replicas],
+            has_initial: vec![true],
+            joins: FxHashMap::default(),
+        }
     }
 
     /// The state that a version stands for.
     pub(super) fn state(&self, version: Version) -> State<'_> {
         let (width, index) = (3 * self.replicas, version.number() as usize);
-        let has_initial = if index == 0 { !version.is_absent() } else { self.has_initial[index] };
-        State { rows: &self.rows[index * width..][..width], has_initial }
+        let has_initial = if index == 0 {
+            !version.is_absent()
+        } else {
+            self.has_initial[index]
+        };
+        State {
+            rows: &self.rows[index * width..][..width],
+            has_initial,
+        }
     }
 
     /// For each replica, the number of writes it coordinated that a state includes.
@@ -94,8 +116,11 @@ impl States {
     pub(super) fn siblings(&self, state: Version) -> u32 {
         let State { rows, has_initial } = self.state(state);
         let replaced = &rows[self.replicas..];
-        let siblings =
-            self.included(state).iter().zip(replaced).map(|(included, replaced)| included - replaced);
+        let siblings = self
+            .included(state)
+            .iter()
+            .zip(replaced)
+            .map(|(included, replaced)| included - replaced);
         siblings.sum::<u32>() + u32::from(has_initial)
     }
 
@@ -120,7 +145,13 @@ impl States {
             return b;
         }
         let (rows, has_initial) = self.state(a).join(self.state(b));
-        if let Some(known) = self.known_join(key, State { rows: &rows, has_initial }) {
+        if let Some(known) = self.known_join(
+            key,
+            State {
+                rows: &rows,
+                has_initial,
+            },
+        ) {
             return known;
         }
         let included = rows[..self.replicas].into();
@@ -146,7 +177,10 @@ impl States {
         let (replaced, last_value) = others.split_at_mut(self.replicas);
         if context != ReplacedWrites::Nothing {
             let read = self.included(read);
-            replaced.iter_mut().zip(read).for_each(|(replaced, read)| *replaced = (*replaced).max(*read));
+            replaced
+                .iter_mut()
+                .zip(read)
+                .for_each(|(replaced, read)| *replaced = (*replaced).max(*read));
         }
         included[replica] += 1;
         if !absent {
@@ -171,7 +205,8 @@ mod tests {
     /// A write, identified by its coordinating replica and its number there.
     type Dot = (usize, u32);
 
-    /// The definition with sets: the writes that a state includes, those that are replaced, and those that are deletes.
+    /// The definition with sets: the writes that a state includes, those that are replaced, and
+    /// those that are deletes.
     #[derive(Clone, Default)]
     struct Sets {
         included: BTreeSet<Dot>,
@@ -196,7 +231,10 @@ mod tests {
 
     /// All states that three replicas and their clients see during random writes and exchanges.
     fn random_states(seed: u64) -> (States, Vec<(Version, Sets)>) {
-        let mut rng = RngStream::of_trial(4, 0).named("states").substream(seed).rng();
+        let mut rng = RngStream::of_trial(4, 0)
+            .named("states")
+            .substream(seed)
+            .rng();
         let mut states = States::new(3);
         let mut held = vec![(INITIAL, Sets::default()); 3];
         let mut seen = vec![(INITIAL, Sets::default())];
@@ -214,8 +252,17 @@ mod tests {
                     _ => (ReplacedWrites::Read(other.0), Some(other.1)),
                 };
                 let mut merged = replaced.iter().fold(sets, |sets, read| sets.join(read));
-                merged.replaced.extend(replaced.iter().flat_map(|read| &read.included));
-                let dot = (replica, 1 + merged.included.iter().filter(|dot| dot.0 == replica).count() as u32);
+                merged
+                    .replaced
+                    .extend(replaced.iter().flat_map(|read| &read.included));
+                let dot = (
+                    replica,
+                    1 + merged
+                        .included
+                        .iter()
+                        .filter(|dot| dot.0 == replica)
+                        .count() as u32,
+                );
                 merged.included.insert(dot);
                 merged.deletions.extend(absent.then_some(dot));
                 (states.write(version, replica, context, absent), merged)
@@ -225,9 +272,9 @@ mod tests {
         (states, seen)
     }
 
-    /// The compact states must agree with the sets: the same states cover each other, have the same number of siblings,
-    /// and contain a value in the same cases. (A delete replaces the writes it knows, so it has siblings only if other
-    /// writes do not know it.)
+    /// The compact states must agree with the sets: the same states cover each other, have the same
+    /// number of siblings, and contain a value in the same cases. (A delete replaces the writes it
+    /// knows, so it has siblings only if other writes do not know it.)
     #[test]
     fn states_agree_with_sets_of_writes() {
         for seed in 0..40 {
@@ -244,8 +291,8 @@ mod tests {
         }
     }
 
-    /// Joins are commutative, associative and idempotent, and yield the least state above both: the laws of a
-    /// semilattice.
+    /// Joins are commutative, associative and idempotent, and yield the least state above both: the
+    /// laws of a semilattice.
     #[test]
     fn joins_form_a_semilattice() {
         for seed in 0..40 {
@@ -265,15 +312,18 @@ mod tests {
         }
     }
 
-    /// The initial value counts as a version. A put without context leaves it as a sibling; a put that has read it
-    /// replaces it.
+    /// The initial value counts as a version. A put without context leaves it as a sibling; a put
+    /// that has read it replaces it.
     #[test]
     fn only_writes_that_have_read_the_initial_value_replace_it() {
         let mut states = States::new(2);
         let initial = Version::new(0, false);
         let sibling = states.write(initial, 0, ReplacedWrites::Nothing, false);
         let replacement = states.write(initial, 1, ReplacedWrites::Read(initial), false);
-        assert_eq!([initial, sibling, replacement].map(|state| states.siblings(state)), [1, 2, 1]);
+        assert_eq!(
+            [initial, sibling, replacement].map(|state| states.siblings(state)),
+            [1, 2, 1]
+        );
         let joined = states.join(KEY, sibling, replacement);
         assert_eq!(states.siblings(joined), 2);
         let deleted = states.write(joined, 0, ReplacedWrites::Held, true);

@@ -1,8 +1,8 @@
 //! Replication policies: how writes reach the replicas, and how replicas answer reads.
 //!
-//! A policy is a state machine: it receives messages and fills a buffer of effects, which the simulation carries out. A
-//! policy knows the time only from its inputs. It has no access to the network, to caches or to the actual commit
-//! order.
+//! A policy is a state machine: it receives messages and fills a buffer of effects, which the
+//! simulation carries out. A policy knows the time only from its inputs. It has no access to the
+//! network, to caches or to the actual commit order.
 
 mod access;
 mod arrivals;

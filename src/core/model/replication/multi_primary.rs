@@ -1,5 +1,5 @@
-//! Multi-primary replication: every replica accepts writes and sends them to all others afterwards, as in DynamoDB
-//! global tables. A write commits when the replica where it entered has applied it.
+//! Multi-primary replication: every replica accepts writes and sends them to all others afterwards,
+//! as in DynamoDB global tables. A write commits when the replica where it entered has applied it.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -21,7 +21,8 @@ pub struct MultiPrimarySpec {
     /// How writes reach the other replicas; default `per-key`. `tree` is not available here.
     #[serde(default)]
     pub fan_out: FanOut,
-    /// Replication lag: delay added to the network delay of each write to each other replica; default none.
+    /// Replication lag: delay added to the network delay of each write to each other replica;
+    /// default none.
     pub lag: Option<Dist<Span>>,
 }
 
@@ -56,7 +57,8 @@ impl MultiPrimary {
             return context.reply_stored(replica, exchange.key);
         }
         context.write_locally(replica, exchange);
-        self.fan_out.send(replica, self.lag.as_ref(), exchange, context);
+        self.fan_out
+            .send(replica, self.lag.as_ref(), exchange, context);
     }
 
     pub(super) fn receive(
@@ -90,7 +92,12 @@ impl MultiPrimary {
     }
 
     #[inline]
-    pub(super) fn asked(&self, exchange: &Exchange, placement: &Placement, mut ask: impl FnMut(u16)) -> u16 {
+    pub(super) fn asked(
+        &self,
+        exchange: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(u16),
+    ) -> u16 {
         ask(placement.nearest_to(exchange.coordinator));
         1
     }

@@ -1,5 +1,6 @@
-//! Primary-backup replication: one replica, the primary, orders all writes of the namespace and the others follow. A
-//! write commits when the primary has applied it and its synchronous backups have acknowledged it.
+//! Primary-backup replication: one replica, the primary, orders all writes of the namespace and the
+//! others follow. A write commits when the primary has applied it and its synchronous backups have
+//! acknowledged it.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -31,14 +32,17 @@ pub struct PrimaryBackupSpec {
     /// How writes reach the backups; default `per-key`.
     #[serde(default)]
     pub fan_out: FanOut,
-    /// Replication lag: delay added to the network delay of each write to each backup; default none.
+    /// Replication lag: delay added to the network delay of each write to each backup; default
+    /// none.
     pub lag: Option<Dist<Span>>,
-    /// Lead time: how far ahead the commit time of a write lies when the primary accepts it; default 0s. The write commits
-    /// when this time has come, as in GLOBAL tables of CockroachDB, and its backups have acknowledged it.
+    /// Lead time: how far ahead the commit time of a write lies when the primary accepts it;
+    /// default 0s. The write commits when this time has come, as in GLOBAL tables of CockroachDB,
+    /// and its backups have acknowledged it.
     #[serde(default)]
     pub lead_time: Span,
-    /// Time without the primary after which the nearest backup that is up becomes the primary; default never. Writes that no
-    /// backup has by then are lost, and the old primary returns as a backup.
+    /// Time without the primary after which the nearest backup that is up becomes the primary;
+    /// default never. Writes that no backup has by then are lost, and the old primary returns as a
+    /// backup.
     pub promote_after: Option<Span>,
     /// Maximum staleness of reads at backups; default unlimited.
     pub bounds: Option<Bounds>,
@@ -55,8 +59,8 @@ pub enum BackupMode {
     SemiSynchronous(u16),
     /// All backups.
     Synchronous,
-    /// All backups not known to be down, but at least this number. A backup that has not acknowledged a write after one
-    /// second counts as down.
+    /// All backups not known to be down, but at least this number. A backup that has not
+    /// acknowledged a write after one second counts as down.
     Dynamic(u16),
 }
 
@@ -102,15 +106,24 @@ impl PrimaryBackup {
         names: &Names,
     ) -> Result<PrimaryBackup, ConfigError> {
         let at = (names.location)(&spec.primary);
-        let primary = placement.at.iter().position(|&replica| Some(replica) == at).ok_or_else(|| {
-            let problem = format!("primary `{}` is not one of the namespace's replicas", spec.primary);
-            ConfigError::new("primary", problem)
-        })?;
+        let primary = placement
+            .at
+            .iter()
+            .position(|&replica| Some(replica) == at)
+            .ok_or_else(|| {
+                let problem = format!(
+                    "primary `{}` is not one of the namespace's replicas",
+                    spec.primary
+                );
+                ConfigError::new("primary", problem)
+            })?;
         let backups = placement.count() - 1;
         let needed = match spec.mode {
             BackupMode::Asynchronous => Needed::Exactly(0),
             BackupMode::SemiSynchronous(k) if (1..=backups).contains(&k) => Needed::Exactly(k),
-            BackupMode::Dynamic(at_least) if (1..=backups).contains(&at_least) => Needed::AllUp { at_least },
+            BackupMode::Dynamic(at_least) if (1..=backups).contains(&at_least) => {
+                Needed::AllUp { at_least }
+            }
             BackupMode::SemiSynchronous(k) | BackupMode::Dynamic(k) => {
                 let problem = format!(
                     "`mode` requires {k} backups; the number must be from 1 to {backups}, the number of backups"
@@ -125,12 +138,23 @@ impl PrimaryBackup {
             return Err(ConfigError::new("bounds", problem));
         }
         if let (Some(_), ReadFrom::Primary) = (bounds, spec.read_from) {
-            let problem = "`bounds` has no effect with `read_from = \"primary\"`; remove one of them";
+            let problem =
+                "`bounds` has no effect with `read_from = \"primary\"`; remove one of them";
             return Err(ConfigError::new("bounds", problem));
         }
         let (read_from, fan_out, lag) = (spec.read_from, spec.fan_out, spec.lag.clone());
-        let (primary, lead_time, promote_after) = (primary as u16, spec.lead_time, spec.promote_after);
-        Ok(PrimaryBackup { primary, needed, read_from, fan_out, lag, lead_time, promote_after, bounds })
+        let (primary, lead_time, promote_after) =
+            (primary as u16, spec.lead_time, spec.promote_after);
+        Ok(PrimaryBackup {
+            primary,
+            needed,
+            read_from,
+            fan_out,
+            lag,
+            lead_time,
+            promote_after,
+            bounds,
+        })
     }
 
     pub(super) fn coordinator(
@@ -155,23 +179,39 @@ impl PrimaryBackup {
 
     fn read(&self, exchange: &Exchange, context: &mut PolicyContext) {
         let replica = self.reader(exchange, context.placement);
-        bounds::read(self.bounds, (replica, self.primary(context.placement)), exchange, context);
+        bounds::read(
+            self.bounds,
+            (replica, self.primary(context.placement)),
+            exchange,
+            context,
+        );
     }
 
-    /// If writers are throttled, a write waits until every backup would be within the bounds after it.
+    /// If writers are throttled, a write waits until every backup would be within the bounds after
+    /// it.
     fn write(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
         let throttling = self.bounds.filter(|bounds| bounds.throttles_writers());
         let missing = throttling.and_then(|bounds| {
             self.backups(context.placement).find_map(|backup| {
-                let version =
-                    bounds.missing_version_before(exchange.version, backup, exchange.key, context)?;
+                let version = bounds.missing_version_before(
+                    exchange.version,
+                    backup,
+                    exchange.key,
+                    context,
+                )?;
                 Some((backup, version))
             })
         });
         if let Some((replica, version)) = missing {
-            return context.effects.push(Effect::AwaitVersion { replica, version });
+            return context
+                .effects
+                .push(Effect::AwaitVersion { replica, version });
         }
-        context.apply(self.primary(context.placement), exchange.key, exchange.version);
+        context.apply(
+            self.primary(context.placement),
+            exchange.key,
+            exchange.version,
+        );
         if let Needed::Exactly(needed) = self.needed {
             self.commit_with(needed, exchange, context);
         }
@@ -179,9 +219,18 @@ impl PrimaryBackup {
         let waits_for_time = Some(self.lead_time).filter(|lead| *lead > Span::ZERO);
         for after in waits_for_backups.into_iter().chain(waits_for_time) {
             let timer = Timer::WaitOver;
-            context.effects.push(Effect::StartTimer { at: Node::Coordinator, after, timer });
+            context.effects.push(Effect::StartTimer {
+                at: Node::Coordinator,
+                after,
+                timer,
+            });
         }
-        self.fan_out.send(self.primary(context.placement), self.lag.as_ref(), exchange, context);
+        self.fan_out.send(
+            self.primary(context.placement),
+            self.lag.as_ref(),
+            exchange,
+            context,
+        );
     }
 
     pub(super) fn receive(
@@ -210,7 +259,9 @@ impl PrimaryBackup {
                 exchange.responses += u16::from(!matches!(message, Message::Timer(_)));
                 let needed = match self.needed {
                     // Silent backups count as down.
-                    Needed::AllUp { at_least } if context.now >= exchange.begun + ACK_TIMEOUT => at_least,
+                    Needed::AllUp { at_least } if context.now >= exchange.begun + ACK_TIMEOUT => {
+                        at_least
+                    }
                     _ => self.needed(exchange, context.placement),
                 };
                 self.commit_with(needed, exchange, context);
@@ -221,7 +272,9 @@ impl PrimaryBackup {
     /// Whether fewer backups than the minimum are known to be available for a write.
     pub(super) fn is_known_unreachable(&self, exchange: &Exchange, placement: &Placement) -> bool {
         let is_up = |backup: &u16| !placement.is_known_down(exchange.coordinator, *backup);
-        let Needed::AllUp { at_least } = self.needed else { return false };
+        let Needed::AllUp { at_least } = self.needed else {
+            return false;
+        };
         exchange.kind == ExchangeKind::Write
             && self.backups(placement).filter(is_up).count() < usize::from(at_least)
     }
@@ -232,7 +285,10 @@ impl PrimaryBackup {
             Needed::Exactly(needed) => needed,
             Needed::AllUp { at_least } => {
                 let is_down = |backup: &u16| placement.is_known_down(exchange.coordinator, *backup);
-                let up = self.backups(placement).filter(|backup| !is_down(backup)).count();
+                let up = self
+                    .backups(placement)
+                    .filter(|backup| !is_down(backup))
+                    .count();
                 (up as u16).max(at_least)
             }
         }
@@ -283,7 +339,12 @@ impl PrimaryBackup {
     }
 
     #[inline]
-    pub(super) fn asked(&self, exchange: &Exchange, placement: &Placement, mut ask: impl FnMut(u16)) -> u16 {
+    pub(super) fn asked(
+        &self,
+        exchange: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(u16),
+    ) -> u16 {
         ask(self.reader(exchange, placement));
         1
     }

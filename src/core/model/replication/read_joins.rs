@@ -1,5 +1,6 @@
-//! Joins computed for an observer's read. The shared table of states must not change, because its numbers are the
-//! versions that clients see. States missing in it receive temporary numbers for the duration of the read.
+//! Joins computed for an observer's read. The shared table of states must not change, because its
+//! numbers are the versions that clients see. States missing in it receive temporary numbers for
+//! the duration of the read.
 
 use super::merged_states::{State, States};
 use super::replicas::Replicas;
@@ -18,7 +19,10 @@ impl Joins {
             None => states.state(version),
             Some(index) => {
                 let (rows, has_initial) = &self.0[index as usize];
-                State { rows, has_initial: *has_initial }
+                State {
+                    rows,
+                    has_initial: *has_initial,
+                }
             }
         }
     }
@@ -31,14 +35,25 @@ impl Joins {
         }
     }
 
-    /// For each replica, the number of writes it coordinated that a version includes; empty if replicas do not merge.
+    /// For each replica, the number of writes it coordinated that a version includes; empty if
+    /// replicas do not merge.
     pub fn included<'a>(&'a self, replicas: &'a Replicas, version: Version) -> &'a [u32] {
-        replicas.states().map_or(&[], |states| self.state(states, version).included())
+        replicas
+            .states()
+            .map_or(&[], |states| self.state(states, version).included())
     }
 
     /// The join of two versions of a key.
-    pub(super) fn join(&mut self, replicas: &Replicas, key: KeyId, a: Version, b: Version) -> Version {
-        let Some(states) = replicas.states() else { return if replicas.ignores(key, a, b) { a } else { b } };
+    pub(super) fn join(
+        &mut self,
+        replicas: &Replicas,
+        key: KeyId,
+        a: Version,
+        b: Version,
+    ) -> Version {
+        let Some(states) = replicas.states() else {
+            return if replicas.ignores(key, a, b) { a } else { b };
+        };
         let [state_a, state_b] = [a, b].map(|version| self.state(states, version));
         if state_b.covers(state_a) {
             return b;
@@ -47,7 +62,10 @@ impl Joins {
             return a;
         }
         let (rows, has_initial) = state_a.join(state_b);
-        let joined = State { rows: &rows, has_initial };
+        let joined = State {
+            rows: &rows,
+            has_initial,
+        };
         if let Some(known) = states.known_join(key, joined) {
             return known;
         }

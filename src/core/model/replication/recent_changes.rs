@@ -1,5 +1,5 @@
-//! The last changes of the replicas of a namespace. A read that is computed ahead asks for the version that a replica
-//! had at a moment since it began.
+//! The last changes of the replicas of a namespace. A read that is computed ahead asks for the
+//! version that a replica had at a moment since it began.
 
 use std::collections::VecDeque;
 
@@ -34,10 +34,20 @@ impl RecentChanges {
     #[inline]
     pub(super) fn record(&mut self, at: Time, key: KeyId, replica: u16, before: Version) {
         if let Some(longest_read) = self.longest_read {
-            while self.changes.front().is_some_and(|oldest| oldest.at + longest_read < at) {
+            while self
+                .changes
+                .front()
+                .is_some_and(|oldest| oldest.at + longest_read < at)
+            {
                 self.changes.pop_front();
             }
-            self.changes.push_back(Change { at, key, replica, before, is_late: false });
+            self.changes.push_back(Change {
+                at,
+                key,
+                replica,
+                before,
+                is_late: false,
+            });
         }
     }
 
@@ -53,21 +63,37 @@ impl RecentChanges {
     /// Whether a replica has changed its version of a key at this instant, perhaps after reads.
     #[inline]
     pub fn is_late(&self, replica: u16, key: KeyId, at: Time) -> bool {
-        let mut changes = self.changes.iter().rev().take_while(|change| change.at >= at);
-        changes.any(|change| change.is_late && (change.at, change.key, change.replica) == (at, key, replica))
+        let mut changes = self
+            .changes
+            .iter()
+            .rev()
+            .take_while(|change| change.at >= at);
+        changes.any(|change| {
+            change.is_late && (change.at, change.key, change.replica) == (at, key, replica)
+        })
     }
 
     /// The version that a replica had at a moment; `None` if it has not changed since.
     #[inline]
     pub(super) fn version_at(&self, replica: u16, key: KeyId, at: Time) -> Option<Version> {
-        let later = self.changes.iter().rev().take_while(|change| change.at > at);
-        let first = later.filter(|change| change.key == key && change.replica == replica).last();
+        let later = self
+            .changes
+            .iter()
+            .rev()
+            .take_while(|change| change.at > at);
+        let first = later
+            .filter(|change| change.key == key && change.replica == replica)
+            .last();
         first.map(|change| change.before)
     }
 
     /// Whether any replica has changed its version of a key since a moment.
     #[inline]
     pub fn any_since(&self, key: KeyId, since: Time) -> bool {
-        self.changes.iter().rev().take_while(|change| change.at >= since).any(|change| change.key == key)
+        self.changes
+            .iter()
+            .rev()
+            .take_while(|change| change.at >= since)
+            .any(|change| change.key == key)
     }
 }

@@ -81,8 +81,8 @@ macro_rules! registry {
                 }
             }
 
-            /// Calls `ask` for each replica that a read contacts. Returns the number of responses it waits for, 1 or
-            /// more.
+            /// Calls `ask` for each replica that a read contacts. Returns the number of responses
+            /// it waits for, 1 or more.
             #[inline]
             pub fn asked(&self, exchange: &Exchange, placement: &Placement, ask: impl FnMut(u16)) -> u16 {
                 match self {
@@ -98,12 +98,13 @@ macro_rules! registry {
                 }
             }
 
-            /// Computes when a write without concurrent writes is applied at each replica, and when it commits. `delay`
-            /// returns the travel time of [`Message::Store`] to a replica and of [`Message::Stored`] back; it is called
-            /// once per message.
+            /// Computes when a write without concurrent writes is applied at each replica, and when
+            /// it commits. `delay` returns the travel time of [`Message::Store`] to a replica and
+            /// of [`Message::Stored`] back; it is called once per message.
             ///
             /// # Panics
-            /// The policy does not support isolated writes, or does not send its writes to all replicas.
+            /// The policy does not support isolated writes, or does not send its writes to all
+            /// replicas.
             pub fn isolated_write(
                 &self,
                 exchange: &Exchange,
@@ -124,7 +125,10 @@ impl ReplicationSpec {
     /// The location that the policy names in addition to the replicas, if any.
     pub fn named_location(&self) -> Option<&str> {
         match self {
-            ReplicationSpec::Quorum(QuorumSpec { coordinator: Coordinator::At(name), .. })
+            ReplicationSpec::Quorum(QuorumSpec {
+                coordinator: Coordinator::At(name),
+                ..
+            })
             | ReplicationSpec::PrimaryBackup(PrimaryBackupSpec { primary: name, .. })
             | ReplicationSpec::Consensus(ConsensusSpec { leader: name, .. }) => Some(name),
             _ => None,
@@ -143,24 +147,35 @@ impl Policy {
         match self {
             Policy::Stores(_) => false,
             _ if self.capabilities().relays => true,
-            _ => self.leader(placement).is_none_or(|leader| [a, b].contains(&leader)),
+            _ => self
+                .leader(placement)
+                .is_none_or(|leader| [a, b].contains(&leader)),
         }
     }
 
     /// Whether the coordinator's own replica reads and stores locally, without a message.
     pub fn coordinator_stores(&self) -> bool {
-        !matches!(self, Policy::Quorum(_) | Policy::Stores(_) | Policy::Custom(_))
+        !matches!(
+            self,
+            Policy::Quorum(_) | Policy::Stores(_) | Policy::Custom(_)
+        )
     }
 
     /// The replicas that a leader asks to confirm its leadership; none without a leader.
     pub fn confirming_voters(&self, placement: &Placement) -> impl Iterator<Item = u16> {
-        let consensus = if let Policy::Consensus(consensus) = self { Some(consensus) } else { None };
-        consensus.into_iter().flat_map(|consensus| consensus.other_voters(placement))
+        let consensus = if let Policy::Consensus(consensus) = self {
+            Some(consensus)
+        } else {
+            None
+        };
+        consensus
+            .into_iter()
+            .flat_map(|consensus| consensus.other_voters(placement))
     }
 
-    /// Whether the coordinator rejects an operation, because it knows that too few replicas are available. Cassandra
-    /// (`UnavailableException`) and Kafka (`NotEnoughReplicasException`) then store nothing. Other policies wait for
-    /// the replicas to return, as PostgreSQL and etcd do.
+    /// Whether the coordinator rejects an operation, because it knows that too few replicas are
+    /// available. Cassandra (`UnavailableException`) and Kafka (`NotEnoughReplicasException`) then
+    /// store nothing. Other policies wait for the replicas to return, as PostgreSQL and etcd do.
     #[inline]
     pub fn rejects(&self, exchange: &Exchange, placement: &Placement) -> bool {
         // No replica has been down yet.
@@ -172,13 +187,17 @@ impl Policy {
             }
     }
 
-    /// Whether a write is resent until a replica that had no room for it has stored it. Followers always catch up this
-    /// way. Quorum coordinators and central stores rely on repair instead.
+    /// Whether a write is resent until a replica that had no room for it has stored it. Followers
+    /// always catch up this way. Quorum coordinators and central stores rely on repair instead.
     pub fn resends_writes(&self) -> bool {
-        !matches!(self, Policy::Quorum(_) | Policy::Stores(_) | Policy::Custom(_))
+        !matches!(
+            self,
+            Policy::Quorum(_) | Policy::Stores(_) | Policy::Custom(_)
+        )
     }
 
-    /// Whether replicas never receive writes that they miss in a fault, so that reads stay stale after it.
+    /// Whether replicas never receive writes that they miss in a fault, so that reads stay stale
+    /// after it.
     pub fn keeps_gaps(&self) -> bool {
         match self {
             Policy::Quorum(quorum) => quorum.keeps_gaps(),
@@ -196,7 +215,8 @@ impl Policy {
         }
     }
 
-    /// The approximate number of replicas, nearest first, that have a write before its client receives the response.
+    /// The approximate number of replicas, nearest first, that have a write before its client
+    /// receives the response.
     pub fn awaited(&self, replicas: u16) -> u16 {
         match self {
             Policy::Quorum(quorum) => quorum.w,
@@ -207,7 +227,8 @@ impl Policy {
         }
     }
 
-    /// The time until replicas lag as much as in steady state, without network delays; at most `max`.
+    /// The time until replicas lag as much as in steady state, without network delays; at most
+    /// `max`.
     pub fn typical_lag(&self, replicas: u16, max: Span) -> Span {
         let lag_of = |fan_out: FanOut, lag: Option<&Dist<Span>>| {
             let lag = lag.map_or(0.0, |lag| 2.0 * lag.clamped_mean(max));
@@ -218,7 +239,8 @@ impl Policy {
             Policy::MultiPrimary(policy) => lag_of(policy.fan_out(), policy.lag()),
             // At best, each round of contacts doubles the number of replicas that have a write.
             Policy::Gossip(gossip) => {
-                let contacts = 2.0 * log2(f64::from(replicas)) * gossip.contacts().every.as_nanos() as f64;
+                let contacts =
+                    2.0 * log2(f64::from(replicas)) * gossip.contacts().every.as_nanos() as f64;
                 Span::from_nanos_f64(contacts)
             }
             _ => Span::ZERO,
@@ -227,7 +249,11 @@ impl Policy {
 
     /// Whether a replica may store a key.
     pub fn stores(&self, replica: u16, key: KeyId, placement: &Placement) -> bool {
-        if let Policy::Quorum(quorum) = self { quorum.stores(replica, key, placement) } else { true }
+        if let Policy::Quorum(quorum) = self {
+            quorum.stores(replica, key, placement)
+        } else {
+            true
+        }
     }
 
     /// The number of replicas that may store a key.
@@ -247,8 +273,8 @@ impl Policy {
         matches!(self, Policy::Quorum(quorum) if quorum.hints.as_ref().is_some_and(|hints| hints.rate.is_some()))
     }
 
-    /// The replicas that a read contacts, in the coordinator's order of preference, and the number of responses it
-    /// waits for.
+    /// The replicas that a read contacts, in the coordinator's order of preference, and the number
+    /// of responses it waits for.
     pub fn read_plan(&self, exchange: &Exchange, placement: &Placement) -> (Vec<u16>, u16) {
         let mut replicas = Vec::new();
         let awaited = self.asked(exchange, placement, |replica| replicas.push(replica));
@@ -260,7 +286,8 @@ impl Policy {
 
 registry! {
     isolated(Quorum, PrimaryBackup, Stores)
-    /// Leaderless quorum: writes go to all replicas and wait for W acknowledgements; reads wait for R responses.
+    /// Leaderless quorum: writes go to all replicas and wait for W acknowledgements; reads wait for
+    /// R responses.
     quorum::Quorum(QuorumSpec),
     /// Primary-backup: one replica orders all writes, and the others follow.
     primary_backup::PrimaryBackup(PrimaryBackupSpec),
@@ -272,8 +299,10 @@ registry! {
     gossip::Gossip(GossipSpec),
     /// A single replica without followers.
     single::Single(SingleSpec),
-    /// Central stores: a few stores are written in parallel; a write waits for the first, for k or for all of them.
+    /// Central stores: a few stores are written in parallel; a write waits for the first, for k or
+    /// for all of them.
     stores::Stores(StoresSpec),
-    /// The name of a policy of your own, written in Rust. Only for programs that use edgelag as a library.
+    /// The name of a policy of your own, written in Rust. Only for programs that use edgelag as a
+    /// library.
     custom::Custom(CustomSpec),
 }

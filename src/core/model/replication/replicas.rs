@@ -17,8 +17,9 @@ pub struct Placement {
     pub at: Vec<LocationIx>,
     /// For each location of the scenario: the replicas, nearest first.
     pub nearest: Vec<Vec<u16>>,
-    /// For each location of the scenario and each replica: the time since which the location has known the replica to
-    /// be down or unreachable; [`Time::NEVER`] if it is available. Empty while all replicas are up.
+    /// For each location of the scenario and each replica: the time since which the location has
+    /// known the replica to be down or unreachable; [`Time::NEVER`] if it is available. Empty while
+    /// all replicas are up.
     pub down_since: Vec<Vec<Time>>,
     /// The current leader, if the policy has one and it is no longer the initial leader.
     pub leader: Option<u16>,
@@ -27,7 +28,12 @@ pub struct Placement {
 impl Placement {
     /// All replicas are up, and the initial leader leads.
     pub fn new(at: Vec<LocationIx>, nearest: Vec<Vec<u16>>) -> Placement {
-        Placement { at, nearest, down_since: Vec::new(), leader: None }
+        Placement {
+            at,
+            nearest,
+            down_since: Vec::new(),
+            leader: None,
+        }
     }
 
     /// N, the number of replicas.
@@ -40,10 +46,12 @@ impl Placement {
         self.nearest[location.index()][0]
     }
 
-    /// The time since which a location has known a replica to be down or unreachable; [`Time::NEVER`] if it is
-    /// available.
+    /// The time since which a location has known a replica to be down or unreachable;
+    /// [`Time::NEVER`] if it is available.
     pub fn down_since(&self, location: LocationIx, replica: u16) -> Time {
-        self.down_since.get(location.index()).map_or(Time::NEVER, |since| since[usize::from(replica)])
+        self.down_since
+            .get(location.index())
+            .map_or(Time::NEVER, |since| since[usize::from(replica)])
     }
 
     /// Whether a location knows that a replica is down or unreachable.
@@ -63,7 +71,10 @@ pub struct ConfigError {
 
 impl ConfigError {
     pub(super) fn new(field: &'static str, problem: impl Into<String>) -> ConfigError {
-        ConfigError { field, problem: problem.into() }
+        ConfigError {
+            field,
+            problem: problem.into(),
+        }
     }
 }
 
@@ -81,7 +92,8 @@ pub enum Replicas {
 pub struct CurrentVersions {
     count: usize,
     held: Vec<Version>,
-    /// If history is kept: for each key, every new version with the time at which the first replica stored it.
+    /// If history is kept: for each key, every new version with the time at which the first replica
+    /// stored it.
     history: Option<FxHashMap<KeyId, Vec<(Time, Version)>>>,
     /// If history is kept: the initial version of each key.
     initial: Vec<Version>,
@@ -126,10 +138,18 @@ struct Steps {
 
 impl Replicas {
     /// All replicas start with the same versions. `keeps_history` also records all later versions.
-    pub fn new(count: u16, initial: impl Iterator<Item = Version> + Clone, keeps_history: bool) -> Replicas {
+    pub fn new(
+        count: u16,
+        initial: impl Iterator<Item = Version> + Clone,
+        keeps_history: bool,
+    ) -> Replicas {
         let count = usize::from(count);
         let mut held = Vec::with_capacity(initial.size_hint().0 * count);
-        let first = if keeps_history { initial.clone().collect() } else { Vec::new() };
+        let first = if keeps_history {
+            initial.clone().collect()
+        } else {
+            Vec::new()
+        };
         initial.for_each(|version| held.extend(std::iter::repeat_n(version, count)));
         let history = keeps_history.then(FxHashMap::default);
         Replicas::Live(CurrentVersions {
@@ -164,8 +184,8 @@ impl Replicas {
         self.states().is_some()
     }
 
-    /// Whether `held` covers `version` of the same key: it is equal or newer or, with merging replicas, includes all
-    /// writes in it.
+    /// Whether `held` covers `version` of the same key: it is equal or newer or, with merging
+    /// replicas, includes all writes in it.
     #[inline]
     pub fn covers(&self, held: Version, version: Version) -> bool {
         match self.states() {
@@ -174,18 +194,24 @@ impl Replicas {
         }
     }
 
-    /// The join of two versions of a key: the newer one or, with merging replicas, a version that includes all writes
-    /// in both.
+    /// The join of two versions of a key: the newer one or, with merging replicas, a version that
+    /// includes all writes in both.
     pub fn join(&mut self, key: KeyId, a: Version, b: Version) -> Version {
         match self {
-            Replicas::Live(CurrentVersions { states: Some(states), .. }) => states.join(key, a, b),
-            Replicas::Live(CurrentVersions { arrivals: Some(arrivals), .. }) => arrivals.last_of(key, a, b),
+            Replicas::Live(CurrentVersions {
+                states: Some(states),
+                ..
+            }) => states.join(key, a, b),
+            Replicas::Live(CurrentVersions {
+                arrivals: Some(arrivals),
+                ..
+            }) => arrivals.last_of(key, a, b),
             _ => a.max(b),
         }
     }
 
-    /// For each replica, the number of writes it coordinated that this version includes; empty if replicas do not
-    /// merge.
+    /// For each replica, the number of writes it coordinated that this version includes; empty if
+    /// replicas do not merge.
     pub fn included(&self, version: Version) -> &[u32] {
         self.states().map_or(&[], |states| states.included(version))
     }
@@ -199,8 +225,20 @@ impl Replicas {
     ///
     /// # Panics
     /// Replicas do not merge.
-    pub fn write(&mut self, replica: u16, key: KeyId, context: ReplacedWrites, absent: bool) -> Version {
-        let Replicas::Live(CurrentVersions { count, held, states: Some(states), .. }) = self else {
+    pub fn write(
+        &mut self,
+        replica: u16,
+        key: KeyId,
+        context: ReplacedWrites,
+        absent: bool,
+    ) -> Version {
+        let Replicas::Live(CurrentVersions {
+            count,
+            held,
+            states: Some(states),
+            ..
+        }) = self
+        else {
             panic!("only merging replicas create versions")
         };
         let held = &mut held[key.index() * *count + usize::from(replica)];
@@ -235,7 +273,9 @@ impl Replicas {
     /// # Panics
     /// The replicas are a recorded history.
     pub fn into_expirations(self) -> Expirations {
-        let Replicas::Live(live) = self else { panic!("a recorded history is shared") };
+        let Replicas::Live(live) = self else {
+            panic!("a recorded history is shared")
+        };
         live.expirations
     }
 
@@ -244,26 +284,38 @@ impl Replicas {
     /// # Panics
     /// The replicas are a recorded history.
     pub fn set_expiry(&mut self, key: KeyId, version: Version, expires: Time) {
-        let Replicas::Live(live) = self else { panic!("a recorded history is read-only") };
+        let Replicas::Live(live) = self else {
+            panic!("a recorded history is read-only")
+        };
         live.expirations.insert(key, version, expires);
     }
 
-    /// The version that a replica returns to a read at `now`: the stored version, or "not found" after its expiry.
+    /// The version that a replica returns to a read at `now`: the stored version, or "not found"
+    /// after its expiry.
     #[inline]
     pub fn read(&self, replica: u16, key: KeyId, now: Time) -> Version {
-        self.expirations().found(key, self.version_at(replica, key, now), now)
+        self.expirations()
+            .found(key, self.version_at(replica, key, now), now)
     }
 
     /// The last changes; `None` for a recorded history.
     #[inline]
     pub fn recent(&self) -> Option<&RecentChanges> {
-        if let Replicas::Live(live) = self { Some(&live.recent) } else { None }
+        if let Replicas::Live(live) = self {
+            Some(&live.recent)
+        } else {
+            None
+        }
     }
 
     /// The last changes, to note something about them.
     #[inline]
     pub fn recent_mut(&mut self) -> Option<&mut RecentChanges> {
-        if let Replicas::Live(live) = self { Some(&mut live.recent) } else { None }
+        if let Replicas::Live(live) = self {
+            Some(&mut live.recent)
+        } else {
+            None
+        }
     }
 
     /// The version that a replica stores at `now`.
@@ -277,13 +329,15 @@ impl Replicas {
         }
     }
 
-    /// Stores a version unless the replica has a newer one, or merges it with the stored one. Returns the resulting
-    /// version.
+    /// Stores a version unless the replica has a newer one, or merges it with the stored one.
+    /// Returns the resulting version.
     ///
     /// # Panics
     /// The replicas are a recorded history.
     pub fn store(&mut self, replica: u16, key: KeyId, version: Version, now: Time) -> Version {
-        let Replicas::Live(live) = self else { panic!("a recorded history is read-only") };
+        let Replicas::Live(live) = self else {
+            panic!("a recorded history is read-only")
+        };
         let held = &mut live.held[key.index() * live.count + usize::from(replica)];
         let before = *held;
         *held = match (&mut live.states, &live.arrivals) {
@@ -308,8 +362,13 @@ impl Replicas {
     /// # Panics
     /// The replicas are a recorded history.
     pub fn replace(&mut self, replica: u16, key: KeyId, version: Version) -> Version {
-        let Replicas::Live(live) = self else { panic!("a recorded history is read-only") };
-        std::mem::replace(&mut live.held[key.index() * live.count + usize::from(replica)], version)
+        let Replicas::Live(live) = self else {
+            panic!("a recorded history is read-only")
+        };
+        std::mem::replace(
+            &mut live.held[key.index() * live.count + usize::from(replica)],
+            version,
+        )
     }
 
     /// The newest version of a key that any replica stored at a time.
@@ -317,7 +376,12 @@ impl Replicas {
     /// # Panics
     /// No history is kept.
     pub fn newest_at(&self, key: KeyId, at: Time) -> Version {
-        let Replicas::Live(CurrentVersions { history: Some(history), initial, .. }) = self else {
+        let Replicas::Live(CurrentVersions {
+            history: Some(history),
+            initial,
+            ..
+        }) = self
+        else {
             panic!("the policy declares that it needs history")
         };
         let steps = history.get(&key).map_or(&[][..], Vec::as_slice);
@@ -327,13 +391,13 @@ impl Replicas {
         }
     }
 
-    /// Loads the memory that a read of a key at a replica will need. The code has no branches that depend on loaded
-    /// data, so the processor can overlap the loads for many keys.
+    /// Loads the memory that a read of a key at a replica will need. The code has no branches that
+    /// depend on loaded data, so the processor can overlap the loads for many keys.
     pub fn prefetch(&self, replica: u16, key: KeyId) -> u64 {
         match self {
-            Replicas::Live(live) => {
-                live.held[key.index() * live.count + usize::from(replica)].number().into()
-            }
+            Replicas::Live(live) => live.held[key.index() * live.count + usize::from(replica)]
+                .number()
+                .into(),
             Replicas::Past(past) => {
                 let Steps { starts, steps } = &past.replicas[usize::from(replica)];
                 let index = starts[past.written.rank_or_zero(key)] as usize;
@@ -344,8 +408,8 @@ impl Replicas {
 }
 
 impl VersionHistory {
-    /// Builds the history from the initial version of each key and the versions applied to the `written` keys, in order
-    /// of time.
+    /// Builds the history from the initial version of each key and the versions applied to the
+    /// `written` keys, in order of time.
     pub fn new(
         count: u16,
         initial: &[Version],
@@ -354,11 +418,18 @@ impl VersionHistory {
         expirations: Expirations,
     ) -> VersionHistory {
         let steps_of = |replica| applied.iter().filter(move |step| step.replica == replica);
-        let replicas = (0..count).map(|replica| Steps::new(&written, steps_of(replica))).collect();
+        let replicas = (0..count)
+            .map(|replica| Steps::new(&written, steps_of(replica)))
+            .collect();
         let is_absent = |key: KeyId| initial[key.index()].is_absent();
         let any_absent = initial.iter().any(|version| version.is_absent());
         let absent = any_absent.then(|| KeySet::new(initial.len(), is_absent));
-        VersionHistory { absent, written, replicas, expirations }
+        VersionHistory {
+            absent,
+            written,
+            replicas,
+            expirations,
+        }
     }
 
     fn version_at(&self, replica: usize, key: KeyId, now: Time) -> Version {
@@ -370,7 +441,10 @@ impl VersionHistory {
                 return steps[count - 1].1;
             }
         }
-        let is_absent = self.absent.as_ref().is_some_and(|absent| absent.rank(key).is_some());
+        let is_absent = self
+            .absent
+            .as_ref()
+            .is_some_and(|absent| absent.rank(key).is_some());
         Version::new(0, is_absent)
     }
 }

@@ -1,5 +1,5 @@
-//! A single replica without followers, such as an actor that owns its state (a Durable Object). A write commits when
-//! the replica has applied it. The replica answers all reads.
+//! A single replica without followers, such as an actor that owns its state (a Durable Object). A
+//! write commits when the replica has applied it. The replica answers all reads.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -22,17 +22,27 @@ pub struct SingleSpec {}
 pub struct Single;
 
 impl Single {
-    pub(super) fn new(_: &SingleSpec, placement: &Placement, _: &Names) -> Result<Single, ConfigError> {
+    pub(super) fn new(
+        _: &SingleSpec,
+        placement: &Placement,
+        _: &Names,
+    ) -> Result<Single, ConfigError> {
         match placement.count() {
             1 => Ok(Single),
             count => {
-                let problem = format!("`single` needs exactly one replica; the namespace has {count}");
+                let problem =
+                    format!("`single` needs exactly one replica; the namespace has {count}");
                 Err(ConfigError::new("", problem))
             }
         }
     }
 
-    pub(super) fn coordinator(&self, _: ExchangeKind, _: LocationIx, placement: &Placement) -> LocationIx {
+    pub(super) fn coordinator(
+        &self,
+        _: ExchangeKind,
+        _: LocationIx,
+        placement: &Placement,
+    ) -> LocationIx {
         placement.at[0]
     }
 

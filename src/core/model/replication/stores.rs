@@ -1,6 +1,6 @@
-//! Central stores that a gateway at each location writes and reads directly, as in Workers KV. A write goes to all
-//! stores in parallel and waits for the first, for k or for all acknowledgements. It commits when the last of them
-//! reaches the gateway.
+//! Central stores that a gateway at each location writes and reads directly, as in Workers KV. A
+//! write goes to all stores in parallel and waits for the first, for k or for all acknowledgements.
+//! It commits when the last of them reaches the gateway.
 
 use rand::RngExt;
 use schemars::JsonSchema;
@@ -27,9 +27,9 @@ pub struct StoresSpec {
     pub read: StoreRead,
     /// Writes that stores miss without a fault, and their repair; default: stores miss no writes.
     pub repair: Option<Repair>,
-    /// Whether a store that was down or unreachable receives the writes that it missed as soon as it is back, from the
-    /// nearest other store; default true. Otherwise it keeps the old value of a key until the next write, or until a
-    /// read repairs it.
+    /// Whether a store that was down or unreachable receives the writes that it missed as soon as
+    /// it is back, from the nearest other store; default true. Otherwise it keeps the old value of
+    /// a key until the next write, or until a read repairs it.
     #[serde(default = "defaults::yes")]
     pub catch_up: bool,
 }
@@ -65,10 +65,11 @@ pub struct Repair {
     pub missed: Probability,
     /// Delay after which a retry queue delivers a missed write.
     pub after: Option<Dist<Span>>,
-    /// Interval at which a crawler visits each key and delivers missed writes. Each key has its own phase.
+    /// Interval at which a crawler visits each key and delivers missed writes. Each key has its own
+    /// phase.
     pub crawler: Option<Span>,
-    /// Read repair: whether a read that finds different versions sends the newest one to the other stores; default
-    /// false. Requires `read = "race"`.
+    /// Read repair: whether a read that finds different versions sends the newest one to the other
+    /// stores; default false. Requires `read = "race"`.
     #[serde(default)]
     pub by_reads: bool,
 }
@@ -83,44 +84,71 @@ pub struct Stores {
 }
 
 impl Stores {
-    pub(super) fn new(spec: &StoresSpec, placement: &Placement, _: &Names) -> Result<Stores, ConfigError> {
+    pub(super) fn new(
+        spec: &StoresSpec,
+        placement: &Placement,
+        _: &Names,
+    ) -> Result<Stores, ConfigError> {
         let n = placement.count();
         let needed = match spec.ack {
             Ack::First => 1,
             Ack::All => n,
             Ack::K(k) if (1..=n).contains(&k) => k,
             Ack::K(k) => {
-                let problem = format!("`ack` is {k}; it must be from 1 to the number of stores ({n})");
+                let problem =
+                    format!("`ack` is {k}; it must be from 1 to the number of stores ({n})");
                 return Err(ConfigError::new("ack", problem));
             }
         };
         if let Some(repair) = &spec.repair {
             check(repair, spec.read, n)?;
         }
-        Ok(Stores { needed, read: spec.read, repair: spec.repair.clone(), catch_up: spec.catch_up })
+        Ok(Stores {
+            needed,
+            read: spec.read,
+            repair: spec.repair.clone(),
+            catch_up: spec.catch_up,
+        })
     }
 
-    pub(super) fn coordinator(&self, _: ExchangeKind, location: LocationIx, _: &Placement) -> LocationIx {
+    pub(super) fn coordinator(
+        &self,
+        _: ExchangeKind,
+        location: LocationIx,
+        _: &Placement,
+    ) -> LocationIx {
         location
     }
 
     pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        let PolicyContext { placement, effects, now, rng_stream, .. } = context;
+        let PolicyContext {
+            placement,
+            effects,
+            now,
+            rng_stream,
+            ..
+        } = context;
         let (now, rng_stream) = (*now, *rng_stream);
         match exchange.kind {
             ExchangeKind::Read => {
                 let send_read = |store| {
-                    effects.push(Effect::send(Node::Coordinator, Node::Replica(store), Message::Read));
+                    effects.push(Effect::send(
+                        Node::Coordinator,
+                        Node::Replica(store),
+                        Message::Read,
+                    ));
                 };
                 self.asked(exchange, placement, send_read);
             }
-            ExchangeKind::Write => effects.extend((0..placement.count()).map(|store| Effect::Send {
-                from: Node::Coordinator,
-                to: Node::Replica(store),
-                message: Message::Store,
-                extra_delay: self.repair_delay(exchange, store, now, rng_stream),
-                delivery: Delivery::Independent,
-            })),
+            ExchangeKind::Write => {
+                effects.extend((0..placement.count()).map(|store| Effect::Send {
+                    from: Node::Coordinator,
+                    to: Node::Replica(store),
+                    message: Message::Store,
+                    extra_delay: self.repair_delay(exchange, store, now, rng_stream),
+                    delivery: Delivery::Independent,
+                }))
+            }
         }
     }
 
@@ -133,7 +161,14 @@ impl Stores {
     ) {
         match (at, message) {
             (Node::Replica(store), message) => answer(store, message, exchange, context),
-            (Node::Coordinator, Message::ReadReply { by, version, read_at }) => {
+            (
+                Node::Coordinator,
+                Message::ReadReply {
+                    by,
+                    version,
+                    read_at,
+                },
+            ) => {
                 exchange.add_response(by, version, read_at, &mut context.replicas);
                 if exchange.responses == 1 {
                     context.effects.push(Effect::Reply { version, read_at });
@@ -169,7 +204,12 @@ impl Stores {
     }
 
     #[inline]
-    pub(super) fn asked(&self, exchange: &Exchange, placement: &Placement, mut ask: impl FnMut(u16)) -> u16 {
+    pub(super) fn asked(
+        &self,
+        exchange: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(u16),
+    ) -> u16 {
         match self.read {
             StoreRead::Race => (0..placement.count()).for_each(ask),
             StoreRead::Nearest => ask(placement.nearest_to(exchange.coordinator)),
@@ -179,7 +219,9 @@ impl Stores {
 
     /// Whether the propagation of a write is independent of its start time.
     pub(super) fn is_isolable(&self) -> bool {
-        self.repair.as_ref().is_none_or(|repair| repair.crawler.is_none())
+        self.repair
+            .as_ref()
+            .is_none_or(|repair| repair.crawler.is_none())
     }
 
     pub(super) fn isolated_write(
@@ -198,15 +240,28 @@ impl Stores {
     }
 
     /// The repair delay of a write that starts now; zero if the store does not miss it.
-    fn repair_delay(&self, exchange: &Exchange, store: u16, now: Time, namespace: RngStream) -> Span {
-        let Some(repair) = &self.repair else { return Span::ZERO };
+    fn repair_delay(
+        &self,
+        exchange: &Exchange,
+        store: u16,
+        now: Time,
+        namespace: RngStream,
+    ) -> Span {
+        let Some(repair) = &self.repair else {
+            return Span::ZERO;
+        };
         let rng_stream = exchange.rng_stream.substream(u64::from(store));
         if !repair.missed.occurs(rng_stream.bits()) {
             return Span::ZERO;
         }
-        let queue = repair.after.as_ref().map(|after| after.first_of(rng_stream));
+        let queue = repair
+            .after
+            .as_ref()
+            .map(|after| after.first_of(rng_stream));
         let crawler = repair.crawler.map(|period| {
-            let key_stream = namespace.named("crawler").substream(u64::from(exchange.key.0));
+            let key_stream = namespace
+                .named("crawler")
+                .substream(u64::from(exchange.key.0));
             let phase = key_stream.rng().random_range(0..period.as_nanos());
             now.before(Span::from_nanos(phase)).next_period(period).1
         });
@@ -218,7 +273,9 @@ impl Stores {
 fn check(repair: &Repair, read: StoreRead, stores: u16) -> Result<(), ConfigError> {
     let problem = match (repair.after.is_some(), repair.crawler) {
         (_, Some(Span::ZERO)) => "`crawler` must be longer than 0s",
-        (false, None) => "`repair` needs a way to deliver missed writes; set `after`, `crawler` or both",
+        (false, None) => {
+            "`repair` needs a way to deliver missed writes; set `after`, `crawler` or both"
+        }
         _ if repair.by_reads && read == StoreRead::Nearest => {
             "`by_reads` needs `read = \"race\"`; a read from one store finds no differences"
         }

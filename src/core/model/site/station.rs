@@ -21,7 +21,8 @@ crate::named! {
     }
 }
 
-/// Service time of one request, by kind of work. Work without a service time takes no time and does not queue.
+/// Service time of one request, by kind of work. Work without a service time takes no time and does
+/// not queue.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Service {
@@ -64,8 +65,8 @@ pub struct StationSpec {
 }
 
 impl StationSpec {
-    /// The number of servers divided by the number that is enough: the mean of busy servers plus six standard deviations of
-    /// a Poisson distribution, and six more.
+    /// The number of servers divided by the number that is enough: the mean of busy servers plus
+    /// six standard deviations of a Poisson distribution, and six more.
     pub fn headroom(&self) -> f64 {
         f64::from(self.servers) / (self.mean_busy + 6.0 * self.mean_busy.sqrt() + 6.0)
     }

@@ -1,5 +1,5 @@
-//! Built-in locations: cities of large edge networks, and cloud regions. `tools/places.py` generates the table; do not
-//! edit it.
+//! Built-in locations: cities of large edge networks, and cloud regions. `tools/places.py`
+//! generates the table; do not edit it.
 
 use std::sync::LazyLock;
 
@@ -16,7 +16,8 @@ pub struct BuiltInLocation {
     pub city: &'static str,
     /// Country code, ISO 3166-1 alpha-2.
     pub country: &'static str,
-    /// Coordinates of the airport or of the city that the provider names; accurate to some tens of kilometres.
+    /// Coordinates of the airport or of the city that the provider names; accurate to some tens of
+    /// kilometres.
     pub coordinates: Coordinates,
     /// The area of the country, which can differ from that of the nearest hub.
     pub region: Area,
@@ -68,7 +69,9 @@ pub fn find(name: &str) -> Option<&'static BuiltInLocation> {
 
 /// All edge cities, sorted by name.
 pub fn edge_cities() -> impl Iterator<Item = &'static BuiltInLocation> {
-    LOCATIONS.iter().filter(|location| location.kind == LocationKind::Edge)
+    LOCATIONS
+        .iter()
+        .filter(|location| location.kind == LocationKind::Edge)
 }
 
 /// All built-in locations, sorted by name.
@@ -96,7 +99,10 @@ mod tests {
             (fra.kind, fra.city, fra.country, fra.region),
             (LocationKind::Edge, "Frankfurt am Main", "DE", Area::Europe)
         );
-        assert_eq!(find("ibm:washington-dc").map(|location| location.kind), Some(LocationKind::Cloud));
+        assert_eq!(
+            find("ibm:washington-dc").map(|location| location.kind),
+            Some(LocationKind::Cloud)
+        );
         assert_eq!(find("fra"), None);
         assert_eq!(find(""), None);
     }
@@ -110,7 +116,8 @@ mod tests {
         assert!(names().all(|name| find(name).is_some_and(|location| location.name == name)));
     }
 
-    /// Two records of the same city must be close together. Each cloud region below is in the named city.
+    /// Two records of the same city must be close together. Each cloud region below is in the named
+    /// city.
     #[test]
     fn cloud_regions_are_close_to_their_city() {
         for (cloud, edge) in [

@@ -10,14 +10,15 @@ use super::pulses::PulsedArrivals;
 use crate::base::{Rate, Rng, RngStream, Span, Time};
 use crate::dist::standard_exponential;
 
-/// Arrival process of the operations at each location of a population. With `weights`, rates apply to all locations
-/// together.
+/// Arrival process of the operations at each location of a population. With `weights`, rates apply
+/// to all locations together.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum ArrivalsSpec {
     /// Poisson process with this rate at each location.
     Poisson(Rate),
-    /// Bursts without operations in between: a Poisson process with a constant rate during each burst.
+    /// Bursts without operations in between: a Poisson process with a constant rate during each
+    /// burst.
     Bursts(BurstsSpec),
     /// Periodic: one operation per interval at each location, with a random phase.
     Every(Span),
@@ -34,7 +35,8 @@ pub enum ArrivalsSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BurstsSpec {
-    /// Start times, counted from the start of the trial, in increasing order. Bursts must not overlap.
+    /// Start times, counted from the start of the trial, in increasing order. Bursts must not
+    /// overlap.
     pub at: Vec<Span>,
     /// Duration of each burst.
     #[serde(rename = "for")]
@@ -50,7 +52,8 @@ pub struct BurstsSpec {
 pub struct Arrivals {
     spacing: Spacing,
     next: Time,
-    /// Whether an operation begins at `next`; otherwise the generator has only advanced to this time.
+    /// Whether an operation begins at `next`; otherwise the generator has only advanced to this
+    /// time.
     arrives: bool,
     rng: Rng,
 }
@@ -65,13 +68,24 @@ enum Spacing {
 }
 
 impl Arrivals {
-    /// Creates the arrivals from `begins` on, with the random stream `rng_stream`. The sequence may end after
-    /// `horizon`.
-    pub fn new(process: &ArrivalProcess, rng_stream: RngStream, begins: Time, horizon: Time) -> Arrivals {
-        let mut arrivals =
-            Arrivals { spacing: Spacing::None, next: Time::NEVER, arrives: true, rng: rng_stream.rng() };
+    /// Creates the arrivals from `begins` on, with the random stream `rng_stream`. The sequence may
+    /// end after `horizon`.
+    pub fn new(
+        process: &ArrivalProcess,
+        rng_stream: RngStream,
+        begins: Time,
+        horizon: Time,
+    ) -> Arrivals {
+        let mut arrivals = Arrivals {
+            spacing: Spacing::None,
+            next: Time::NEVER,
+            arrives: true,
+            rng: rng_stream.rng(),
+        };
         let spacing = match process {
-            &ArrivalProcess::Steady(rate) if rate > 0.0 => Spacing::Poisson { mean_nanos: 1e9 / rate },
+            &ArrivalProcess::Steady(rate) if rate > 0.0 => Spacing::Poisson {
+                mean_nanos: 1e9 / rate,
+            },
             &ArrivalProcess::Every(period) if period > Span::ZERO => {
                 let phase = arrivals.rng.random_range(0..period.as_nanos());
                 arrivals.spacing = Spacing::Every(period);
@@ -79,7 +93,11 @@ impl Arrivals {
                 return arrivals;
             }
             ArrivalProcess::Daily { rate, day } if *rate > 0.0 => {
-                Spacing::Daily(Box::new(DailyArrivals { rate: *rate, day: day.clone(), horizon }))
+                Spacing::Daily(Box::new(DailyArrivals {
+                    rate: *rate,
+                    day: day.clone(),
+                    horizon,
+                }))
             }
             ArrivalProcess::Pulses { pulses, rate } if *rate > 0.0 => {
                 Spacing::Pulsing(Box::new(PulsedArrivals::new(pulses.clone(), *rate)))
@@ -92,13 +110,15 @@ impl Arrivals {
         arrivals
     }
 
-    /// The time of the next operation, or a time before which none begins; [`Time::NEVER`] if no more follow.
+    /// The time of the next operation, or a time before which none begins; [`Time::NEVER`] if no
+    /// more follow.
     #[inline]
     pub fn next(&self) -> Time {
         self.next
     }
 
-    /// Advances by at most this many steps, but not past `until`. Replaces `times` with the starts of their operations.
+    /// Advances by at most this many steps, but not past `until`. Replaces `times` with the starts
+    /// of their operations.
     pub fn take(&mut self, steps: usize, until: Time, times: &mut Vec<Time>) {
         times.clear();
         if let Spacing::Poisson { mean_nanos } = self.spacing {

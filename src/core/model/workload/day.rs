@@ -8,8 +8,8 @@ use serde::Deserialize;
 use crate::base::math::{cos_of_turns, sin};
 use crate::base::{Probability, Span, Time};
 
-/// Daily variation of rates by the local solar time of each location. The time follows from the longitude: 15 degrees
-/// are one hour. The mean rate over a whole day is unchanged.
+/// Daily variation of rates by the local solar time of each location. The time follows from the
+/// longitude: 15 degrees are one hour. The mean rate over a whole day is unchanged.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum DaySpec {
@@ -25,7 +25,8 @@ pub enum DaySpec {
     },
     /// One weight for each hour.
     Hourly {
-        /// Relative rates for the 24 hours of local solar time, starting at midnight; each 0 to 1e9.
+        /// Relative rates for the 24 hours of local solar time, starting at midnight; each 0 to
+        /// 1e9.
         weights: Vec<f64>,
         /// Time of day (UTC) at the start of a trial; default midnight.
         #[serde(default)]
@@ -37,7 +38,8 @@ const HOUR: f64 = 3_600.0;
 const HOURS: usize = 24;
 const DAY: f64 = HOUR * HOURS as f64;
 
-/// The daily variation at one location: a factor on the rate at each instant, with a mean of 1 over a day.
+/// The daily variation at one location: a factor on the rate at each instant, with a mean of 1 over
+/// a day.
 #[derive(Clone, Debug)]
 pub struct DailyVariation {
     shape: Shape,
@@ -60,16 +62,24 @@ impl DaySpec {
     /// A time of day of 24 hours or more, or invalid weights.
     pub fn check(&self) -> Result<(), String> {
         let (DaySpec::Sine { starts, .. } | DaySpec::Hourly { starts, .. }) = self;
-        let peak = if let DaySpec::Sine { peak, .. } = self { *peak } else { Span::ZERO };
+        let peak = if let DaySpec::Sine { peak, .. } = self {
+            *peak
+        } else {
+            Span::ZERO
+        };
         for (name, time) in [("peak", peak), ("starts", *starts)] {
             if time.as_secs_f64() >= DAY {
-                return Err(format!("`{name}` is {time}; a time of day must be less than 24h"));
+                return Err(format!(
+                    "`{name}` is {time}; a time of day must be less than 24h"
+                ));
             }
         }
         if let DaySpec::Hourly { weights, .. } = self {
             let invalid = weights.iter().find(|weight| !(0.0..=1e9).contains(*weight));
             if let Some(weight) = invalid {
-                return Err(format!("a weight is {weight}; hourly weights must lie between 0 and 1e9"));
+                return Err(format!(
+                    "a weight is {weight}; hourly weights must lie between 0 and 1e9"
+                ));
             }
             if weights.len() != HOURS || weights.iter().sum::<f64>() <= 0.0 {
                 return Err(format!(
@@ -84,15 +94,28 @@ impl DaySpec {
     /// The variation at this longitude, in degrees east; `None` if the rate is constant.
     pub fn at(&self, longitude: f64) -> Option<DailyVariation> {
         let (shape, starts) = match self {
-            DaySpec::Sine { peak, night, starts } => {
+            DaySpec::Sine {
+                peak,
+                night,
+                starts,
+            } => {
                 let night = night.as_f64();
                 let a = (1.0 - night) / (1.0 + night);
-                ((a > 0.0).then(|| Shape::Sine { a, peak: peak.as_secs_f64() })?, starts)
+                (
+                    (a > 0.0).then(|| Shape::Sine {
+                        a,
+                        peak: peak.as_secs_f64(),
+                    })?,
+                    starts,
+                )
             }
             DaySpec::Hourly { weights, starts } => {
                 let mean = weights.iter().sum::<f64>() / HOURS as f64;
                 let mut factors = [1.0; HOURS];
-                factors.iter_mut().zip(weights).for_each(|(factor, weight)| *factor = weight / mean);
+                factors
+                    .iter_mut()
+                    .zip(weights)
+                    .for_each(|(factor, weight)| *factor = weight / mean);
                 let is_flat = weights.iter().all(|weight| *weight == weights[0]);
                 ((!is_flat).then_some(Shape::Hourly(factors))?, starts)
             }
@@ -108,7 +131,9 @@ impl DailyVariation {
         let local = self.begins + now.as_secs_f64();
         match &self.shape {
             Shape::Sine { a, peak } => 1.0 + a * cos_of_turns((local - peak) / DAY),
-            Shape::Hourly(factors) => factors[(local / HOUR).rem_euclid(HOURS as f64) as usize % HOURS],
+            Shape::Hourly(factors) => {
+                factors[(local / HOUR).rem_euclid(HOURS as f64) as usize % HOURS]
+            }
         }
     }
 

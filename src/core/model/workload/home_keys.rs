@@ -37,7 +37,10 @@ pub struct KeyShare {
 impl KeyShare {
     /// The share at a location.
     pub fn at(&self, location: LocationIx) -> f64 {
-        let additional = self.at_home.filter(|(home, _)| *home == location).map_or(0.0, |(_, share)| share);
+        let additional = self
+            .at_home
+            .filter(|(home, _)| *home == location)
+            .map_or(0.0, |(_, share)| share);
         self.everywhere + additional
     }
 }
@@ -53,8 +56,12 @@ impl HomeKeys {
         count: u32,
         mut rates: Vec<(LocationIx, f64)>,
     ) -> Result<HomeKeys, String> {
-        // Clients in a closed loop without think time have no known rate. They are equally many at each location.
-        rates.iter_mut().filter(|(_, rate)| rate.is_infinite()).for_each(|(_, rate)| *rate = 1.0);
+        // Clients in a closed loop without think time have no known rate. They are equally many at
+        // each location.
+        rates
+            .iter_mut()
+            .filter(|(_, rate)| rate.is_infinite())
+            .for_each(|(_, rate)| *rate = 1.0);
         rates.retain(|(_, rate)| *rate > 0.0);
         rates.sort_by_key(|(location, _)| location.index());
         if rates.len() > count as usize {
@@ -70,15 +77,25 @@ impl HomeKeys {
             let locations_after = (rates.len() - at - 1) as u32;
             let end = (sum / total * f64::from(count)).round() as u32;
             let end = end.clamp(first + 1, count - locations_after);
-            blocks.push(Block { location, first, popularity: popularity.over(end - first)? });
+            blocks.push(Block {
+                location,
+                first,
+                popularity: popularity.over(end - first)?,
+            });
             first = end;
         }
-        Ok(HomeKeys { at_home, count, blocks })
+        Ok(HomeKeys {
+            at_home,
+            count,
+            blocks,
+        })
     }
 
     /// Draws the key of an operation that begins at `now`.
     pub fn sample(&self, location: LocationIx, now: Time, rng: &mut Rng) -> KeyId {
-        let own = self.blocks.binary_search_by_key(&location.index(), |block| block.location.index());
+        let own = self
+            .blocks
+            .binary_search_by_key(&location.index(), |block| block.location.index());
         let block = match own {
             Ok(own) if self.at_home.occurs(rng.random()) => &self.blocks[own],
             _ => self.block_of(rng.random_range(0..self.count)),
@@ -88,7 +105,11 @@ impl HomeKeys {
 
     /// The share of a key among the operations at `now`.
     pub fn share(&self, key: KeyId, now: Time) -> KeyShare {
-        let Block { location, first, popularity } = self.block_of(key.0);
+        let Block {
+            location,
+            first,
+            popularity,
+        } = self.block_of(key.0);
         let share = popularity.share(KeyId(key.0 - first), now);
         let of_all_keys = f64::from(popularity.count()) / f64::from(self.count);
         let at_home = self.at_home.as_f64();
@@ -109,27 +130,40 @@ mod tests {
     use crate::base::RngStream;
 
     fn home_keys(at_home: f64, count: u32, rates: &[f64]) -> Result<HomeKeys, String> {
-        let rates =
-            rates.iter().enumerate().map(|(at, &rate)| (LocationIx::from_position(at), rate)).collect();
+        let rates = rates
+            .iter()
+            .enumerate()
+            .map(|(at, &rate)| (LocationIx::from_position(at), rate))
+            .collect();
         let at_home = Probability::new(at_home).unwrap();
         HomeKeys::new(at_home, PopularitySpec::Zipf(1.0), count, rates)
     }
 
-    /// By hand: of ten keys, a location with 80 % of the operations has eight, and each other one has one. A location
-    /// without operations has none.
+    /// By hand: of ten keys, a location with 80 % of the operations has eight, and each other one
+    /// has one. A location without operations has none.
     #[test]
     fn locations_have_keys_in_proportion_to_their_operations() {
         let keys = home_keys(1.0, 10, &[80.0, 0.0, 10.0, 10.0]).unwrap();
-        let blocks: Vec<(usize, u32)> =
-            keys.blocks.iter().map(|block| (block.location.index(), block.first)).collect();
+        let blocks: Vec<(usize, u32)> = keys
+            .blocks
+            .iter()
+            .map(|block| (block.location.index(), block.first))
+            .collect();
         assert_eq!(blocks, [(0, 0), (2, 8), (3, 9)]);
         let tiny = home_keys(1.0, 3, &[1.0, 1e6, 1.0]).unwrap();
-        assert_eq!(tiny.blocks.iter().map(|block| block.first).collect::<Vec<_>>(), [0, 1, 2]);
+        assert_eq!(
+            tiny.blocks
+                .iter()
+                .map(|block| block.first)
+                .collect::<Vec<_>>(),
+            [0, 1, 2]
+        );
         assert!(home_keys(1.0, 2, &[1.0, 1.0, 1.0]).is_err());
     }
 
-    /// The shares of all keys at a location add up to 1, and match the sampled ones within five standard deviations. By
-    /// hand: the first of two keys at home has 2/3 of 90 %, and 2/3 of a third of the other 10 %.
+    /// The shares of all keys at a location add up to 1, and match the sampled ones within five
+    /// standard deviations. By hand: the first of two keys at home has 2/3 of 90 %, and 2/3 of a
+    /// third of the other 10 %.
     #[test]
     fn shares_match_the_sampled_keys() {
         const N: u32 = 200_000;
@@ -138,13 +172,23 @@ mod tests {
         for location in (0..3).map(LocationIx::from_position) {
             let mut counts = [0u32; 6];
             (0..N).for_each(|_| counts[keys.sample(location, Time::ZERO, &mut rng).index()] += 1);
-            let shares = [0, 1, 2, 3, 4, 5].map(|key| keys.share(KeyId(key), Time::ZERO).at(location));
-            assert!((shares.iter().sum::<f64>() - 1.0).abs() < 1e-12, "{shares:?}");
+            let shares =
+                [0, 1, 2, 3, 4, 5].map(|key| keys.share(KeyId(key), Time::ZERO).at(location));
+            assert!(
+                (shares.iter().sum::<f64>() - 1.0).abs() < 1e-12,
+                "{shares:?}"
+            );
             let first = shares[2 * location.index()];
-            assert!((first - 2.0 / 3.0 * (0.9 + 0.1 / 3.0)).abs() < 1e-12, "{first}");
+            assert!(
+                (first - 2.0 / 3.0 * (0.9 + 0.1 / 3.0)).abs() < 1e-12,
+                "{first}"
+            );
             for (count, share) in counts.into_iter().zip(shares) {
                 let sd = (f64::from(N) * share * (1.0 - share)).sqrt();
-                assert!((f64::from(count) - f64::from(N) * share).abs() < 5.0 * sd, "{count} for {share}");
+                assert!(
+                    (f64::from(count) - f64::from(N) * share).abs() < 5.0 * sd,
+                    "{count} for {share}"
+                );
             }
         }
     }

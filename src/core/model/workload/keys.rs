@@ -21,8 +21,8 @@ pub struct KeysSpec {
     /// Value size, drawn once for each key; default 1 kB.
     #[serde(default = "one_kilobyte")]
     pub size: Dist<Bytes>,
-    /// Share of the keys that exist at the start of a trial; default 1. Reads of other keys return "not found" until
-    /// the first write.
+    /// Share of the keys that exist at the start of a trial; default 1. Reads of other keys return
+    /// "not found" until the first write.
     #[serde(default = "defaults::all")]
     pub existing: Probability,
 }
@@ -60,7 +60,9 @@ impl TryFrom<KeysSpec> for Keys {
         // The number is unknown until the traces have been read, so assume the maximum.
         let count = spec.count.unwrap_or(MAX_KEYS);
         if count == 0 || count > MAX_KEYS {
-            return Err(format!("`count` is {count}; it must be from 1 to {MAX_KEYS}"));
+            return Err(format!(
+                "`count` is {count}; it must be from 1 to {MAX_KEYS}"
+            ));
         }
         let count = count as u32;
         let same_size = spec.size.as_constant();
@@ -113,15 +115,26 @@ impl Keys {
     /// # Errors
     /// The number is out of range.
     pub fn with_count(self, count: usize) -> Result<Keys, String> {
-        let Keys { popularity, size, existing, .. } = self;
+        let Keys {
+            popularity,
+            size,
+            existing,
+            ..
+        } = self;
         let popularity = popularity.spec();
-        Keys::try_from(KeysSpec { count: Some(count as u64), popularity, size, existing })
+        Keys::try_from(KeysSpec {
+            count: Some(count as u64),
+            popularity,
+            size,
+            existing,
+        })
     }
 
-    /// The number of keys in the hottest 1 %, rounded up. These are the first keys. Returns 0 if no key is hotter than
-    /// the others, or if popularity changes with time.
+    /// The number of keys in the hottest 1 %, rounded up. These are the first keys. Returns 0 if no
+    /// key is hotter than the others, or if popularity changes with time.
     pub fn hottest(&self) -> u32 {
-        let relative_popularity = self.popularity().share(KeyId(0), Time::ZERO) * f64::from(self.count);
+        let relative_popularity =
+            self.popularity().share(KeyId(0), Time::ZERO) * f64::from(self.count);
         if relative_popularity < 1.0 + 1e-6 || self.popularity().changes() {
             0
         } else {
@@ -132,7 +145,10 @@ impl Keys {
     /// Sets the known value sizes of the first keys.
     pub fn with_sizes(self, known_sizes: &[Option<Bytes>]) -> Keys {
         match known_sizes.iter().any(Option::is_some) {
-            true => Keys { known: known_sizes.into(), ..self },
+            true => Keys {
+                known: known_sizes.into(),
+                ..self
+            },
             false => self,
         }
     }
@@ -154,7 +170,8 @@ impl Keys {
         self.mean_size
     }
 
-    /// The size of the largest value, approximately: that of the first keys, drawn once for all trials.
+    /// The size of the largest value, approximately: that of the first keys, drawn once for all
+    /// trials.
     pub fn largest_size(&self) -> Bytes {
         let stream = RngStream::of_trial(0, 0);
         let sizes = (0..self.count.min(SAMPLED_SIZES)).map(|key| self.size(KeyId(key), stream));
@@ -168,7 +185,8 @@ impl Keys {
 
     /// Whether a key exists at the start of a trial, drawn from the random stream of the namespace.
     pub fn exists(&self, key: KeyId, namespace: RngStream) -> bool {
-        self.existing.occurs(namespace.substream(u64::from(key.0) | 1 << 32).bits())
+        self.existing
+            .occurs(namespace.substream(u64::from(key.0) | 1 << 32).bits())
     }
 }
 

@@ -41,8 +41,9 @@ pub struct MixSpec {
     pub ycsb: Option<Ycsb>,
 }
 
-/// A workload of the Yahoo! Cloud Serving Benchmark (Cooper, Silberstein, Tam, Ramakrishnan, Sears: Benchmarking cloud
-/// serving systems with YCSB, SoCC 2010, table 2). E is not supported, because it needs scans.
+/// A workload of the Yahoo! Cloud Serving Benchmark (Cooper, Silberstein, Tam, Ramakrishnan, Sears:
+/// Benchmarking cloud serving systems with YCSB, SoCC 2010, table 2). E is not supported, because
+/// it needs scans.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 pub enum Ycsb {
     /// Update heavy: 50 % reads, 50 % writes.
@@ -60,22 +61,29 @@ pub enum Ycsb {
 }
 
 impl Ycsb {
-    /// The weights of the workload. An update in YCSB replaces a field without reading it: a write here. Its
-    /// read-modify-write is an update here, and its insert a write.
+    /// The weights of the workload. An update in YCSB replaces a field without reading it: a write
+    /// here. Its read-modify-write is an update here, and its insert a write.
     ///
     /// # Errors
     /// Workload E is not supported.
     fn weights(self) -> Result<MixSpec, String> {
-        let mix = |read, write, update| MixSpec { read, write, update, ..MixSpec::default() };
+        let mix = |read, write, update| MixSpec {
+            read,
+            write,
+            update,
+            ..MixSpec::default()
+        };
         match self {
             Ycsb::A => Ok(mix(0.5, 0.5, 0.0)),
             Ycsb::B => Ok(mix(0.95, 0.05, 0.0)),
             Ycsb::C => Ok(mix(1.0, 0.0, 0.0)),
             Ycsb::D => Ok(mix(0.95, 0.05, 0.0)),
-            Ycsb::E => Err("YCSB workload E is not supported: it scans up to a hundred keys at once, \
+            Ycsb::E => Err(
+                "YCSB workload E is not supported: it scans up to a hundred keys at once, \
                             and the model has no scans\n\
                             help: use B or D, or set the weights of the mix"
-                .to_owned()),
+                    .to_owned(),
+            ),
             Ycsb::F => Ok(mix(0.5, 0.0, 0.5)),
         }
     }
@@ -94,39 +102,61 @@ impl TryFrom<MixSpec> for Mix {
     type Error = String;
 
     fn try_from(spec: MixSpec) -> Result<Mix, String> {
-        let MixSpec { read, write, update, delete, list, ycsb } = spec;
+        let MixSpec {
+            read,
+            write,
+            update,
+            delete,
+            list,
+            ycsb,
+        } = spec;
         let weights = [read, write, update, delete, list];
         if let Some(workload) = ycsb {
             if weights.iter().any(|weight| *weight != 0.0) {
                 return Err(
-                    "`ycsb` already defines all weights\nhelp: remove `ycsb` or the other weights".to_owned()
+                    "`ycsb` already defines all weights\nhelp: remove `ycsb` or the other weights"
+                        .to_owned(),
                 );
             }
-            return Ok(Mix { reads_latest: workload == Ycsb::D, ..Mix::try_from(workload.weights()?)? });
+            return Ok(Mix {
+                reads_latest: workload == Ycsb::D,
+                ..Mix::try_from(workload.weights()?)?
+            });
         }
         for (kind, weight) in OpKind::ALL.iter().zip(weights) {
             if !weight.is_finite() || weight < 0.0 {
                 let name = kind.name();
-                return Err(format!("`{name}` is {weight}; weights must be finite and not negative"));
+                return Err(format!(
+                    "`{name}` is {weight}; weights must be finite and not negative"
+                ));
             }
         }
         let total: f64 = weights.iter().sum();
         if total <= 0.0 {
-            return Err("the mix is empty\nhelp: write for example { read = 0.99, write = 0.01 }".to_owned());
+            return Err(
+                "the mix is empty\nhelp: write for example { read = 0.99, write = 0.01 }"
+                    .to_owned(),
+            );
         }
         let mut sum = 0.0;
         let cumulative = weights.map(|weight| {
             sum += weight;
             sum / total
         });
-        Ok(Mix { cumulative, reads_latest: false })
+        Ok(Mix {
+            cumulative,
+            reads_latest: false,
+        })
     }
 }
 
 impl Default for Mix {
     /// Reads only.
     fn default() -> Mix {
-        Mix { cumulative: [1.0; 5], reads_latest: false }
+        Mix {
+            cumulative: [1.0; 5],
+            reads_latest: false,
+        }
     }
 }
 
@@ -142,7 +172,12 @@ impl Mix {
     /// The share of one type, 0 to 1.
     pub fn share(&self, kind: OpKind) -> f64 {
         let at = kind as usize;
-        self.cumulative[at] - if at == 0 { 0.0 } else { self.cumulative[at - 1] }
+        self.cumulative[at]
+            - if at == 0 {
+                0.0
+            } else {
+                self.cumulative[at - 1]
+            }
     }
 
     /// The share of writes, updates and deletes together, 0 to 1.
@@ -150,10 +185,18 @@ impl Mix {
         1.0 - self.share(OpKind::Read) - self.share(OpKind::List)
     }
 
-    /// The mix that corresponds to these numbers of reads, writes, updates and deletes; only reads if all are 0.
+    /// The mix that corresponds to these numbers of reads, writes, updates and deletes; only reads
+    /// if all are 0.
     pub fn of_counts(counts: [u64; 4]) -> Mix {
         let [read, write, update, delete] = counts.map(|count| count as f64);
-        Mix::try_from(MixSpec { read, write, update, delete, ..MixSpec::default() }).unwrap_or_default()
+        Mix::try_from(MixSpec {
+            read,
+            write,
+            update,
+            delete,
+            ..MixSpec::default()
+        })
+        .unwrap_or_default()
     }
 
     /// Whether the mix expects reads of the newest keys, as YCSB workload D does.
@@ -161,8 +204,12 @@ impl Mix {
         self.reads_latest
     }
 
-    /// The last type with a positive weight. Rounding may leave the last cumulative share just below 1.
+    /// The last type with a positive weight. Rounding may leave the last cumulative share just
+    /// below 1.
     fn last(&self) -> usize {
-        self.cumulative.iter().position(|&c| c >= self.cumulative[4]).expect("the last share satisfies this")
+        self.cumulative
+            .iter()
+            .position(|&c| c >= self.cumulative[4])
+            .expect("the last share satisfies this")
     }
 }

@@ -26,6 +26,6 @@ pub use process::ArrivalProcess;
 pub use pulses::Pulses;
 pub use shuffle::Shuffle;
 pub use trace::{
-    BadRow, Column, ColumnsSpec, CompactReader, CompactRows, MANY_ROWS, ReplayedRow, Row, RowBlock, Rows,
-    TimeUnit, TraceKeys, TraceReader, TraceSpec, TraceText, date_time, operation_kind,
+    BadRow, Column, ColumnsSpec, CompactReader, CompactRows, MANY_ROWS, ReplayedRow, Row, RowBlock,
+    Rows, TimeUnit, TraceKeys, TraceReader, TraceSpec, TraceText, date_time, operation_kind,
 };

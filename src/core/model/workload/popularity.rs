@@ -15,17 +15,19 @@ pub enum PopularitySpec {
     /// All keys are equally popular.
     #[default]
     Uniform,
-    /// Zipf distribution: the popularity of the i-th key is proportional to i^-s. The value is s, 0 to 20.
+    /// Zipf distribution: the popularity of the i-th key is proportional to i^-s. The value is s, 0
+    /// to 20.
     Zipf(f64),
-    /// Hot spot: a share of the keys receives a share of the operations. Keys within each group are equally popular.
+    /// Hot spot: a share of the keys receives a share of the operations. Keys within each group are
+    /// equally popular.
     HotSpot {
         /// Share of the keys that are hot.
         keys: Probability,
         /// Share of the operations on hot keys.
         operations: Probability,
     },
-    /// New keys are the most popular: every `every`, another key becomes the newest. The popularity of the i-th newest
-    /// key is proportional to i^-s.
+    /// New keys are the most popular: every `every`, another key becomes the newest. The popularity
+    /// of the i-th newest key is proportional to i^-s.
     Latest {
         /// Exponent s, 0 to 20.
         zipf: f64,
@@ -62,20 +64,35 @@ impl PopularitySpec {
             PopularitySpec::Zipf(exponent) => Choice::Zipf(zipf(count, exponent)?),
             PopularitySpec::HotSpot { keys, operations } => {
                 let hot = ((keys.as_f64() * f64::from(count)).round() as u32).clamp(1, count);
-                Choice::HotSpot { hot, share: operations.as_f64() }
+                Choice::HotSpot {
+                    hot,
+                    share: operations.as_f64(),
+                }
             }
-            PopularitySpec::Latest { zipf: exponent, every } if every > Span::ZERO => {
-                Choice::Latest { age: zipf(count, exponent)?, every }
+            PopularitySpec::Latest {
+                zipf: exponent,
+                every,
+            } if every > Span::ZERO => Choice::Latest {
+                age: zipf(count, exponent)?,
+                every,
+            },
+            PopularitySpec::Latest { .. } => {
+                return Err("`every` must be longer than 0s".to_owned());
             }
-            PopularitySpec::Latest { .. } => return Err("`every` must be longer than 0s".to_owned()),
         };
-        Ok(Popularity { count, spec: self, choice })
+        Ok(Popularity {
+            count,
+            spec: self,
+            choice,
+        })
     }
 }
 
 fn zipf(count: u32, exponent: f64) -> Result<Zipf, String> {
     if !(0.0..=20.0).contains(&exponent) {
-        return Err(format!("the exponent of `zipf` is {exponent}; it must lie between 0 and 20"));
+        return Err(format!(
+            "the exponent of `zipf` is {exponent}; it must lie between 0 and 20"
+        ));
     }
     Ok(Zipf::new(count, exponent))
 }
@@ -97,7 +114,9 @@ impl Popularity {
         KeyId(match &self.choice {
             Choice::Uniform => rng.random_range(0..self.count),
             Choice::Zipf(rank) => rank.sample(rng) - 1,
-            Choice::HotSpot { hot, share } if *hot == self.count || rng.random::<f64>() < *share => {
+            Choice::HotSpot { hot, share }
+                if *hot == self.count || rng.random::<f64>() < *share =>
+            {
                 rng.random_range(0..*hot)
             }
             Choice::HotSpot { hot, .. } => rng.random_range(*hot..self.count),
@@ -109,10 +128,13 @@ impl Popularity {
         })
     }
 
-    /// Draws the keys of several operations, as [`Popularity::sample`] does. Each has its own time and generator.
+    /// Draws the keys of several operations, as [`Popularity::sample`] does. Each has its own time
+    /// and generator.
     pub fn sample_each(&self, times: &[Time], rngs: &mut [Rng], keys: &mut [KeyId]) {
         match &self.choice {
-            Choice::Zipf(rank) => rank.sample_each(rngs, |index, rank| keys[index] = KeyId(rank - 1)),
+            Choice::Zipf(rank) => {
+                rank.sample_each(rngs, |index, rank| keys[index] = KeyId(rank - 1))
+            }
             _ => {
                 for ((now, rng), key) in times.iter().zip(rngs).zip(keys) {
                     *key = self.sample(*now, rng);
@@ -132,7 +154,10 @@ impl Popularity {
             Choice::HotSpot { hot, share } => (1.0 - share) / f64::from(self.count - hot),
             Choice::Latest { age, every } => {
                 let (newest, _) = now.period(*every);
-                of_rank(age, (newest - i64::from(key.0)).rem_euclid(i64::from(self.count)) as u32)
+                of_rank(
+                    age,
+                    (newest - i64::from(key.0)).rem_euclid(i64::from(self.count)) as u32,
+                )
             }
         }
     }
@@ -142,9 +167,11 @@ impl Popularity {
         matches!(self.choice, Choice::Latest { .. })
     }
 
-    /// The expected number of distinct keys that this many operations access, if all begin within `within`.
+    /// The expected number of distinct keys that this many operations access, if all begin within
+    /// `within`.
     pub fn distinct(&self, operations: f64, within: Span) -> f64 {
-        let expected_distinct = |keys: f64, operations: f64| -keys * exp_m1(-operations / keys.max(1.0));
+        let expected_distinct =
+            |keys: f64, operations: f64| -keys * exp_m1(-operations / keys.max(1.0));
         let count = f64::from(self.count);
         match &self.choice {
             Choice::Uniform => expected_distinct(count, operations),
@@ -162,8 +189,8 @@ impl Popularity {
         }
     }
 
-    /// The share of operations on the most popular keys; `keys` is their share of all keys, and at least one key
-    /// counts. `None` if popularity changes with time.
+    /// The share of operations on the most popular keys; `keys` is their share of all keys, and at
+    /// least one key counts. `None` if popularity changes with time.
     pub fn share_of_hottest(&self, keys: f64) -> Option<f64> {
         let all = f64::from(self.count);
         let hottest = (keys * all).clamp(1.0, all).round();
@@ -171,8 +198,15 @@ impl Popularity {
             Choice::Uniform => Some(hottest / all),
             Choice::Zipf(rank) => Some(rank.share_of_first(hottest as u32)),
             Choice::HotSpot { hot, share } => {
-                let (hot, share) = (f64::from(*hot), if *hot == self.count { 1.0 } else { *share });
-                let others = if hottest > hot { (hottest - hot) / (all - hot) } else { 0.0 };
+                let (hot, share) = (
+                    f64::from(*hot),
+                    if *hot == self.count { 1.0 } else { *share },
+                );
+                let others = if hottest > hot {
+                    (hottest - hot) / (all - hot)
+                } else {
+                    0.0
+                };
                 Some(share * (hottest / hot).min(1.0) + (1.0 - share) * others)
             }
             Choice::Latest { .. } => None,

@@ -37,8 +37,8 @@ pub enum ArrivalProcess {
 }
 
 impl ArrivalProcess {
-    /// Mean arrivals per second from the start of the trial to the horizon; for a closed loop, with responses that take
-    /// no time.
+    /// Mean arrivals per second from the start of the trial to the horizon; for a closed loop, with
+    /// responses that take no time.
     pub fn per_second(&self, horizon: Time) -> f64 {
         match self {
             ArrivalProcess::Steady(rate) | ArrivalProcess::Replayed(rate) => *rate,

@@ -5,7 +5,8 @@ use rand::RngExt;
 use crate::base::{Rng, Span, Time};
 use crate::dist::standard_exponential;
 
-/// A sequence of equal pulses in which operations arrive. The rate may rise and fall linearly at the ends of a pulse.
+/// A sequence of equal pulses in which operations arrive. The rate may rise and fall linearly at
+/// the ends of a pulse.
 #[derive(Clone, Debug)]
 pub struct Pulses {
     /// Start times, in increasing order, without overlap.
@@ -23,18 +24,30 @@ impl Pulses {
     ///
     /// # Errors
     /// Pulses overlap or have no duration.
-    pub fn new(at: Vec<Span>, lasting: Span, ramp: Span, every: Option<Span>) -> Result<Pulses, String> {
+    pub fn new(
+        at: Vec<Span>,
+        lasting: Span,
+        ramp: Span,
+        every: Option<Span>,
+    ) -> Result<Pulses, String> {
         if lasting == Span::ZERO {
             return Err("`for` must be longer than 0s".to_owned());
         }
         if ramp.as_nanos() > lasting.as_nanos() / 2 {
-            return Err(format!("`ramp` is {ramp}; it must be at most half of `for`, {lasting}"));
+            return Err(format!(
+                "`ramp` is {ramp}; it must be at most half of `for`, {lasting}"
+            ));
         }
         let (Some(&first), Some(&last)) = (at.first(), at.last()) else {
-            return Err("`at` is empty; list the start times, such as [\"10min\", \"40min\"]".to_owned());
+            return Err(
+                "`at` is empty; list the start times, such as [\"10min\", \"40min\"]".to_owned(),
+            );
         };
         if let Some(pair) = at.windows(2).find(|pair| pair[1] < pair[0] + lasting) {
-            return Err(format!("the burst at {} overlaps the one at {}", pair[1], pair[0]));
+            return Err(format!(
+                "the burst at {} overlaps the one at {}",
+                pair[1], pair[0]
+            ));
         }
         let total = last - first + lasting;
         if let Some(every) = every.filter(|every| *every < total) {
@@ -42,7 +55,12 @@ impl Pulses {
                 "`every` is {every}; it must be at least {total}, the duration of the whole sequence"
             ));
         }
-        Ok(Pulses { at, lasting, ramp, every })
+        Ok(Pulses {
+            at,
+            lasting,
+            ramp,
+            every,
+        })
     }
 
     /// The start of the `index`-th pulse, including repetitions; `None` if it does not exist.
@@ -61,7 +79,11 @@ impl Pulses {
     fn height(&self, after: Span) -> f64 {
         let to_end = self.lasting - after;
         let to_edge = after.min(to_end);
-        if to_edge >= self.ramp { 1.0 } else { to_edge.as_secs_f64() / self.ramp.as_secs_f64() }
+        if to_edge >= self.ramp {
+            1.0
+        } else {
+            to_edge.as_secs_f64() / self.ramp.as_secs_f64()
+        }
     }
 
     /// The integral of the relative rate over all pulses before the horizon, in seconds.
@@ -70,10 +92,13 @@ impl Pulses {
         let pulse_area = (self.lasting - self.ramp).as_secs_f64();
         let area_of = |at: &Span| {
             let rounds = match self.every {
-                Some(every) => ((seconds - at.as_secs_f64()) / every.as_secs_f64()).floor().max(0.0),
+                Some(every) => ((seconds - at.as_secs_f64()) / every.as_secs_f64())
+                    .floor()
+                    .max(0.0),
                 None => 0.0,
             };
-            let begun = at.as_secs_f64() + self.every.map_or(0.0, |every| rounds * every.as_secs_f64());
+            let begun =
+                at.as_secs_f64() + self.every.map_or(0.0, |every| rounds * every.as_secs_f64());
             rounds * pulse_area + self.partial_area(seconds - begun)
         };
         self.at.iter().map(area_of).sum()
@@ -83,10 +108,24 @@ impl Pulses {
     fn partial_area(&self, after: f64) -> f64 {
         let (lasting, ramp) = (self.lasting.as_secs_f64(), self.ramp.as_secs_f64());
         let after = after.clamp(0.0, lasting);
-        let triangle = |side: f64| if side > 0.0 { side * side / (2.0 * ramp) } else { 0.0 };
-        let risen = if after < ramp { triangle(after) } else { after - ramp / 2.0 };
+        let triangle = |side: f64| {
+            if side > 0.0 {
+                side * side / (2.0 * ramp)
+            } else {
+                0.0
+            }
+        };
+        let risen = if after < ramp {
+            triangle(after)
+        } else {
+            after - ramp / 2.0
+        };
         let falling = after - (lasting - ramp);
-        if ramp > 0.0 { risen - triangle(falling) } else { after }
+        if ramp > 0.0 {
+            risen - triangle(falling)
+        } else {
+            after
+        }
     }
 }
 
@@ -103,10 +142,16 @@ pub(super) struct PulsedArrivals {
 
 impl PulsedArrivals {
     pub(super) fn new(pulses: Pulses, rate: f64) -> PulsedArrivals {
-        PulsedArrivals { pulses, mean_nanos: 1e9 / rate, pulse: 0, after: Span::ZERO }
+        PulsedArrivals {
+            pulses,
+            mean_nanos: 1e9 / rate,
+            pulse: 0,
+            after: Span::ZERO,
+        }
     }
 
-    /// Draws the next arrival. The concatenated pulses form a Poisson process, which is thinned during rise and fall.
+    /// Draws the next arrival. The concatenated pulses form a Poisson process, which is thinned
+    /// during rise and fall.
     pub(super) fn next(&mut self, rng: &mut Rng) -> Time {
         let lasting = self.pulses.lasting.as_nanos();
         loop {
@@ -114,7 +159,9 @@ impl PulsedArrivals {
             let after = (self.after + Span::from_nanos_f64(self.mean_nanos * gap)).as_nanos();
             self.pulse = self.pulse.saturating_add(after / lasting);
             self.after = Span::from_nanos(after % lasting);
-            let Some(begun) = self.pulses.begin(self.pulse) else { return Time::NEVER };
+            let Some(begun) = self.pulses.begin(self.pulse) else {
+                return Time::NEVER;
+            };
             let height = self.pulses.height(self.after);
             if height == 1.0 || rng.random::<f64>() < height {
                 return begun + self.after;

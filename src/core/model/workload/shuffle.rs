@@ -2,8 +2,9 @@
 
 use crate::base::RngStream;
 
-/// A random permutation of the numbers below `count`: a Feistel cipher over a power of four, applied until the result is
-/// below `count` (J. Black, P. Rogaway, Ciphers with arbitrary finite domains, CT-RSA 2002).
+/// A random permutation of the numbers below `count`: a Feistel cipher over a power of four,
+/// applied until the result is below `count` (J. Black, P. Rogaway, Ciphers with arbitrary finite
+/// domains, CT-RSA 2002).
 #[derive(Clone, Copy, Debug)]
 pub struct Shuffle {
     count: u32,
@@ -19,7 +20,11 @@ impl Shuffle {
     pub fn new(count: u32, rng_stream: RngStream) -> Shuffle {
         let bits = u32::BITS - (count - 1).leading_zeros();
         let rounds = std::array::from_fn(|round| rng_stream.substream(round as u64));
-        Shuffle { count, half: bits.div_ceil(2).max(1), rounds }
+        Shuffle {
+            count,
+            half: bits.div_ceil(2).max(1),
+            rounds,
+        }
     }
 
     /// The number at a position.
@@ -74,13 +79,17 @@ mod tests {
             let mut seen = vec![false; count as usize];
             for position in 0..count {
                 let number = shuffle.at(position);
-                assert!(!std::mem::replace(&mut seen[number as usize], true), "{count}: {number} twice");
+                assert!(
+                    !std::mem::replace(&mut seen[number as usize], true),
+                    "{count}: {number} twice"
+                );
                 assert_eq!(shuffle.position(number), position, "{count}");
             }
         }
     }
 
-    /// Over many permutations each number is equally often first: within five standard deviations of a binomial share.
+    /// Over many permutations each number is equally often first: within five standard deviations
+    /// of a binomial share.
     #[test]
     fn each_number_is_first_equally_often() {
         const DRAWS: u32 = 20_000;
@@ -92,7 +101,10 @@ mod tests {
             let p = 1.0 / f64::from(count);
             let sd = (f64::from(DRAWS) * p * (1.0 - p)).sqrt();
             for times in first {
-                assert!((f64::from(times) - f64::from(DRAWS) * p).abs() < 5.0 * sd, "{count}: {times}");
+                assert!(
+                    (f64::from(times) - f64::from(DRAWS) * p).abs() < 5.0 * sd,
+                    "{count}: {times}"
+                );
             }
         }
     }

@@ -8,9 +8,10 @@ use super::inverse_approx::InverseApprox;
 use crate::base::Rng;
 use crate::base::math::{exp, exp_m1, ln};
 
-/// Ranks 1 to n; the probability of the i-th is proportional to i^-s. The first ranks, which most samples return, use an
-/// alias table. The others use rejection-inversion (Hörmann and Derflinger: Rejection-inversion to generate variates
-/// from monotone discrete distributions, ACM TOMACS 6(3), 1996), which rarely rejects.
+/// Ranks 1 to n; the probability of the i-th is proportional to i^-s. The first ranks, which most
+/// samples return, use an alias table. The others use rejection-inversion (Hörmann and Derflinger:
+/// Rejection-inversion to generate variates from monotone discrete distributions, ACM TOMACS 6(3),
+/// 1996), which rarely rejects.
 #[derive(Clone, Debug)]
 pub(super) struct Zipf {
     /// Cumulative shares of the first ranks; the last one equals [`Zipf::share`].
@@ -25,13 +26,14 @@ pub(super) struct Zipf {
     tail: TailRanks,
     /// An approximation of the inverse area function for the other ranks.
     inverse: Option<InverseApprox>,
-    /// Groups of ranks of nearly equal probability: the weight of each rank, and the number of ranks.
+    /// Groups of ranks of nearly equal probability: the weight of each rank, and the number of
+    /// ranks.
     groups: Vec<(f64, f64)>,
 }
 
-/// An equal part of the share of the first ranks, divided between one rank and another one (Walker: An efficient method
-/// for generating discrete random variables with general distributions, ACM TOMS 3(3), 1977). The i-th column belongs to
-/// the i-th rank.
+/// An equal part of the share of the first ranks, divided between one rank and another one (Walker:
+/// An efficient method for generating discrete random variables with general distributions, ACM
+/// TOMS 3(3), 1977). The i-th column belongs to the i-th rank.
 #[derive(Clone, Copy, Debug)]
 struct Column {
     /// The part of the column that its own rank has, in units of 2⁻³².
@@ -44,17 +46,25 @@ struct Column {
 const TABLE_RANKS: u32 = 4096;
 const TWO_32: f64 = (1u64 << 32) as f64;
 
-/// Divides the shares of ranks with these weights into columns (Vose: A linear algorithm for generating random numbers
-/// with a given distribution, IEEE Transactions on Software Engineering 17(9), 1991).
+/// Divides the shares of ranks with these weights into columns (Vose: A linear algorithm for
+/// generating random numbers with a given distribution, IEEE Transactions on Software Engineering
+/// 17(9), 1991).
 fn columns(weights: &[f64]) -> Vec<Column> {
     let mean = weights.iter().sum::<f64>() / weights.len() as f64;
     let mut left: Vec<f64> = weights.iter().map(|weight| weight / mean).collect();
-    let mut columns: Vec<Column> =
-        (0..weights.len() as u32).map(|index| Column { own: u32::MAX, other: index }).collect();
+    let mut columns: Vec<Column> = (0..weights.len() as u32)
+        .map(|index| Column {
+            own: u32::MAX,
+            other: index,
+        })
+        .collect();
     let (mut small, mut large): (Vec<usize>, Vec<usize>) =
         (0..weights.len()).partition(|&index| left[index] < 1.0);
     while let (Some(&from), Some(index)) = (large.last(), small.pop()) {
-        columns[index] = Column { own: (left[index] * TWO_32) as u32, other: from as u32 };
+        columns[index] = Column {
+            own: (left[index] * TWO_32) as u32,
+            other: from as u32,
+        };
         left[from] -= 1.0 - left[index];
         if left[from] < 1.0 {
             small.extend(large.pop());
@@ -83,18 +93,41 @@ impl Zipf {
     pub(super) fn new(ranks: u32, exponent: f64) -> Zipf {
         let first = ranks.min(TABLE_RANKS);
         let tail = TailRanks::new(first + 1, ranks, exponent);
-        let weights: Vec<f64> = (1..=first).map(|rank| tail.height(f64::from(rank))).collect();
+        let weights: Vec<f64> = (1..=first)
+            .map(|rank| tail.height(f64::from(rank)))
+            .collect();
         let mut sum = 0.0;
-        let mut cumulative: Vec<f64> = weights.iter().map(|weight| (sum += weight, sum).1).collect();
-        let total = sum + if ranks > first { tail.total(f64::from(first + 1)) } else { 0.0 };
+        let mut cumulative: Vec<f64> = weights
+            .iter()
+            .map(|weight| (sum += weight, sum).1)
+            .collect();
+        let total = sum
+            + if ranks > first {
+                tail.total(f64::from(first + 1))
+            } else {
+                0.0
+            };
         cumulative.iter_mut().for_each(|share| *share /= total);
         let share = if ranks > first { sum / total } else { 1.0 };
-        let new_inverse = || InverseApprox::new(exponent, tail.to, tail.from, |area| tail.area_inverse(area));
+        let new_inverse =
+            || InverseApprox::new(exponent, tail.to, tail.from, |area| tail.area_inverse(area));
         let inverse = (ranks > first).then(new_inverse);
         let (tail_scale, column_scale) = (1.0 / (1.0 - share), f64::from(first) / share * TWO_32);
-        let groups = tail.rank_groups().map(|(rank, width)| (tail.height(rank), width)).collect();
+        let groups = tail
+            .rank_groups()
+            .map(|(rank, width)| (tail.height(rank), width))
+            .collect();
         let columns = columns(&weights);
-        Zipf { cumulative, share, tail_scale, columns, column_scale, tail, inverse, groups }
+        Zipf {
+            cumulative,
+            share,
+            tail_scale,
+            columns,
+            column_scale,
+            tail,
+            inverse,
+            groups,
+        }
     }
 
     /// The weight of a rank: i^-s.
@@ -115,25 +148,40 @@ impl Zipf {
         }
         let after = |rank: u32| self.tail.total(f64::from(rank) + 1.0);
         let all = self.tail.ranks as u32;
-        let others = if ranks < all { after(ranks) / after(in_table) } else { 0.0 };
+        let others = if ranks < all {
+            after(ranks) / after(in_table)
+        } else {
+            0.0
+        };
         1.0 - (1.0 - self.share) * others
     }
 
     /// The expected number of distinct ranks in this many draws.
     pub(super) fn distinct(&self, draws: f64) -> f64 {
-        let total: f64 = self.groups.iter().map(|(weight, width)| width * weight).sum();
-        self.groups.iter().map(|(weight, width)| -width * exp_m1(-draws * weight / total)).sum()
+        let total: f64 = self
+            .groups
+            .iter()
+            .map(|(weight, width)| width * weight)
+            .sum();
+        self.groups
+            .iter()
+            .map(|(weight, width)| -width * exp_m1(-draws * weight / total))
+            .sum()
     }
 
     /// Draws a rank.
     #[inline]
     pub(super) fn sample(&self, rng: &mut Rng) -> u32 {
         let point = rng.random::<f64>();
-        if point < self.share { self.first_rank(point) } else { self.later_rank(point, rng) }
+        if point < self.share {
+            self.first_rank(point)
+        } else {
+            self.later_rank(point, rng)
+        }
     }
 
-    /// Draws a rank with each generator, as [`Zipf::sample`] does. Whether a rank is among the first ones is
-    /// unpredictable. No branch depends on it here, so this is faster.
+    /// Draws a rank with each generator, as [`Zipf::sample`] does. Whether a rank is among the
+    /// first ones is unpredictable. No branch depends on it here, so this is faster.
     pub(super) fn sample_each(&self, rngs: &mut [Rng], mut report: impl FnMut(usize, u32)) {
         let mut from = 0;
         for rngs in rngs.chunks_mut(BLOCK) {
@@ -142,13 +190,19 @@ impl Zipf {
             for (index, rng) in rngs.iter_mut().enumerate() {
                 let point = rng.random::<f64>();
                 let is_first = point < self.share;
-                report(from + index, self.first_rank(select_unpredictable(is_first, point, 0.0)));
+                report(
+                    from + index,
+                    self.first_rank(select_unpredictable(is_first, point, 0.0)),
+                );
                 points[index] = point;
                 later[later_count] = index as u8;
                 later_count += usize::from(!is_first);
             }
             for index in later[..later_count].iter().map(|&index| usize::from(index)) {
-                report(from + index, self.later_rank(points[index], &mut rngs[index]));
+                report(
+                    from + index,
+                    self.later_rank(points[index], &mut rngs[index]),
+                );
             }
             from += BLOCK;
         }
@@ -167,7 +221,10 @@ impl Zipf {
     #[inline]
     fn later_rank(&self, point: f64, rng: &mut Rng) -> u32 {
         let point = (point - self.share) * self.tail_scale;
-        let rank = self.inverse.as_ref().and_then(|inverse| self.tail.certain_rank(point, inverse));
+        let rank = self
+            .inverse
+            .as_ref()
+            .and_then(|inverse| self.tail.certain_rank(point, inverse));
         rank.unwrap_or_else(|| self.tail.sample(point, rng))
     }
 }
@@ -175,8 +232,13 @@ impl Zipf {
 impl TailRanks {
     fn new(first: u32, ranks: u32, exponent: f64) -> TailRanks {
         let first = f64::from(first);
-        let mut tail =
-            TailRanks { ranks: f64::from(ranks), exponent, from: 0.0, to: 0.0, certain_below: 0.0 };
+        let mut tail = TailRanks {
+            ranks: f64::from(ranks),
+            exponent,
+            from: 0.0,
+            to: 0.0,
+            certain_below: 0.0,
+        };
         tail.from = tail.area(first + 0.5) - tail.height(first);
         tail.to = tail.area(tail.ranks + 0.5);
         tail.certain_below =
@@ -184,8 +246,8 @@ impl TailRanks {
         tail
     }
 
-    /// The sum of i^-s from `first` on, by the Euler-Maclaurin formula. After thousands of ranks, the omitted terms are
-    /// below floating-point precision.
+    /// The sum of i^-s from `first` on, by the Euler-Maclaurin formula. After thousands of ranks,
+    /// the omitted terms are below floating-point precision.
     fn total(&self, first: f64) -> f64 {
         let (from, to) = (self.height(first), self.height(self.ranks));
         let slopes = self.exponent * (from / first - to / self.ranks);
@@ -198,7 +260,8 @@ impl TailRanks {
         let x = inverse.x(point);
         let (low, high) = (x - x * InverseApprox::SLACK, x + x * InverseApprox::SLACK);
         let rank = |x: f64| (x + 0.5).min(self.ranks) as u32;
-        let is_certain = rank(low) == rank(high) && f64::from(rank(low)) - low <= self.certain_below;
+        let is_certain =
+            rank(low) == rank(high) && f64::from(rank(low)) - low <= self.certain_below;
         is_certain.then(|| rank(low))
     }
 
@@ -209,7 +272,9 @@ impl TailRanks {
             let x = self.area_inverse(area);
             let rank = (x + 0.5).min(self.ranks) as u32;
             let center = f64::from(rank);
-            if center - x <= self.certain_below || area >= self.area(center + 0.5) - self.height(center) {
+            if center - x <= self.certain_below
+                || area >= self.area(center + 0.5) - self.height(center)
+            {
                 return rank;
             }
             point = rng.random();
@@ -235,14 +300,22 @@ impl TailRanks {
         let log = ln(x);
         let t = (1.0 - self.exponent) * log;
         // (e^t - 1) / t
-        let factor = if t.abs() > 1e-5 { exp_m1(t) / t } else { 1.0 + t / 2.0 * (1.0 + t / 3.0) };
+        let factor = if t.abs() > 1e-5 {
+            exp_m1(t) / t
+        } else {
+            1.0 + t / 2.0 * (1.0 + t / 3.0)
+        };
         factor * log
     }
 
     fn area_inverse(&self, area: f64) -> f64 {
         let t = ((1.0 - self.exponent) * area).max(-1.0);
         // ln(1 + t) / t
-        let factor = if t.abs() > 1e-5 { ln(1.0 + t) / t } else { 1.0 - t * (0.5 - t / 3.0) };
+        let factor = if t.abs() > 1e-5 {
+            ln(1.0 + t) / t
+        } else {
+            1.0 - t * (0.5 - t / 3.0)
+        };
         exp(factor * area)
     }
 }
@@ -254,8 +327,9 @@ mod tests {
 
     const N: u32 = 400_000;
 
-    /// p(i) = i^-s / Σ j^-s. Checks the shares of the first ten ranks and of the tail, within four standard deviations;
-    /// for exponents below, at, next to and above 1, and for ranks within and beyond the table.
+    /// p(i) = i^-s / Σ j^-s. Checks the shares of the first ten ranks and of the tail, within four
+    /// standard deviations; for exponents below, at, next to and above 1, and for ranks within and
+    /// beyond the table.
     #[test]
     fn sampled_shares_match_the_distribution() {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.000_000_1, 1.3, 3.0, 20.0] {
@@ -269,9 +343,13 @@ mod tests {
                 let assert_close = |count: u32, p: f64| {
                     let sd = (p * (1.0 - p) / f64::from(N)).max(0.0).sqrt();
                     let share = f64::from(count) / f64::from(N);
-                    assert!((share - p).abs() <= 4.0 * sd + 1e-9, "s {exponent}, n {ranks}: {share} for {p}");
+                    assert!(
+                        (share - p).abs() <= 4.0 * sd + 1e-9,
+                        "s {exponent}, n {ranks}: {share} for {p}"
+                    );
                 };
-                (1..=ranks.min(10)).for_each(|i| assert_close(counts[i as usize], weight(i) / total));
+                (1..=ranks.min(10))
+                    .for_each(|i| assert_close(counts[i as usize], weight(i) / total));
                 for from in [ranks / 2 + 1, TABLE_RANKS + 1] {
                     let tail = (from..=ranks).map(weight).sum::<f64>() / total;
                     assert_close(counts.iter().skip(from as usize).sum(), tail);
@@ -280,8 +358,8 @@ mod tests {
         }
     }
 
-    /// For ranks beyond the table, a certain result must equal the exact one, for any exponent. Most ranks must have a
-    /// certain result.
+    /// For ranks beyond the table, a certain result must equal the exact one, for any exponent.
+    /// Most ranks must have a certain result.
     #[test]
     fn certain_ranks_equal_the_exact_ones() {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.000_000_1, 1.000_002, 1.3, 3.0, 20.0] {
@@ -290,22 +368,42 @@ mod tests {
                 let mut rng = RngStream::of_trial(6, ranks).rng();
                 let mut certain = 0;
                 for n in 0..N {
-                    let point = if n < 100 { f64::from(n) / 99.0 } else { rng.random() };
-                    if let Some(rank) = zipf.tail.certain_rank(point, zipf.inverse.as_ref().unwrap()) {
-                        assert_eq!(rank, zipf.tail.sample(point, &mut rng), "s {exponent}, n {ranks}");
+                    let point = if n < 100 {
+                        f64::from(n) / 99.0
+                    } else {
+                        rng.random()
+                    };
+                    if let Some(rank) = zipf
+                        .tail
+                        .certain_rank(point, zipf.inverse.as_ref().unwrap())
+                    {
+                        assert_eq!(
+                            rank,
+                            zipf.tail.sample(point, &mut rng),
+                            "s {exponent}, n {ranks}"
+                        );
                         certain += 1;
                     }
                 }
                 let share = f64::from(certain) / f64::from(N);
-                assert!(share > 0.85 || exponent > 1.1, "s {exponent}, n {ranks}: {share}");
+                assert!(
+                    share > 0.85 || exponent > 1.1,
+                    "s {exponent}, n {ranks}: {share}"
+                );
             }
         }
     }
 
-    /// Drawing many ranks gives the same ranks as drawing one after another, and leaves the generators in the same state.
+    /// Drawing many ranks gives the same ranks as drawing one after another, and leaves the
+    /// generators in the same state.
     #[test]
     fn ranks_do_not_depend_on_how_many_are_drawn_together() {
-        for (ranks, exponent) in [(1, 0.99), (TABLE_RANKS, 0.99), (1_000_000, 0.99), (100_000_000, 1.3)] {
+        for (ranks, exponent) in [
+            (1, 0.99),
+            (TABLE_RANKS, 0.99),
+            (1_000_000, 0.99),
+            (100_000_000, 1.3),
+        ] {
             let zipf = Zipf::new(ranks, exponent);
             let rng = |draw| RngStream::of_trial(7, draw).rng();
             let mut rngs: Vec<Rng> = (0..10_001).map(rng).collect();
@@ -313,7 +411,10 @@ mod tests {
             zipf.sample_each(&mut rngs, |index, rank| drawn[index] = rank);
             for (draw, (rank, mut after)) in (0..).zip(drawn.into_iter().zip(rngs)) {
                 let mut rng = rng(draw);
-                assert_eq!((zipf.sample(&mut rng), rng.random::<f64>()), (rank, after.random::<f64>()));
+                assert_eq!(
+                    (zipf.sample(&mut rng), rng.random::<f64>()),
+                    (rank, after.random::<f64>())
+                );
             }
         }
     }
@@ -322,9 +423,15 @@ mod tests {
     #[test]
     fn totals_match_the_direct_sum() {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.3, 3.0] {
-            let sum: f64 = (4097..=1_000_000u32).rev().map(|i| f64::from(i).powf(-exponent)).sum();
+            let sum: f64 = (4097..=1_000_000u32)
+                .rev()
+                .map(|i| f64::from(i).powf(-exponent))
+                .sum();
             let total = TailRanks::new(4097, 1_000_000, exponent).total(4097.0);
-            assert!((total - sum).abs() < 1e-11 * sum.max(1.0), "s {exponent}: {total} for {sum}");
+            assert!(
+                (total - sum).abs() < 1e-11 * sum.max(1.0),
+                "s {exponent}: {total} for {sum}"
+            );
         }
     }
 }

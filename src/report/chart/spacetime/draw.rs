@@ -58,10 +58,19 @@ pub(in crate::chart) fn compose(diagram: &SpaceTime) -> Scene {
     let layout = layout(diagram, y + 30.0);
     draw_cuts(&mut scene, &layout);
     draw_locations(&mut scene, diagram, &layout);
-    diagram.bars.iter().for_each(|bar| draw_bar(&mut scene, &layout, bar));
+    diagram
+        .bars
+        .iter()
+        .for_each(|bar| draw_bar(&mut scene, &layout, bar));
     draw_zigzags(&mut scene, &layout);
-    diagram.arrows.iter().for_each(|arrow| draw_arrow(&mut scene, &layout, arrow));
-    diagram.bars.iter().for_each(|bar| draw_bar_label(&mut scene, &layout, bar));
+    diagram
+        .arrows
+        .iter()
+        .for_each(|arrow| draw_arrow(&mut scene, &layout, arrow));
+    diagram
+        .bars
+        .iter()
+        .for_each(|bar| draw_bar_label(&mut scene, &layout, bar));
     draw_events(&mut scene, diagram, &layout);
     let y = draw_times(&mut scene, &layout);
     let y = draw_legend(&mut scene, diagram, y + 28.0);
@@ -76,17 +85,37 @@ fn layout(diagram: &SpaceTime, top: f64) -> DiagramLayout {
     for row in 0..diagram.rows.len() {
         y += ABOVE;
         lines.push(y);
-        let lanes =
-            diagram.bars.iter().filter(|bar| bar.row == row).map(|bar| bar.lane + 1).max().unwrap_or(0);
+        let lanes = diagram
+            .bars
+            .iter()
+            .filter(|bar| bar.row == row)
+            .map(|bar| bar.lane + 1)
+            .max()
+            .unwrap_or(0);
         y += BELOW + LANE_HEIGHT * lanes as f64;
     }
-    DiagramLayout { axis, lines, top, bottom: y + 6.0 }
+    DiagramLayout {
+        axis,
+        lines,
+        top,
+        bottom: y + 6.0,
+    }
 }
 
 /// Draws the cuts in the background, each with its omitted time.
 fn draw_cuts(scene: &mut Scene, layout: &DiagramLayout) {
     for (left, right, seconds) in layout.axis.cuts() {
-        scene.area(Rect { left, top: layout.top, right, bottom: layout.bottom }.corners(), FAINT, 1.0);
+        scene.area(
+            Rect {
+                left,
+                top: layout.top,
+                right,
+                bottom: layout.bottom,
+            }
+            .corners(),
+            FAINT,
+            1.0,
+        );
         let at = point((left + right) / 2.0, layout.top - 5.0);
         scene.text(at, Anchor::Middle, TINY, GREY, &omitted_time(seconds));
     }
@@ -97,7 +126,11 @@ fn draw_locations(scene: &mut Scene, diagram: &SpaceTime, layout: &DiagramLayout
     for (row, &y) in diagram.rows.iter().zip(&layout.lines) {
         let name = NAME.fit(&clean(&row.name), NAMES_WIDTH - 16.0);
         scene.text(point(MARGIN, y + 4.0), Anchor::Start, NAME, INK, &name);
-        for (at, line) in SMALL.wrap(&clean(&row.role), NAMES_WIDTH - 16.0, 2).iter().enumerate() {
+        for (at, line) in SMALL
+            .wrap(&clean(&row.role), NAMES_WIDTH - 16.0, 2)
+            .iter()
+            .enumerate()
+        {
             let below = point(MARGIN, y + 18.0 + 13.0 * at as f64);
             scene.text(below, Anchor::Start, SMALL, GREY, line);
         }
@@ -113,7 +146,11 @@ fn draw_bar(scene: &mut Scene, layout: &DiagramLayout, bar: &Bar) {
 
 fn bar_extent(layout: &DiagramLayout, bar: &Bar) -> (f64, f64, f64) {
     let (left, right) = (layout.axis.x(bar.from), layout.axis.x(bar.to));
-    (left, right.max(left + 3.0), layout.lines[bar.row] + BELOW + LANE_HEIGHT * bar.lane as f64 - 3.0)
+    (
+        left,
+        right.max(left + 3.0),
+        layout.lines[bar.row] + BELOW + LANE_HEIGHT * bar.lane as f64 - 3.0,
+    )
 }
 
 fn fill(age: Freshness) -> Colour {
@@ -123,11 +160,26 @@ fn fill(age: Freshness) -> Colour {
     }
 }
 
-fn draw_swatch(scene: &mut Scene, [left, right]: [f64; 2], [top, bottom]: [f64; 2], age: Freshness) {
-    let outline = Rect { left, top, right, bottom }.corners();
+fn draw_swatch(
+    scene: &mut Scene,
+    [left, right]: [f64; 2],
+    [top, bottom]: [f64; 2],
+    age: Freshness,
+) {
+    let outline = Rect {
+        left,
+        top,
+        right,
+        bottom,
+    }
+    .corners();
     scene.area(outline.clone(), fill(age), 1.0);
     if age == Freshness::Old {
-        scene.stroke([outline.clone(), vec![outline[0]]].concat(), colour(age), 1.4);
+        scene.stroke(
+            [outline.clone(), vec![outline[0]]].concat(),
+            colour(age),
+            1.4,
+        );
     }
 }
 
@@ -135,10 +187,20 @@ fn draw_swatch(scene: &mut Scene, [left, right]: [f64; 2], [top, bottom]: [f64; 
 fn draw_bar_label(scene: &mut Scene, layout: &DiagramLayout, bar: &Bar) {
     let (left, right, top) = bar_extent(layout, bar);
     let label = clean(&bar.label);
-    let parts = layout.axis.segments.iter().map(|segment| (segment.left.max(left), segment.right.min(right)));
-    let Some((from, to)) = parts.max_by(|a, b| (a.1 - a.0).total_cmp(&(b.1 - b.0))) else { return };
+    let parts = layout
+        .axis
+        .segments
+        .iter()
+        .map(|segment| (segment.left.max(left), segment.right.min(right)));
+    let Some((from, to)) = parts.max_by(|a, b| (a.1 - a.0).total_cmp(&(b.1 - b.0))) else {
+        return;
+    };
     let first_word = label.split(' ').next().unwrap_or_default();
-    let label = if SMALL.width(&label) + 10.0 <= to - from { &label } else { first_word };
+    let label = if SMALL.width(&label) + 10.0 <= to - from {
+        &label
+    } else {
+        first_word
+    };
     let width = SMALL.width(label);
     if width + 8.0 > to - from {
         return;
@@ -148,7 +210,12 @@ fn draw_bar_label(scene: &mut Scene, layout: &DiagramLayout, bar: &Bar) {
         Freshness::Old => colour(bar.age).for_text().mix(INK, 0.4),
     };
     let (x, bottom) = (from + 5.0, top + BAR_HEIGHT - 2.0);
-    let behind = Rect { left: x - 2.0, top: top + 2.0, right: x + width + 2.0, bottom };
+    let behind = Rect {
+        left: x - 2.0,
+        top: top + 2.0,
+        right: x + width + 2.0,
+        bottom,
+    };
     scene.area(behind.corners(), fill(bar.age), 1.0);
     scene.text(point(x, top + 12.0), Anchor::Start, SMALL, ink, label);
 }
@@ -158,14 +225,23 @@ fn draw_zigzags(scene: &mut Scene, layout: &DiagramLayout) {
     for (left, right, _) in layout.axis.cuts() {
         let middle = (left + right) / 2.0;
         for shift in [-3.0, 3.0] {
-            let zigzag =
-                (0..).map(|step| layout.top + 6.0 * f64::from(step)).take_while(|y| *y <= layout.bottom);
+            let zigzag = (0..)
+                .map(|step| layout.top + 6.0 * f64::from(step))
+                .take_while(|y| *y <= layout.bottom);
             let points = zigzag.enumerate().map(|(step, y)| {
                 let side = if step % 2 == 0 { -2.0 } else { 2.0 };
                 point(middle + shift + side, y)
             });
-            let colour = if shift < 0.0 { WHITE } else { AXIS.mix(WHITE, 0.4) };
-            scene.stroke(points.collect(), colour, if shift < 0.0 { 5.0 } else { 0.8 });
+            let colour = if shift < 0.0 {
+                WHITE
+            } else {
+                AXIS.mix(WHITE, 0.4)
+            };
+            scene.stroke(
+                points.collect(),
+                colour,
+                if shift < 0.0 { 5.0 } else { 0.8 },
+            );
         }
     }
 }
@@ -180,7 +256,11 @@ fn draw_arrow(scene: &mut Scene, layout: &DiagramLayout, arrow: &Arrow) {
 fn draw_message(scene: &mut Scene, from: Point, to: Point, age: Option<Freshness>) {
     let ink = age.map_or(GREY, colour);
     let width = if age.is_some() { 1.8 } else { 1.0 };
-    let dash = if age == Some(Freshness::Old) { OLD_VALUE } else { &[] };
+    let dash = if age == Some(Freshness::Old) {
+        OLD_VALUE
+    } else {
+        &[]
+    };
     scene.dashed(vec![from, to], dash, ink, width);
     let length = hypot(to.x - from.x, to.y - from.y);
     if length < 1.0 {
@@ -195,9 +275,13 @@ fn draw_message(scene: &mut Scene, from: Point, to: Point, age: Option<Freshness
 /// Draws the events on the locations' lines and their numbers above, without overlap.
 fn draw_events(scene: &mut Scene, diagram: &SpaceTime, layout: &DiagramLayout) {
     for (row, &y) in layout.lines.iter().enumerate() {
-        let row_events: Vec<usize> =
-            (0..diagram.events.len()).filter(|&at| diagram.events[at].row == row).collect();
-        let event_xs: Vec<f64> = row_events.iter().map(|&at| layout.axis.x(diagram.events[at].at)).collect();
+        let row_events: Vec<usize> = (0..diagram.events.len())
+            .filter(|&at| diagram.events[at].row == row)
+            .collect();
+        let event_xs: Vec<f64> = row_events
+            .iter()
+            .map(|&at| layout.axis.x(diagram.events[at].at))
+            .collect();
         let (low, high) = (MARGIN + NAMES_WIDTH + RADIUS, WIDTH - MARGIN - RADIUS);
         let number_xs = spread(&event_xs, 2.0 * RADIUS + 2.0, low, high);
         for ((&at, &x), &number_x) in row_events.iter().zip(&event_xs).zip(&number_xs) {
@@ -206,7 +290,13 @@ fn draw_events(scene: &mut Scene, diagram: &SpaceTime, layout: &DiagramLayout) {
             draw_mark(scene, point(x, y), diagram.events[at].shape);
             scene.disc(above, RADIUS, INK);
             let number = (at + 1).to_string();
-            scene.text(point(above.x, above.y + 4.0), Anchor::Middle, NUMBER, WHITE, &number);
+            scene.text(
+                point(above.x, above.y + 4.0),
+                Anchor::Middle,
+                NUMBER,
+                WHITE,
+                &number,
+            );
         }
     }
 }
@@ -225,7 +315,11 @@ fn draw_mark(scene: &mut Scene, at: Point, shape: EventShape) {
 
 /// An instant in seconds; within the first millisecond in a smaller unit.
 fn instant(seconds: f64) -> String {
-    if 0.0 < seconds && seconds < 1e-3 { format_rounded_time(seconds, 3) } else { format!("{seconds:.3} s") }
+    if 0.0 < seconds && seconds < 1e-3 {
+        format_rounded_time(seconds, 3)
+    } else {
+        format!("{seconds:.3} s")
+    }
 }
 
 /// Draws the start time and length of each period.
@@ -239,11 +333,21 @@ fn draw_times(scene: &mut Scene, layout: &DiagramLayout) -> f64 {
         }
         let begin = instant(segment.from);
         let begin_width = SMALL.width(&begin);
-        let from = if right > left { left - 8.0 } else { left - begin_width / 2.0 };
+        let from = if right > left {
+            left - 8.0
+        } else {
+            left - begin_width / 2.0
+        };
         scene.text(point(from, y + 17.0), Anchor::Start, SMALL, GREY, &begin);
         let length = format!("+{}", format_rounded_time(segment.to - segment.from, 3));
         if right > left && from + begin_width + 10.0 + SMALL.width(&length) <= right + 8.0 {
-            scene.text(point(right + 8.0, y + 17.0), Anchor::End, SMALL, GREY, &length);
+            scene.text(
+                point(right + 8.0, y + 17.0),
+                Anchor::End,
+                SMALL,
+                GREY,
+                &length,
+            );
         }
     }
     y + 17.0
@@ -252,7 +356,10 @@ fn draw_times(scene: &mut Scene, layout: &DiagramLayout) -> f64 {
 /// Draws the legend for colours and shapes.
 fn draw_legend(scene: &mut Scene, diagram: &SpaceTime, y: f64) -> f64 {
     let mut x = MARGIN;
-    for (age, text) in [Freshness::Old, Freshness::New].into_iter().zip(&diagram.values) {
+    for (age, text) in [Freshness::Old, Freshness::New]
+        .into_iter()
+        .zip(&diagram.values)
+    {
         draw_swatch(scene, [x, x + 18.0], [y - 9.0, y + 1.0], age);
         x += 24.0;
         let text = SMALL.fit(&clean(text), 240.0);
@@ -260,15 +367,25 @@ fn draw_legend(scene: &mut Scene, diagram: &SpaceTime, y: f64) -> f64 {
         x += SMALL.width(&text) + 22.0;
     }
     // A diagram of a history has only bars and dots.
-    if diagram.events.iter().all(|event| event.shape == EventShape::Dot) {
+    if diagram
+        .events
+        .iter()
+        .all(|event| event.shape == EventShape::Dot)
+    {
         return y;
     }
-    for (shape, text) in [(EventShape::Diamond, "commit"), (EventShape::Ring(Freshness::Old), "read")] {
+    for (shape, text) in [
+        (EventShape::Diamond, "commit"),
+        (EventShape::Ring(Freshness::Old), "read"),
+    ] {
         draw_mark(scene, point(x + 6.0, y - 4.0), shape);
         scene.text(point(x + 18.0, y), Anchor::Start, SMALL, INK, text);
         x += SMALL.width(text) + 36.0;
     }
-    for (age, text) in [(None, "request or acknowledgement"), (Some(Freshness::Old), "old value sent")] {
+    for (age, text) in [
+        (None, "request or acknowledgement"),
+        (Some(Freshness::Old), "old value sent"),
+    ] {
         draw_message(scene, point(x, y - 4.0), point(x + 26.0, y - 4.0), age);
         scene.text(point(x + 32.0, y), Anchor::Start, SMALL, INK, text);
         x += 32.0 + SMALL.width(text) + 22.0;
@@ -283,14 +400,34 @@ fn draw_event_list(scene: &mut Scene, diagram: &SpaceTime, top: f64) -> f64 {
         y += 20.0;
         scene.disc(point(MARGIN + RADIUS, y - 4.0), RADIUS, INK);
         let number = (at + 1).to_string();
-        scene.text(point(MARGIN + RADIUS, y), Anchor::Middle, NUMBER, WHITE, &number);
+        scene.text(
+            point(MARGIN + RADIUS, y),
+            Anchor::Middle,
+            NUMBER,
+            WHITE,
+            &number,
+        );
         let time = instant(event.at);
-        scene.text(point(MARGIN + 96.0, y), Anchor::End, regular(12.0), GREY, &time);
-        for (line, text) in
-            regular(12.0).wrap(&clean(&event.text), WIDTH - MARGIN * 2.0 - 110.0, 2).iter().enumerate()
+        scene.text(
+            point(MARGIN + 96.0, y),
+            Anchor::End,
+            regular(12.0),
+            GREY,
+            &time,
+        );
+        for (line, text) in regular(12.0)
+            .wrap(&clean(&event.text), WIDTH - MARGIN * 2.0 - 110.0, 2)
+            .iter()
+            .enumerate()
         {
             y += if line == 0 { 0.0 } else { 16.0 };
-            scene.text(point(MARGIN + 108.0, y), Anchor::Start, regular(12.0), INK, text);
+            scene.text(
+                point(MARGIN + 108.0, y),
+                Anchor::Start,
+                regular(12.0),
+                INK,
+                text,
+            );
         }
     }
     y

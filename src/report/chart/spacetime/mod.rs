@@ -1,5 +1,5 @@
-//! Space-time diagrams (Lamport): one horizontal time line per location, with messages as arrows between the lines.
-//! Long periods without events are cut and marked.
+//! Space-time diagrams (Lamport): one horizontal time line per location, with messages as arrows
+//! between the lines. Long periods without events are cut and marked.
 
 mod axis;
 mod draw;

@@ -10,9 +10,18 @@ pub(crate) fn axis(path: &str, name: &str, values: Vec<String>, nodes: &[Node]) 
     let numbers = numbers.unwrap_or_default();
     let unit = numbers.first().map_or("1", |(_, unit)| unit);
     let same_unit = numbers.iter().all(|(_, other)| *other == unit);
-    let numbers =
-        if same_unit { numbers.into_iter().map(|(number, _)| number).collect() } else { Vec::new() };
-    Axis { path: path.to_owned(), name: name.to_owned(), values, numbers, unit }
+    let numbers = if same_unit {
+        numbers.into_iter().map(|(number, _)| number).collect()
+    } else {
+        Vec::new()
+    };
+    Axis {
+        path: path.to_owned(),
+        name: name.to_owned(),
+        values,
+        numbers,
+        unit,
+    }
 }
 
 /// A value in its base unit.
@@ -21,12 +30,27 @@ pub(crate) fn number(node: &Node) -> Option<(f64, &'static str)> {
         Value::Integer(number) => Some((*number as f64, "1")),
         Value::Float(number) => Some((*number, "1")),
         Value::String(text) => {
-            let percent = text.trim().strip_suffix('%').and_then(|number| number.trim().parse::<f64>().ok());
+            let percent = text
+                .trim()
+                .strip_suffix('%')
+                .and_then(|number| number.trim().parse::<f64>().ok());
             percent
                 .map(|percent| (percent / 100.0, "1"))
-                .or_else(|| parse_quantity(text).ok().map(|span: Span| (span.as_secs_f64(), "s")))
-                .or_else(|| parse_quantity(text).ok().map(|rate: Rate| (rate.as_per_second(), "1/s")))
-                .or_else(|| parse_quantity(text).ok().map(|bytes: Bytes| (bytes.as_u64() as f64, "B")))
+                .or_else(|| {
+                    parse_quantity(text)
+                        .ok()
+                        .map(|span: Span| (span.as_secs_f64(), "s"))
+                })
+                .or_else(|| {
+                    parse_quantity(text)
+                        .ok()
+                        .map(|rate: Rate| (rate.as_per_second(), "1/s"))
+                })
+                .or_else(|| {
+                    parse_quantity(text)
+                        .ok()
+                        .map(|bytes: Bytes| (bytes.as_u64() as f64, "B"))
+                })
         }
         _ => None,
     }

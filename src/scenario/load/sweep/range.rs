@@ -5,7 +5,8 @@ use crate::text::{Diagnostic, Node, SourceRange, Table, Value};
 use edgelag_core::base::math::pow;
 
 const KEYS: [&str; 4] = ["from", "to", "steps", "scale"];
-const EXAMPLE: &str = "write a range as { from = \"10/s\", to = \"1000/s\", steps = 7, scale = \"log\" }";
+const EXAMPLE: &str =
+    "write a range as { from = \"10/s\", to = \"1000/s\", steps = 7, scale = \"log\" }";
 
 /// Whether a table is a range, and not a table of keys with lists.
 pub(crate) fn is_range(table: &Table) -> bool {
@@ -31,17 +32,28 @@ enum NumberFormat {
 
 impl Quantity {
     pub(crate) fn read(node: &Node) -> Option<Quantity> {
-        let without_unit = |number, form| Some(Quantity { number, unit: String::new(), form });
+        let without_unit = |number, form| {
+            Some(Quantity {
+                number,
+                unit: String::new(),
+                form,
+            })
+        };
         match &node.value {
             Value::Integer(number) => without_unit(*number as f64, NumberFormat::Integer),
-            Value::Float(number) if number.is_finite() => without_unit(*number, NumberFormat::Float),
+            Value::Float(number) if number.is_finite() => {
+                without_unit(*number, NumberFormat::Float)
+            }
             Value::String(text) => {
                 let text = text.trim();
-                let ends = (1..=text.len()).rev().filter(|&end| text.is_char_boundary(end));
-                let (number, end) =
-                    ends.filter_map(|end| Some((text[..end].parse::<f64>().ok()?, end))).find(
-                        |(number, end)| number.is_finite() && !text[..*end].ends_with(char::is_alphabetic),
-                    )?;
+                let ends = (1..=text.len())
+                    .rev()
+                    .filter(|&end| text.is_char_boundary(end));
+                let (number, end) = ends
+                    .filter_map(|end| Some((text[..end].parse::<f64>().ok()?, end)))
+                    .find(|(number, end)| {
+                        number.is_finite() && !text[..*end].ends_with(char::is_alphabetic)
+                    })?;
                 let unit = text[end..].to_owned();
                 let (number, unit) = match unit.contains(|c: char| c.is_ascii_digit()) {
                     false => (number, unit),
@@ -50,7 +62,11 @@ impl Quantity {
                         .filter(|(_, base)| *base == "s")
                         .map(|(n, base)| (n, base.to_owned()))?,
                 };
-                Some(Quantity { number, unit, form: NumberFormat::Text })
+                Some(Quantity {
+                    number,
+                    unit,
+                    form: NumberFormat::Text,
+                })
             }
             _ => None,
         }
@@ -63,14 +79,21 @@ impl Quantity {
         }
         let to_base_unit = |number: f64, unit: &str| {
             let span = 0..0;
-            axis::number(&Node { span, value: Value::String(format!("{number}{unit}")) })
+            axis::number(&Node {
+                span,
+                value: Value::String(format!("{number}{unit}")),
+            })
         };
         // Converting 1000 instead of 1 avoids rounding of whole base units.
         let ((value, base), (thousand, other_base)) =
             to_base_unit(self.number, &self.unit).zip(to_base_unit(1e3, &other.unit))?;
-        let is_convertible =
-            base == other_base && self.form == NumberFormat::Text && other.form == NumberFormat::Text;
-        is_convertible.then(|| Quantity { number: value / (thousand / 1e3), ..other.clone() })
+        let is_convertible = base == other_base
+            && self.form == NumberFormat::Text
+            && other.form == NumberFormat::Text;
+        is_convertible.then(|| Quantity {
+            number: value / (thousand / 1e3),
+            ..other.clone()
+        })
     }
 
     /// The value at a share of the way to another one with the same unit.
@@ -103,7 +126,10 @@ pub(crate) fn values(
     limit: u64,
 ) -> Result<Vec<Node>, Vec<Diagnostic>> {
     let mut errors = Vec::new();
-    for entry in table.iter().filter(|entry| !KEYS.contains(&entry.key.as_str())) {
+    for entry in table
+        .iter()
+        .filter(|entry| !KEYS.contains(&entry.key.as_str()))
+    {
         let problem = format!("unknown key `{}` in the range of `{path}`", entry.key);
         let problem = Diagnostic::new(problem, entry.key_span.clone(), "");
         errors.push(problem.with_help("a range has the keys from, to, steps and scale"));
@@ -124,42 +150,89 @@ pub(crate) fn values(
     let ends = end("from").zip(end("to"));
     let steps = steps(path, node, table, limit).map_err(|error| errors.push(error));
     let is_log = is_log(table).map_err(|error| errors.push(error));
-    let (Some((from, to)), Ok(steps), Ok(is_log), true) = (ends, steps, is_log, errors.is_empty()) else {
+    let (Some((from, to)), Ok(steps), Ok(is_log), true) = (ends, steps, is_log, errors.is_empty())
+    else {
         return Err(errors);
     };
-    let place = |key: &str| table.get(key).map_or_else(|| node.span.clone(), |node| node.span.clone());
-    if let Some(key) = KEYS.into_iter().find(|key| table.get(key).is_some_and(is_huge)) {
-        let problem =
-            format!("`{key}` is larger than 2^53, so not every whole number near it can be represented");
-        return Err(vec![Diagnostic::at(problem, place(key), "list the values instead: [1, 2, 3]")]);
+    let place = |key: &str| {
+        table
+            .get(key)
+            .map_or_else(|| node.span.clone(), |node| node.span.clone())
+    };
+    if let Some(key) = KEYS
+        .into_iter()
+        .find(|key| table.get(key).is_some_and(is_huge))
+    {
+        let problem = format!(
+            "`{key}` is larger than 2^53, so not every whole number near it can be represented"
+        );
+        return Err(vec![Diagnostic::at(
+            problem,
+            place(key),
+            "list the values instead: [1, 2, 3]",
+        )]);
     }
     let Some(to) = to
         .in_unit_of(&from)
         .filter(|to| (from.form == NumberFormat::Text) == (to.form == NumberFormat::Text))
     else {
-        let problem = Diagnostic::new("`from` and `to` have units of different quantities", place("to"), "");
+        let problem = Diagnostic::new(
+            "`from` and `to` have units of different quantities",
+            place("to"),
+            "",
+        );
         let help = "use units of one quantity, such as \"1s\" and \"1min\"";
         return Err(vec![problem.with_help(help)]);
     };
     if from.number == to.number {
-        return Err(vec![Diagnostic::new("`from` and `to` are equal", place("to"), "")]);
+        return Err(vec![Diagnostic::new(
+            "`from` and `to` are equal",
+            place("to"),
+            "",
+        )]);
     }
     if is_log && (from.number <= 0.0 || to.number <= 0.0) {
-        let problem =
-            Diagnostic::new("both ends of a logarithmic range must be greater than 0", place("from"), "");
-        return Err(vec![problem.with_help("use scale = \"linear\", or a larger `from`")]);
+        let problem = Diagnostic::new(
+            "both ends of a logarithmic range must be greater than 0",
+            place("from"),
+            "",
+        );
+        return Err(vec![
+            problem.with_help("use scale = \"linear\", or a larger `from`"),
+        ]);
     }
-    let form = if to.form == NumberFormat::Float { to.form } else { from.form };
-    let template = Quantity { form, ..from.clone() };
+    let form = if to.form == NumberFormat::Float {
+        to.form
+    } else {
+        from.form
+    };
+    let template = Quantity {
+        form,
+        ..from.clone()
+    };
     if form == NumberFormat::Integer && !is_log {
-        check_even_steps(&from, &to, steps, place("steps")).map_or(Ok(()), |error| Err(vec![error]))?;
+        check_even_steps(&from, &to, steps, place("steps"))
+            .map_or(Ok(()), |error| Err(vec![error]))?;
     }
-    let Some(numbers) = numbers(from.number, to.number, steps, is_log, form == NumberFormat::Integer) else {
+    let Some(numbers) = numbers(
+        from.number,
+        to.number,
+        steps,
+        is_log,
+        form == NumberFormat::Integer,
+    ) else {
         let problem = format!("the range has fewer than {steps} whole numbers");
-        return Err(vec![Diagnostic::at(problem, place("steps"), "use fewer steps")]);
+        return Err(vec![Diagnostic::at(
+            problem,
+            place("steps"),
+            "use fewer steps",
+        )]);
     };
     let span = node.span.clone();
-    let nodes = numbers.into_iter().map(|number| Node { span: span.clone(), value: template.at(number) });
+    let nodes = numbers.into_iter().map(|number| Node {
+        span: span.clone(),
+        value: template.at(number),
+    });
     let mut values: Vec<Node> = nodes.collect();
     if let (NumberFormat::Text, Some(last), Some(to)) = (form, values.last_mut(), table.get("to")) {
         // The last value keeps its notation, even if its unit differs.
@@ -173,7 +246,12 @@ fn is_huge(node: &Node) -> bool {
 }
 
 /// Reports a linear range between whole numbers whose intermediate values are not whole.
-fn check_even_steps(from: &Quantity, to: &Quantity, steps: usize, place: SourceRange) -> Option<Diagnostic> {
+fn check_even_steps(
+    from: &Quantity,
+    to: &Quantity,
+    steps: usize,
+    place: SourceRange,
+) -> Option<Diagnostic> {
     let distance = (to.number - from.number).abs() as u64;
     let parts = steps as u64 - 1;
     // Ranges with too few whole numbers are reported separately.
@@ -181,8 +259,14 @@ fn check_even_steps(from: &Quantity, to: &Quantity, steps: usize, place: SourceR
         return None;
     }
     // One step always divides the distance.
-    let fewer = (1..parts).rev().find(|parts| distance.is_multiple_of(*parts)).unwrap_or(1);
-    let problem = format!("{steps} steps from {} to {} do not give whole numbers", from.number, to.number);
+    let fewer = (1..parts)
+        .rev()
+        .find(|parts| distance.is_multiple_of(*parts))
+        .unwrap_or(1);
+    let problem = format!(
+        "{steps} steps from {} to {} do not give whole numbers",
+        from.number, to.number
+    );
     let help = format!(
         "write {:.1} and {:.1} if the key accepts fractions, or use {} steps",
         from.number,
@@ -202,8 +286,9 @@ fn steps(path: &str, node: &Node, table: &Table, limit: u64) -> Result<usize, Di
         Value::Integer(count) if count >= 2 => {
             let problem = format!("the range has {count} steps; the limit is {limit}");
             let problem = Diagnostic::new(problem, steps.span.clone(), "");
-            Err(problem
-                .with_help("use fewer steps; for a sweep, you can also raise the limit: [limits] cases = …"))
+            Err(problem.with_help(
+                "use fewer steps; for a sweep, you can also raise the limit: [limits] cases = …",
+            ))
         }
         _ => Err(Diagnostic::at(
             "`steps` must be a whole number of 2 or more",
@@ -219,7 +304,11 @@ fn is_log(table: &Table) -> Result<bool, Diagnostic> {
         Some(node) => match node.as_str() {
             Some("linear") => Ok(false),
             Some("log") => Ok(true),
-            _ => Err(Diagnostic::new("`scale` must be \"linear\" or \"log\"", node.span.clone(), "")),
+            _ => Err(Diagnostic::new(
+                "`scale` must be \"linear\" or \"log\"",
+                node.span.clone(),
+                "",
+            )),
         },
     }
 }
@@ -227,7 +316,8 @@ fn is_log(table: &Table) -> Result<bool, Diagnostic> {
 /// Significant digits of intermediate values: as few as keep them distinct.
 const DIGITS: std::ops::RangeInclusive<usize> = 3..=15;
 
-/// The numbers from one end to the other; `None` if whole numbers are required and the range has too few.
+/// The numbers from one end to the other; `None` if whole numbers are required and the range has
+/// too few.
 fn numbers(from: f64, to: f64, steps: usize, is_log: bool, whole: bool) -> Option<Vec<f64>> {
     let exact = |step: usize| {
         let fraction = step as f64 / (steps - 1) as f64;
@@ -248,7 +338,13 @@ fn numbers(from: f64, to: f64, steps: usize, is_log: bool, whole: bool) -> Optio
             if whole { value.round() } else { value }
         };
         let numbers: Vec<f64> = (0..steps).map(rounded).collect();
-        let is_monotonic = |pair: &[f64]| if to > from { pair[0] < pair[1] } else { pair[0] > pair[1] };
+        let is_monotonic = |pair: &[f64]| {
+            if to > from {
+                pair[0] < pair[1]
+            } else {
+                pair[0] > pair[1]
+            }
+        };
         numbers.windows(2).all(is_monotonic).then_some(numbers)
     })
 }
@@ -267,23 +363,45 @@ mod tests {
         let shown = |node: &Node| toml::Value::try_from(node).unwrap().to_string();
         values
             .map(|nodes| nodes.iter().map(shown).collect::<Vec<_>>().join(" "))
-            .map_err(|errors| errors.iter().map(|m| m.message.clone()).collect::<Vec<_>>().join("; "))
+            .map_err(|errors| {
+                errors
+                    .iter()
+                    .map(|m| m.message.clone())
+                    .collect::<Vec<_>>()
+                    .join("; ")
+            })
     }
 
     /// Calculated by hand: 10 · 100^(k/6) is 10, 21.54, 46.42, 100, 215.4, 464.2, 1000.
     #[test]
     fn intermediate_values_keep_the_unit_and_three_digits() {
         let log = expand(r#"{ from = "10/s", to = "1000/s", steps = 7, scale = "log" }"#);
-        assert_eq!(log.unwrap(), r#""10/s" "21.5/s" "46.4/s" "100/s" "215/s" "464/s" "1000/s""#);
-        assert_eq!(expand(r#"{ from = "5 %", to = "1 %", steps = 3 }"#).unwrap(), r#""5 %" "3 %" "1 %""#);
-        assert_eq!(expand(r#"{ from = 1, to = 9, steps = 3, scale = "log" }"#).unwrap(), "1 3 9");
-        assert_eq!(expand("{ from = 0, to = 1.0, steps = 5 }").unwrap(), "0.0 0.25 0.5 0.75 1.0");
-        assert_eq!(expand("{ from = 1000, to = 1003, steps = 4 }").unwrap(), "1000 1001 1002 1003");
+        assert_eq!(
+            log.unwrap(),
+            r#""10/s" "21.5/s" "46.4/s" "100/s" "215/s" "464/s" "1000/s""#
+        );
+        assert_eq!(
+            expand(r#"{ from = "5 %", to = "1 %", steps = 3 }"#).unwrap(),
+            r#""5 %" "3 %" "1 %""#
+        );
+        assert_eq!(
+            expand(r#"{ from = 1, to = 9, steps = 3, scale = "log" }"#).unwrap(),
+            "1 3 9"
+        );
+        assert_eq!(
+            expand("{ from = 0, to = 1.0, steps = 5 }").unwrap(),
+            "0.0 0.25 0.5 0.75 1.0"
+        );
+        assert_eq!(
+            expand("{ from = 1000, to = 1003, steps = 4 }").unwrap(),
+            "1000 1001 1002 1003"
+        );
         let bytes = expand(r#"{ from = "1MiB", to = "4MiB", steps = 3, scale = "log" }"#);
         assert_eq!(bytes.unwrap(), r#""1MiB" "2MiB" "4MiB""#);
     }
 
-    /// Calculated by hand. Intermediate values have the unit of `from`; the last value is as written.
+    /// Calculated by hand. Intermediate values have the unit of `from`; the last value is as
+    /// written.
     #[test]
     fn ends_may_have_different_units_of_one_quantity() {
         let time = expand(r#"{ from = "1s", to = "1min", steps = 3 }"#);
@@ -319,20 +437,29 @@ mod tests {
             "3 steps from 12 to 1 do not give whole numbers; write 12.0 and 1.0 if the key accepts fractions, or use \
              2 steps"
         );
-        assert_eq!(expand("{ from = 0, to = 10.0, steps = 5 }").unwrap(), "0.0 2.5 5.0 7.5 10.0");
+        assert_eq!(
+            expand("{ from = 0, to = 10.0, steps = 5 }").unwrap(),
+            "0.0 2.5 5.0 7.5 10.0"
+        );
     }
 
     #[test]
     fn invalid_ranges_are_errors() {
         for (range, message) in [
-            ("{ from = 1, to = 3, steps = 9 }", "the range has fewer than 9 whole numbers"),
+            (
+                "{ from = 1, to = 3, steps = 9 }",
+                "the range has fewer than 9 whole numbers",
+            ),
             ("{ from = 1, to = 3 }", "the range of `x` has no `steps`"),
             ("{ from = 1, steps = 3 }", "the range of `x` has no `to`"),
             (
                 r#"{ from = "1s", to = "9kB", steps = 3 }"#,
                 "`from` and `to` have units of different quantities",
             ),
-            (r#"{ from = 1, to = "9ms", steps = 3 }"#, "`from` and `to` have units of different quantities"),
+            (
+                r#"{ from = 1, to = "9ms", steps = 3 }"#,
+                "`from` and `to` have units of different quantities",
+            ),
             (
                 "{ from = 1, to = 9007199254740993, steps = 3 }",
                 "`to` is larger than 2^53, so not every whole number near it can be represented",
@@ -341,10 +468,22 @@ mod tests {
                 "{ from = 0, to = 9, steps = 3, scale = 'log' }",
                 "both ends of a logarithmic range must be greater than 0",
             ),
-            ("{ from = 1, to = 9, steps = 3, scale = 'exp' }", "`scale` must be \"linear\" or \"log\""),
-            ("{ from = 1, to = 9, steps = 101 }", "the range has 101 steps; the limit is 100"),
-            ("{ from = 1, to = 9, steps = 3, by = 2 }", "unknown key `by` in the range of `x`"),
-            ("{ from = 4, to = 4, steps = 3 }", "`from` and `to` are equal"),
+            (
+                "{ from = 1, to = 9, steps = 3, scale = 'exp' }",
+                "`scale` must be \"linear\" or \"log\"",
+            ),
+            (
+                "{ from = 1, to = 9, steps = 101 }",
+                "the range has 101 steps; the limit is 100",
+            ),
+            (
+                "{ from = 1, to = 9, steps = 3, by = 2 }",
+                "unknown key `by` in the range of `x`",
+            ),
+            (
+                "{ from = 4, to = 4, steps = 3 }",
+                "`from` and `to` are equal",
+            ),
         ] {
             assert_eq!(expand(range).unwrap_err(), message, "{range}");
         }

@@ -29,7 +29,11 @@ struct TextError {
 
 impl TextError {
     fn new(at: Range<usize>, message: impl Into<String>) -> TextError {
-        TextError { at, message: message.into(), help: Vec::new() }
+        TextError {
+            at,
+            message: message.into(),
+            help: Vec::new(),
+        }
     }
 
     fn help(mut self, help: impl Into<String>) -> TextError {
@@ -41,7 +45,9 @@ impl TextError {
     fn in_document(self, document: &Document, place: &Range<usize>, text: &str) -> Diagnostic {
         let at = document.within_string(place, text, &self.at);
         let diagnostic = Diagnostic::new(self.message, at, "");
-        self.help.into_iter().fold(diagnostic, Diagnostic::with_help)
+        self.help
+            .into_iter()
+            .fold(diagnostic, Diagnostic::with_help)
     }
 }
 
@@ -57,9 +63,15 @@ pub(crate) fn parse_gates(
     let mut gates: Vec<Gate> = Vec::new();
     let (mut errors, mut seen) = (Vec::new(), BTreeMap::new());
     for text in texts {
-        let first = *seen.entry(normalise_spaces(text.get_ref(), "")).or_insert(text);
+        let first = *seen
+            .entry(normalise_spaces(text.get_ref(), ""))
+            .or_insert(text);
         if !std::ptr::eq(first, text) {
-            let problem = Diagnostic::new("the same gate is listed twice", text.span(), "repeated here");
+            let problem = Diagnostic::new(
+                "the same gate is listed twice",
+                text.span(),
+                "repeated here",
+            );
             errors.push(problem.with_secondary(first.span(), "first used here"));
             continue;
         }

@@ -1,4 +1,5 @@
-//! The objective of `edgelag solve`: the metric to optimise among the points of a sweep that meet all gates.
+//! The objective of `edgelag solve`: the metric to optimise among the points of a sweep that meet
+//! all gates.
 
 use crate::resolve::gates::TextError;
 use crate::resolve::gates::parse::{KnownNames, selection};
@@ -24,7 +25,8 @@ pub(crate) fn objective(
     let text = spanned_text.get_ref();
     let parse = || {
         let rows = selection(text, &KnownNames::new(case))?;
-        let ambiguous = |problem: &str, help: String| Err(TextError::new(0..text.len(), problem).help(help));
+        let ambiguous =
+            |problem: &str, help: String| Err(TextError::new(0..text.len(), problem).help(help));
         if rows.op.is_none() && rows.metric.ops.len() > 1 {
             let help = format!("select one: op=\"{}\"", rows.metric.ops.join("\" or \""));
             return ambiguous("this metric is reported for more than one operation", help);
@@ -43,5 +45,9 @@ pub(crate) fn objective(
         Ok(rows)
     };
     let rows = parse().map_err(|error| error.in_document(document, &spanned_text.span(), text))?;
-    Ok(Objective { text: normalise_spaces(text, " "), rows, minimise })
+    Ok(Objective {
+        text: normalise_spaces(text, " "),
+        rows,
+        minimise,
+    })
 }

@@ -23,13 +23,25 @@ pub(crate) struct KnownNames<'c> {
 impl<'c> KnownNames<'c> {
     pub(crate) fn new(case: &'c Case) -> KnownNames<'c> {
         KnownNames {
-            namespaces: case.namespaces.iter().map(|namespace| namespace.name.as_str()).collect(),
-            locations: Some(case.locations.iter().map(|place| place.name.as_str()).collect()),
+            namespaces: case
+                .namespaces
+                .iter()
+                .map(|namespace| namespace.name.as_str())
+                .collect(),
+            locations: Some(
+                case.locations
+                    .iter()
+                    .map(|place| place.name.as_str())
+                    .collect(),
+            ),
         }
     }
 
     pub(crate) fn without_locations(namespaces: Vec<&'c str>) -> KnownNames<'c> {
-        KnownNames { namespaces, locations: None }
+        KnownNames {
+            namespaces,
+            locations: None,
+        }
     }
 }
 
@@ -67,17 +79,29 @@ fn parse_gate(text: &str, known: &KnownNames) -> Result<Gate, TextError> {
     let side = COMPARISONS.iter().find(|(symbol, _)| *symbol == sign);
     let Some(&(_, side)) = side else {
         let at = if sign.is_empty() { reader.here() } else { at };
-        let found_text = if sign.is_empty() { String::new() } else { format!(", found `{sign}`") };
+        let found_text = if sign.is_empty() {
+            String::new()
+        } else {
+            format!(", found `{sign}`")
+        };
         let error = TextError::new(at, format!("expected a comparison{found_text}"));
         return Err(error.help("a gate compares with <, <=, >, >= or =="));
     };
     let (value, value_at) = reader.remainder();
     if value.is_empty() {
-        return Err(TextError::new(value_at, "expected a value after the comparison"));
+        return Err(TextError::new(
+            value_at,
+            "expected a value after the comparison",
+        ));
     }
     let bound = bound(value, value_at.clone(), rows.metric, rows.stat)?;
     check_comparison(side, at, value_at, bound, &rows)?;
-    Ok(Gate { text: normalise_spaces(text, " "), rows, side, bound })
+    Ok(Gate {
+        text: normalise_spaces(text, " "),
+        rows,
+        side,
+        bound,
+    })
 }
 
 fn parse_selection(text: &str, known: &KnownNames) -> Result<Selection, TextError> {
@@ -97,15 +121,22 @@ fn check_comparison(
     bound: f64,
     rows: &Selection,
 ) -> Result<(), TextError> {
-    let Selection { metric: Metric { name, .. }, stat, .. } = rows;
+    let Selection {
+        metric: Metric { name, .. },
+        stat,
+        ..
+    } = rows;
     let is_share = rows.metric.is_share(stat);
     let is_extreme = bound == 0.0 || (bound == 1.0 && is_share);
     let (always, never) = ("so the gate always passes", "so the gate always fails");
     let decided = match side {
         Comparison::Exactly if !is_extreme => {
             let problem = format!("`{name}` cannot be tested for exactly this value");
-            let help = "`==` works only with 0 (none was observed) and, for shares, with 100% (all were)";
-            return Err(TextError::new(sign, problem).help(help).help("otherwise use <, <=, > or >="));
+            let help =
+                "`==` works only with 0 (none was observed) and, for shares, with 100% (all were)";
+            return Err(TextError::new(sign, problem)
+                .help(help)
+                .help("otherwise use <, <=, > or >="));
         }
         Comparison::Exactly => None,
         Comparison::Below => (bound == 0.0).then_some(("below", never)),
@@ -120,24 +151,40 @@ fn check_comparison(
                 true => "use `== 0` to require that none was observed, and `== 100%` for all",
                 false => "use a value above 0",
             };
-            Err(TextError::new(value, format!("`{name}` is never {beyond} this value, {result}")).help(help))
+            Err(TextError::new(
+                value,
+                format!("`{name}` is never {beyond} this value, {result}"),
+            )
+            .help(help))
         }
     }
 }
 
 fn parse_rows(reader: &mut Reader, known: &KnownNames) -> Result<Selection, TextError> {
     let metric = find_metric(reader.metric()?)?;
-    let mut rows =
-        Selection { metric, namespace: None, location: None, op: None, stat: metric.stats_at(None)[0] };
+    let mut rows = Selection {
+        metric,
+        namespace: None,
+        location: None,
+        op: None,
+        stat: metric.stats_at(None)[0],
+    };
     let mut seen: Vec<&str> = Vec::new();
-    for Label { key: (key, key_at), name, name_at } in reader.labels()? {
+    for Label {
+        key: (key, key_at),
+        name,
+        name_at,
+    } in reader.labels()?
+    {
         if seen.contains(&key) {
             return Err(TextError::new(key_at, format!("`{key}` is given twice")));
         }
         seen.push(key);
         match key {
             "namespace" if name == "*" => rows.namespace = Some(name),
-            "namespace" => rows.namespace = Some(find_name(&name, name_at, &known.namespaces, "namespace")?),
+            "namespace" => {
+                rows.namespace = Some(find_name(&name, name_at, &known.namespaces, "namespace")?)
+            }
             "location" if name == "*" => {
                 let problem = "`*` could mean all locations together, or each of them";
                 let help = "remove `location` for all together, or write location=\"each\"";
@@ -155,7 +202,9 @@ fn parse_rows(reader: &mut Reader, known: &KnownNames) -> Result<Selection, Text
         }
     }
     let stats = metric.stats_at(rows.location.as_deref());
-    rows.op = rows.op.or_else(|| metric.ops.first().copied().filter(|op| *op == "*"));
+    rows.op = rows
+        .op
+        .or_else(|| metric.ops.first().copied().filter(|op| *op == "*"));
     rows.stat = match reader.stat() {
         Some(part) => find_stat(part, metric, stats)?,
         None => stats[0],
@@ -168,9 +217,15 @@ fn find_metric((name, at): Part) -> Result<&'static Metric, TextError> {
         return Ok(metric);
     }
     let names: Vec<&str> = METRICS.iter().map(|metric| metric.name).collect();
-    let means_failures = ["error", "fail", "success", "uptime"].iter().any(|part| name.contains(part));
+    let means_failures = ["error", "fail", "success", "uptime"]
+        .iter()
+        .any(|part| name.contains(part));
     let similar = || nearest(name, &names).or_else(|| name_with_common_part(name, &names));
-    let help = match if means_failures { Some("availability") } else { similar() } {
+    let help = match if means_failures {
+        Some("availability")
+    } else {
+        similar()
+    } {
         Some(near) => format!("did you mean `{near}`?"),
         None => "`edgelag metrics` lists all metrics".to_owned(),
     };
@@ -182,12 +237,25 @@ const MIN_COMMON_PART: usize = 4;
 
 /// The name that has the longest part in common with `name`, such as `stale_rate` for `staleness`.
 fn name_with_common_part<'n>(name: &str, names: &[&'n str]) -> Option<&'n str> {
-    let letters: Vec<char> = name.to_lowercase().chars().take(MAX_COMPARED_LENGTH).collect();
+    let letters: Vec<char> = name
+        .to_lowercase()
+        .chars()
+        .take(MAX_COMPARED_LENGTH)
+        .collect();
     let has_part = |known: &str, length: usize| {
-        letters.windows(length).any(|part| known.contains(&part.iter().collect::<String>()))
+        letters
+            .windows(length)
+            .any(|part| known.contains(&part.iter().collect::<String>()))
     };
     let lengths = (MIN_COMMON_PART..=letters.len()).rev();
-    lengths.flat_map(|length| names.iter().copied().filter(move |known| has_part(known, length))).next()
+    lengths
+        .flat_map(|length| {
+            names
+                .iter()
+                .copied()
+                .filter(move |known| has_part(known, length))
+        })
+        .next()
 }
 
 /// Only this many letters of a misspelt metric are compared.
@@ -204,13 +272,20 @@ fn find_location(
         None => name,
         Some(locations) => {
             let is_known = |name: &str| locations.contains(&name);
-            let city = locations_named(&name).into_iter().find(|city| is_known(city.name));
-            let code = city.filter(|_| !is_known(&name)).map_or(name.as_str(), |city| city.name);
+            let city = locations_named(&name)
+                .into_iter()
+                .find(|city| is_known(city.name));
+            let code = city
+                .filter(|_| !is_known(&name))
+                .map_or(name.as_str(), |city| city.name);
             find_name(code, at.clone(), locations, "location")?
         }
     };
     if metric.at_locations.is_empty() {
-        let problem = format!("`{}` is reported only for all locations together", metric.name);
+        let problem = format!(
+            "`{}` is reported only for all locations together",
+            metric.name
+        );
         return Err(TextError::new(at, problem).help("remove `location`"));
     }
     Ok(name)
@@ -219,7 +294,10 @@ fn find_location(
 fn find_op(name: &str, at: Range<usize>, metric: &Metric) -> Result<&'static str, TextError> {
     let ops = metric.ops;
     ops.iter().copied().find(|op| *op == name).ok_or_else(|| {
-        let problem = format!("`{}` is not reported for the operation `{name}`", metric.name);
+        let problem = format!(
+            "`{}` is not reported for the operation `{name}`",
+            metric.name
+        );
         let help = suggestion(name, ops, "operations");
         TextError::new(at, problem).help(help)
     })
@@ -235,19 +313,28 @@ fn find_stat(
         let is_for_all_locations = metric.stats.contains(&name);
         let (problem, scope) = match is_for_all_locations {
             true => (
-                format!("`{}` has no statistic `{name}` for single locations", metric.name),
+                format!(
+                    "`{}` has no statistic `{name}` for single locations",
+                    metric.name
+                ),
                 " for single locations",
             ),
             false => (format!("`{}` has no statistic `{name}`", metric.name), ""),
         };
-        TextError::new(at, problem).help(format!("available statistics{scope}: {}", stats.join(", ")))
+        TextError::new(at, problem)
+            .help(format!("available statistics{scope}: {}", stats.join(", ")))
     })
 }
 
 /// Maximum number of names that a help line lists.
 const MAX_NAMES: usize = 12;
 
-fn find_name(name: &str, at: Range<usize>, names: &[&str], kind: &str) -> Result<String, TextError> {
+fn find_name(
+    name: &str,
+    at: Range<usize>,
+    names: &[&str],
+    kind: &str,
+) -> Result<String, TextError> {
     if names.contains(&name) {
         return Ok(name.to_owned());
     }
@@ -255,7 +342,11 @@ fn find_name(name: &str, at: Range<usize>, names: &[&str], kind: &str) -> Result
         Some(near) => format!("did you mean `{near}`?"),
         None => {
             let more = names.len().saturating_sub(MAX_NAMES);
-            let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+            let more = if more > 0 {
+                format!(" and {more} more")
+            } else {
+                String::new()
+            };
             let shown = &names[..names.len().min(MAX_NAMES)];
             format!("available names: {}{more}", shown.join(", "))
         }

@@ -46,7 +46,10 @@ impl<'t> Reader<'t> {
     fn take_word(&mut self, extra: &str) -> Part<'t> {
         self.skip_blanks();
         let is_part = |c: char| c.is_alphanumeric() || extra.contains(c);
-        let length = self.rest().find(|c| !is_part(c)).unwrap_or(self.rest().len());
+        let length = self
+            .rest()
+            .find(|c| !is_part(c))
+            .unwrap_or(self.rest().len());
         self.take_bytes(length)
     }
 
@@ -104,7 +107,11 @@ impl<'t> Reader<'t> {
         if self.at == begin {
             return Err(TextError::new(self.here(), "expected a name").help(LABELS));
         }
-        Ok(Label { key, name, name_at: begin..self.at })
+        Ok(Label {
+            key,
+            name,
+            name_at: begin..self.at,
+        })
     }
 
     /// Takes the rest of a quoted name. `\"` and `\\` stand for a quote and a backslash.
@@ -121,17 +128,24 @@ impl<'t> Reader<'t> {
                     Some((_, c @ ('"' | '\\'))) => name.push(c),
                     _ => {
                         let escape_at = self.at + at;
-                        let error = TextError::new(escape_at..escape_at + 1, "invalid escape in the name");
-                        return Err(error.help(r#"write \\ for a backslash and \" for a quote in a name"#));
+                        let error =
+                            TextError::new(escape_at..escape_at + 1, "invalid escape in the name");
+                        return Err(
+                            error.help(r#"write \\ for a backslash and \" for a quote in a name"#)
+                        );
                     }
                 },
                 c => name.push(c),
             }
         }
-        Err(TextError::new(begin..begin + 1, "the name has no closing quote"))
+        Err(TextError::new(
+            begin..begin + 1,
+            "the name has no closing quote",
+        ))
     }
 
-    /// Takes the statistic after a dot, if there is one. It may contain dots itself, such as `p99.9`.
+    /// Takes the statistic after a dot, if there is one. It may contain dots itself, such as
+    /// `p99.9`.
     pub(crate) fn stat(&mut self) -> Option<Part<'t>> {
         self.take_if('.').then(|| self.take_word("_."))
     }
@@ -139,7 +153,10 @@ impl<'t> Reader<'t> {
     /// Takes a comparison operator; empty if there is none.
     pub(crate) fn comparison(&mut self) -> Part<'t> {
         self.skip_blanks();
-        let length = self.rest().find(|c| !"<>=!".contains(c)).unwrap_or(self.rest().len());
+        let length = self
+            .rest()
+            .find(|c| !"<>=!".contains(c))
+            .unwrap_or(self.rest().len());
         self.take_bytes(length)
     }
 

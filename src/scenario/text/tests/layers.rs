@@ -95,9 +95,15 @@ fn assignments_set_existing_and_new_keys() {
     set(&mut document, "client.0.at = \"=SUM(A1)\"");
     set(&mut document, "client.0.reads=false");
     set(&mut document, "locations.edges=[\"FRA\"]");
-    set(&mut document, "namespace.\"b c\".replication.quorum={r=1,w=1}");
+    set(
+        &mut document,
+        "namespace.\"b c\".replication.quorum={r=1,w=1}",
+    );
     set(&mut document, "namespace.\"b c\".replication.quorum.r=3");
-    set(&mut document, "namespace.a.replication.primary-backup.backups=1");
+    set(
+        &mut document,
+        "namespace.a.replication.primary-backup.backups=1",
+    );
     set(&mut document, "namespace.c.replication=gossip");
     set(&mut document, "namespace.c.replication.quorum={r=1,w=2}");
     set(&mut document, "horizon=90s");
@@ -107,7 +113,10 @@ fn assignments_set_existing_and_new_keys() {
     assert!(!scenario.client[0].reads);
     assert_eq!(scenario.locations.unwrap().edges.len(), 1);
     let replication = |name: &str| &scenario.namespace[name].replication;
-    assert_eq!(replication("b c"), &Replication::Quorum(Quorum { r: 3, w: 1 }));
+    assert_eq!(
+        replication("b c"),
+        &Replication::Quorum(Quorum { r: 3, w: 1 })
+    );
     assert_eq!(replication("a"), &Replication::PrimaryBackup { backups: 1 });
 }
 
@@ -117,7 +126,10 @@ fn an_assigned_table_replaces_the_whole_table() {
     let mut document = base();
     set(&mut document, "namespace.a={replication='gossip'}");
     let namespace = &read(&document).namespace["a"];
-    assert_eq!((&namespace.replication, &namespace.ttl), (&Replication::Gossip, &None));
+    assert_eq!(
+        (&namespace.replication, &namespace.ttl),
+        (&Replication::Gossip, &None)
+    );
 }
 
 #[test]
@@ -191,7 +203,8 @@ fn values_can_be_moved_to_another_key() {
     let points: &[Node] = entry.node.as_array().unwrap();
     let case = |i: usize| {
         let mut case = document.clone();
-        case.set_value(&entry.key, &entry.key_span, points[i].clone(), CHOICES).map(|()| case)
+        case.set_value(&entry.key, &entry.key_span, points[i].clone(), CHOICES)
+            .map(|()| case)
     };
     let quorum = Replication::Quorum(Quorum { r: 1, w: 1 });
     assert_eq!(read(&case(0).unwrap()).namespace["a"].replication, quorum);
@@ -205,7 +218,10 @@ fn values_can_be_moved_to_another_key() {
   |                                          ^^^ the value of `namespace.a.replication.quorum.r`
 "#;
     assert_eq!(problems.render(invalid_case.sources(), false), expected);
-    assert_eq!(document.deserialize::<u8>(Some("namespace.a.replication.quorum.w")), Ok(1));
+    assert_eq!(
+        document.deserialize::<u8>(Some("namespace.a.replication.quorum.w")),
+        Ok(1)
+    );
 }
 
 #[test]

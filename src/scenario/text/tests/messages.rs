@@ -18,7 +18,10 @@ fn error_message(bytes: &[u8]) -> String {
 
 #[track_caller]
 fn assert_message(text: &str, expected: &str) {
-    assert_eq!(error_message(text.as_bytes()), expected.trim_start_matches('\n'));
+    assert_eq!(
+        error_message(text.as_bytes()),
+        expected.trim_start_matches('\n')
+    );
 }
 
 #[test]
@@ -111,9 +114,15 @@ error: syntax error in line 2: `a` is already set to a value of type integer
 fn byte_order_marks_and_crlf_do_not_change_messages() {
     let plain = "horizon = \"60\"\r\n";
     let marked = format!("\u{feff}{plain}");
-    assert_eq!(error_message(marked.as_bytes()), error_message(plain.as_bytes()));
+    assert_eq!(
+        error_message(marked.as_bytes()),
+        error_message(plain.as_bytes())
+    );
     let unix = plain.replace('\r', "");
-    assert_eq!(error_message(unix.as_bytes()), error_message(plain.as_bytes()));
+    assert_eq!(
+        error_message(unix.as_bytes()),
+        error_message(plain.as_bytes())
+    );
 }
 
 #[test]

@@ -83,6 +83,8 @@ impl TryFrom<String> for Seconds {
 
     fn try_from(text: String) -> Result<Self, String> {
         let number = text.strip_suffix('s').and_then(|text| text.parse().ok());
-        number.map(Self).ok_or(format!("{text} has no unit\nhelp: write \"{text}s\""))
+        number
+            .map(Self)
+            .ok_or(format!("{text} has no unit\nhelp: write \"{text}s\""))
     }
 }

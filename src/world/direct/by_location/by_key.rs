@@ -1,6 +1,7 @@
-//! Simulates the reads of a group of locations key by key. This is possible if keys do not influence one another. All
-//! reads are drawn first and sorted by key. The data of a single key fits into the processor's fastest cache, and the
-//! logs of writes are read in the order in which they lie in memory.
+//! Simulates the reads of a group of locations key by key. This is possible if keys do not
+//! influence one another. All reads are drawn first and sorted by key. The data of a single key
+//! fits into the processor's fastest cache, and the logs of writes are read in the order in which
+//! they lie in memory.
 
 use std::hint::black_box;
 
@@ -18,7 +19,8 @@ use edgelag_core::model::workload::OpKind;
 /// The data of the keys of this many reads is prefetched together.
 const PREFETCHED_TOGETHER: usize = 64;
 
-/// Whether reads can be simulated key by key: keys do not influence one another, and there are at most `max_reads`.
+/// Whether reads can be simulated key by key: keys do not influence one another, and there are at
+/// most `max_reads`.
 pub(crate) fn fits(trial: &Trial, arrival_streams: &[ArrivalStream], max_reads: f64) -> bool {
     let seconds = trial.case.simulated().as_secs_f64();
     let rate = |arrivals: &ArrivalStream| arrivals.stream(trial).reads_per_second();
@@ -39,8 +41,15 @@ struct Numbering {
 
 impl Numbering {
     fn new(trial: &Trial) -> Numbering {
-        let keys = trial.case.namespaces.iter().map(|namespace| namespace.catalogue.count() as u64);
-        let mut numbering = Numbering { first: Vec::new(), count: 0 };
+        let keys = trial
+            .case
+            .namespaces
+            .iter()
+            .map(|namespace| namespace.catalogue.count() as u64);
+        let mut numbering = Numbering {
+            first: Vec::new(),
+            count: 0,
+        };
         for count in keys {
             numbering.first.push(numbering.count as u32);
             numbering.count += count;
@@ -55,7 +64,9 @@ impl Numbering {
 
     /// The number of the first key of the namespace that an arrival stream reads.
     fn first_read_by(&self, trial: &Trial, arrivals: &ArrivalStream) -> u32 {
-        self.first[trial.case.populations[arrivals.population.index()].namespace.index()]
+        self.first[trial.case.populations[arrivals.population.index()]
+            .namespace
+            .index()]
     }
 
     /// The number of the first key in the same namespace as the key with this number.
@@ -65,7 +76,8 @@ impl Numbering {
 }
 
 impl GroupReads<'_> {
-    /// Simulates all reads of some arrival streams, together with the events that the logged writes cause.
+    /// Simulates all reads of some arrival streams, together with the events that the logged writes
+    /// cause.
     pub(crate) fn run_by_key(
         &mut self,
         mut arrival_streams: Vec<ArrivalStream>,
@@ -82,10 +94,17 @@ impl GroupReads<'_> {
         }
         drawn.sort(numbering.count);
         events.sort_by_key(|event| numbering.number(event));
-        self.world.namespaces.iter_mut().for_each(|state| state.keep_one());
+        self.world
+            .namespaces
+            .iter_mut()
+            .for_each(|state| state.keep_one());
         self.run_keys(&arrival_streams, &numbering, &mut drawn.reads, &events)?;
         self.drawn_reads = drawn;
-        if on_progress(1.0) { Ok(()) } else { Err(TrialError::Cancelled) }
+        if on_progress(1.0) {
+            Ok(())
+        } else {
+            Err(TrialError::Cancelled)
+        }
     }
 
     /// Simulates one key after another. Reads and events are sorted by key.
@@ -98,45 +117,72 @@ impl GroupReads<'_> {
     ) -> Result<(), TrialError> {
         let only_cache = self.only_cache(arrival_streams);
         let case = self.world.context.trial.case;
-        let access = |arrivals: &ArrivalStream| Access::of(&case.populations[arrivals.population.index()]);
+        let access =
+            |arrivals: &ArrivalStream| Access::of(&case.populations[arrivals.population.index()]);
         let are_in_order = matches!(arrival_streams, [only] if access(only).is_immediate());
-        let (mut not_prefetched, mut next_check) =
-            (reads.len(), self.world.context.events + EVENTS_BETWEEN_CHECKS);
+        let (mut not_prefetched, mut next_check) = (
+            reads.len(),
+            self.world.context.events + EVENTS_BETWEEN_CHECKS,
+        );
         loop {
             let next_read = reads.first().map(|read| read.number);
             let next_event = events.first().map(|event| numbering.number(event));
-            let Some(number) = next_read.into_iter().chain(next_event).min() else { return Ok(()) };
+            let Some(number) = next_read.into_iter().chain(next_event).min() else {
+                return Ok(());
+            };
             if reads.len() <= not_prefetched {
                 let next = &reads[..reads.len().min(PREFETCHED_TOGETHER)];
                 self.prefetch_keys(arrival_streams, next, numbering);
                 not_prefetched = reads.len() - next.len();
             }
-            let read_count = reads.iter().take_while(|read| read.number == number).count();
+            let read_count = reads
+                .iter()
+                .take_while(|read| read.number == number)
+                .count();
             let (of_key, rest) = reads.split_at_mut(read_count);
             if !are_in_order {
-                // At the same instant as events: by priority, then in the order in which the reads began.
+                // At the same instant as events: by priority, then in the order in which the reads
+                // began.
                 let turn = |read: &DrawnRead| {
                     let access = access(&arrival_streams[usize::from(read.origin)]);
                     (access.turn(read), access.invoked(read))
                 };
-                of_key.sort_by(|one, next| one.at.cmp(&next.at).then_with(|| turn(one).cmp(&turn(next))));
+                of_key.sort_by(|one, next| {
+                    one.at
+                        .cmp(&next.at)
+                        .then_with(|| turn(one).cmp(&turn(next)))
+                });
             }
-            let event_count = events.iter().take_while(|event| numbering.number(event) == number).count();
+            let event_count = events
+                .iter()
+                .take_while(|event| numbering.number(event) == number)
+                .count();
             let key = KeyId(number - numbering.first_in_namespace(number));
-            match only_cache.filter(|cache| event_count == 0 && !self.is_followed(cache.namespace, key)) {
+            match only_cache
+                .filter(|cache| event_count == 0 && !self.is_followed(cache.namespace, key))
+            {
                 Some(cache) => self.serve_key(cache, key, of_key),
-                None => {
-                    self.run_key(arrival_streams, key, of_key, &events[..event_count], &mut next_check)?
-                }
+                None => self.run_key(
+                    arrival_streams,
+                    key,
+                    of_key,
+                    &events[..event_count],
+                    &mut next_check,
+                )?,
             }
             self.check_cancelled(&mut next_check)?;
             (reads, events) = (rest, &events[event_count..]);
         }
     }
 
-    /// Prefetches the logged writes of all keys that `reads` need. The loop is short, so that the processor overlaps the
-    /// loads of several keys.
-    fn prefetch_keys(&self, arrival_streams: &[ArrivalStream], reads: &[DrawnRead], numbering: &Numbering) {
+    /// Prefetches the logged writes of all keys that `reads` need. The loop is short, so that the
+    /// processor overlaps the loads of several keys.
+    fn prefetch_keys(
+        &self,
+        arrival_streams: &[ArrivalStream],
+        reads: &[DrawnRead],
+        numbering: &Numbering,
+    ) {
         let trial = self.world.context.trial;
         let load = |reads: &[DrawnRead]| {
             let arrivals = &arrival_streams[usize::from(reads[0].origin)];
@@ -155,7 +201,11 @@ impl GroupReads<'_> {
             return Ok(());
         }
         *next_check = self.world.context.events + EVENTS_BETWEEN_CHECKS;
-        if self.world.context.trial.is_cancelled() { Err(TrialError::Cancelled) } else { Ok(()) }
+        if self.world.context.trial.is_cancelled() {
+            Err(TrialError::Cancelled)
+        } else {
+            Ok(())
+        }
     }
 
     /// Simulates all reads and events of one key.
@@ -168,22 +218,50 @@ impl GroupReads<'_> {
         next_check: &mut u64,
     ) -> Result<(), TrialError> {
         self.world.context.pending.restart();
-        events.iter().for_each(|it| self.world.context.at(it.at, it.turn, it.event));
+        events
+            .iter()
+            .for_each(|it| self.world.context.at(it.at, it.turn, it.event));
         let mut rest = reads;
         while let Some((read, others)) = rest.split_first() {
-            let &DrawnRead { at, rng_stream, sub, origin, .. } = read;
+            let &DrawnRead {
+                at,
+                rng_stream,
+                sub,
+                origin,
+                ..
+            } = read;
             let arrivals = &arrival_streams[usize::from(origin)];
-            let access = Access::of(&self.world.context.trial.case.populations[arrivals.population.index()]);
-            while self.world.context.pending.next().is_some_and(|event| !access.is_before(read, event)) {
+            let access =
+                Access::of(&self.world.context.trial.case.populations[arrivals.population.index()]);
+            while self
+                .world
+                .context
+                .pending
+                .next()
+                .is_some_and(|event| !access.is_before(read, event))
+            {
                 self.world.handle_next_event();
             }
             let served = self.serve_together(arrivals, key, rest);
             rest = &rest[served..];
             if served == 0 {
-                let read = Arrival { at: access.invoked(read), rng_stream, key, sub, kind: OpKind::Read };
+                let read = Arrival {
+                    at: access.invoked(read),
+                    rng_stream,
+                    key,
+                    sub,
+                    kind: OpKind::Read,
+                };
                 match access.is_immediate() {
-                    true => self.world.begin(arrivals.population, arrivals.location, read),
-                    false => self.world.begin_at_location(arrivals.population, arrivals.location, read, at),
+                    true => self
+                        .world
+                        .begin(arrivals.population, arrivals.location, read),
+                    false => self.world.begin_at_location(
+                        arrivals.population,
+                        arrivals.location,
+                        read,
+                        at,
+                    ),
                 }
                 rest = others;
             }

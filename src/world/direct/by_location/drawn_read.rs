@@ -1,4 +1,5 @@
-//! A read that is drawn in advance, and the delays between its client and the location that serves it.
+//! A read that is drawn in advance, and the delays between its client and the location that serves
+//! it.
 
 use crate::priority;
 use crate::trial::streams::Purpose;
@@ -37,7 +38,8 @@ impl<'a> Access<'a> {
     }
 
     fn draw(self, purpose: Purpose, read: RngStream) -> Span {
-        self.0.map_or(Span::ZERO, |delay| delay.first_of(purpose.of(read)))
+        self.0
+            .map_or(Span::ZERO, |delay| delay.first_of(purpose.of(read)))
     }
 
     /// The time from the client to the location.
@@ -46,7 +48,8 @@ impl<'a> Access<'a> {
         self.draw(Purpose::AccessUp, read)
     }
 
-    /// When the client began a read. The delay is drawn again, because storing it would take more time.
+    /// When the client began a read. The delay is drawn again, because storing it would take more
+    /// time.
     #[inline]
     pub(crate) fn invoked(self, read: &DrawnRead) -> Time {
         read.at.before(self.up(read.rng_stream))
@@ -61,7 +64,11 @@ impl<'a> Access<'a> {
     /// The priority of a read at the instant at which it reaches the location.
     pub(crate) fn turn(self, read: &DrawnRead) -> Priority {
         let begins_now = self.is_immediate() || self.invoked(read) == read.at;
-        if begins_now { priority::READ_BEGINS } else { priority::READ_ARRIVES }
+        if begins_now {
+            priority::READ_BEGINS
+        } else {
+            priority::READ_ARRIVES
+        }
     }
 
     /// Whether a read reaches the location before an event with this time and priority.

@@ -1,6 +1,6 @@
 //! If nothing couples reads and writes: first simulates all writes, and logs their effects. Then it
-//! simulates the reads of one group of locations after another, each over the whole horizon. The state of a group fits
-//! into the processor's caches, and groups are independent.
+//! simulates the reads of one group of locations after another, each over the whole horizon. The
+//! state of a group fits into the processor's caches, and groups are independent.
 
 pub(crate) mod by_key;
 pub(crate) mod drawn_read;
@@ -25,8 +25,9 @@ use crate::{World, priority};
 use edgelag_core::base::{LocationIx, NamespaceIx, PopulationIx, Time};
 use edgelag_core::observe::Observations;
 
-/// Runs a trial on `threads` threads of the pool, or on the current thread if `threads` is 1. Groups with more than
-/// `max_reads_by_key` reads are simulated in order of time, others key by key if keys do not influence one another.
+/// Runs a trial on `threads` threads of the pool, or on the current thread if `threads` is 1.
+/// Groups with more than `max_reads_by_key` reads are simulated in order of time, others key by key
+/// if keys do not influence one another.
 pub(crate) fn run(
     trial: &Trial,
     max_reads_by_key: f64,
@@ -38,24 +39,36 @@ pub(crate) fn run(
     let on_progress = |done: f64| on_progress(done * part);
     let (mut observations, log) = phases::write(trial, &on_progress)?;
     let populations = (0..trial.case.populations.len()).map(PopulationIx::from_position);
-    let replayed_reads: Vec<_> =
-        populations.map(|population| ReplayedReads::of(trial, population, groups.len() == 1)).collect();
+    let replayed_reads: Vec<_> = populations
+        .map(|population| ReplayedReads::of(trial, population, groups.len() == 1))
+        .collect();
     let first = || GroupReads::new(trial, &log, &replayed_reads, max_reads_by_key);
-    let results = phases::fold(&groups, threads, first, |reads, group| reads.run(group, &log, &on_progress))?;
+    let results = phases::fold(&groups, threads, first, |reads, group| {
+        reads.run(group, &log, &on_progress)
+    })?;
     let mut served = vec![Vec::new(); log.namespaces.len()];
     for reads in results {
         let (read_observations, served_in_groups) = reads.finish();
         observations = observations.merged(read_observations);
-        served.iter_mut().zip(served_in_groups).for_each(|(all, more)| all.extend(more));
+        served
+            .iter_mut()
+            .zip(served_in_groups)
+            .for_each(|(all, more)| all.extend(more));
     }
     for (namespace, served) in served.iter().enumerate() {
-        count_followed_writes(trial, NamespaceIx::from_position(namespace), &log, served, &mut observations);
+        count_followed_writes(
+            trial,
+            NamespaceIx::from_position(namespace),
+            &log,
+            served,
+            &mut observations,
+        );
     }
     Ok(observations)
 }
 
-/// Counts how long each followed write took to reach all reading locations. Writes that did not are counted as
-/// unfinished.
+/// Counts how long each followed write took to reach all reading locations. Writes that did not are
+/// counted as unfinished.
 fn count_followed_writes(
     trial: &Trial,
     namespace: NamespaceIx,
@@ -100,7 +113,13 @@ impl<'a> GroupReads<'a> {
     ) -> GroupReads<'a> {
         let world = reading_world(trial, log);
         let served = vec![Vec::new(); log.namespaces.len()];
-        GroupReads { world, drawn_reads: DrawnReads::default(), max_reads_by_key, replayed_reads, served }
+        GroupReads {
+            world,
+            drawn_reads: DrawnReads::default(),
+            max_reads_by_key,
+            replayed_reads,
+            served,
+        }
     }
 
     /// The reads that clients begin in a group of locations.
@@ -117,13 +136,15 @@ impl<'a> GroupReads<'a> {
         )
     }
 
-    /// Returns to the beginning of the trial for a new group of locations. Returns the events that the logged writes
-    /// cause there.
+    /// Returns to the beginning of the trial for a new group of locations. Returns the events that
+    /// the logged writes cause there.
     fn enter_group(&mut self, group: &[LocationIx], log: &TrialLog) -> Vec<ScheduledEvent> {
         let mut events = Vec::new();
         self.world.context.pending.restart();
         self.world.tiers.bounded_caches =
-            BoundedCaches::new(self.world.context.trial.case, |location| group.contains(&location));
+            BoundedCaches::new(self.world.context.trial.case, |location| {
+                group.contains(&location)
+            });
         for (at, writes) in log.namespaces.iter().enumerate() {
             let namespace = NamespaceIx::from_position(at);
             let state = &mut self.world.namespaces[at];
@@ -143,7 +164,12 @@ impl<'a> GroupReads<'a> {
                     });
                 }
             }
-            state.schedule_past_purges(self.world.context.trial, &writes.purges, group, &mut events);
+            state.schedule_past_purges(
+                self.world.context.trial,
+                &writes.purges,
+                group,
+                &mut events,
+            );
         }
         self.world.notify_observers(|observers, world| {
             events.append(&mut observers.enter(world, group, &log.observed_writes));
@@ -161,15 +187,26 @@ impl<'a> GroupReads<'a> {
         let events = self.enter_group(group, log);
         let arrival_streams = self.arrival_streams(group);
         if !self.world.context.trial.case.replays_at_several(group)
-            && by_key::fits(self.world.context.trial, &arrival_streams, self.max_reads_by_key)
+            && by_key::fits(
+                self.world.context.trial,
+                &arrival_streams,
+                self.max_reads_by_key,
+            )
         {
             return self.run_by_key(arrival_streams, events, on_progress);
         }
-        events.iter().for_each(|it| self.world.context.at(it.at, it.turn, it.event));
-        self.world.clients.arrivals =
-            ArrivalQueue::new(self.world.context.trial, arrival_streams, Selection::Part(Part::Reads));
+        events
+            .iter()
+            .for_each(|it| self.world.context.at(it.at, it.turn, it.event));
+        self.world.clients.arrivals = ArrivalQueue::new(
+            self.world.context.trial,
+            arrival_streams,
+            Selection::Part(Part::Reads),
+        );
         self.world.run(on_progress)?;
-        self.world.tiers.count_bounded_caches(&mut self.world.namespaces);
+        self.world
+            .tiers
+            .count_bounded_caches(&mut self.world.namespaces);
         Ok(())
     }
 

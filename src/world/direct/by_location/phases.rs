@@ -1,4 +1,5 @@
-//! The common parts of executions with two phases: first all writes, then the reads of one part after another.
+//! The common parts of executions with two phases: first all writes, then the reads of one part
+//! after another.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -13,16 +14,19 @@ use edgelag_core::base::parallel;
 use edgelag_core::observe::Observations;
 
 /// Simulates all writes of a trial. Returns their measurements and their log.
-pub(crate) fn write(trial: &Trial, on_progress: &OnProgress) -> Result<(Observations, TrialLog), TrialError> {
+pub(crate) fn write(
+    trial: &Trial,
+    on_progress: &OnProgress,
+) -> Result<(Observations, TrialLog), TrialError> {
     let mut writes = World::new(trial, Part::Writes);
     writes.run(on_progress)?;
     Ok(into_log(writes))
 }
 
-/// Folds all parts into results, on `threads` threads of the pool, or on the current thread if `threads` is 1. Each
-/// result starts as `first()`, and `next` adds one part to it. Chance decides which parts a result contains, so the sum
-/// of the results must not depend on their order. There are at most as many results as threads, because each can need
-/// much memory.
+/// Folds all parts into results, on `threads` threads of the pool, or on the current thread if
+/// `threads` is 1. Each result starts as `first()`, and `next` adds one part to it. Chance decides
+/// which parts a result contains, so the sum of the results must not depend on their order. There
+/// are at most as many results as threads, because each can need much memory.
 pub(crate) fn fold<P: Sync, R: Send>(
     parts: &[P],
     threads: usize,
@@ -41,20 +45,44 @@ pub(crate) fn fold<P: Sync, R: Send>(
     };
     let results: Result<Vec<Option<R>>, TrialError> = match threads {
         0 | 1 => run_thread().map(|result| vec![result]),
-        _ => parallel::map(&vec![(); threads], |()| run_thread()).into_iter().collect(),
+        _ => parallel::map(&vec![(); threads], |()| run_thread())
+            .into_iter()
+            .collect(),
     };
     Ok(results?.into_iter().flatten().collect())
 }
 
 /// The measurements and the log of simulated writes.
 fn into_log(world: World) -> (Observations, TrialLog) {
-    let World { context: Context { fingerprint, events, .. }, namespaces: states, observers, .. } = world;
+    let World {
+        context: Context {
+            fingerprint,
+            events,
+            ..
+        },
+        namespaces: states,
+        observers,
+        ..
+    } = world;
     let (logs, namespaces) = states.into_iter().map(NamespaceState::into_log).unzip();
     let (sites, faults) = Default::default();
-    let observations = Observations { fingerprint, events, namespaces, sites, faults };
-    let observed_writes =
-        observers.map_or_else(ObservedWrites::default, |observers| observers.into_observed_writes());
-    (observations, TrialLog { namespaces: logs, observed_writes })
+    let observations = Observations {
+        fingerprint,
+        events,
+        namespaces,
+        sites,
+        faults,
+    };
+    let observed_writes = observers.map_or_else(ObservedWrites::default, |observers| {
+        observers.into_observed_writes()
+    });
+    (
+        observations,
+        TrialLog {
+            namespaces: logs,
+            observed_writes,
+        },
+    )
 }
 
 /// The log of all writes of a trial.
@@ -85,8 +113,14 @@ mod tests {
                 taken.push(part);
                 Ok(taken)
             };
-            let results = pool.install(|| fold(&parts, threads, first, next)).expect("it is not cancelled");
-            assert!(results.len() <= threads && begun.into_inner() <= threads, "{} results", results.len());
+            let results = pool
+                .install(|| fold(&parts, threads, first, next))
+                .expect("it is not cancelled");
+            assert!(
+                results.len() <= threads && begun.into_inner() <= threads,
+                "{} results",
+                results.len()
+            );
             let mut all: Vec<u64> = results.into_iter().flatten().collect();
             all.sort_unstable();
             assert_eq!(all, parts);

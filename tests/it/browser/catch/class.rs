@@ -8,16 +8,20 @@ use crate::edgelag::Folder;
 
 const PAGE_DOWN: &str = "\u{E00F}";
 
-/// Expected by hand: the codes are level lines at 0/63, 1/63, …, so the median of the first sixty is 29.5/63.
+/// Expected by hand: the codes are level lines at 0/63, 1/63, …, so the median of the first sixty
+/// is 29.5/63.
 #[test]
 fn sixty_links_make_one_picture() {
-    let Some(page) = Page::open("?present#draw", DESK) else { return };
+    let Some(page) = Page::open("?present#draw", DESK) else {
+        return;
+    };
     page.browser.press(PAGE_DOWN);
     page.says("your class");
     let link = "`Ann: https://example.org/#change/${digit.repeat(31)}, thanks`";
     let chat = format!("['#change/short', ...['A', ...DIGITS].map((digit) => {link})].join('\\n')");
-    page.browser
-        .eval(&format!("byId('links').value = {chat}; byId('links').dispatchEvent(new Event('input'))"));
+    page.browser.eval(&format!(
+        "byId('links').value = {chat}; byId('links').dispatchEvent(new Event('input'))"
+    ));
     page.says("The first 60 of 64 drawings");
     let is_ink = |time: u32, share: &str| {
         // Chromium warns about repeated reads of one canvas.
@@ -28,7 +32,10 @@ fn sixty_links_make_one_picture() {
             "{copy}; copy.drawImage(byId('plot'), {corner}); return {colour} === chart.ink.ink"
         ))
     };
-    assert_eq!([is_ink(100, "29.5 / 63"), is_ink(100, "31.5 / 63")], [true, false]);
+    assert_eq!(
+        [is_ink(100, "29.5 / 63"), is_ink(100, "31.5 / 63")],
+        [true, false]
+    );
     page.browser.click("#truth");
     page.says("Dotted: the truth.");
 
@@ -45,27 +52,51 @@ fn sixty_links_make_one_picture() {
 /// Expected: the list of lessons.
 #[test]
 fn scenes_lead_to_all_lessons_and_old_links_to_the_playground() {
-    let Some(page) = Page::open("", DESK) else { return };
+    let Some(page) = Page::open("", DESK) else {
+        return;
+    };
     let served = Served::start(page.folder.edgelag("play --address 127.0.0.1:0"));
     page.browser.open_still(&served.address, DESK);
     page.says("This is you");
-    let of_scene = "(go(id), [...document.querySelectorAll('#lessons a')].map((link) => link.hash.slice(1)))";
+    let of_scene =
+        "(go(id), [...document.querySelectorAll('#lessons a')].map((link) => link.hash.slice(1)))";
     let linked = page.value(&format!("ORDER.flatMap((id) => {of_scene})"));
     let linked: BTreeSet<String> = serde_json::from_value(linked).unwrap();
-    assert_eq!(linked, edgelag_scenario::lessons().iter().map(|lesson| lesson.name.to_owned()).collect());
+    assert_eq!(
+        linked,
+        edgelag_scenario::lessons()
+            .iter()
+            .map(|lesson| lesson.name.to_owned())
+            .collect()
+    );
     page.browser.click("#deeper summary");
     page.browser.click("#lessons a");
-    page.browser.wait_for("document.getElementById('scenario')?.value.startsWith('02-')");
+    page.browser
+        .wait_for("document.getElementById('scenario')?.value.startsWith('02-')");
 
-    page.browser.open_address(&format!("{}#quickstart", served.address), DESK);
-    page.browser.wait_for(&format!("location.pathname === '/playground' && {FINISHED}"));
+    page.browser
+        .open_address(&format!("{}#quickstart", served.address), DESK);
+    page.browser.wait_for(&format!(
+        "location.pathname === '/playground' && {FINISHED}"
+    ));
     assert_eq!(page.browser.console(), [""; 0]);
 }
 
 #[test]
 fn a_file_links_to_the_playground_that_it_is_given() {
     let folder = Folder::empty();
-    folder.edgelag("play -o catch.html --playground more/</script>.html").run().exits(0);
-    assert!(folder.text("catch.html").contains(r#""playground":"more/\u003c/script>.html""#));
-    folder.edgelag("play preset:etcd -o other.html").run().exits(2).says("needs --engine");
+    folder
+        .edgelag("play -o catch.html --playground more/</script>.html")
+        .run()
+        .exits(0);
+    assert!(
+        folder
+            .text("catch.html")
+            .contains(r#""playground":"more/\u003c/script>.html""#)
+    );
+    folder
+        .edgelag("play preset:etcd -o other.html")
+        .run()
+        .exits(2)
+        .says("needs --engine");
 }

@@ -21,7 +21,11 @@ struct Page {
 impl Page {
     /// `ending` follows the name of the file in the address.
     fn open(ending: &str, screen: Screen) -> Option<Page> {
-        let page = Page { browser: Browser::start()?, folder: Folder::empty(), screen };
+        let page = Page {
+            browser: Browser::start()?,
+            folder: Folder::empty(),
+            screen,
+        };
         page.folder.edgelag("play -o catch.html").run().exits(0);
         page.load(ending);
         Some(page)
@@ -30,15 +34,18 @@ impl Page {
     /// Loads the page anew, also if only the part after `#` differs.
     fn load(&self, ending: &str) {
         self.browser.open_address("about:blank", self.screen);
-        self.browser
-            .open_still(&format!("file://{}{ending}", self.folder.at("catch.html").display()), self.screen);
+        self.browser.open_still(
+            &format!("file://{}{ending}", self.folder.at("catch.html").display()),
+            self.screen,
+        );
     }
 
     fn value(&self, expression: &str) -> Value {
         self.browser.eval(&format!("return {expression}"))
     }
 
-    /// The two lines at the top contain these words. Without motion, a scene is complete after three frames.
+    /// The two lines at the top contain these words. Without motion, a scene is complete after
+    /// three frames.
     #[track_caller]
     fn says(&self, words: &str) {
         let frames = ".then(() => new Promise(requestAnimationFrame))".repeat(3);
@@ -56,8 +63,12 @@ impl Page {
     #[track_caller]
     fn assert_quiet(&self) {
         assert_eq!(self.browser.console(), [""; 0]);
-        let own =
-            [&format!("file://{}", self.folder.at("catch.html").display()), "data:", "chrome", "about:"];
+        let own = [
+            &format!("file://{}", self.folder.at("catch.html").display()),
+            "data:",
+            "chrome",
+            "about:",
+        ];
         let mut requests = self.browser.requests();
         requests.retain(|address| !own.iter().any(|start| address.starts_with(start)));
         assert_eq!(requests, [""; 0]);

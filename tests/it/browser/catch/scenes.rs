@@ -1,10 +1,15 @@
-//! The whole story with each kind of input. Expected: the words of the design, and the trial that `truth.rs` checks.
+//! The whole story with each kind of input. Expected: the words of the design, and the trial that
+//! `truth.rs` checks.
 
 use serde_json::json;
 
 use super::{DESK, Page, Screen};
 
-const PHONE: Screen = Screen { width: 390, height: 844, is_dark: true };
+const PHONE: Screen = Screen {
+    width: 390,
+    height: 844,
+    is_dark: true,
+};
 
 // Keys of WebDriver.
 const TAB: &str = "\u{E004}";
@@ -23,8 +28,10 @@ impl Player {
     /// Moves the pointer through points, each an expression for `[x, y]` in the stage.
     fn swipe(&self, points: &[&str]) {
         let top = "byId('stage').getBoundingClientRect().top";
-        let points =
-            format!("[{}].map(([x, y]) => [Math.round(x), Math.round(y + {top})])", points.join(","));
+        let points = format!(
+            "[{}].map(([x, y]) => [Math.round(x), Math.round(y + {top})])",
+            points.join(",")
+        );
         let points: Vec<[i32; 2]> = serde_json::from_value(self.page.value(&points)).unwrap();
         self.page.browser.swipe(self.input, &points);
     }
@@ -58,11 +65,19 @@ impl Player {
     /// Draws a straight line from none now to all after a minute. The page continues it.
     fn draw(&self) {
         if self.input == "keys" {
-            let sliders =
-                [String::new(), UP.repeat(7), UP.repeat(13), END.into(), END.into(), END.into(), END.into()];
+            let sliders = [
+                String::new(),
+                UP.repeat(7),
+                UP.repeat(13),
+                END.into(),
+                END.into(),
+                END.into(),
+                END.into(),
+            ];
             return self.page.browser.press(&sliders.join(TAB));
         }
-        let at = |time, share| format!("((chart) => [chart.x({time}), chart.y({share})])(new Chart())");
+        let at =
+            |time, share| format!("((chart) => [chart.x({time}), chart.y({share})])(new Chart())");
         self.swipe(&[&at(0, 0.0), &at(30, 0.5), &at(60, 1.0)]);
     }
 
@@ -75,7 +90,8 @@ impl Player {
     }
 
     fn cut_singapore_off(&self) {
-        let beside = |by: i32| format!("[map.cables.SIN.middle[0] + {by}, map.cables.SIN.middle[1] - {by}]");
+        let beside =
+            |by: i32| format!("[map.cables.SIN.middle[0] + {by}, map.cables.SIN.middle[1] - {by}]");
         match self.input {
             "keys" => self.page.browser.press(ENTER),
             _ => self.swipe(&[&beside(25), &beside(-25)]),
@@ -92,10 +108,16 @@ fn along(id: &str, part: f64) -> String {
 }
 
 fn play_with(input: &'static str, screen: Screen) {
-    let Some(page) = Page::open("", screen) else { return };
+    let Some(page) = Page::open("", screen) else {
+        return;
+    };
     let player = Player { page, input };
     let page = &player.page;
-    let pictures = |cities: &str| page.value(&format!("{cities}.map((city) => byId(city).dataset.picture)"));
+    let pictures = |cities: &str| {
+        page.value(&format!(
+            "{cities}.map((city) => byId(city).dataset.picture)"
+        ))
+    };
     player.step("next", "What does Tokyo see?");
     player.step("NRT", "Tokyo still sees the cat!");
     player.step("next", "Draw how many");
@@ -103,7 +125,10 @@ fn play_with(input: &'static str, screen: Screen) {
     player.step("next", "a straight line!");
     // The true line begins at 1/61 instead of 0, and the sliders have steps of 5 %.
     let points = page.value("parseInt(byId('say').textContent)");
-    assert!(points.as_u64().is_some_and(|points| points >= 95), "{points}");
+    assert!(
+        points.as_u64().is_some_and(|points| points >= 95),
+        "{points}"
+    );
     player.step("next", "1 reader in 61 waits");
     player.forget_everything();
     page.says("Everybody waits");
@@ -129,7 +154,11 @@ fn play_with(input: &'static str, screen: Screen) {
     let link = page.value("byId('link').value");
     page.load(link.as_str().unwrap().split_once("catch.html").unwrap().1);
     page.says("Your friend drew a curve.");
-    assert!(page.value("pointsOf(player.friend)").as_u64().is_some_and(|points| points >= 95));
+    assert!(
+        page.value("pointsOf(player.friend)")
+            .as_u64()
+            .is_some_and(|points| points >= 95)
+    );
     page.assert_quiet();
 }
 
@@ -150,7 +179,9 @@ fn a_keyboard_plays_all_scenes() {
 
 #[test]
 fn each_scene_has_an_address() {
-    let Some(page) = Page::open("#constructor/damaged", DESK) else { return };
+    let Some(page) = Page::open("#constructor/damaged", DESK) else {
+        return;
+    };
     page.says("This is you");
     let scenes = [
         ("ask", "What does Tokyo see?"),

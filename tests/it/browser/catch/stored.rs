@@ -1,4 +1,5 @@
-//! The results of the engine that the page contains: `stored.json` must be what the engine gives today.
+//! The results of the engine that the page contains: `stored.json` must be what the engine gives
+//! today.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -20,19 +21,31 @@ const TTLS: [u32; 11] = [0, 1, 2, 5, 10, 20, 30, 45, 60, 90, 120];
 pub(super) type Row = BTreeMap<String, String>;
 
 pub(super) fn rows(text: &str) -> Vec<Row> {
-    csv::Reader::from_reader(text.as_bytes()).deserialize().map(Result::unwrap).collect()
+    csv::Reader::from_reader(text.as_bytes())
+        .deserialize()
+        .map(Result::unwrap)
+        .collect()
 }
 
-/// The reads of each city in a trial, from its first fetch of the cat: milliseconds since the change, and the picture.
-/// `trace` is the file reads.csv.
+/// The reads of each city in a trial, from its first fetch of the cat: milliseconds since the
+/// change, and the picture. `trace` is the file reads.csv.
 pub(super) fn reads(scenario: &str, trace: &str) -> BTreeMap<String, Vec<(i64, &'static str)>> {
-    let folder = Folder::empty().file("cities.toml", scenario).file("change.csv", include_str!("change.csv"));
+    let folder = Folder::empty()
+        .file("cities.toml", scenario)
+        .file("change.csv", include_str!("change.csv"));
     let folder = folder.file("reads.csv", trace);
-    let history = folder.edgelag("export history cities.toml").run().exits(0).stdout();
+    let history = folder
+        .edgelag("export history cities.toml")
+        .run()
+        .exits(0)
+        .stdout();
     let mut cities: BTreeMap<String, Vec<_>> = BTreeMap::new();
     for row in rows(&history).iter().filter(|row| row["op"] == "read") {
-        let picture =
-            if row["ok"] == "ok" { PICTURES[row["version"].parse::<usize>().unwrap()] } else { "none" };
+        let picture = if row["ok"] == "ok" {
+            PICTURES[row["version"].parse::<usize>().unwrap()]
+        } else {
+            "none"
+        };
         let ms = row["start_ns"].parse::<i64>().unwrap() / 1_000_000 - CHANGE_S * 1000;
         if picture != PICTURES[0] {
             cities
@@ -49,15 +62,20 @@ pub(super) fn reads(scenario: &str, trace: &str) -> BTreeMap<String, Vec<(i64, &
 fn costs(summary: &str) -> Vec<(String, Value)> {
     let rows = rows(summary);
     let values = |metric: &'static str, stat: &'static str| {
-        let wanted = [("location", "*"), ("op", "read"), ("metric", metric), ("stat", stat)];
-        let found =
-            rows.iter().filter(move |row| wanted.iter().all(|(column, value)| row[*column] == *value));
+        let wanted = [
+            ("location", "*"),
+            ("op", "read"),
+            ("metric", metric),
+            ("stat", stat),
+        ];
+        let found = rows
+            .iter()
+            .filter(move |row| wanted.iter().all(|(column, value)| row[*column] == *value));
         found.map(|row| (row["case"].clone(), row["value"].parse::<f64>().unwrap()))
     };
     let stale: BTreeMap<String, f64> = values("stale_rate", "rate").collect();
     let cost = |(case, seconds): (String, f64)| {
-        let cost =
-            json!({ "ms": (seconds * 1e4).round() / 10.0, "stale": (stale[&case] * 1e4).round() / 1e4 });
+        let cost = json!({ "ms": (seconds * 1e4).round() / 10.0, "stale": (stale[&case] * 1e4).round() / 1e4 });
         (case, cost)
     };
     values("latency", "mean").map(cost).collect()
@@ -66,25 +84,35 @@ fn costs(summary: &str) -> Vec<(String, Value)> {
 /// The player's store, with the users, the network and the fault of the published comparison.
 fn yours(published: &str) -> Vec<Value> {
     let (workload, _) = published.split_once("[compare]").unwrap();
-    let store = "[namespace.kv]\nreplicas = [\"CDG\"]\nreplication.single = {}\ncache.edge.ttl = \"60s\"";
+    let store =
+        "[namespace.kv]\nreplicas = [\"CDG\"]\nreplication.single = {}\ncache.edge.ttl = \"60s\"";
     let ttls = TTLS.map(|ttl| format!("{ttl}s"));
     let sweep = format!("[sweep]\n\"namespace.kv.cache.edge.ttl\" = {ttls:?}\n");
-    let folder = Folder::empty().file("yours.toml", workload.replace("[namespace.kv]", store) + &sweep);
-    folder.edgelag("sweep yours.toml --trials 2 -o out -q").run().exits(0);
+    let folder = Folder::empty().file(
+        "yours.toml",
+        workload.replace("[namespace.kv]", store) + &sweep,
+    );
+    folder
+        .edgelag("sweep yours.toml --trials 2 -o out -q")
+        .run()
+        .exits(0);
     let costs = costs(&folder.text("out/summary.csv"));
     assert_eq!(costs.len(), TTLS.len());
-    let with_ttl =
-        |((_, cost), ttl): (&(_, Value), _)| json!({ "ttl": ttl, "ms": cost["ms"], "stale": cost["stale"] });
+    let with_ttl = |((_, cost), ttl): (&(_, Value), _)| json!({ "ttl": ttl, "ms": cost["ms"], "stale": cost["stale"] });
     costs.iter().zip(TTLS).map(with_ttl).collect()
 }
 
 /// Expected: the engine, and for real systems the published results.
 #[test]
-#[allow(clippy::disallowed_methods, reason = "the user decides whether to update")]
+#[allow(
+    clippy::disallowed_methods,
+    reason = "the user decides whether to update"
+)]
 fn the_page_contains_what_the_engine_gives() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let text = |name: &str| fs::read_to_string(root.join(name)).unwrap();
-    let times = |(city, reads): (String, Vec<(i64, _)>)| (city, reads.iter().map(|read| read.0).collect());
+    let times =
+        |(city, reads): (String, Vec<(i64, _)>)| (city, reads.iter().map(|read| read.0).collect());
     let reads: BTreeMap<String, Value> = reads(CITIES, "").into_iter().map(times).collect();
     let systems = BTreeMap::from_iter(costs(&text("results/policies-side-by-side/summary.csv")));
     let yours = yours(&text("scenarios/policies-side-by-side.toml"));
@@ -98,5 +126,8 @@ fn the_page_contains_what_the_engine_gives() {
     if std::env::var_os("EDGELAG_UPDATE").is_some() {
         fs::write(root.join(name), &now).unwrap();
     }
-    assert!(text(name) == now, "{name} is outdated: run this test with EDGELAG_UPDATE=1");
+    assert!(
+        text(name) == now,
+        "{name} is outdated: run this test with EDGELAG_UPDATE=1"
+    );
 }

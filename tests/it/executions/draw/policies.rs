@@ -29,7 +29,11 @@ impl Draw {
                 let primary = self.one_of(replicas);
                 let some = format!("{{ semi-synchronous = {} }}", k.min(n - 1));
                 let modes = ["\"asynchronous\"", "\"synchronous\"", &some];
-                let mode = if n > 1 { self.one_of(&modes) } else { self.one_of(&modes[..2]) };
+                let mode = if n > 1 {
+                    self.one_of(&modes)
+                } else {
+                    self.one_of(&modes[..2])
+                };
                 let mode = mode.to_owned();
                 let read_from = self.one_of(&["nearest", "primary"]);
                 let fan_out = self.fan_out(true);
@@ -50,7 +54,9 @@ impl Draw {
                 let (after, crawler) = (self.delay(&[0, 7, 100]), self.time(&[3, 40]));
                 let repair = match self.from(0, 3) {
                     0 => format!(", repair = {{ missed = 0.4, after.{after} }}"),
-                    1 => format!(", repair = {{ missed = 0.4, after.{after}, crawler = {crawler} }}"),
+                    1 => {
+                        format!(", repair = {{ missed = 0.4, after.{after}, crawler = {crawler} }}")
+                    }
                     2 => format!(", repair = {{ missed = 0.4, crawler = {crawler} }}"),
                     _ => String::new(),
                 };
@@ -72,7 +78,11 @@ impl Draw {
             3 => (format!("{{ pull = {every} }}"), false),
             _ => (format!("{{ tree = {} }}", self.from(1, 3)), true),
         };
-        let lag = if has_lag && self.coin() { format!(", lag.{lag}") } else { String::new() };
+        let lag = if has_lag && self.coin() {
+            format!(", lag.{lag}")
+        } else {
+            String::new()
+        };
         format!(", fan_out = {fan_out}{lag}")
     }
 
@@ -80,7 +90,11 @@ impl Draw {
     fn log(&mut self, replicas: &[&'static str]) -> String {
         let leader = self.one_of(&[0, replicas.len() - 1]);
         let reads = self.one_of(&["\"lease\"", "\"local\"", "\"local\", bounds.age = \"20ns\""]);
-        let mut others = replicas.iter().enumerate().filter(|(at, _)| *at != leader).map(|(_, name)| name);
+        let mut others = replicas
+            .iter()
+            .enumerate()
+            .filter(|(at, _)| *at != leader)
+            .map(|(_, name)| name);
         let mut member = |draw: &mut Draw, kind: &str| match others.next() {
             Some(name) if draw.coin() => format!(", {kind} = [\"{name}\"]"),
             _ => String::new(),
@@ -122,7 +136,11 @@ impl Draw {
         };
         let hints = match self.coin() {
             true => {
-                format!(", hints = {{ after = {}, retry = {} }}", self.time(&[1, 30]), self.time(&[2, 50]))
+                format!(
+                    ", hints = {{ after = {}, retry = {} }}",
+                    self.time(&[1, 30]),
+                    self.time(&[2, 50])
+                )
             }
             false => String::new(),
         };

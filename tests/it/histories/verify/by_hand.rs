@@ -10,7 +10,8 @@ const CASES: [(&str, &[&str]); 5] = [
             // A value from nowhere, and one from the future.
             "A w x 1 0 1; B r x 1 2 3; *B r x 9 4 5",
             "*B r x 1 0 1; A w x 1 2 3; B r x 1 4 5",
-            // The initial value after a write has ended, and after a write without an answer was seen.
+            // The initial value after a write has ended, and after a write without an answer was
+            // seen.
             "B r x - 0 1; *A w x 1 2 3; C r x 1 4 5; *B r x - 6 7",
             "*A w x 1 0 ?; B r x - 1 2; *B r x 1 3 4; *C r x - 5 6",
             // A stale read; another key is correct.
@@ -71,15 +72,25 @@ const CASES: [(&str, &[&str]); 5] = [
 fn the_witness_is_the_marked_one_and_no_subset_is_smaller() {
     for (name, histories) in CASES {
         for marked in histories {
-            let stars = marked.split(';').enumerate().filter(|(_, operation)| operation.contains('*'));
+            let stars = marked
+                .split(';')
+                .enumerate()
+                .filter(|(_, operation)| operation.contains('*'));
             let expected: Vec<usize> = stars.map(|(at, _)| at).collect();
             let history = marked.replace('*', "");
-            let finding = findings(&csv(&history)).into_iter().find(|it| it.name() == name).unwrap();
+            let finding = findings(&csv(&history))
+                .into_iter()
+                .find(|it| it.name() == name)
+                .unwrap();
             assert_eq!(positions(&finding), expected, "{name}: {marked}");
             let all = ops(&history);
             let every: Vec<usize> = (0..all.len()).collect();
             assert!(proves(&all, &expected, name), "{name}: {marked}");
-            assert_eq!(smallest(&all, &every, name), Some(expected.len()), "{name}: {marked}");
+            assert_eq!(
+                smallest(&all, &every, name),
+                Some(expected.len()),
+                "{name}: {marked}"
+            );
         }
     }
 }
@@ -97,6 +108,11 @@ fn what_clients_cannot_distinguish_is_no_violation() {
         "A w x 1 0 ?; A w x 2 1 ?; A w x 3 2 3; B r x 3 4 5; B r x 1 6 7",
     ] {
         let findings = findings(&csv(history));
-        assert!(findings.iter().all(|it| it.violations == 0 && it.undecided.is_none()), "{history}");
+        assert!(
+            findings
+                .iter()
+                .all(|it| it.violations == 0 && it.undecided.is_none()),
+            "{history}"
+        );
     }
 }

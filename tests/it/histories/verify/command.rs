@@ -1,4 +1,5 @@
-//! The command `edgelag verify`, and the formats of other checkers. Expected texts are written by hand.
+//! The command `edgelag verify`, and the formats of other checkers. Expected texts are written by
+//! hand.
 
 use serde_json::{Value, json};
 
@@ -14,13 +15,31 @@ fn with_history(history: &str) -> Folder {
 #[test]
 fn the_answer_comes_first_and_the_witness_is_drawn() {
     let folder = with_history(STALE);
-    let text = folder.edgelag("verify --history h.csv --chart w.svg").run().exits(1).says_nothing().stdout();
-    assert!(text.starts_with("The history violates: linearizability.\n"), "{text}");
-    assert!(text.ends_with("  3. 0.004000 s to 0.005000 s: B reads \"a\" (key x, line 4)\n"), "{text}");
+    let text = folder
+        .edgelag("verify --history h.csv --chart w.svg")
+        .run()
+        .exits(1)
+        .says_nothing()
+        .stdout();
+    assert!(
+        text.starts_with("The history violates: linearizability.\n"),
+        "{text}"
+    );
+    assert!(
+        text.ends_with("  3. 0.004000 s to 0.005000 s: B reads \"a\" (key x, line 4)\n"),
+        "{text}"
+    );
     assert!(folder.text("w.svg").contains("(key x, line 4)"));
-    let json = folder.edgelag("verify --history h.csv --format json").run().exits(1).stdout();
+    let json = folder
+        .edgelag("verify --history h.csv --format json")
+        .run()
+        .exits(1)
+        .stdout();
     let json: Value = serde_json::from_str(&json).unwrap();
-    assert_eq!((&json["verdict"], &json["guarantees"][1]["verdict"]), (&json!("fail"), &json!("pass")));
+    assert_eq!(
+        (&json["verdict"], &json["guarantees"][1]["verdict"]),
+        (&json!("fail"), &json!("pass"))
+    );
     assert_eq!(json["guarantees"][0]["witness"][2]["start_ns"], 4_000_000);
 }
 
@@ -32,28 +51,56 @@ fn only_required_guarantees_decide_the_exit_code() {
         .run()
         .exits(0)
         .says("no witness");
-    folder.edgelag("verify --history h.csv --require monotonic_reads,linearizability").run().exits(1);
+    folder
+        .edgelag("verify --history h.csv --require monotonic_reads,linearizability")
+        .run()
+        .exits(1);
     // The writes overlap, so only versions would show whether C went back.
     let open = with_history("A w x a 0 3; B w x b 1 3; C r x b 4 5; C r x a 6 7");
-    open.edgelag("verify --history h.csv --require monotonic_reads").run().exits(3);
+    open.edgelag("verify --history h.csv --require monotonic_reads")
+        .run()
+        .exits(3);
 }
 
 #[test]
 fn a_trial_and_its_export_have_the_same_result() {
     let folder = Folder::with_small();
-    folder.edgelag("export history small.toml --trial 2 --out h.csv").run().exits(0);
-    let of_trial =
-        folder.edgelag("verify small.toml --trial 2").run().exits(1).says("no `sessions`").stdout();
-    assert_eq!(folder.edgelag("verify --history h.csv").run().exits(1).stdout(), of_trial);
-    assert_ne!(folder.edgelag("verify small.toml").run().exits(1).stdout(), of_trial);
+    folder
+        .edgelag("export history small.toml --trial 2 --out h.csv")
+        .run()
+        .exits(0);
+    let of_trial = folder
+        .edgelag("verify small.toml --trial 2")
+        .run()
+        .exits(1)
+        .says("no `sessions`")
+        .stdout();
+    assert_eq!(
+        folder
+            .edgelag("verify --history h.csv")
+            .run()
+            .exits(1)
+            .stdout(),
+        of_trial
+    );
+    assert_ne!(
+        folder.edgelag("verify small.toml").run().exits(1).stdout(),
+        of_trial
+    );
 }
 
-/// Forty values, each written twice at the same time; the last read is impossible, which only all orders would show.
+/// Forty values, each written twice at the same time; the last read is impossible, which only all
+/// orders would show.
 #[test]
 fn a_search_ends_at_its_limit() {
-    let writes = (0..80).map(|at| format!("A w x {} 0 10;", at / 2)).collect::<String>();
+    let writes = (0..80)
+        .map(|at| format!("A w x {} 0 10;", at / 2))
+        .collect::<String>();
     let folder = with_history(&format!("{writes} B r x 0 11 12; B r x 1 13 14"));
-    let ran = folder.edgelag("verify --history h.csv --require linearizability").run().exits(3);
+    let ran = folder
+        .edgelag("verify --history h.csv --require linearizability")
+        .run()
+        .exits(3);
     assert!(ran.stdout().contains("undecided: values repeat"));
 }
 
@@ -62,22 +109,56 @@ fn invalid_input_is_refused() {
     let head = "client,op,key,value,start_ns,end_ns,ok\r\nA,write,x,1,0,1,fail\r\n";
     for (row, words) in [
         ("", "the history has no successful operation"),
-        ("A,cas,x,1,0,1,ok", "h.csv: line 3: `op` must be read, write or delete"),
-        ("A,read,x,1,0.5,1,ok", "line 3: `start_ns` must be a whole number"),
-        ("A,read,x,1,9223372036854775807,,info", "line 3: `start_ns` must be a whole number"),
-        ("A,read,x,1,2,1,ok", "line 3: `end_ns` must be a whole number, at least `start_ns`"),
+        (
+            "A,cas,x,1,0,1,ok",
+            "h.csv: line 3: `op` must be read, write or delete",
+        ),
+        (
+            "A,read,x,1,0.5,1,ok",
+            "line 3: `start_ns` must be a whole number",
+        ),
+        (
+            "A,read,x,1,9223372036854775807,,info",
+            "line 3: `start_ns` must be a whole number",
+        ),
+        (
+            "A,read,x,1,2,1,ok",
+            "line 3: `end_ns` must be a whole number, at least `start_ns`",
+        ),
         ("A,read,x,1,0", "line 3: `ok` must be ok, fail or info"),
     ] {
         let folder = Folder::empty().file("h.csv", format!("{head}{row}"));
-        folder.edgelag("verify --history h.csv").run().exits(2).prints_nothing().says(words);
+        folder
+            .edgelag("verify --history h.csv")
+            .run()
+            .exits(2)
+            .prints_nothing()
+            .says(words);
     }
     let folder = Folder::with_small().file("h.csv", "client,op\n");
-    folder.edgelag("verify --history h.csv").run().exits(2).says("the column `key` is missing");
-    for args in ["", "small.toml --history h.csv", "--history h.csv --trial 1", "--history h.csv --seed 1"] {
-        folder.edgelag(format!("verify {args}").trim()).run().exits(2).says("Usage");
+    folder
+        .edgelag("verify --history h.csv")
+        .run()
+        .exits(2)
+        .says("the column `key` is missing");
+    for args in [
+        "",
+        "small.toml --history h.csv",
+        "--history h.csv --trial 1",
+        "--history h.csv --seed 1",
+    ] {
+        folder
+            .edgelag(format!("verify {args}").trim())
+            .run()
+            .exits(2)
+            .says("Usage");
     }
-    let extreme = "A w x \u{1b}[2J -9223372036854775807 0; B r x - 9223372036854775806 9223372036854775806";
-    let ran = with_history(extreme).edgelag("verify --history h.csv --chart w.svg").run().exits(1);
+    let extreme =
+        "A w x \u{1b}[2J -9223372036854775807 0; B r x - 9223372036854775806 9223372036854775806";
+    let ran = with_history(extreme)
+        .edgelag("verify --history h.csv --chart w.svg")
+        .run()
+        .exits(1);
     assert!(!ran.stdout().contains('\u{1b}'));
 }
 
@@ -88,7 +169,12 @@ fn events_for_other_checkers_are_in_order_of_time() {
     let csv = csv("A d x - 10 ? 1; B r x - 11 13 0; B r x - 12 14 1");
     let written = |checker| {
         let mut text = Vec::new();
-        write_edn(&mut text, &edgelag_measurements::History::read(&csv).unwrap(), checker).unwrap();
+        write_edn(
+            &mut text,
+            &edgelag_measurements::History::read(&csv).unwrap(),
+            checker,
+        )
+        .unwrap();
         String::from_utf8(text).unwrap()
     };
     let porcupine = r#"{:process 0, :type :invoke, :f :put, :key "x", :value ""}
@@ -108,7 +194,10 @@ fn events_for_other_checkers_are_in_order_of_time() {
     assert_eq!(written(Checker::Elle), elle);
     let folder = Folder::with_small();
     for (format, f) in [("porcupine", ":f :get"), ("elle", ":f :txn")] {
-        let ran = folder.edgelag(&format!("export history small.toml --format {format}")).run().exits(0);
+        let ran = folder
+            .edgelag(&format!("export history small.toml --format {format}"))
+            .run()
+            .exits(0);
         assert!(ran.stdout().contains(f));
     }
 }
@@ -116,8 +205,13 @@ fn events_for_other_checkers_are_in_order_of_time() {
 const HEAD: &str = "client,op,key,value,start_ns,end_ns,ok,version";
 
 fn verify_rows(rows: &str, line_end: &str, args: &str) -> crate::edgelag::Ran {
-    let folder = Folder::empty().file("h.csv", format!("{HEAD} / {rows} / ").replace(" / ", line_end));
-    folder.edgelag(format!("verify --history h.csv {args}").trim()).run()
+    let folder = Folder::empty().file(
+        "h.csv",
+        format!("{HEAD} / {rows} / ").replace(" / ", line_end),
+    );
+    folder
+        .edgelag(format!("verify --history h.csv {args}").trim())
+        .run()
 }
 
 /// In each history, the last read returns a value that was replaced.
@@ -126,29 +220,48 @@ fn line_ends_and_quotes_hide_no_operation() {
     let stale = "a,write,k,1,0,10,ok / a,write,k,2,20,30,ok / b,read,k,1,40,50,ok";
     for line_end in ["\n", "\r\n", "\r"] {
         let text = verify_rows(stale, line_end, "").exits(1).stdout();
-        assert!(text.contains("Checked 3 operations.") && text.contains("(key k, line 4)"), "{text}");
+        assert!(
+            text.contains("Checked 3 operations.") && text.contains("(key k, line 4)"),
+            "{text}"
+        );
         assert!(text.contains("3. 0.000000040 s to 0.000000050 s"), "{text}");
     }
     let unclosed = stale.replacen("ok", "ok,,\"cut", 1);
-    verify_rows(&unclosed, "\n", "").exits(2).says("line 2: a quote is not closed");
-    verify_rows(&stale.replace(",1,", ",\"x \",").replace(",2,", ",\"x\","), "\n", "").exits(1);
+    verify_rows(&unclosed, "\n", "")
+        .exits(2)
+        .says("line 2: a quote is not closed");
+    verify_rows(
+        &stale.replace(",1,", ",\"x \",").replace(",2,", ",\"x\","),
+        "\n",
+        "",
+    )
+    .exits(1);
 }
 
 #[test]
 fn a_version_has_one_value() {
-    for rows in
-        ["a,read,k,x,0,10,ok,0 / a,read,k,y,20,30,ok,0", "a,write,k,1,0,10,ok,1 / a,read,k,zz,20,30,ok,1"]
-    {
-        verify_rows(rows, "\n", "--require sessions").exits(2).says("has another value in line 2");
+    for rows in [
+        "a,read,k,x,0,10,ok,0 / a,read,k,y,20,30,ok,0",
+        "a,write,k,1,0,10,ok,1 / a,read,k,zz,20,30,ok,1",
+    ] {
+        verify_rows(rows, "\n", "--require sessions")
+            .exits(2)
+            .says("has another value in line 2");
     }
 }
 
-/// b sees the second write of a, and then misses the first. If c has written the same value, b may have seen that write.
+/// b sees the second write of a, and then misses the first. If c has written the same value, b may
+/// have seen that write.
 #[test]
 fn a_write_without_an_answer_gets_the_version_of_its_reads() {
     let rows = "a,write,x,1,0,10,ok,1 / a,write,y,1,20,,info, / b,read,y,1,40,50,ok,1 / b,read,x,,60,70,ok,0";
     verify_rows(rows, "\n", "--require monotonic_writes").exits(1);
-    verify_rows(&format!("{rows} / c,write,y,1,20,,info,"), "\n", "--require monotonic_writes").exits(3);
+    verify_rows(
+        &format!("{rows} / c,write,y,1,20,,info,"),
+        "\n",
+        "--require monotonic_writes",
+    )
+    .exits(3);
     // These writes overlap, so their order follows only from their versions.
     let rows = "a,write,x,1,0,,info, / c,write,x,2,0,9,ok,2 / b,read,x,2,10,11,ok,2 / b,read,x,1,12,13,ok,1";
     verify_rows(rows, "\n", "--require monotonic_reads").exits(1);
@@ -158,28 +271,47 @@ fn a_write_without_an_answer_gets_the_version_of_its_reads() {
 #[test]
 fn a_version_has_one_write() {
     let rows = "a,write,x,1,15,35,ok,1 / b,write,x,1,0,30,ok,1";
-    verify_rows(rows, "\n", "").exits(2).says("line 2: line 3 writes version 1 too");
+    verify_rows(rows, "\n", "")
+        .exits(2)
+        .says("line 2: line 3 writes version 1 too");
 }
 
 #[test]
 fn both_rules_for_operations_that_touch_are_named() {
-    let text = verify_rows("a,write,k,1,0,10,ok / a,read,k,,10,20,ok", "\n", "").exits(1).stdout();
+    let text = verify_rows("a,write,k,1,0,10,ok / a,read,k,,10,20,ok", "\n", "")
+        .exits(1)
+        .stdout();
     assert!(text.contains("operations that touch overlap"), "{text}");
 }
 
 /// The history of the guide. A cut in the first bar would leave no room for its label.
 #[test]
 fn the_time_axis_is_not_cut_within_a_usual_operation() {
-    let folder = with_history("A w x light 0 20; A w x dark 50 ?; B r x dark 60 70; B r x light 80 90");
-    folder.edgelag("verify --history h.csv --chart w.svg").run().exits(1);
+    let folder =
+        with_history("A w x light 0 20; A w x dark 50 ?; B r x dark 60 70; B r x light 80 90");
+    folder
+        .edgelag("verify --history h.csv --chart w.svg")
+        .run()
+        .exits(1);
     let svg = folder.text("w.svg").replace("&quot;", "\"");
-    assert_eq!(svg.matches("writes \"light\"").count(), 2, "in the bar and in the list: {svg}");
+    assert_eq!(
+        svg.matches("writes \"light\"").count(),
+        2,
+        "in the bar and in the list: {svg}"
+    );
     assert!(svg.contains("80 ns"), "{svg}");
 }
 
 #[test]
 fn only_csv_has_the_judged_columns() {
     let folder = Folder::with_small();
-    folder.edgelag("export history small.toml --format csv --judged").run().exits(0);
-    folder.edgelag("export history small.toml --format elle --judged").run().exits(2).says("--format csv");
+    folder
+        .edgelag("export history small.toml --format csv --judged")
+        .run()
+        .exits(0);
+    folder
+        .edgelag("export history small.toml --format elle --judged")
+        .run()
+        .exits(2)
+        .says("--format csv");
 }

@@ -1,5 +1,5 @@
-//! Objects in linked lists, the data structure of all eviction policies. All lists share one arena, so an access
-//! allocates no memory.
+//! Objects in linked lists, the data structure of all eviction policies. All lists share one arena,
+//! so an access allocates no memory.
 
 use crate::base::{KeyId, NamespaceIx};
 
@@ -36,8 +36,8 @@ struct Node {
     namespace: NamespaceIx,
     /// The number of the policy's list that contains the object.
     list: u8,
-    /// Whether the object is cached. Otherwise the slot is free, or it contains a ghost: the object was evicted and only
-    /// its name is remembered.
+    /// Whether the object is cached. Otherwise the slot is free, or it contains a ghost: the object
+    /// was evicted and only its name is remembered.
     is_cached: bool,
     weight: u64,
     /// The next newer object in the list; for a free slot, the next free one.
@@ -56,9 +56,9 @@ const _: () = assert!(size_of::<Node>() == 32);
 pub(in super::super) struct Arena {
     nodes: Vec<Node>,
     free: Slot,
-    /// The first object of each group. The number of groups is a power of two, and at least that of nodes. Neighbouring
-    /// keys are in neighbouring groups: keys are numbered by popularity or first use, so the groups of the objects in
-    /// most use share cache lines.
+    /// The first object of each group. The number of groups is a power of two, and at least that of
+    /// nodes. Neighbouring keys are in neighbouring groups: keys are numbered by popularity or
+    /// first use, so the groups of the objects in most use share cache lines.
     groups: Vec<Slot>,
     /// The maximum total weight of the cached objects.
     limit: u64,
@@ -67,7 +67,13 @@ pub(in super::super) struct Arena {
 
 impl Arena {
     pub(in super::super) fn new(limit: u64) -> Arena {
-        Arena { nodes: Vec::new(), free: NO_SLOT, groups: vec![NO_SLOT], limit, used_weight: 0 }
+        Arena {
+            nodes: Vec::new(),
+            free: NO_SLOT,
+            groups: vec![NO_SLOT],
+            limit,
+            used_weight: 0,
+        }
     }
 
     /// The total weight of the cached objects.
@@ -118,7 +124,10 @@ impl Arena {
     }
 
     pub(super) fn add(&mut self, object: Object, weight: u64) -> Slot {
-        debug_assert!(self.slot_of(object).is_none(), "an object has at most one slot");
+        debug_assert!(
+            self.slot_of(object).is_none(),
+            "an object has at most one slot"
+        );
         let node = Node {
             key: object.key(),
             namespace: object.namespace(),
@@ -149,7 +158,8 @@ impl Arena {
         at
     }
 
-    /// Adds an object at the end of its group. Those that have stayed longest are used most, and are found first.
+    /// Adds an object at the end of its group. Those that have stayed longest are used most, and
+    /// are found first.
     fn add_to_group(&mut self, at: Slot) {
         self.node_mut(at).next_in_group = NO_SLOT;
         *self.link_to(self.object(at), NO_SLOT) = at;
@@ -195,7 +205,10 @@ impl Arena {
 
     /// All cached objects.
     pub(in super::super) fn objects(&self) -> impl Iterator<Item = Object> + '_ {
-        self.nodes.iter().filter(|node| node.is_cached).map(Node::object)
+        self.nodes
+            .iter()
+            .filter(|node| node.is_cached)
+            .map(Node::object)
     }
 
     pub(in super::super) fn object(&self, at: Slot) -> Object {
@@ -256,7 +269,12 @@ pub(super) struct List {
 impl List {
     /// Creates the policy's list with this number.
     pub(super) const fn new(number: u8) -> List {
-        List { number, newest: NO_SLOT, oldest: NO_SLOT, weight: 0 }
+        List {
+            number,
+            newest: NO_SLOT,
+            oldest: NO_SLOT,
+            weight: 0,
+        }
     }
 
     pub(super) fn oldest(&self) -> Option<Slot> {
@@ -285,7 +303,12 @@ impl List {
 
     /// Removes an object from this list.
     pub(super) fn unlink(&mut self, arena: &mut Arena, at: Slot) {
-        let Node { newer, older, weight, .. } = *arena.node(at);
+        let Node {
+            newer,
+            older,
+            weight,
+            ..
+        } = *arena.node(at);
         match newer.as_option() {
             Some(newer) => arena.node_mut(newer).older = older,
             None => self.newest = older,

@@ -1,6 +1,6 @@
-//! Least frequently used, in constant time with a list of counts (K. Shah, A. Mitra, D. Matani, An O(1) algorithm for
-//! implementing the LFU cache eviction scheme, 2010). Use counts start when an object is stored and are lost on
-//! eviction.
+//! Least frequently used, in constant time with a list of counts (K. Shah, A. Mitra, D. Matani, An
+//! O(1) algorithm for implementing the LFU cache eviction scheme, 2010). Use counts start when an
+//! object is stored and are lost on eviction.
 
 use super::Policy;
 use super::arena::{Arena, List, Object, Slot};
@@ -29,16 +29,29 @@ const NONE: u32 = u32::MAX;
 
 impl Lfu {
     pub(super) fn new() -> Lfu {
-        Lfu { counts: Vec::new(), lowest: NONE, free: NONE }
+        Lfu {
+            counts: Vec::new(),
+            lowest: NONE,
+            free: NONE,
+        }
     }
 
     /// The count with this number of uses; created if it does not follow `lower`.
     fn count_with_uses(&mut self, lower: u32, uses: u64) -> u32 {
-        let higher = if lower == NONE { self.lowest } else { self.counts[lower as usize].higher };
+        let higher = if lower == NONE {
+            self.lowest
+        } else {
+            self.counts[lower as usize].higher
+        };
         if higher != NONE && self.counts[higher as usize].uses == uses {
             return higher;
         }
-        let count = Count { uses, objects: List::new(0), lower, higher };
+        let count = Count {
+            uses,
+            objects: List::new(0),
+            lower,
+            higher,
+        };
         let at = match self.free {
             NONE => {
                 self.counts.push(count);
@@ -94,7 +107,9 @@ impl Policy for Lfu {
 
     fn victim(&mut self, _: &mut Arena) -> Slot {
         let lowest = self.counts.get(self.lowest as usize);
-        lowest.and_then(|count| count.objects.oldest()).expect("the cache is not empty")
+        lowest
+            .and_then(|count| count.objects.oldest())
+            .expect("the cache is not empty")
     }
 
     fn insert(&mut self, arena: &mut Arena, object: Object, weight: u64) {

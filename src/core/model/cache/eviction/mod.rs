@@ -1,5 +1,5 @@
-//! Eviction policies. A policy is a state machine over the objects of one cache: it is notified of uses, insertions and
-//! removals, and selects the next victim. It knows neither times nor values.
+//! Eviction policies. A policy is a state machine over the objects of one cache: it is notified of
+//! uses, insertions and removals, and selects the next victim. It knows neither times nor values.
 
 mod arena;
 mod lfu;
@@ -23,8 +23,8 @@ pub enum EvictionSpec {
     Fifo,
     /// Least recently used: evicts the object whose last use is longest ago.
     Lru,
-    /// Least frequently used: evicts the object with the fewest uses since it was stored; ties go to the object
-    /// whose count is the oldest.
+    /// Least frequently used: evicts the object with the fewest uses since it was stored; ties go
+    /// to the object whose count is the oldest.
     Lfu,
     /// SIEVE: a moving pointer evicts objects that were not used since its last pass (NSDI 2024).
     Sieve,

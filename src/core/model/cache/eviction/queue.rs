@@ -1,4 +1,5 @@
-//! One queue of objects, of which the oldest is evicted: first in, first out (FIFO), or least recently used (LRU).
+//! One queue of objects, of which the oldest is evicted: first in, first out (FIFO), or least
+//! recently used (LRU).
 
 use super::Policy;
 use super::arena::{Arena, List, Object, Slot};
@@ -13,7 +14,10 @@ pub(in super::super) struct Queue {
 
 impl Queue {
     pub(super) fn new(renews: bool) -> Queue {
-        Queue { objects: List::new(0), renews }
+        Queue {
+            objects: List::new(0),
+            renews,
+        }
     }
 }
 

@@ -1,10 +1,11 @@
-//! S3-FIFO (J. Yang, Y. Zhang, Z. Qiu, Y. Yue, K. V. Rashmi, FIFO queues are all you need for cache eviction, SOSP
-//! 2023): three FIFO queues.
+//! S3-FIFO (J. Yang, Y. Zhang, Z. Qiu, Y. Yue, K. V. Rashmi, FIFO queues are all you need for cache
+//! eviction, SOSP 2023): three FIFO queues.
 
 use super::Policy;
 use super::arena::{Arena, List, Object, Slot};
 
-/// New objects enter the small queue. They move to the main queue if they are used twice or return soon after eviction.
+/// New objects enter the small queue. They move to the main queue if they are used twice or return
+/// soon after eviction.
 #[derive(Debug)]
 pub(in super::super) struct S3Fifo {
     small: List,
@@ -55,7 +56,8 @@ impl S3Fifo {
         }
     }
 
-    /// Selects the victim in the small queue, and moves objects with enough uses to the main queue on the way.
+    /// Selects the victim in the small queue, and moves objects with enough uses to the main queue
+    /// on the way.
     fn victim_of_small(&mut self, arena: &mut Arena) -> Option<Slot> {
         while let Some(at) = self.small.oldest() {
             if arena.mark(at) < TO_MAIN {

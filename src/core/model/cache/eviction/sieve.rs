@@ -1,10 +1,11 @@
-//! SIEVE (Y. Zhang, J. Yang, Y. Yue, Y. Vigfusson, K. V. Rashmi, SIEVE is simpler than LRU, NSDI 2024).
+//! SIEVE (Y. Zhang, J. Yang, Y. Yue, Y. Vigfusson, K. V. Rashmi, SIEVE is simpler than LRU, NSDI
+//! 2024).
 
 use super::Policy;
 use super::arena::{Arena, List, Object, Slot};
 
-/// A pointer, the hand, moves from the oldest to the newest object. It evicts objects that were not used since its last
-/// pass and leaves the others in place.
+/// A pointer, the hand, moves from the oldest to the newest object. It evicts objects that were not
+/// used since its last pass and leaves the others in place.
 #[derive(Debug)]
 pub(in super::super) struct Sieve {
     queue: List,
@@ -14,7 +15,10 @@ pub(in super::super) struct Sieve {
 
 impl Sieve {
     pub(super) fn new() -> Sieve {
-        Sieve { queue: List::new(0), hand: None }
+        Sieve {
+            queue: List::new(0),
+            hand: None,
+        }
     }
 }
 
@@ -25,7 +29,10 @@ impl Policy for Sieve {
 
     fn victim(&mut self, arena: &mut Arena) -> Slot {
         loop {
-            let at = self.hand.or(self.queue.oldest()).expect("the cache is not empty");
+            let at = self
+                .hand
+                .or(self.queue.oldest())
+                .expect("the cache is not empty");
             self.hand = Some(at);
             if arena.mark(at) == 0 {
                 return at;

@@ -15,8 +15,8 @@ pub enum Profile {
     PublicInternet,
 }
 
-/// Round-trip time as a piecewise linear function of the path length. The first part is steeper because short paths
-/// have more detours and more routers per kilometre.
+/// Round-trip time as a piecewise linear function of the path length. The first part is steeper
+/// because short paths have more detours and more routers per kilometre.
 struct LatencyModel {
     base_ms: f64,
     near_ms_per_100_km: f64,
@@ -31,8 +31,8 @@ const NEAR_KM: f64 = 1000.0;
 const LIGHT_MS_PER_100_KM: f64 = 0.979;
 
 impl Profile {
-    /// Backbone: fitted to the public round-trip measurements of two clouds, 2026. Public internet: the same form, not
-    /// validated against these measurements. See the guide, page Network.
+    /// Backbone: fitted to the public round-trip measurements of two clouds, 2026. Public internet:
+    /// the same form, not validated against these measurements. See the guide, page Network.
     const fn latency_model(self) -> LatencyModel {
         match self {
             Self::Backbone => LatencyModel {
@@ -50,8 +50,8 @@ impl Profile {
         }
     }
 
-    /// The typical round-trip time in milliseconds for a path of this many kilometres (≥ 0). For 0 km it is the time
-    /// between two data centres in one city, not the time inside a data centre.
+    /// The typical round-trip time in milliseconds for a path of this many kilometres (≥ 0). For 0
+    /// km it is the time between two data centres in one city, not the time inside a data centre.
     #[must_use]
     pub fn round_trip_ms(self, path_km: f64) -> f64 {
         let model = self.latency_model();
@@ -67,19 +67,24 @@ impl Profile {
         let near_ms = model.near_ms_per_100_km * NEAR_KM / 100.0;
         let ms = (round_trip_ms - model.base_ms).max(0.0);
         let beyond_ms = (ms - near_ms).max(0.0);
-        (ms - beyond_ms) / model.near_ms_per_100_km * 100.0 + beyond_ms / model.far_ms_per_100_km * 100.0
+        (ms - beyond_ms) / model.near_ms_per_100_km * 100.0
+            + beyond_ms / model.far_ms_per_100_km * 100.0
     }
 
-    /// Samples the ratio between the round-trip time of one pair of locations and the typical time. Its logarithm has a
-    /// Laplace distribution, truncated where packets would be faster than light in glass. `uniform` is a random number
-    /// between 0 and 1, exclusive.
+    /// Samples the ratio between the round-trip time of one pair of locations and the typical time.
+    /// Its logarithm has a Laplace distribution, truncated where packets would be faster than light
+    /// in glass. `uniform` is a random number between 0 and 1, exclusive.
     pub fn detour(self, round_trip_ms: f64, uniform: f64) -> f64 {
         let scale = self.latency_model().detour_scale;
         let min_ratio = LIGHT_MS_PER_100_KM * self.path_km(round_trip_ms) / 100.0 / round_trip_ms;
         // `min_ratio` is below 1, so this is the left half of the distribution.
         let truncated_share = 0.5 * exp(ln(min_ratio) / scale);
         let upper_tail = uniform * (1.0 - truncated_share);
-        let log_ratio = if upper_tail < 0.5 { -ln(2.0 * upper_tail) } else { ln(2.0 * (1.0 - upper_tail)) };
+        let log_ratio = if upper_tail < 0.5 {
+            -ln(2.0 * upper_tail)
+        } else {
+            ln(2.0 * (1.0 - upper_tail))
+        };
         exp(scale * log_ratio)
     }
 }
@@ -99,16 +104,18 @@ mod tests {
         assert!((Profile::PublicInternet.round_trip_ms(500.0) - 19.15).abs() < 1e-9);
     }
 
-    /// Measured for 361 pairs (guide, page Network): 50 % are within 6.9 % of the typical round-trip time and 90 %
-    /// within 22 %; here as logarithms, for a path long enough to vary and short enough to be truncated rarely. The
-    /// distribution of the public internet is 0.29/0.20 times as wide.
+    /// Measured for 361 pairs (guide, page Network): 50 % are within 6.9 % of the typical
+    /// round-trip time and 90 % within 22 %; here as logarithms, for a path long enough to vary and
+    /// short enough to be truncated rarely. The distribution of the public internet is 0.29/0.20
+    /// times as wide.
     #[test]
     fn detours_have_the_measured_quantiles() {
         for (profile, widening) in [(Profile::Backbone, 1.0), (Profile::PublicInternet, 1.45)] {
             let mut rng = RngStream::of_trial(6, 0).rng();
             let typical = profile.round_trip_ms(1_000.0);
-            let mut logs: Vec<f64> =
-                (0..100_000).map(|_| profile.detour(typical, rng.sample(Open01)).ln().abs()).collect();
+            let mut logs: Vec<f64> = (0..100_000)
+                .map(|_| profile.detour(typical, rng.sample(Open01)).ln().abs())
+                .collect();
             logs.sort_by(f64::total_cmp);
             let (median, p90) = (logs[50_000], logs[90_000]);
             assert!((median / widening - 0.069).abs() < 0.002, "{median}");
@@ -116,7 +123,8 @@ mod tests {
         }
     }
 
-    /// Invariant: no packet is faster than light in glass along its path, which takes 97.9 ms for 10,000 km and back.
+    /// Invariant: no packet is faster than light in glass along its path, which takes 97.9 ms for
+    /// 10,000 km and back.
     #[test]
     fn no_detour_is_faster_than_light() {
         for profile in [Profile::Backbone, Profile::PublicInternet] {

@@ -1,10 +1,11 @@
-//! A replicated log with majority consensus, as in Raft (Ongaro, Ousterhout, USENIX ATC 2014) or Multi-Paxos. The
-//! leader sends each write to all voters, in order. A write commits when the leader knows that a majority, including
-//! itself, has it in the log. The leader then applies it and notifies the followers of the commit.
+//! A replicated log with majority consensus, as in Raft (Ongaro, Ousterhout, USENIX ATC 2014) or
+//! Multi-Paxos. The leader sends each write to all voters, in order. A write commits when the
+//! leader knows that a majority, including itself, has it in the log. The leader then applies it
+//! and notifies the followers of the commit.
 //!
-//! When the leader fails, the new leader has every write that a majority had. A write without majority acknowledgement
-//! to the old leader is lost, and its client times out. (Raft might still commit it; its client cannot tell the
-//! difference.)
+//! When the leader fails, the new leader has every write that a majority had. A write without
+//! majority acknowledgement to the old leader is lost, and its client times out. (Raft might still
+//! commit it; its client cannot tell the difference.)
 
 mod spec;
 
@@ -37,30 +38,43 @@ impl Consensus {
     ) -> Result<Consensus, ConfigError> {
         let count = placement.count();
         if count > 64 {
-            let problem = format!("the namespace has {count} replicas; `consensus` supports at most 64");
+            let problem =
+                format!("the namespace has {count} replicas; `consensus` supports at most 64");
             return Err(ConfigError::new("leader", problem));
         }
         let replica_at = |field, name: &String| {
             let at = (names.location)(name);
             let replica = placement.at.iter().position(|&replica| Some(replica) == at);
             replica.map(|replica| replica as u16).ok_or_else(|| {
-                ConfigError::new(field, format!("`{name}` is not one of the namespace's replicas"))
+                ConfigError::new(
+                    field,
+                    format!("`{name}` is not one of the namespace's replicas"),
+                )
             })
         };
         let bit_set = |field, names: &[String]| -> Result<u64, ConfigError> {
-            names.iter().try_fold(0, |bits, name| match bit(replica_at(field, name)?) {
-                replica_bit if bits & replica_bit != 0 => {
-                    Err(ConfigError::new(field, format!("`{name}` is listed twice")))
-                }
-                replica_bit => Ok(bits | replica_bit),
-            })
+            names
+                .iter()
+                .try_fold(0, |bits, name| match bit(replica_at(field, name)?) {
+                    replica_bit if bits & replica_bit != 0 => {
+                        Err(ConfigError::new(field, format!("`{name}` is listed twice")))
+                    }
+                    replica_bit => Ok(bits | replica_bit),
+                })
         };
         let leader = replica_at("leader", &spec.leader)?;
-        let (witnesses, learners) =
-            (bit_set("witnesses", &spec.witnesses)?, bit_set("learners", &spec.learners)?);
-        if let Some(name) = spec.learners.iter().find(|name| spec.witnesses.contains(name)) {
-            let problem =
-                format!("`{name}` is both a witness and a learner; remove it from one of the lists");
+        let (witnesses, learners) = (
+            bit_set("witnesses", &spec.witnesses)?,
+            bit_set("learners", &spec.learners)?,
+        );
+        if let Some(name) = spec
+            .learners
+            .iter()
+            .find(|name| spec.witnesses.contains(name))
+        {
+            let problem = format!(
+                "`{name}` is both a witness and a learner; remove it from one of the lists"
+            );
             return Err(ConfigError::new("learners", problem));
         }
         if (witnesses | learners) & bit(leader) != 0 {
@@ -83,15 +97,24 @@ impl Consensus {
             return Err(ConfigError::new("election_timeout", problem));
         }
         let problem = match spec.bounds {
-            Some(_) if spec.reads != ConsensusRead::Local => Some("`bounds` needs `reads = \"local\"`"),
-            Some(bounds) if bounds.throttles_writers() => Some("`waits = \"writer\"` needs `primary-backup`"),
+            Some(_) if spec.reads != ConsensusRead::Local => {
+                Some("`bounds` needs `reads = \"local\"`")
+            }
+            Some(bounds) if bounds.throttles_writers() => {
+                Some("`waits = \"writer\"` needs `primary-backup`")
+            }
             bounds => bounds.and_then(Bounds::problem),
         };
         if let Some(problem) = problem {
             return Err(ConfigError::new("bounds", problem));
         }
         let all_replicas = u64::MAX >> (64 - count);
-        Ok(Consensus { leader, witnesses, voters: all_replicas & !learners, spec: spec.clone() })
+        Ok(Consensus {
+            leader,
+            witnesses,
+            voters: all_replicas & !learners,
+            spec: spec.clone(),
+        })
     }
 
     pub(super) fn coordinator(
@@ -101,9 +124,10 @@ impl Consensus {
         placement: &Placement,
     ) -> LocationIx {
         let replica = match (kind, self.spec.reads) {
-            (ExchangeKind::Read, ConsensusRead::Follower | ConsensusRead::Local | ConsensusRead::Past(_)) => {
-                self.nearest_reader(location, placement)
-            }
+            (
+                ExchangeKind::Read,
+                ConsensusRead::Follower | ConsensusRead::Local | ConsensusRead::Past(_),
+            ) => self.nearest_reader(location, placement),
             _ => self.leader(placement),
         };
         placement.at[usize::from(replica)]
@@ -119,7 +143,12 @@ impl Consensus {
         };
         match self.spec.reads {
             ConsensusRead::Lease | ConsensusRead::Local => {
-                bounds::read(self.spec.bounds, (replica, self.leader(context.placement)), exchange, context);
+                bounds::read(
+                    self.spec.bounds,
+                    (replica, self.leader(context.placement)),
+                    exchange,
+                    context,
+                );
             }
             ConsensusRead::Past(age) => self.read_past(replica, age, exchange, context),
             ConsensusRead::ReadIndex => {
@@ -132,7 +161,9 @@ impl Consensus {
             }
             ConsensusRead::Follower => {
                 let leader = Node::Replica(self.leader(context.placement));
-                context.effects.push(Effect::send(Node::Coordinator, leader, Message::ReadIndex));
+                context
+                    .effects
+                    .push(Effect::send(Node::Coordinator, leader, Message::ReadIndex));
             }
         }
     }
@@ -145,13 +176,17 @@ impl Consensus {
         context: &mut PolicyContext,
     ) {
         match (at, message) {
-            (Node::Replica(replica), message) => self.at_replica(replica, message, exchange, context),
+            (Node::Replica(replica), message) => {
+                self.at_replica(replica, message, exchange, context)
+            }
             (_, Message::ReadIndexReply(version)) => {
                 let replica = self.reader(exchange, context.placement);
-                context.effects.push(Effect::AwaitVersion { replica, version });
+                context
+                    .effects
+                    .push(Effect::AwaitVersion { replica, version });
             }
-            // A coordinator that lost its leadership ignores late responses: the voters have notified it of the new
-            // leader.
+            // A coordinator that lost its leadership ignores late responses: the voters have
+            // notified it of the new leader.
             _ if !self.is_led_by(exchange.coordinator, context.placement) => {}
             (_, Message::Stored { .. }) => self.count_ack(exchange, context),
             (_, Message::LeaderConfirmed) => self.count_confirmation(exchange, context),
@@ -177,20 +212,29 @@ impl Consensus {
         };
         match message {
             Message::Store => {
-                context.effects.push(reply(Message::Stored { by: replica }, Delivery::InOrder));
+                context
+                    .effects
+                    .push(reply(Message::Stored { by: replica }, Delivery::InOrder));
             }
             Message::Apply => context.apply(replica, exchange.key, exchange.version),
             Message::ConfirmLeader if self.spec.reads == ConsensusRead::Log => {
-                context.effects.push(reply(Message::LeaderConfirmed, Delivery::InOrder));
+                context
+                    .effects
+                    .push(reply(Message::LeaderConfirmed, Delivery::InOrder));
             }
-            Message::ConfirmLeader => {
-                context.effects.push(reply(Message::LeaderConfirmed, Delivery::Independent))
-            }
+            Message::ConfirmLeader => context
+                .effects
+                .push(reply(Message::LeaderConfirmed, Delivery::Independent)),
             // A former leader does not know the latest commits.
             Message::ReadIndex if replica != self.leader(context.placement) => {}
             Message::ReadIndex => {
-                let version = context.replicas.version_at(replica, exchange.key, context.now);
-                context.effects.push(reply(Message::ReadIndexReply(version), Delivery::Independent));
+                let version = context
+                    .replicas
+                    .version_at(replica, exchange.key, context.now);
+                context.effects.push(reply(
+                    Message::ReadIndexReply(version),
+                    Delivery::Independent,
+                ));
             }
             Message::CaughtUp => match self.spec.reads {
                 ConsensusRead::Past(age) => self.read_past(replica, age, exchange, context),
@@ -202,10 +246,19 @@ impl Consensus {
 
     /// Answers with the version committed `age` ago, as soon as the replica has it.
     fn read_past(&self, replica: u16, age: Span, exchange: &Exchange, context: &mut PolicyContext) {
-        let version = context.replicas.newest_at(exchange.key, context.now.before(age));
+        let version = context
+            .replicas
+            .newest_at(exchange.key, context.now.before(age));
         context.effects.push(
-            match context.replicas.version_at(replica, exchange.key, context.now) >= version {
-                true => Effect::Reply { version, read_at: context.now },
+            match context
+                .replicas
+                .version_at(replica, exchange.key, context.now)
+                >= version
+            {
+                true => Effect::Reply {
+                    version,
+                    read_at: context.now,
+                },
                 false => Effect::AwaitVersion { replica, version },
             },
         );
@@ -233,7 +286,10 @@ impl Consensus {
         let leader = self.leader(context.placement);
         context.apply(leader, exchange.key, exchange.version);
         context.effects.push(Effect::Commit);
-        context.effects.push(Effect::Reply { version: exchange.version, read_at: context.now });
+        context.effects.push(Effect::Reply {
+            version: exchange.version,
+            read_at: context.now,
+        });
         let others = (0..context.placement.count()).filter(|&replica| replica != leader);
         context.effects.extend(others.map(|replica| Effect::Send {
             from: Node::Coordinator,
@@ -261,7 +317,13 @@ impl Consensus {
     fn send_to_voters(&self, message: Message, delivery: Delivery, context: &mut PolicyContext) {
         let (from, extra_delay) = (Node::Coordinator, Span::ZERO);
         let others = self.other_voters(context.placement).map(Node::Replica);
-        context.effects.extend(others.map(|to| Effect::Send { from, to, message, extra_delay, delivery }));
+        context.effects.extend(others.map(|to| Effect::Send {
+            from,
+            to,
+            message,
+            extra_delay,
+            delivery,
+        }));
     }
 
     fn majority(&self) -> u16 {
@@ -279,13 +341,18 @@ impl Consensus {
     fn nearest_reader(&self, location: LocationIx, placement: &Placement) -> u16 {
         let nearest = placement.nearest[location.index()].iter();
         let can_read = |replica: &&u16| self.witnesses & bit(**replica) == 0;
-        nearest.copied().find(|replica| can_read(&replica)).unwrap_or(self.leader)
+        nearest
+            .copied()
+            .find(|replica| can_read(&replica))
+            .unwrap_or(self.leader)
     }
 
     /// The replica that answers a read at this coordinator.
     fn reader(&self, exchange: &Exchange, placement: &Placement) -> u16 {
         match self.spec.reads {
-            ConsensusRead::Lease | ConsensusRead::ReadIndex | ConsensusRead::Log => self.leader(placement),
+            ConsensusRead::Lease | ConsensusRead::ReadIndex | ConsensusRead::Log => {
+                self.leader(placement)
+            }
             _ => self.nearest_reader(exchange.coordinator, placement),
         }
     }
@@ -306,11 +373,16 @@ impl Consensus {
                 ConsensusRead::Past(_) => Some(Coupling::Past),
                 ConsensusRead::Log => Some(Coupling::Ordered),
                 ConsensusRead::ReadIndex => Some(Coupling::SharedConfirmations),
-                ConsensusRead::Lease | ConsensusRead::Local => self.spec.bounds.map(|_| Coupling::Waits),
+                ConsensusRead::Lease | ConsensusRead::Local => {
+                    self.spec.bounds.map(|_| Coupling::Waits)
+                }
             },
             keeps_history: matches!(self.spec.reads, ConsensusRead::Past(_))
                 || self.spec.bounds.is_some_and(Bounds::needs_history),
-            counts_versions: self.spec.bounds.is_some_and(|bounds| bounds.versions.is_some()),
+            counts_versions: self
+                .spec
+                .bounds
+                .is_some_and(|bounds| bounds.versions.is_some()),
             keeps_message_order: true,
             orders_writes: true,
             leader: Some(self.leader),
@@ -331,7 +403,12 @@ impl Consensus {
     }
 
     #[inline]
-    pub(super) fn asked(&self, exchange: &Exchange, placement: &Placement, mut ask: impl FnMut(u16)) -> u16 {
+    pub(super) fn asked(
+        &self,
+        exchange: &Exchange,
+        placement: &Placement,
+        mut ask: impl FnMut(u16),
+    ) -> u16 {
         ask(self.reader(exchange, placement));
         1
     }

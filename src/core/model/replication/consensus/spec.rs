@@ -21,19 +21,20 @@ pub struct ConsensusSpec {
     /// Locations of replicas that follow the log but do not vote. Writes do not wait for them.
     #[serde(default)]
     pub learners: Vec<String>,
-    /// Election timeout; default 1s. A replica starts an election after one to two times this time without contact to
-    /// the leader.
+    /// Election timeout; default 1s. A replica starts an election after one to two times this time
+    /// without contact to the leader.
     #[serde(default = "defaults::seconds::<1>")]
     pub election_timeout: Span,
-    /// Leader lease: how long the leader may answer reads alone after its last contact with a majority. At most, and by
-    /// default, `election_timeout`, so that two leaders never serve reads at once. Relevant only if faults isolate the
-    /// leader.
+    /// Leader lease: how long the leader may answer reads alone after its last contact with a
+    /// majority. At most, and by default, `election_timeout`, so that two leaders never serve reads
+    /// at once. Relevant only if faults isolate the leader.
     pub lease: Option<Span>,
-    /// Delay before the leader sends the commit notice to the followers; default 0s. Use the heartbeat interval if
-    /// notices travel with the next heartbeat.
+    /// Delay before the leader sends the commit notice to the followers; default 0s. Use the
+    /// heartbeat interval if notices travel with the next heartbeat.
     #[serde(default)]
     pub commit_notice: Span,
-    /// Time a write waits after its majority acknowledgement, as the commit wait of Spanner; default 0s.
+    /// Time a write waits after its majority acknowledgement, as the commit wait of Spanner;
+    /// default 0s.
     #[serde(default)]
     pub commit_wait: Span,
     /// Maximum staleness of reads at followers; needs `reads = "local"`. Default unlimited.
@@ -47,13 +48,14 @@ pub enum ConsensusRead {
     /// By the leader alone while its lease is valid. Linearizable.
     #[default]
     Lease,
-    /// By the leader, after a majority has confirmed its leadership. Each member requests one confirmation at a time;
-    /// reads that arrive meanwhile share the next one. As in etcd, whichever member a client asks. Linearizable.
+    /// By the leader, after a majority has confirmed its leadership. Each member requests one
+    /// confirmation at a time; reads that arrive meanwhile share the next one. As in etcd,
+    /// whichever member a client asks. Linearizable.
     ReadIndex,
     /// By the leader, after a majority has the read in its log. Linearizable.
     Log,
-    /// By the nearest replica, after it has applied everything that the leader had committed when asked; the leader
-    /// needs its lease. As `sync` in ZooKeeper. Linearizable.
+    /// By the nearest replica, after it has applied everything that the leader had committed when
+    /// asked; the leader needs its lease. As `sync` in ZooKeeper. Linearizable.
     Follower,
     /// By the nearest replica, from its applied state. Reads can be stale.
     Local,

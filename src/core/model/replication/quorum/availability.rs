@@ -23,10 +23,12 @@ impl Quorum {
         if exchange.kind == ExchangeKind::Read {
             return self.asked(exchange, placement, add) > count;
         }
-        self.homes(exchange.key, placement).iter().for_each(&mut add);
+        self.homes(exchange.key, placement)
+            .iter()
+            .for_each(&mut add);
         let coordinator = placement.nearest_to(exchange.coordinator);
-        self.regions
-            .as_ref()
-            .map_or(count < self.w, |regions| !regions.has_enough(self.scope, coordinator, self.w, available))
+        self.regions.as_ref().map_or(count < self.w, |regions| {
+            !regions.has_enough(self.scope, coordinator, self.w, available)
+        })
     }
 }

@@ -22,14 +22,14 @@ pub(super) fn copies(spec: &QuorumSpec, placement: &Placement) -> Result<u16, Co
     Err(ConfigError::new("n", problem))
 }
 
-/// Checks for contradictory parameters. `readable` is the smallest number of replicas that a read can ask.
+/// Checks for contradictory parameters. `readable` is the smallest number of replicas that a read
+/// can ask.
 pub(super) fn check(spec: &QuorumSpec, n: u16, all: u16, readable: u16) -> Result<(), ConfigError> {
     let invalid = |field, problem: &str| Err(ConfigError::new(field, problem));
     let repairs = spec.read_repair != ReadRepair::None;
     let uses_bit_sets = repairs || spec.sloppy || spec.hints.is_some() || spec.hedge.is_some();
     if all > 64 && (uses_bit_sets || spec.scope != Scope::All) {
-        let problem =
-            "read repair, hints, hedged reads, regions and sloppy quorums support at most 64 replicas";
+        let problem = "read repair, hints, hedged reads, regions and sloppy quorums support at most 64 replicas";
         return invalid("n", problem);
     }
     if spec.read_repair == ReadRepair::Blocking && spec.r == 1 {
@@ -48,7 +48,8 @@ pub(super) fn check(spec: &QuorumSpec, n: u16, all: u16, readable: u16) -> Resul
         return invalid("writes_to", problem);
     }
     if spec.scope != Scope::All && (spec.coordinator != Coordinator::Nearest || spec.sloppy) {
-        let problem = "`scope` needs `coordinator = \"nearest\"` and cannot be combined with `sloppy`";
+        let problem =
+            "`scope` needs `coordinator = \"nearest\"` and cannot be combined with `sloppy`";
         return invalid("scope", problem);
     }
     if spec.reads_to == ReadsTo::Random && spec.scope != Scope::All {
@@ -56,7 +57,8 @@ pub(super) fn check(spec: &QuorumSpec, n: u16, all: u16, readable: u16) -> Resul
         return invalid("reads_to", problem);
     }
     if spec.regions.is_some() && spec.scope == Scope::All {
-        let problem = "`regions` needs `scope = \"local\"` or \"each\"; set `scope` or remove `regions`";
+        let problem =
+            "`regions` needs `scope = \"local\"` or \"each\"; set `scope` or remove `regions`";
         return invalid("regions", problem);
     }
     if spec.hedge.is_some() && (spec.reads_to == ReadsTo::All || spec.r >= readable) {
@@ -67,8 +69,10 @@ pub(super) fn check(spec: &QuorumSpec, n: u16, all: u16, readable: u16) -> Resul
     if let Some(problem) = spec.hedge.and_then(HedgeAfter::problem) {
         return invalid("hedge", &problem);
     }
-    let contacts =
-        spec.anti_entropy.as_ref().and_then(|contacts| contacts.problem(if spec.sloppy { n } else { all }));
+    let contacts = spec
+        .anti_entropy
+        .as_ref()
+        .and_then(|contacts| contacts.problem(if spec.sloppy { n } else { all }));
     if let Some(error) = contacts {
         return invalid("anti_entropy", &error.problem);
     }

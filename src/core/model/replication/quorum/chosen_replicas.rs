@@ -18,14 +18,25 @@ impl Quorum {
         placement: &Placement,
         ask: impl FnMut(u16),
     ) -> u16 {
-        match (self.reads_to, self.region_of(exchange.coordinator, placement)) {
+        match (
+            self.reads_to,
+            self.region_of(exchange.coordinator, placement),
+        ) {
             (ReadsTo::All, None) => self.homes(exchange.key, placement).iter().for_each(ask),
             (ReadsTo::All, Some(region)) => regions::members(region).for_each(ask),
             (ReadsTo::Nearest, _) => {
-                self.readable(exchange, placement).take(usize::from(self.r)).for_each(ask);
+                self.readable(exchange, placement)
+                    .take(usize::from(self.r))
+                    .for_each(ask);
             }
             (ReadsTo::Random, _) => {
-                choose_random(exchange, placement, self.r, self.homes(exchange.key, placement), ask);
+                choose_random(
+                    exchange,
+                    placement,
+                    self.r,
+                    self.homes(exchange.key, placement),
+                    ask,
+                );
             }
         }
         self.r
@@ -33,10 +44,16 @@ impl Quorum {
 
     /// The replicas that a read can ask, nearest first.
     #[inline]
-    fn readable(&self, exchange: &Exchange, placement: &Placement) -> impl Iterator<Item = u16> + Clone {
+    fn readable(
+        &self,
+        exchange: &Exchange,
+        placement: &Placement,
+    ) -> impl Iterator<Item = u16> + Clone {
         let homes = self.homes(exchange.key, placement);
         let region = self.region_of(exchange.coordinator, placement);
-        let nearest = placement.nearest[exchange.coordinator.index()].iter().copied();
+        let nearest = placement.nearest[exchange.coordinator.index()]
+            .iter()
+            .copied();
         nearest.filter(move |&replica| {
             region.map_or(homes.contains(replica), |region| region & bit(replica) != 0)
         })
@@ -45,7 +62,11 @@ impl Quorum {
     /// The home replicas of a key. A sloppy quorum has the same ones for all keys.
     #[inline]
     pub(super) fn homes(&self, key: KeyId, placement: &Placement) -> Homes {
-        if self.has_ring { Homes::on_ring(key, self.n, placement.count()) } else { Homes::all(self.n) }
+        if self.has_ring {
+            Homes::on_ring(key, self.n, placement.count())
+        } else {
+            Homes::all(self.n)
+        }
     }
 
     /// Whether a replica may store a key.
@@ -58,14 +79,23 @@ impl Quorum {
         self.sloppy || self.homes(key, placement).contains(replica)
     }
 
-    /// The replicas in the region of a coordinator as a bit set; `None` if the scope is all replicas.
+    /// The replicas in the region of a coordinator as a bit set; `None` if the scope is all
+    /// replicas.
     #[inline]
     fn region_of(&self, coordinator: LocationIx, placement: &Placement) -> Option<u64> {
-        self.regions.as_ref().map(|regions| regions.of(placement.nearest_to(coordinator)))
+        self.regions
+            .as_ref()
+            .map(|regions| regions.of(placement.nearest_to(coordinator)))
     }
 
-    /// The home replica, or its stand-in if the quorum is sloppy and the home replica is known to be down.
-    pub(super) fn home_or_stand_in(&self, home: u16, exchange: &Exchange, placement: &Placement) -> u16 {
+    /// The home replica, or its stand-in if the quorum is sloppy and the home replica is known to
+    /// be down.
+    pub(super) fn home_or_stand_in(
+        &self,
+        home: u16,
+        exchange: &Exchange,
+        placement: &Placement,
+    ) -> u16 {
         match self.sloppy && placement.is_known_down(exchange.coordinator, home) {
             true => self.stand_in(home, placement),
             false => home,
@@ -78,7 +108,8 @@ impl Quorum {
         self.n + home % others
     }
 
-    /// Sends a hedged read to a replica not asked so far: the nearest one, or a random one if reads go to random replicas.
+    /// Sends a hedged read to a replica not asked so far: the nearest one, or a random one if reads
+    /// go to random replicas.
     pub(super) fn send_hedged_read(&self, exchange: &Exchange, context: &mut PolicyContext) {
         if exchange.responses >= self.r {
             return;
@@ -92,20 +123,24 @@ impl Quorum {
             .map(|replica| self.home_or_stand_in(replica, exchange, placement))
             .filter(|&replica| !placement.is_known_down(exchange.coordinator, replica));
         let skipped = match self.reads_to {
-            ReadsTo::Random => {
-                exchange.rng_stream.named("hedge").rng().random_range(0..others.clone().count().max(1))
-            }
+            ReadsTo::Random => exchange
+                .rng_stream
+                .named("hedge")
+                .rng()
+                .random_range(0..others.clone().count().max(1)),
             ReadsTo::All | ReadsTo::Nearest => 0,
         };
         if let Some(next) = { others }.nth(skipped) {
-            context.effects.push(send(Node::Coordinator, next, Message::Read));
+            context
+                .effects
+                .push(send(Node::Coordinator, next, Message::Read));
         }
     }
 }
 
-/// Chooses `needed` of the home replicas at random, all subsets equally likely (selection sampling; Knuth,
-/// TAOCP 2, algorithm 3.4.2 S). Replicas that the coordinator knows to be down are chosen only if the others do not
-/// suffice.
+/// Chooses `needed` of the home replicas at random, all subsets equally likely (selection sampling;
+/// Knuth, TAOCP 2, algorithm 3.4.2 S). Replicas that the coordinator knows to be down are chosen
+/// only if the others do not suffice.
 pub(super) fn choose_random(
     exchange: &Exchange,
     placement: &Placement,

@@ -1,5 +1,5 @@
-//! Hinted handoff (DeCandia et al., SOSP 2007, section 4.6): another node stores a write for a replica that missed it,
-//! and delivers it when the replica is back.
+//! Hinted handoff (DeCandia et al., SOSP 2007, section 4.6): another node stores a write for a
+//! replica that missed it, and delivers it when the replica is back.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -17,13 +17,14 @@ pub struct HintsSpec {
     /// Timeout after which a replica without acknowledgement has missed a write; default 2s.
     #[serde(default = "defaults::seconds::<2>")]
     pub after: Span,
-    /// No hints are stored for a replica that the coordinator has known to be down for longer than this, as
-    /// `max_hint_window` in Cassandra; default unlimited.
+    /// No hints are stored for a replica that the coordinator has known to be down for longer than
+    /// this, as `max_hint_window` in Cassandra; default unlimited.
     pub window: Option<Span>,
     /// Age, counted from the start of the write, at which a hint is dropped; default never.
     pub expire_after: Option<Span>,
-    /// Interval between delivery attempts; default 10s. An attempt is skipped while an earlier one is still in transit
-    /// or queued at the replica, as in Cassandra, whose hint dispatcher waits for the acknowledgement.
+    /// Interval between delivery attempts; default 10s. An attempt is skipped while an earlier one
+    /// is still in transit or queued at the replica, as in Cassandra, whose hint dispatcher waits
+    /// for the acknowledgement.
     #[serde(default = "defaults::seconds::<10>")]
     pub retry: Span,
     /// Maximum rate at which one node delivers hints to a replica; default unlimited.
@@ -35,14 +36,18 @@ impl HintsSpec {
     pub(super) fn problem(&self) -> Option<&'static str> {
         match (self.retry, self.rate) {
             (Span::ZERO, _) => Some("`retry` must be longer than 0s"),
-            (_, Some(rate)) if rate.as_per_second() <= 0.0 => Some("`rate` must be greater than 0/s"),
+            (_, Some(rate)) if rate.as_per_second() <= 0.0 => {
+                Some("`rate` must be greater than 0/s")
+            }
             _ => None,
         }
     }
 
     /// Whether to store hints for this replica.
     pub(super) fn applies_to(&self, home: u16, exchange: &Exchange, placement: &Placement) -> bool {
-        let down_for = exchange.begun.since(placement.down_since(exchange.coordinator, home));
+        let down_for = exchange
+            .begun
+            .since(placement.down_since(exchange.coordinator, home));
         self.window.is_none_or(|window| down_for <= window)
     }
 
@@ -55,11 +60,18 @@ impl HintsSpec {
         });
     }
 
-    /// Delivers the hint, unless the replica is known to be down or a delivery is in transit, and schedules the next
-    /// check.
-    pub(super) fn hand_off(&self, holder: Node, home: u16, exchange: &Exchange, context: &mut PolicyContext) {
+    /// Delivers the hint, unless the replica is known to be down or a delivery is in transit, and
+    /// schedules the next check.
+    pub(super) fn hand_off(
+        &self,
+        holder: Node,
+        home: u16,
+        exchange: &Exchange,
+        context: &mut PolicyContext,
+    ) {
         let age = context.now.since(exchange.begun);
-        let is_over = context.now >= Time::END || self.expire_after.is_some_and(|after| age > after);
+        let is_over =
+            context.now >= Time::END || self.expire_after.is_some_and(|after| age > after);
         if is_over || context.holds(home, exchange) {
             return;
         }
@@ -70,7 +82,13 @@ impl HintsSpec {
                 None => Delivery::Independent,
             };
             let (from, to, message) = (holder, Node::Replica(home), Message::Store);
-            context.effects.push(Effect::Send { from, to, message, extra_delay: Span::ZERO, delivery });
+            context.effects.push(Effect::Send {
+                from,
+                to,
+                message,
+                extra_delay: Span::ZERO,
+                delivery,
+            });
         }
         self.schedule_delivery(holder, home, context);
     }

@@ -1,6 +1,6 @@
-//! Leaderless replication with N, R and W, as in Dynamo (DeCandia et al., SOSP 2007) and modelled by PBS (Bailis et
-//! al., VLDB 2012). A write commits when its W-th acknowledgement, counted as the scope defines, reaches the
-//! coordinator. Reads change replicas only through read repair.
+//! Leaderless replication with N, R and W, as in Dynamo (DeCandia et al., SOSP 2007) and modelled
+//! by PBS (Bailis et al., VLDB 2012). A write commits when its W-th acknowledgement, counted as the
+//! scope defines, reaches the coordinator. Reads change replicas only through read repair.
 
 mod availability;
 mod check;
@@ -44,7 +44,8 @@ pub struct Quorum {
     read_repair: ReadRepair,
     pub(super) hints: Option<HintsSpec>,
     sloppy: bool,
-    /// Whether there are more replicas than copies, and different keys have different home replicas.
+    /// Whether there are more replicas than copies, and different keys have different home
+    /// replicas.
     has_ring: bool,
     pub(super) anti_entropy: Option<ContactsSpec>,
     pub(super) hedge: Option<HedgeAfter>,
@@ -70,17 +71,24 @@ impl Quorum {
         };
         for (name, value) in [("r", spec.r), ("w", spec.w)] {
             if value == 0 || value > n {
-                let problem =
-                    format!("`{name}` is {value}; it must be from 1 to n, the number of replicas ({n})");
+                let problem = format!(
+                    "`{name}` is {value}; it must be from 1 to n, the number of replicas ({n})"
+                );
                 return Err(ConfigError::new(name, problem));
             }
         }
-        check(spec, n, placement.count(), regions.as_ref().map_or(n, Regions::smallest))?;
+        check(
+            spec,
+            n,
+            placement.count(),
+            regions.as_ref().map_or(n, Regions::smallest),
+        )?;
         let coordinator = match &spec.coordinator {
             Coordinator::Nearest => CoordinatorPlace::Nearest,
             Coordinator::Local => CoordinatorPlace::Local,
             Coordinator::At(name) => {
-                let unknown = || ConfigError::new("coordinator", format!("unknown location `{name}`"));
+                let unknown =
+                    || ConfigError::new("coordinator", format!("unknown location `{name}`"));
                 CoordinatorPlace::At((names.location)(name).ok_or_else(unknown)?)
             }
         };
@@ -126,11 +134,20 @@ impl Quorum {
         let placement = context.placement;
         self.asked(exchange, placement, |replica| {
             let replica = self.home_or_stand_in(replica, exchange, placement);
-            context.effects.push(send(Node::Coordinator, replica, Message::Read));
+            context
+                .effects
+                .push(send(Node::Coordinator, replica, Message::Read));
         });
         let latencies = context.read_latencies;
-        if let Some(after) = self.hedge.and_then(|after| latencies.hedge_delay(exchange.coordinator, after)) {
-            context.effects.push(Effect::StartTimer { at: Node::Coordinator, after, timer: Timer::Hedge });
+        if let Some(after) = self
+            .hedge
+            .and_then(|after| latencies.hedge_delay(exchange.coordinator, after))
+        {
+            context.effects.push(Effect::StartTimer {
+                at: Node::Coordinator,
+                after,
+                timer: Timer::Hedge,
+            });
         }
     }
 
@@ -138,19 +155,25 @@ impl Quorum {
         let homes = self.homes(exchange.key, context.placement);
         if self.writes_to == WritesTo::Random {
             choose_random(exchange, context.placement, self.w, homes, |replica| {
-                context.effects.push(send(Node::Coordinator, replica, Message::Store));
+                context
+                    .effects
+                    .push(send(Node::Coordinator, replica, Message::Store));
             });
         } else if let Some(regions) = &self.regions {
             regions.send(exchange, context);
         } else {
             for home in homes.iter() {
                 let replica = self.home_or_stand_in(home, exchange, context.placement);
-                context.effects.push(send(Node::Coordinator, replica, Message::Store));
+                context
+                    .effects
+                    .push(send(Node::Coordinator, replica, Message::Store));
             }
         }
         if let Some(hints) = &self.hints {
             let (at, after, timer) = (Node::Coordinator, hints.after, Timer::AckTimeout);
-            context.effects.push(Effect::StartTimer { at, after, timer });
+            context
+                .effects
+                .push(Effect::StartTimer { at, after, timer });
         }
         if let Some(contacts) = &self.anti_entropy {
             epidemic::schedule_contact(contacts, homes, exchange, context);
@@ -167,7 +190,10 @@ impl Quorum {
         match (at, message) {
             (
                 _,
-                Message::Timer(Timer::Contact) | Message::Spread | Message::Revive(_) | Message::Pull { .. },
+                Message::Timer(Timer::Contact)
+                | Message::Spread
+                | Message::Revive(_)
+                | Message::Pull { .. },
             ) => {
                 if let Some(contacts) = &self.anti_entropy {
                     let homes = self.homes(exchange.key, context.placement);
@@ -183,11 +209,17 @@ impl Quorum {
                     hints.hand_off(holder, home, exchange, context);
                 }
             }
-            (Node::Coordinator, Message::Timer(Timer::AckTimeout)) => self.store_hints(exchange, context),
-            (Node::Coordinator, Message::Timer(Timer::Hedge)) => self.send_hedged_read(exchange, context),
+            (Node::Coordinator, Message::Timer(Timer::AckTimeout)) => {
+                self.store_hints(exchange, context)
+            }
+            (Node::Coordinator, Message::Timer(Timer::Hedge)) => {
+                self.send_hedged_read(exchange, context)
+            }
             (Node::Replica(replica), Message::Relay) => {
                 answer(replica, Message::Store, exchange, context);
-                self.regions.iter().for_each(|regions| regions.forward(replica, context));
+                self.regions
+                    .iter()
+                    .for_each(|regions| regions.forward(replica, context));
             }
             (Node::Replica(replica), message) => answer(replica, message, exchange, context),
             (Node::Coordinator, Message::ReadReply { .. }) => {
@@ -201,8 +233,8 @@ impl Quorum {
         }
     }
 
-    /// Handles the acknowledgement of a write. A replica that received the write twice, once as a hint, acknowledges
-    /// twice but counts once.
+    /// Handles the acknowledgement of a write. A replica that received the write twice, once as a
+    /// hint, acknowledges twice but counts once.
     fn receive_ack(&self, by: u16, exchange: &mut Exchange, context: &mut PolicyContext) {
         if exchange.responded & bit(by) != 0 {
             return;
@@ -212,14 +244,27 @@ impl Quorum {
             return acknowledge(exchange, self.w, context);
         };
         let replica = context.placement.nearest_to(exchange.coordinator);
-        let has_enough = |acknowledged| regions.has_enough(self.scope, replica, self.w, acknowledged);
+        let has_enough =
+            |acknowledged| regions.has_enough(self.scope, replica, self.w, acknowledged);
         exchange.responded |= bit(by);
         commit_if(has_enough(exchange.responded), exchange, context);
     }
 
     /// Handles a replica's response to a read.
-    fn receive_read_reply(&self, message: Message, exchange: &mut Exchange, context: &mut PolicyContext) {
-        let Message::ReadReply { by, version, read_at } = message else { return };
+    fn receive_read_reply(
+        &self,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        let Message::ReadReply {
+            by,
+            version,
+            read_at,
+        } = message
+        else {
+            return;
+        };
         let is_late = exchange.responses >= self.r;
         // A replica that a hedged read asked twice counts once.
         let is_duplicate = exchange.responded & bit(by) != 0;
@@ -232,8 +277,11 @@ impl Quorum {
         }
         let stale = exchange.responded & !exchange.up_to_date;
         if self.read_repair != ReadRepair::None && stale != 0 {
-            let stale_replicas = (0..context.placement.count()).filter(|&replica| stale & bit(replica) != 0);
-            context.effects.extend(stale_replicas.map(|to| send(Node::Coordinator, to, Message::Store)));
+            let stale_replicas =
+                (0..context.placement.count()).filter(|&replica| stale & bit(replica) != 0);
+            context
+                .effects
+                .extend(stale_replicas.map(|to| send(Node::Coordinator, to, Message::Store)));
         }
         match self.read_repair {
             ReadRepair::Blocking if stale != 0 => {}
@@ -251,7 +299,9 @@ impl Quorum {
     /// Handles the acknowledgement of a read repair.
     fn receive_repair_ack(&self, by: u16, exchange: &mut Exchange, context: &mut PolicyContext) {
         exchange.up_to_date |= bit(by);
-        if self.read_repair == ReadRepair::Blocking && exchange.responded & !exchange.up_to_date == 0 {
+        if self.read_repair == ReadRepair::Blocking
+            && exchange.responded & !exchange.up_to_date == 0
+        {
             reply(exchange, context);
         }
     }
@@ -260,15 +310,22 @@ impl Quorum {
     fn store_hints(&self, exchange: &Exchange, context: &mut PolicyContext) {
         let Some(hints) = &self.hints else { return };
         let placement = context.placement;
-        let needs_hint =
-            |&home: &u16| exchange.responded & bit(home) == 0 && hints.applies_to(home, exchange, placement);
-        for home in self.homes(exchange.key, placement).iter().filter(needs_hint) {
+        let needs_hint = |&home: &u16| {
+            exchange.responded & bit(home) == 0 && hints.applies_to(home, exchange, placement)
+        };
+        for home in self
+            .homes(exchange.key, placement)
+            .iter()
+            .filter(needs_hint)
+        {
             let stand_in = self.stand_in(home, placement);
             let holder = match self.sloppy {
                 true => {
                     // The stand-in may already have the write, as the stand-in for another replica.
                     if exchange.responded & bit(stand_in) == 0 {
-                        context.effects.push(send(Node::Coordinator, stand_in, Message::Store));
+                        context
+                            .effects
+                            .push(send(Node::Coordinator, stand_in, Message::Store));
                     }
                     Node::Replica(stand_in)
                 }
@@ -279,11 +336,16 @@ impl Quorum {
     }
 
     pub(super) fn capabilities(&self) -> Capabilities {
-        let is_plain = self.hedge.is_none() && self.read_repair != ReadRepair::Blocking && !self.sloppy;
+        let is_plain =
+            self.hedge.is_none() && self.read_repair != ReadRepair::Blocking && !self.sloppy;
         let reaches_replicas = self.writes_to == WritesTo::All || self.anti_entropy.is_some();
         Capabilities {
             reaches_all: reaches_replicas && !self.sloppy && !self.has_ring,
-            reads: if is_plain { ReadPath::Collected } else { ReadPath::AfterStep },
+            reads: if is_plain {
+                ReadPath::Collected
+            } else {
+                ReadPath::AfterStep
+            },
             reads_are_fresh: self.is_strict() && !self.sloppy && !self.forgets_deletes(),
             coupled: (self.read_repair != ReadRepair::None).then_some(Coupling::Repairs),
             merges: matches!(self.coordinator, CoordinatorPlace::Nearest)
@@ -293,23 +355,27 @@ impl Quorum {
         }
     }
 
-    /// Whether reads can miss the writes that a replica never receives after a fault. Reads of a strict quorum find each
-    /// write at another replica.
+    /// Whether reads can miss the writes that a replica never receives after a fault. Reads of a
+    /// strict quorum find each write at another replica.
     pub(super) fn keeps_gaps(&self) -> bool {
-        let repairs =
-            self.hints.is_some() || self.anti_entropy.is_some() || self.read_repair != ReadRepair::None;
+        let repairs = self.hints.is_some()
+            || self.anti_entropy.is_some()
+            || self.read_repair != ReadRepair::None;
         !self.is_strict() && !repairs
     }
 
     pub(super) fn forgets_deletes(&self) -> bool {
-        self.anti_entropy.as_ref().is_some_and(|contacts| contacts.tombstones.is_some())
+        self.anti_entropy
+            .as_ref()
+            .is_some_and(|contacts| contacts.tombstones.is_some())
     }
 
     fn is_strict(&self) -> bool {
         self.regions.is_none() && self.r + self.w > self.n
     }
 
-    /// Whether a write consists only of W acknowledgements from all replicas, and a read of one round.
+    /// Whether a write consists only of W acknowledgements from all replicas, and a read of one
+    /// round.
     pub(super) fn is_isolable(&self) -> bool {
         let has_one_round = self.hedge.is_none() && self.read_repair != ReadRepair::Blocking;
         has_one_round
@@ -337,5 +403,8 @@ const fn send(from: Node, to: u16, message: Message) -> Effect {
 }
 
 fn reply(exchange: &Exchange, context: &mut PolicyContext) {
-    context.effects.push(Effect::Reply { version: exchange.version, read_at: exchange.read_at });
+    context.effects.push(Effect::Reply {
+        version: exchange.version,
+        read_at: exchange.read_at,
+    });
 }

@@ -22,7 +22,9 @@ impl Regions {
         known: &Names,
     ) -> Result<Regions, ConfigError> {
         let replicas_at = |at: LocationIx| {
-            let replicas = (0..).zip(&placement.at).filter(|&(_, &replica)| replica == at);
+            let replicas = (0..)
+                .zip(&placement.at)
+                .filter(|&(_, &replica)| replica == at);
             replicas.fold(0, |bits, (replica, _)| bits | bit(replica))
         };
         let mut regions = Vec::new();
@@ -65,8 +67,9 @@ impl Regions {
         let (inside, count) = (all.count_ones(), placement.count());
         if inside != u32::from(count) {
             let outside = u32::from(count) - inside;
-            let problem =
-                format!("{outside} of {count} replicas are in no region; add their locations to `regions`");
+            let problem = format!(
+                "{outside} of {count} replicas are in no region; add their locations to `regions`"
+            );
             return Err(ConfigError::new("regions", problem));
         }
         let regions = Regions(regions);
@@ -85,29 +88,41 @@ impl Regions {
 
     /// The number of replicas in the smallest region.
     pub(super) fn smallest(&self) -> u16 {
-        self.0.iter().map(|region| region.count_ones() as u16).min().unwrap_or(0)
+        self.0
+            .iter()
+            .map(|region| region.count_ones() as u16)
+            .min()
+            .unwrap_or(0)
     }
 
     /// The replicas in the same region as this one.
     pub(super) fn of(&self, replica: u16) -> u64 {
-        self.0.iter().copied().find(|region| region & bit(replica) != 0).unwrap_or(0)
+        self.0
+            .iter()
+            .copied()
+            .find(|region| region & bit(replica) != 0)
+            .unwrap_or(0)
     }
 
-    /// Sends a write to each replica in the region of the coordinator. In every other region, one random replica that is not
-    /// known to be down receives it and forwards it to the others, as in Cassandra (`StorageProxy.pickReplica`).
+    /// Sends a write to each replica in the region of the coordinator. In every other region, one
+    /// random replica that is not known to be down receives it and forwards it to the others, as in
+    /// Cassandra (`StorageProxy.pickReplica`).
     pub(super) fn send(&self, exchange: &Exchange, context: &mut PolicyContext) {
-        let PolicyContext { placement, effects, .. } = context;
+        let PolicyContext {
+            placement, effects, ..
+        } = context;
         let own = self.of(placement.nearest_to(exchange.coordinator));
         let mut rng = exchange.rng_stream.named("relay").rng();
         for &region in &self.0 {
-            let mut send =
-                |to, message| effects.push(Effect::send(Node::Coordinator, Node::Replica(to), message));
+            let mut send = |to, message| {
+                effects.push(Effect::send(Node::Coordinator, Node::Replica(to), message))
+            };
             if region == own {
                 members(region).for_each(|replica| send(replica, Message::Store));
                 continue;
             }
-            let mut available =
-                members(region).filter(|&replica| !placement.is_known_down(exchange.coordinator, replica));
+            let mut available = members(region)
+                .filter(|&replica| !placement.is_known_down(exchange.coordinator, replica));
             let count = available.clone().count();
             if count > 0
                 && let Some(replica) = available.nth(rng.random_range(0..count))
@@ -125,7 +140,13 @@ impl Regions {
     }
 
     /// Whether a write coordinated by this replica has enough acknowledgements.
-    pub(super) fn has_enough(&self, scope: Scope, coordinator: u16, needed: u16, acknowledged: u64) -> bool {
+    pub(super) fn has_enough(
+        &self,
+        scope: Scope,
+        coordinator: u16,
+        needed: u16,
+        acknowledged: u64,
+    ) -> bool {
         let is_quorum = |region: u64| (acknowledged & region).count_ones() >= u32::from(needed);
         match scope {
             Scope::Each => self.0.iter().copied().all(is_quorum),
@@ -134,7 +155,8 @@ impl Regions {
     }
 }
 
-/// The replicas in a bit set, in the order in which both executions count answers of the same instant.
+/// The replicas in a bit set, in the order in which both executions count answers of the same
+/// instant.
 pub(super) fn members(region: u64) -> impl Iterator<Item = u16> + Clone {
     (0..64).filter(move |&replica| region & bit(replica) != 0)
 }

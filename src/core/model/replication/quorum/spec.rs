@@ -11,9 +11,10 @@ use crate::stats::HedgeAfter;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QuorumSpec {
-    /// N, the number of replicas that store each key; default all. Of more replicas, N successive ones store a key, as on
-    /// a ring: the first key begins at the first replica, the second key at the second one. With `sloppy`, the first N
-    /// store all keys, and the others stand in for those that are down.
+    /// N, the number of replicas that store each key; default all. Of more replicas, N successive
+    /// ones store a key, as on a ring: the first key begins at the first replica, the second key at
+    /// the second one. With `sloppy`, the first N store all keys, and the others stand in for those
+    /// that are down.
     pub n: Option<u16>,
     /// R, the number of responses that a read waits for; 1 to N.
     pub r: u16,
@@ -38,14 +39,14 @@ pub struct QuorumSpec {
     pub read_repair: ReadRepair,
     /// Hinted handoff: stores writes for replicas that missed them; default off.
     pub hints: Option<HintsSpec>,
-    /// Sloppy quorum: whether other replicas stand in for home replicas that are down; default false. Requires `n` and
-    /// `hints`.
+    /// Sloppy quorum: whether other replicas stand in for home replicas that are down; default
+    /// false. Requires `n` and `hints`.
     #[serde(default)]
     pub sloppy: bool,
     /// Anti-entropy: replicas periodically compare their data in pairs; default off.
     pub anti_entropy: Option<ContactsSpec>,
-    /// Hedged reads: a read without enough responses after this time contacts one more replica, as with
-    /// `speculative_retry` in Cassandra; default off.
+    /// Hedged reads: a read without enough responses after this time contacts one more replica, as
+    /// with `speculative_retry` in Cassandra; default off.
     pub hedge: Option<HedgeAfter>,
 }
 
@@ -82,7 +83,8 @@ pub enum WritesTo {
     /// All N.
     #[default]
     All,
-    /// W random replicas; the others never receive the write (a non-expanding quorum, for teaching).
+    /// W random replicas; the others never receive the write (a non-expanding quorum, for
+    /// teaching).
     Random,
 }
 
@@ -93,10 +95,11 @@ pub enum Scope {
     /// All replicas.
     #[default]
     All,
-    /// Replicas in the coordinator's region: R or W of them must respond, as with LOCAL_QUORUM in Cassandra.
-    Local,
-    /// Writes wait for W replicas in each region, reads for R in the coordinator's region, as with EACH_QUORUM in
+    /// Replicas in the coordinator's region: R or W of them must respond, as with LOCAL_QUORUM in
     /// Cassandra.
+    Local,
+    /// Writes wait for W replicas in each region, reads for R in the coordinator's region, as with
+    /// EACH_QUORUM in Cassandra.
     Each,
 }
 

@@ -31,7 +31,9 @@ impl Visitor<'_> for ColumnVisitor {
     fn visit_i64<E: Error>(self, number: i64) -> Result<Column, E> {
         match usize::try_from(number) {
             Ok(number) if number > 0 => Ok(Column::Number(number)),
-            _ => Err(E::custom(format!("invalid column number {number}\nhelp: column numbers start at 1"))),
+            _ => Err(E::custom(format!(
+                "invalid column number {number}\nhelp: column numbers start at 1"
+            ))),
         }
     }
 }

@@ -68,16 +68,36 @@ impl CompactRow {
 
     #[inline]
     fn with_ttls(&self, ttl: Option<Span>, expires: Option<Span>) -> ReplayedRow {
-        let &CompactRow { at, key, location, kind, .. } = self;
+        let &CompactRow {
+            at,
+            key,
+            location,
+            kind,
+            ..
+        } = self;
         let location = (location != NO_LOCATION).then_some(location);
-        ReplayedRow { at, location, kind, key, ttl, expires }
+        ReplayedRow {
+            at,
+            location,
+            kind,
+            key,
+            ttl,
+            expires,
+        }
     }
 }
 
 impl CompactRows {
     /// Adds a row. Does nothing if there are already as many as may be kept in memory.
     pub fn push(&mut self, row: ReplayedRow) {
-        let ReplayedRow { at, location, kind, key, ttl, expires } = row;
+        let ReplayedRow {
+            at,
+            location,
+            kind,
+            key,
+            ttl,
+            expires,
+        } = row;
         if self.rows.len() < COMPACT_TRACE_ROWS {
             let location = location.unwrap_or(NO_LOCATION);
             let given_ttls = match (ttl, expires) {
@@ -86,27 +106,41 @@ impl CompactRows {
                 (None, Some(_)) => GivenTtls::Value,
                 (Some(_), Some(_)) => GivenTtls::Both,
             };
-            self.rows.push(CompactRow { at, key, location, kind, given_ttls });
+            self.rows.push(CompactRow {
+                at,
+                key,
+                location,
+                kind,
+                given_ttls,
+            });
             self.ttls.extend(ttl.into_iter().chain(expires));
         }
     }
 
-    /// Spreads rows with the same time evenly over `period`, in their order, but not beyond the next row or the horizon.
+    /// Spreads rows with the same time evenly over `period`, in their order, but not beyond the
+    /// next row or the horizon.
     pub fn spread(&mut self, period: Span, horizon: Time) {
         let mut next = horizon;
-        for instant in self.rows.chunk_by_mut(|one, other| one.at == other.at).rev() {
+        for instant in self
+            .rows
+            .chunk_by_mut(|one, other| one.at == other.at)
+            .rev()
+        {
             let at = instant[0].at;
             let (count, period) = (instant.len() as u128, period.min(next.since(at)));
             for (index, row) in (0..).zip(instant) {
-                row.at = at + Span::from_nanos((u128::from(period.as_nanos()) * index / count) as u64);
+                row.at =
+                    at + Span::from_nanos((u128::from(period.as_nanos()) * index / count) as u64);
             }
             next = at;
         }
     }
 
-    /// Whether there are many rows, reads and writes, all at multiples of `period`, and some of them at the same one.
+    /// Whether there are many rows, reads and writes, all at multiples of `period`, and some of
+    /// them at the same one.
     pub fn coincide(&self, period: Span) -> bool {
-        let is_multiple = |row: &CompactRow| row.at.as_nanos().is_multiple_of(period.as_nanos().max(1));
+        let is_multiple =
+            |row: &CompactRow| row.at.as_nanos().is_multiple_of(period.as_nanos().max(1));
         self.rows.len() >= MANY_ROWS
             && self.rows.iter().all(is_multiple)
             && self.rows.iter().any(CompactRow::is_read)
@@ -117,11 +151,18 @@ impl CompactRows {
     /// The finished form of a file with this SHA-256; `None` unless it contains all `rows` rows.
     pub fn finish(mut self, rows: u64, sha256: [u8; 32]) -> Option<Arc<CompactRows>> {
         self.rows.shrink_to_fit();
-        let is_read_before_write =
-            |rows: &[CompactRow]| rows[0].at == rows[1].at && rows[0].is_read() && !rows[1].is_read();
+        let is_read_before_write = |rows: &[CompactRow]| {
+            rows[0].at == rows[1].at && rows[0].is_read() && !rows[1].is_read()
+        };
         let has_reads_before_writes = self.rows.windows(2).any(is_read_before_write);
         let is_complete = self.rows.len() as u64 == rows;
-        is_complete.then(|| Arc::new(CompactRows { sha256, has_reads_before_writes, ..self }))
+        is_complete.then(|| {
+            Arc::new(CompactRows {
+                sha256,
+                has_reads_before_writes,
+                ..self
+            })
+        })
     }
 
     /// Whether a write follows a read at the same instant.
@@ -156,7 +197,11 @@ pub struct CompactReader {
 impl CompactReader {
     /// Starts at the first row.
     pub fn new(rows: Arc<CompactRows>) -> CompactReader {
-        CompactReader { rows, next: 0, next_ttl: 0 }
+        CompactReader {
+            rows,
+            next: 0,
+            next_ttl: 0,
+        }
     }
 }
 
@@ -183,22 +228,41 @@ impl Iterator for CompactReader {
 mod tests {
     use super::*;
 
-    /// By hand: the third of four rows in a second begins after half a second. A period of ten seconds ends at the next row.
+    /// By hand: the third of four rows in a second begins after half a second. A period of ten
+    /// seconds ends at the next row.
     #[test]
     fn rows_of_one_instant_are_spread_in_their_order() {
         let millis = |ms: u64| Time::ZERO + Span::from_nanos(ms * 1_000_000);
         let mut compact = CompactRows::default();
         for at in [0, 1_000, 1_000, 1_000, 1_000, 3_000, 3_000] {
             let (kind, key) = (OpKind::Read, KeyId(0));
-            compact.push(ReplayedRow { at: millis(at), location: None, kind, key, ttl: None, expires: None });
+            compact.push(ReplayedRow {
+                at: millis(at),
+                location: None,
+                kind,
+                key,
+                ttl: None,
+                expires: None,
+            });
         }
         compact.spread(Span::from_nanos(1_000_000_000), millis(3_500));
-        let times = |compact: &CompactRows| compact.rows.iter().map(|row| row.at).collect::<Vec<_>>();
-        assert_eq!(times(&compact), [0, 1_000, 1_250, 1_500, 1_750, 3_000, 3_250].map(millis));
+        let times =
+            |compact: &CompactRows| compact.rows.iter().map(|row| row.at).collect::<Vec<_>>();
+        assert_eq!(
+            times(&compact),
+            [0, 1_000, 1_250, 1_500, 1_750, 3_000, 3_250].map(millis)
+        );
         let mut compact = CompactRows::default();
         for at in [0, 0, 3_000] {
             let (kind, key) = (OpKind::Read, KeyId(0));
-            compact.push(ReplayedRow { at: millis(at), location: None, kind, key, ttl: None, expires: None });
+            compact.push(ReplayedRow {
+                at: millis(at),
+                location: None,
+                kind,
+                key,
+                ttl: None,
+                expires: None,
+            });
         }
         compact.spread(Span::from_nanos(10_000_000_000), millis(5_000));
         assert_eq!(times(&compact), [0, 1_500, 3_000].map(millis));

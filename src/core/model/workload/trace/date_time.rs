@@ -5,11 +5,16 @@ pub fn date_time(text: &[u8]) -> Option<u64> {
     let number = |from: usize, to: usize| {
         let digits = text.get(from..to)?;
         digits.iter().try_fold(0i64, |number, &digit| {
-            digit.is_ascii_digit().then(|| number * 10 + i64::from(digit - b'0'))
+            digit
+                .is_ascii_digit()
+                .then(|| number * 10 + i64::from(digit - b'0'))
         })
     };
-    let separators: [(usize, &[u8]); 5] = [(4, b"-"), (7, b"-"), (10, b"Tt "), (13, b":"), (16, b":")];
-    if !separators.iter().all(|(at, separators)| text.get(*at).is_some_and(|byte| separators.contains(byte)))
+    let separators: [(usize, &[u8]); 5] =
+        [(4, b"-"), (7, b"-"), (10, b"Tt "), (13, b":"), (16, b":")];
+    if !separators
+        .iter()
+        .all(|(at, separators)| text.get(*at).is_some_and(|byte| separators.contains(byte)))
     {
         return None;
     }
@@ -24,17 +29,35 @@ pub fn date_time(text: &[u8]) -> Option<u64> {
         return None;
     }
     let (nanos, zone) = fraction(&text[19..])?;
-    let seconds = days_until(year, month, day) * 86_400 + hour * 3_600 + minute * 60 + second - offset(zone)?;
-    u64::try_from(seconds).ok()?.checked_mul(1_000_000_000)?.checked_add(nanos)
+    let seconds =
+        days_until(year, month, day) * 86_400 + hour * 3_600 + minute * 60 + second - offset(zone)?;
+    u64::try_from(seconds)
+        .ok()?
+        .checked_mul(1_000_000_000)?
+        .checked_add(nanos)
 }
 
 /// The nanoseconds after the decimal point, if there is one, and the remaining text.
 fn fraction(text: &[u8]) -> Option<(u64, &[u8])> {
-    let Some(digits) = text.strip_prefix(b".") else { return Some((0, text)) };
-    let length = digits.iter().position(|digit| !digit.is_ascii_digit()).unwrap_or(digits.len());
+    let Some(digits) = text.strip_prefix(b".") else {
+        return Some((0, text));
+    };
+    let length = digits
+        .iter()
+        .position(|digit| !digit.is_ascii_digit())
+        .unwrap_or(digits.len());
     let (digits, zone) = digits.split_at(length);
-    let nine_digits = digits.iter().copied().chain(std::iter::repeat(b'0')).take(9);
-    (length > 0).then(|| (nine_digits.fold(0, |nanos, digit| nanos * 10 + u64::from(digit - b'0')), zone))
+    let nine_digits = digits
+        .iter()
+        .copied()
+        .chain(std::iter::repeat(b'0'))
+        .take(9);
+    (length > 0).then(|| {
+        (
+            nine_digits.fold(0, |nanos, digit| nanos * 10 + u64::from(digit - b'0')),
+            zone,
+        )
+    })
 }
 
 /// The offset of a time zone from UTC, in seconds.
@@ -87,7 +110,10 @@ mod tests {
             ("2024-05-01T00:00:00Z", 1_714_521_600_000_000_000),
             ("2024-05-01T00:00:01.250Z", 1_714_521_601_250_000_000),
             ("2024-05-01 02:00:02+02:00", 1_714_521_602_000_000_000),
-            ("2024-02-29t23:59:59.1234567891-00:30", 1_709_252_999_123_456_789),
+            (
+                "2024-02-29t23:59:59.1234567891-00:30",
+                1_709_252_999_123_456_789,
+            ),
             ("2000-03-01T00:00:00", 951_868_800_000_000_000),
         ] {
             assert_eq!(date_time(text.as_bytes()), Some(nanos), "{text}");

@@ -64,47 +64,94 @@ impl TraceReader {
         let name = |&(from, to): &(u32, u32)| {
             String::from_utf8_lossy(&text[from as usize..to as usize]).into_owned()
         };
-        let header =
-            Header { line, names: field_ranges.iter().map(name).collect(), exists: self.spec.header };
+        let header = Header {
+            line,
+            names: field_ranges.iter().map(name).collect(),
+            exists: self.spec.header,
+        };
         let specified = &self.spec.columns;
-        let (time, key) =
-            (header.find_required(&specified.time, "time")?, header.find_required(&specified.key, "key")?);
+        let (time, key) = (
+            header.find_required(&specified.time, "time")?,
+            header.find_required(&specified.key, "key")?,
+        );
         let is_time = |at: usize| self.time(header.names[at].as_bytes()).is_some();
         if header.exists && is_time(time) {
             return Err(header.missing_header());
         }
         let location = header.find(&specified.location, "location")?;
         let operation = match &specified.operation {
-            None => header.find(&None, "operation")?.or(header.find(&None, "op")?),
+            None => header
+                .find(&None, "operation")?
+                .or(header.find(&None, "op")?),
             column => header.find(column, "operation")?,
         };
         let size = header.find(&specified.size, "size")?;
         // A TTL is only useful for a namespace with caches.
-        let ttl = if self.has_cache { header.find(&specified.ttl, "ttl")? } else { None };
+        let ttl = if self.has_cache {
+            header.find(&specified.ttl, "ttl")?
+        } else {
+            None
+        };
         let expires = header.find(&specified.expires, "expires")?;
-        let used = [Some(time), Some(key), location, operation, size, ttl, expires];
-        let unused = header.names.iter().enumerate().filter(|(at, _)| !used.contains(&Some(*at)));
+        let used = [
+            Some(time),
+            Some(key),
+            location,
+            operation,
+            size,
+            ttl,
+            expires,
+        ];
+        let unused = header
+            .names
+            .iter()
+            .enumerate()
+            .filter(|(at, _)| !used.contains(&Some(*at)));
         let unread = unused
             .filter(|_| header.exists && header.is_safe_to_quote())
             .map(|(_, name)| name.clone())
             .collect();
         let count = header.names.len();
-        Ok(Columns { time, key, location, operation, size, ttl, expires, unread, count })
+        Ok(Columns {
+            time,
+            key,
+            location,
+            operation,
+            size,
+            ttl,
+            expires,
+            unread,
+            count,
+        })
     }
 }
 
 impl Header<'_> {
-    fn find_required(&self, specified: &Option<Column>, default_name: &str) -> Result<usize, String> {
-        self.find(specified, default_name)?.ok_or_else(|| self.missing_column(default_name, default_name))
+    fn find_required(
+        &self,
+        specified: &Option<Column>,
+        default_name: &str,
+    ) -> Result<usize, String> {
+        self.find(specified, default_name)?
+            .ok_or_else(|| self.missing_column(default_name, default_name))
     }
 
-    /// The column that the scenario specifies, or else the one with the default name; `None` if neither exists.
-    fn find(&self, specified: &Option<Column>, default_name: &str) -> Result<Option<usize>, String> {
+    /// The column that the scenario specifies, or else the one with the default name; `None` if
+    /// neither exists.
+    fn find(
+        &self,
+        specified: &Option<Column>,
+        default_name: &str,
+    ) -> Result<Option<usize>, String> {
         let column_name = match specified {
-            Some(Column::Number(number)) if *number <= self.names.len() => return Ok(Some(number - 1)),
+            Some(Column::Number(number)) if *number <= self.names.len() => {
+                return Ok(Some(number - 1));
+            }
             Some(Column::Number(number)) => {
                 let count = self.names.len();
-                return Err(format!("it has no column {number}; its first line has {count} fields"));
+                return Err(format!(
+                    "it has no column {number}; its first line has {count} fields"
+                ));
             }
             Some(Column::Name(name)) => name,
             None if !self.exists => return Ok(None),
@@ -116,8 +163,10 @@ impl Header<'_> {
                  help: use the column number: columns.{default_name} = 1"
             ));
         }
-        let mut matching =
-            (1..).zip(&self.names).filter(|(_, name)| *name == column_name).map(|(number, _)| number);
+        let mut matching = (1..)
+            .zip(&self.names)
+            .filter(|(_, name)| *name == column_name)
+            .map(|(number, _)| number);
         match (matching.next(), matching.next()) {
             (Some(_), Some(_)) if column_name.parse::<f64>().is_ok() => Err(self.missing_header()),
             (Some(first), Some(second)) => Err(format!(
@@ -136,7 +185,9 @@ impl Header<'_> {
             return format!("it has no header\nhelp: use the column number: columns.{field} = 1");
         }
         let separators = [(b';', "semicolons"), (b'\t', "tabs")];
-        let separator = separators.into_iter().find(|(found, _)| self.line.contains(found));
+        let separator = separators
+            .into_iter()
+            .find(|(found, _)| self.line.contains(found));
         if let ([_], Some((_, description))) = (&self.names[..], separator) {
             return format!(
                 "it has no column `{name}`\nhelp: separate columns by commas; the first line contains {description}"
@@ -157,20 +208,29 @@ impl Header<'_> {
         )
     }
 
-    /// Whether the fields may appear in messages. A file that is not a trace may contain confidential data.
+    /// Whether the fields may appear in messages. A file that is not a trace may contain
+    /// confidential data.
     fn is_safe_to_quote(&self) -> bool {
         let is_name = |name: &String| {
             name.len() <= 40
-                && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, ' ' | '_' | '-' | '.'))
+                && name
+                    .chars()
+                    .all(|c| c.is_ascii_alphanumeric() || matches!(c, ' ' | '_' | '-' | '.'))
         };
-        let is_common = |name: &String| COMMON_NAMES.iter().any(|common| name.eq_ignore_ascii_case(common));
+        let is_common = |name: &String| {
+            COMMON_NAMES
+                .iter()
+                .any(|common| name.eq_ignore_ascii_case(common))
+        };
         self.names.iter().all(is_name) && self.names.iter().any(is_common)
     }
 
     /// The message for a first line that contains data.
     fn missing_header(&self) -> String {
-        // Columns of Twitter's cache traces: time, key, key size, value size, client, operation, TTL.
-        let is_twitter = self.names.len() == 7 && operation_kind(self.names[5].as_bytes()).is_some();
+        // Columns of Twitter's cache traces: time, key, key size, value size, client, operation,
+        // TTL.
+        let is_twitter =
+            self.names.len() == 7 && operation_kind(self.names[5].as_bytes()).is_some();
         let columns = match is_twitter {
             true => "time = 1, key = 2, size = 4, operation = 6, ttl = 7",
             false => "time = 1, key = 2",
@@ -188,7 +248,10 @@ fn check_kind(line: &[u8]) -> Result<(), String> {
     if COMPRESSED_MAGIC.iter().any(|magic| line.starts_with(magic)) {
         return Err("it is compressed\nhelp: decompress it, or compress it with gzip".to_owned());
     }
-    if line.iter().any(|byte| byte.is_ascii_control() && *byte != b'\t') {
+    if line
+        .iter()
+        .any(|byte| byte.is_ascii_control() && *byte != b'\t')
+    {
         return Err("it is not CSV; its first line is not text".to_owned());
     }
     if line.starts_with(b"{") || line.starts_with(b"[{") {
@@ -197,9 +260,11 @@ fn check_kind(line: &[u8]) -> Result<(), String> {
             .to_owned());
     }
     if contains("current ops/sec") || contains("[OVERALL]") {
-        return Err("it is a YCSB report, not CSV; it contains no individual operations\n\
+        return Err(
+            "it is a YCSB report, not CSV; it contains no individual operations\n\
                     help: to simulate the same workload, replace `trace` by mix.ycsb = \"A\""
-            .to_owned());
+                .to_owned(),
+        );
     }
     Ok(())
 }

@@ -8,8 +8,9 @@ use rustc_hash::FxHasher;
 
 use crate::base::{Bytes, KeyId};
 
-/// All keys in the traces of one namespace, and their value sizes, if given. The names lie one after another in the
-/// order of their numbers: keys that appear often usually appear early, so their data shares cache lines.
+/// All keys in the traces of one namespace, and their value sizes, if given. The names lie one
+/// after another in the order of their numbers: keys that appear often usually appear early, so
+/// their data shares cache lines.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct TraceKeys {
     names: Vec<u8>,
@@ -30,7 +31,10 @@ struct KeySlot {
 }
 
 const NO_KEY: u32 = u32::MAX;
-const EMPTY: KeySlot = KeySlot { number: NO_KEY, hash: 0 };
+const EMPTY: KeySlot = KeySlot {
+    number: NO_KEY,
+    hash: 0,
+};
 const MIN_SLOTS: usize = 16;
 
 impl TraceKeys {
@@ -42,7 +46,10 @@ impl TraceKeys {
         }
         let at = self.find_slot(name, hash);
         if self.slots[at].number == NO_KEY {
-            self.slots[at] = KeySlot { number: self.count() as u32, hash };
+            self.slots[at] = KeySlot {
+                number: self.count() as u32,
+                hash,
+            };
             self.names.extend_from_slice(name);
             self.name_ends.push(self.names.len() as u64);
             self.sizes.push(None);
@@ -55,13 +62,25 @@ impl TraceKeys {
         KeyId(number)
     }
 
-    /// Loads the data of the keys with these hashes into the processor's cache, for all of them at once. Each step
-    /// needs the data that the previous one has loaded.
+    /// Loads the data of the keys with these hashes into the processor's cache, for all of them at
+    /// once. Each step needs the data that the previous one has loaded.
     pub(super) fn prefetch(&self, hashes: impl Iterator<Item = u32> + Clone) {
         let mask = self.slots.len().saturating_sub(1);
-        let number = |hash: u32| self.slots.get(hash as usize & mask).map_or(NO_KEY, |slot| slot.number);
-        let end = |hash| self.name_ends.get(number(hash) as usize).map_or(0, |&end| end as usize);
-        let last_byte = |hash| self.names.get(end(hash).wrapping_sub(1)).map_or(0, |&byte| byte);
+        let number = |hash: u32| {
+            self.slots
+                .get(hash as usize & mask)
+                .map_or(NO_KEY, |slot| slot.number)
+        };
+        let end = |hash| {
+            self.name_ends
+                .get(number(hash) as usize)
+                .map_or(0, |&end| end as usize)
+        };
+        let last_byte = |hash| {
+            self.names
+                .get(end(hash).wrapping_sub(1))
+                .map_or(0, |&byte| byte)
+        };
         black_box(hashes.clone().fold(0, |all, hash| all ^ number(hash)));
         black_box(hashes.clone().fold(0, |all, hash| all ^ end(hash)));
         black_box(hashes.fold(0, |all, hash| all ^ last_byte(hash)));

@@ -32,7 +32,15 @@ impl Lines {
     /// The beginning of the file cannot be read.
     pub(super) fn of(file: Box<dyn Read + Send>) -> io::Result<Lines> {
         let (text, block) = (Text::of(file)?, vec![0; BLOCK]);
-        Ok(Lines { text, block, next: 0, end: 0, is_at_end_of_file: false, line: (0, 0), number: 0 })
+        Ok(Lines {
+            text,
+            block,
+            next: 0,
+            end: 0,
+            is_at_end_of_file: false,
+            line: (0, 0),
+            number: 0,
+        })
     }
 
     /// Makes the next call return the current line again, without a byte order mark.
@@ -50,11 +58,15 @@ impl Lines {
 
     /// The current line.
     pub(super) fn current(&self) -> Line<'_> {
-        Line { number: self.number, text: &self.block[self.line.0..self.line.1] }
+        Line {
+            number: self.number,
+            text: &self.block[self.line.0..self.line.1],
+        }
     }
 
-    /// Goes to the next line and finds its fields, if it is simple: it lies in the current block, is not empty, and
-    /// contains neither quotes nor white space. Otherwise returns `false` and changes nothing but `ranges`.
+    /// Goes to the next line and finds its fields, if it is simple: it lies in the current block,
+    /// is not empty, and contains neither quotes nor white space. Otherwise returns `false` and
+    /// changes nothing but `ranges`.
     #[inline]
     pub(super) fn next_simple(&mut self, ranges: &mut Vec<(u32, u32)>) -> bool {
         ranges.clear();
@@ -84,12 +96,14 @@ impl Lines {
     /// The next line that is not empty; `None` at the end.
     ///
     /// # Errors
-    /// The line cannot be read or exceeds the length limit. The rest of a long line is not read, because it may be
-    /// endless.
+    /// The line cannot be read or exceeds the length limit. The rest of a long line is not read,
+    /// because it may be endless.
     pub(super) fn next(&mut self) -> io::Result<Option<Line<'_>>> {
         loop {
             self.number += 1;
-            let Some(end) = self.end_of_line()? else { return Ok(None) };
+            let Some(end) = self.end_of_line()? else {
+                return Ok(None);
+            };
             let start = self.next;
             self.next = (end + 1).min(self.end);
             let text = self.block[start..end].trim_ascii_end();
@@ -146,15 +160,24 @@ pub(super) fn fields<'l>(
         for field in line.split(|&byte| byte == b',') {
             let trimmed = field.trim_ascii_start();
             let start = from + field.len() - trimmed.len();
-            ranges.push((start as u32, (start + trimmed.trim_ascii_end().len()) as u32));
+            ranges.push((
+                start as u32,
+                (start + trimmed.trim_ascii_end().len()) as u32,
+            ));
             from += field.len() + 1;
         }
         return Ok(line);
     }
     if let Some(open) = open_quote(line) {
-        return Err(format!("the quote at character {} is not closed on this line", open + 1));
+        return Err(format!(
+            "the quote at character {} is not closed on this line",
+            open + 1
+        ));
     }
-    let mut reader = csv::ReaderBuilder::new().has_headers(false).trim(csv::Trim::All).from_reader(line);
+    let mut reader = csv::ReaderBuilder::new()
+        .has_headers(false)
+        .trim(csv::Trim::All)
+        .from_reader(line);
     if reader.read_byte_record(unquoted).is_ok() {
         let mut from = 0;
         for field in unquoted.iter() {
@@ -171,7 +194,8 @@ fn open_quote(line: &[u8]) -> Option<usize> {
         Beginning,
         Plain,
         Quotes(usize),
-        /// After a quote inside a quoted field: it closes the field or is the first of an escaped pair.
+        /// After a quote inside a quoted field: it closes the field or is the first of an escaped
+        /// pair.
         Quote(usize),
     }
     let mut state = State::Beginning;

@@ -1,5 +1,5 @@
-//! Traces: recorded operations, one per row of a CSV file. The text is never held in memory as a whole. Trials replay
-//! the rows in a compact form, or read the file again if it has too many.
+//! Traces: recorded operations, one per row of a CSV file. The text is never held in memory as a
+//! whole. Trials replay the rows in a compact form, or read the file again if it has too many.
 
 mod column;
 mod compact;

@@ -22,8 +22,8 @@ pub struct TraceReader {
 }
 
 impl TraceReader {
-    /// Checks the settings. Rows can contain the names of `locations` and, in upper or lower case, those that `names_of`
-    /// returns for them.
+    /// Checks the settings. Rows can contain the names of `locations` and, in upper or lower case,
+    /// those that `names_of` returns for them.
     ///
     /// # Errors
     /// The start time or the time scale is invalid, or a TTL column is set without a cache.
@@ -35,27 +35,43 @@ impl TraceReader {
     ) -> Result<TraceReader, String> {
         if spec.columns.ttl.is_some() && !has_cache {
             let help = "add one: cache.edge.ttl = \"60s\" (for rows without a TTL), or remove `columns.ttl`";
-            return Err(format!("`columns.ttl` needs an edge cache; the namespace has none\nhelp: {help}"));
+            return Err(format!(
+                "`columns.ttl` needs an edge cache; the namespace has none\nhelp: {help}"
+            ));
         }
         let read = |start: &String| {
             let time = read_time(spec.unit, start.trim().as_bytes());
             time.ok_or_else(|| {
-                format!("`start` is `{start}`; this is not a time in {} {OR_DATE}", spec.unit.name())
+                format!(
+                    "`start` is `{start}`; this is not a time in {} {OR_DATE}",
+                    spec.unit.name()
+                )
             })
         };
         let start = spec.start.as_ref().map(read).transpose()?;
         if !(1e-9..=1e9).contains(&spec.time_scale) {
-            return Err(format!("`time_scale` is {}; it must lie between 1e-9 and 1e9", spec.time_scale));
+            return Err(format!(
+                "`time_scale` is {}; it must lie between 1e-9 and 1e9",
+                spec.time_scale
+            ));
         }
         let (mut by_name, mut other_names) = (FxHashMap::default(), FxHashMap::default());
         for (name, location) in locations {
             by_name.insert(name.as_bytes().to_vec(), location);
             for other in names_of(name) {
-                let known = other_names.entry(other.to_lowercase()).or_insert(Some(location));
+                let known = other_names
+                    .entry(other.to_lowercase())
+                    .or_insert(Some(location));
                 *known = known.filter(|known| *known == location);
             }
         }
-        Ok(TraceReader { spec: spec.clone(), start, locations: by_name, other_names, has_cache })
+        Ok(TraceReader {
+            spec: spec.clone(),
+            start,
+            locations: by_name,
+            other_names,
+            has_cache,
+        })
     }
 
     /// The time in the file that corresponds to a simulated time, in seconds.
@@ -70,7 +86,9 @@ impl TraceReader {
 
     /// The period over which rows with the same time are spread, in simulated time.
     pub fn resolution(&self) -> Option<Span> {
-        self.spec.resolution.map(|resolution| self.simulated(resolution))
+        self.spec
+            .resolution
+            .map(|resolution| self.simulated(resolution))
     }
 
     /// The simulated time that corresponds to a time in the file.
@@ -102,16 +120,20 @@ impl TraceReader {
         }
     }
 
-    /// The unit in which a trace probably begins, if it is coarser: one in which this start time is a time of our days
-    /// since 1970.
+    /// The unit in which a trace probably begins, if it is coarser: one in which this start time is
+    /// a time of our days since 1970.
     pub fn probable_unit(&self, start: u64) -> Option<&'static str> {
         let unit = self.spec.unit;
         let is_recent = |nanos: u64| (YEAR_2000..YEAR_2200).contains(&nanos);
         let is_probable = |other: &TimeUnit| {
             other.nanos() > unit.nanos()
-                && (start / unit.nanos()).checked_mul(other.nanos()).is_some_and(is_recent)
+                && (start / unit.nanos())
+                    .checked_mul(other.nanos())
+                    .is_some_and(is_recent)
         };
-        let coarser = [TimeUnit::Seconds, TimeUnit::Millis, TimeUnit::Micros].into_iter().find(is_probable);
+        let coarser = [TimeUnit::Seconds, TimeUnit::Millis, TimeUnit::Micros]
+            .into_iter()
+            .find(is_probable);
         coarser.filter(|_| !is_recent(start)).map(TimeUnit::name)
     }
 
@@ -121,19 +143,28 @@ impl TraceReader {
         read_time(self.spec.unit, text)
     }
 
-    /// The message for an invalid time. It quotes the text only if the file is known to be a trace or the text
-    /// resembles a time, because a scenario can name any file of the user.
+    /// The message for an invalid time. It quotes the text only if the file is known to be a trace
+    /// or the text resembles a time, because a scenario can name any file of the user.
     pub(super) fn invalid_time(&self, text: &[u8], is_known_trace: bool) -> String {
         let unit = self.spec.unit;
-        let resembles_a_time = text.iter().all(|byte| byte.is_ascii_digit() || b" .:+-TZ".contains(byte));
-        let shown = if is_known_trace || resembles_a_time { quoted(text) } else { "this field".to_owned() };
+        let resembles_a_time = text
+            .iter()
+            .all(|byte| byte.is_ascii_digit() || b" .:+-TZ".contains(byte));
+        let shown = if is_known_trace || resembles_a_time {
+            quoted(text)
+        } else {
+            "this field".to_owned()
+        };
         let problem = format!("{shown} is not a time in {}", unit.name());
         // Times since 1970 in a finer unit exceed the range of this one.
         let finer = [TimeUnit::Millis, TimeUnit::Micros, TimeUnit::Nanos];
         let recent = |finer: &TimeUnit| finer.read(text).is_some_and(|nanos| nanos < YEAR_2200);
         match finer.into_iter().find(recent) {
             Some(finer) if finer != unit => {
-                format!("{problem}; it may be in {0}; set unit = \"{0}\"", finer.name())
+                format!(
+                    "{problem}; it may be in {0}; set unit = \"{0}\"",
+                    finer.name()
+                )
             }
             _ => format!("{problem} {OR_DATE}"),
         }
@@ -174,10 +205,17 @@ impl TraceReader {
         let hint = match known.iter().find(|known| lower(known) == lower(name)) {
             Some(similar) => format!("did you mean {}?", quoted(similar)),
             None => {
-                let listed: Vec<String> =
-                    known.iter().take(LISTED_LOCATIONS).map(|known| quoted(known)).collect();
+                let listed: Vec<String> = known
+                    .iter()
+                    .take(LISTED_LOCATIONS)
+                    .map(|known| quoted(known))
+                    .collect();
                 let more = known.len() - listed.len();
-                let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+                let more = if more > 0 {
+                    format!(" and {more} more")
+                } else {
+                    String::new()
+                };
                 format!("their locations are {}{more}", listed.join(", "))
             }
         };
@@ -206,16 +244,40 @@ pub(super) fn quoted(field: &[u8]) -> String {
     format!("`{}`", text.escape_debug())
 }
 
-/// The operation type for a word in the operation column. Accepts the names of edgelag, memcached's protocol and
-/// Twitter's cache traces (Yang, Yue, Rashmi, OSDI 2020), HTTP and YCSB. Operations that change a value after reading
-/// it are updates.
+/// The operation type for a word in the operation column. Accepts the names of edgelag, memcached's
+/// protocol and Twitter's cache traces (Yang, Yue, Rashmi, OSDI 2020), HTTP and YCSB. Operations
+/// that change a value after reading it are updates.
 pub fn operation_kind(word: &[u8]) -> Option<OpKind> {
     const WORDS: [(OpKind, &[&str]); 4] = [
         (OpKind::Read, &["read", "get", "gets", "head", "select"]),
-        (OpKind::Write, &["write", "set", "put", "post", "add", "replace", "insert", "upsert"]),
-        (OpKind::Update, &["update", "cas", "append", "prepend", "incr", "decr", "patch", "readmodifywrite"]),
+        (
+            OpKind::Write,
+            &[
+                "write", "set", "put", "post", "add", "replace", "insert", "upsert",
+            ],
+        ),
+        (
+            OpKind::Update,
+            &[
+                "update",
+                "cas",
+                "append",
+                "prepend",
+                "incr",
+                "decr",
+                "patch",
+                "readmodifywrite",
+            ],
+        ),
         (OpKind::Delete, &["delete", "del", "remove"]),
     ];
-    let contains = |words: &[&str]| words.iter().any(|known| word.eq_ignore_ascii_case(known.as_bytes()));
-    WORDS.iter().find(|(_, words)| contains(words)).map(|&(kind, _)| kind)
+    let contains = |words: &[&str]| {
+        words
+            .iter()
+            .any(|known| word.eq_ignore_ascii_case(known.as_bytes()))
+    };
+    WORDS
+        .iter()
+        .find(|(_, words)| contains(words))
+        .map(|&(kind, _)| kind)
 }

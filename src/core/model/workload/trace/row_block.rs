@@ -1,4 +1,5 @@
-//! Numbers the keys of many rows together, so that the processor loads the data of many keys at once.
+//! Numbers the keys of many rows together, so that the processor loads the data of many keys at
+//! once.
 
 use super::keys::{TraceKeys, hash};
 use super::rows::Row;
@@ -27,12 +28,16 @@ impl RowBlock {
     /// Adds a row. Returns whether the block is full.
     pub fn push(&mut self, row: &Row) -> bool {
         self.names.extend_from_slice(row.key);
-        let name = KeyName { end: self.names.len(), hash: hash(row.key) };
+        let name = KeyName {
+            end: self.names.len(),
+            hash: hash(row.key),
+        };
         self.rows.push((Row { key: &[], ..*row }, name));
         self.rows.len() >= ROWS
     }
 
-    /// Removes all rows, numbers their keys, and calls `each` for each row and the number of its key.
+    /// Removes all rows, numbers their keys, and calls `each` for each row and the number of its
+    /// key.
     pub fn number(&mut self, keys: &mut TraceKeys, mut each: impl FnMut(&Row, KeyId)) {
         keys.prefetch(self.rows.iter().map(|(_, name)| name.hash));
         let mut start = 0;

@@ -60,8 +60,9 @@ impl Rows {
         let reason = |error: io::Error| error.to_string();
         let mut lines = file.open().and_then(Lines::of).map_err(reason)?;
         let first = lines.next().map_err(reason)?;
-        let first =
-            first.map(|line| line.text).ok_or("it is empty; the first line must contain the column names")?;
+        let first = first
+            .map(|line| line.text)
+            .ok_or("it is empty; the first line must contain the column names")?;
         let columns = reader.columns(first)?;
         if !reader.spec.header {
             lines.repeat();
@@ -113,7 +114,10 @@ impl Rows {
             return Ok(None);
         }
         let Line { number, text } = self.lines.current();
-        let invalid = |problem: String| BadRow { line: number, problem };
+        let invalid = |problem: String| BadRow {
+            line: number,
+            problem,
+        };
         let text = match is_simple {
             true => text,
             false => match fields(text, &mut self.unquoted, &mut self.field_ranges) {
@@ -123,7 +127,11 @@ impl Rows {
         };
         let columns = &self.columns;
         if self.field_ranges.len() != columns.count {
-            let s = if self.field_ranges.len() == 1 { "" } else { "s" };
+            let s = if self.field_ranges.len() == 1 {
+                ""
+            } else {
+                "s"
+            };
             let problem = format!(
                 "it has {} field{s}, but the first line has {}",
                 self.field_ranges.len(),
@@ -134,18 +142,28 @@ impl Rows {
         let field_ranges = &self.field_ranges;
         let field = |at: usize| &text[field_ranges[at].0 as usize..field_ranges[at].1 as usize];
         let is_known_trace = self.last.is_some();
-        Ok(Some(match row(&self.reader, columns, field, &mut self.start, is_known_trace) {
-            Err(problem) => Err(invalid(problem)),
-            Ok((time, _)) if self.last.is_some_and(|last| time < last) => {
-                self.first_unsorted.get_or_insert(number);
-                let time = quoted(field(columns.time));
-                Err(invalid(format!("the time {time} is earlier than in the previous row")))
-            }
-            Ok((time, row)) => {
-                self.last = Some(time);
-                Ok(row)
-            }
-        }))
+        Ok(Some(
+            match row(
+                &self.reader,
+                columns,
+                field,
+                &mut self.start,
+                is_known_trace,
+            ) {
+                Err(problem) => Err(invalid(problem)),
+                Ok((time, _)) if self.last.is_some_and(|last| time < last) => {
+                    self.first_unsorted.get_or_insert(number);
+                    let time = quoted(field(columns.time));
+                    Err(invalid(format!(
+                        "the time {time} is earlier than in the previous row"
+                    )))
+                }
+                Ok((time, row)) => {
+                    self.last = Some(time);
+                    Ok(row)
+                }
+            },
+        ))
     }
 }
 
@@ -158,7 +176,9 @@ fn row<'r>(
     is_known_trace: bool,
 ) -> Result<(u64, Row<'r>), String> {
     let time = field(columns.time);
-    let time = reader.time(time).ok_or_else(|| reader.invalid_time(time, is_known_trace))?;
+    let time = reader
+        .time(time)
+        .ok_or_else(|| reader.invalid_time(time, is_known_trace))?;
     let key = field(columns.key);
     if key.is_empty() {
         return Err("it has no key".to_owned());
@@ -180,15 +200,32 @@ fn row<'r>(
         None => None,
         Some(size) => {
             let bytes = number(size).filter(|&bytes| bytes <= 1 << 50);
-            Some(Bytes::new(bytes.ok_or_else(|| format!("{} is not a size in bytes", quoted(size)))?))
+            Some(Bytes::new(bytes.ok_or_else(|| {
+                format!("{} is not a size in bytes", quoted(size))
+            })?))
         }
     };
-    let ttl = columns.ttl.map_or(Ok(None), |column| seconds(field(column)))?;
-    let expires = columns.expires.map_or(Ok(None), |column| seconds(field(column)))?;
+    let ttl = columns
+        .ttl
+        .map_or(Ok(None), |column| seconds(field(column)))?;
+    let expires = columns
+        .expires
+        .map_or(Ok(None), |column| seconds(field(column)))?;
     let expires = expires.filter(|_| matches!(kind, OpKind::Write | OpKind::Update));
     let start = *start.get_or_insert(time);
     let at = time.checked_sub(start).map(|nanos| reader.scaled(nanos));
-    Ok((time, Row { at, location, kind, key, size, ttl, expires }))
+    Ok((
+        time,
+        Row {
+            at,
+            location,
+            kind,
+            key,
+            size,
+            ttl,
+            expires,
+        },
+    ))
 }
 
 /// Parses a time to live; `None` if the field is empty or 0.
@@ -199,7 +236,9 @@ fn seconds(ttl: &[u8]) -> Result<Option<Span>, String> {
     let nanos = TimeUnit::Seconds.read(ttl);
     let nanos = nanos.ok_or_else(|| format!("{} is not a TTL in seconds", quoted(ttl)))?;
     // A positive TTL that rounds to 0 must remain positive.
-    let seconds = std::str::from_utf8(ttl).ok().and_then(|ttl| ttl.trim().parse::<f64>().ok());
+    let seconds = std::str::from_utf8(ttl)
+        .ok()
+        .and_then(|ttl| ttl.trim().parse::<f64>().ok());
     let is_positive = seconds.is_some_and(|seconds| seconds > 0.0);
     Ok(is_positive.then(|| Span::from_nanos(nanos.max(1))))
 }

@@ -39,12 +39,22 @@ impl Text {
     /// # Errors
     /// The beginning of the file cannot be read.
     pub fn of(file: Box<dyn Read + Send>) -> io::Result<Text> {
-        let mut file = BufReader::with_capacity(BLOCK, HashedFile { file, hash: Sha256::new(), bytes: 0 });
+        let mut file = BufReader::with_capacity(
+            BLOCK,
+            HashedFile {
+                file,
+                hash: Sha256::new(),
+                bytes: 0,
+            },
+        );
         let content = match file.fill_buf()?.starts_with(GZIP) {
             true => Content::Packed(Box::new(MultiGzDecoder::new(file))),
             false => Content::Plain(file),
         };
-        Ok(Text { content, unpacked: 0 })
+        Ok(Text {
+            content,
+            unpacked: 0,
+        })
     }
 
     /// The SHA-256 of the file as it is stored, after its text has been read to the end.
@@ -114,13 +124,19 @@ mod tests {
         Ok((bytes, text.sha256()))
     }
 
-    /// Several packed files in succession are one packed file (RFC 1952, section 2.2). The hash is that of the file.
+    /// Several packed files in succession are one packed file (RFC 1952, section 2.2). The hash is
+    /// that of the file.
     #[test]
     fn packed_text_is_unpacked() {
-        let lines: Vec<u8> =
-            (0..50_000).flat_map(|row| format!("{row},{}\n", row * 7).into_bytes()).collect();
+        let lines: Vec<u8> = (0..50_000)
+            .flat_map(|row| format!("{row},{}\n", row * 7).into_bytes())
+            .collect();
         let (start, end) = lines.split_at(123_456);
-        for file in [lines.clone(), packed(&lines), [packed(start), packed(end)].concat()] {
+        for file in [
+            lines.clone(),
+            packed(&lines),
+            [packed(start), packed(end)].concat(),
+        ] {
             let sha256: [u8; 32] = Sha256::digest(&file).into();
             let (text, hash) = unpack(file).expect("it is intact");
             assert!(text == lines && hash == sha256);
@@ -143,8 +159,11 @@ mod tests {
     /// Deflate shortens equal bytes to about a thousandth.
     #[test]
     fn small_files_do_not_unpack_to_endless_text() {
-        let error =
-            unpack(packed(&vec![b'\n'; FILE_BYTES as usize + 1])).expect_err("it unpacks to too much");
-        assert_eq!(error.to_string(), "it unpacks to more than 200 times its size");
+        let error = unpack(packed(&vec![b'\n'; FILE_BYTES as usize + 1]))
+            .expect_err("it unpacks to too much");
+        assert_eq!(
+            error.to_string(),
+            "it unpacks to more than 200 times its size"
+        );
     }
 }
