@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures edgelag beside other programs on the same work, and prints a table with the ratios.
 
-    cargo build --profile dist
+    cargo build --release
     python3 benches/peers.py              all comparisons, about ten minutes
     python3 benches/peers.py pbs queue    only those whose names begin like this
 
@@ -117,7 +117,7 @@ def main():
     if not chosen:
         sys.exit(f"unknown comparison; there are: {', '.join(it.name for it in COMPARISONS)}")
     if not EDGELAG.exists():
-        sys.exit(f"{EDGELAG} does not exist; build it first: cargo build --profile dist")
+        sys.exit(f"{EDGELAG} does not exist; build it first: cargo build --release")
     install()
     draw()
     print(f"{processor()}, {platform.system()}, {datetime.date.today()}; medians of {RUNS} runs, one thread\n")

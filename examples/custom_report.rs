@@ -1,6 +1,6 @@
 //! Compares two caching strategies, and writes a report in Markdown and the program's own page.
 //!
-//! cargo run --release --example custom_report
+//! cargo run --example custom_report
 
 use std::error::Error;
 use std::fmt::Write;

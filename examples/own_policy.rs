@@ -1,7 +1,7 @@
 //! Chain replication (van Renesse and Schneider, OSDI 2004) as a policy of one's own, beside a
 //! majority quorum.
 //!
-//! cargo run --release --example own_policy
+//! cargo run --example own_policy
 
 use edgelag::{Error, Metric, Op, Operation, Options, ReplicationPolicy, Stat};
 

@@ -1,7 +1,7 @@
 //! Searches for the longest TTL that keeps stale reads below 5 %, by running one scenario with
 //! different settings.
 //!
-//! cargo run --release --example own_sweep
+//! cargo run --example own_sweep
 
 use edgelag::{Error, Metric, Op, Options};
 

@@ -1,6 +1,6 @@
 //! Runs a scenario and prints how often reads are stale, and how long they take.
 //!
-//! cargo run --release --example run_and_print
+//! cargo run --example run_and_print
 
 use edgelag::{Error, Metric, Op, Options, Stat};
 

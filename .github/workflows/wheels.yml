@@ -34,7 +34,7 @@ jobs:
           target: ${{ matrix.target }}
           manylinux: "2014"
           rust-toolchain: "1.95.0"
-          args: --profile dist --out wheels
+          args: --release --out wheels
       - name: Try the wheel
         run: |
           python -m pip install wheels/*.whl pandas matplotlib

@@ -222,7 +222,6 @@ impl<'a> From<&'a SearchResult> for SolveEntry<'a> {
 pub const RESULTS_SCHEMA: &str = include_str!("results.schema.json");
 
 /// Generates [`RESULTS_SCHEMA`].
-#[cfg(feature = "schema")]
 pub fn results_schema() -> serde_json::Value {
     let settings = schemars::generate::SchemaSettings::draft07().for_serialize();
     let mut schema = settings

@@ -11,7 +11,6 @@ mod options;
 mod query;
 mod results;
 
-#[cfg(feature = "schema")]
 #[doc(hidden)]
 pub use document::results_schema;
 #[doc(hidden)]

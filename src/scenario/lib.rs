@@ -7,7 +7,6 @@ mod lessons;
 mod load;
 mod presets;
 mod resolve;
-#[cfg(feature = "schema")]
 mod schema;
 mod spec;
 mod start;
@@ -24,7 +23,6 @@ pub use load::single_case::SingleCase;
 pub use load::{Scenario, SourceText, Variant, Workloads, load, load_with_policies, side_by_side};
 pub use presets::{Preset, compositions, preset_named, presets, suggest_preset};
 pub use resolve::gates::precision;
-#[cfg(feature = "schema")]
 pub use schema::schema;
 pub use start::TURNOVERS;
 pub use text::{Files, quoted};

@@ -24,12 +24,10 @@ fn generated_files_are_up_to_date() {
         ("docs/src/reference/metrics.md", pages::metrics()),
         ("docs/src/reference/files.md", pages::files()),
         ("docs/src/reference/exit-codes.md", pages::exit_codes()),
-        #[cfg(feature = "schema")]
         (
             "scenarios/scenario.schema.json",
             json(&edgelag_scenario::schema()),
         ),
-        #[cfg(feature = "schema")]
         (
             "src/api/results.schema.json",
             json(&edgelag_api::results_schema()),
@@ -50,12 +48,11 @@ fn generated_files_are_up_to_date() {
     }
     assert!(
         outdated.is_empty() || is_update,
-        "outdated: {}\nregenerate: EDGELAG_UPDATE=1 cargo test --release --features schema --test it reference::",
+        "outdated: {}\nregenerate: EDGELAG_UPDATE=1 cargo test --test it reference::",
         outdated.join(", ")
     );
 }
 
-#[cfg(feature = "schema")]
 fn json(schema: &serde_json::Value) -> String {
     serde_json::to_string_pretty(schema).expect("keys are strings") + "\n"
 }

@@ -44,7 +44,7 @@ impl OutputArgs {
     /// Opens the results folder.
     pub(crate) fn open(&self, folder: &Path) -> Result<ResultsFolder, CliError> {
         if self.png && !HAS_PNG {
-            let help = "cargo install --path . --profile dist --features png";
+            let help = "cargo install --path . --features png";
             return Err(CliError::user(format!(
                 "this edgelag draws no PNG charts\n  = help: {help}"
             )));

@@ -16,7 +16,6 @@ trait Parse: Sized {
     /// The format for a number without a unit in help texts; `{}` stands for the number.
     const UNIT: &str;
     /// A regular expression for the JSON Schema.
-    #[allow(dead_code, reason = "it is used if schemas are generated")]
     const PATTERN: &str;
     /// Parses the text. The error is a message for the user.
     fn read(text: &str) -> Result<Self, String>;
