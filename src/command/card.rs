@@ -116,7 +116,7 @@ fn clients_in(region: &str, case: &Case) -> String {
     let clients = case.populations[0]
         .at
         .iter()
-        .map(|at| case.locations[at.index()].name.as_str());
+        .map(|at| case.locations[*at].name.as_str());
     format!(
         "client.users.at={}",
         serde_json::json!(clients.filter(is_in).collect::<Vec<_>>())

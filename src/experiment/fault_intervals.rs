@@ -63,7 +63,7 @@ pub(super) fn fault_intervals<'t>(
     index: NamespaceIx,
 ) -> Vec<FaultInterval> {
     let case = outcome.case;
-    let namespace = &case.namespaces[index.index()];
+    let namespace = &case.namespaces[index];
     let mut fault_intervals = Vec::new();
     for (at, fault) in affecting_faults(case, index) {
         let location = location_text(case, fault, namespace);
@@ -98,7 +98,7 @@ pub(super) fn affecting_faults(
     case: &Case,
     index: NamespaceIx,
 ) -> impl Iterator<Item = (usize, &Fault)> {
-    let by_clock = case.namespaces[index.index()].conflicts.by_clock();
+    let by_clock = case.namespaces[index].conflicts.by_clock();
     let purged = !case.purged_caches(index).is_empty();
     let all = case.faults.iter().enumerate();
     all.filter(move |(_, fault)| fault.effect.affects_namespace(index, by_clock, purged))
@@ -118,7 +118,7 @@ pub(super) fn random_fault_durations(
 /// The location of a fault in words.
 fn location_text(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
     let name_list = |at: &[LocationIx]| {
-        let name = |location: &LocationIx| case.locations[location.index()].name.clone();
+        let name = |location: &LocationIx| case.locations[*location].name.clone();
         let names: Vec<String> = at.iter().take(MAX_NAMED).map(name).collect();
         match at.len().saturating_sub(MAX_NAMED) {
             0 => names.join(", "),

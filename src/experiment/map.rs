@@ -137,7 +137,7 @@ impl<'a> Traffic<'a> {
         let writes = locations_of(&[OpKind::Write, OpKind::Update, OpKind::Delete]);
         Traffic {
             case,
-            namespace: &case.namespaces[index.index()],
+            namespace: &case.namespaces[index],
             reads,
             writes,
         }
@@ -186,7 +186,7 @@ impl<'a> Traffic<'a> {
                 roles,
                 upper: self
                     .upper_of(location)
-                    .map(|upper| case.locations[upper.index()].name.clone()),
+                    .map(|upper| case.locations[upper].name.clone()),
             }
         };
         case.locations.iter().enumerate().map(describe).collect()
@@ -199,7 +199,7 @@ impl<'a> Traffic<'a> {
             .upper
             .as_ref()
             .filter(|_| self.reads.contains(&location))?;
-        Some(upper.at[usize::from(upper.serving[location.index()])])
+        Some(upper.at[usize::from(upper.serving[location])])
     }
 
     fn links(&self) -> Vec<Link> {
@@ -238,7 +238,7 @@ impl<'a> Traffic<'a> {
             });
             links.extend(peers.map(|(_, &from)| (Usage::Replication, from.min(to), from.max(to))));
         }
-        let name = |location: LocationIx| case.locations[location.index()].name.clone();
+        let name = |location: LocationIx| case.locations[location].name.clone();
         let remote = links.into_iter().filter(|(_, from, to)| from != to);
         let link = |(usage, from, to)| {
             let round_trip = case

@@ -30,11 +30,7 @@ pub(super) fn simulate(Readers { ttl, trace }: Readers) -> Result<Answer, String
     });
     let case = &scenario.map_err(|failure| failure.to_string())?.cases[0];
     let (_, history) = record_trial(case, 0).map_err(|error| error.to_string())?;
-    let is_reader = |read: &&Record| {
-        case.populations[read.client.population.index()]
-            .trace
-            .is_some()
-    };
+    let is_reader = |read: &&Record| case.populations[read.client.population].trace.is_some();
     let reads = history
         .records
         .iter()

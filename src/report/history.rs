@@ -67,8 +67,8 @@ fn line(case: &Case, record: &Record, write_end: WriteEnd) -> Vec<String> {
         version,
         ..
     } = record;
-    let population = &case.populations[client.population.index()].name;
-    let home = &case.locations[client.home.index()].name;
+    let population = &case.populations[client.population].name;
+    let home = &case.locations[client.home].name;
     let (ended, status) = match (record.outcome, write_end) {
         (Outcome::Write { committed }, WriteEnd::Commit) if committed != Time::NEVER => {
             (committed, Status::Done)
@@ -88,7 +88,7 @@ fn line(case: &Case, record: &Record, write_end: WriteEnd) -> Vec<String> {
         kind.name().to_owned(),
         csv_text(&format!(
             "{}/{}",
-            case.namespaces[namespace.index()].name,
+            case.namespaces[namespace].name,
             case.key_name(namespace, key)
         )),
         cell_if(has_value, version.number()),

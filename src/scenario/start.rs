@@ -47,7 +47,7 @@ pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
             .as_ref()
             .map(|stream| stream.source);
         while let Some(source) = next {
-            let source = &mut case.namespaces[source.index()];
+            let source = &mut case.namespaces[source];
             source.begins = source.begins.min(begins);
             next = source.change_stream.as_ref().map(|stream| stream.source);
         }
@@ -65,7 +65,7 @@ fn namespace_indices(case: &Case) -> impl Iterator<Item = NamespaceIx> + use<> {
 
 /// How much longer entries can be used if fetches may fail.
 fn kept_after_errors(case: &Case, at: NamespaceIx) -> Span {
-    let kept = case.namespaces[at.index()]
+    let kept = case.namespaces[at]
         .tiers()
         .map(|rules| rules.stale_if_error)
         .max();
@@ -78,7 +78,7 @@ fn kept_after_errors(case: &Case, at: NamespaceIx) -> Span {
 
 /// Time that the caches and replicas of a namespace need to reach their long-run state.
 fn time_to_steady_state(case: &Case, at: NamespaceIx) -> Span {
-    let namespace = &case.namespaces[at.index()];
+    let namespace = &case.namespaces[at];
     let lag = namespace
         .policy
         .typical_lag(namespace.placement.count(), case.horizon.since(Time::ZERO));
@@ -129,7 +129,7 @@ fn memoize_last(function: impl Fn(f64) -> f64) -> impl FnMut(f64) -> f64 {
 /// which as many different keys are requested as fit is the cache's characteristic time (H. Che, Y.
 /// Tung, Z. Wang, Hierarchical web caching systems, IEEE JSAC 20(7), 2002).
 fn cache_turnover_time(case: &Case, at: NamespaceIx) -> Span {
-    let catalogue = &case.namespaces[at.index()].catalogue;
+    let catalogue = &case.namespaces[at].catalogue;
     let keys = KeyMix::of_reads(case, at);
     let mut requests = memoize_last(|entries| {
         // The last few keys may take extremely long.
@@ -154,7 +154,7 @@ fn cache_turnover_time(case: &Case, at: NamespaceIx) -> Span {
 /// Whether only the hits of edge caches count, and no edge cache can hold all keys. Then entries
 /// are evicted long before their TTL ends.
 fn needs_only_hits(case: &Case, at: NamespaceIx) -> bool {
-    let namespace = &case.namespaces[at.index()];
+    let namespace = &case.namespaces[at];
     let mut clients = case.clients(at);
     let only_edges = namespace.upper.is_none() && namespace.local.is_none();
     let writes_or_lists =
@@ -187,7 +187,7 @@ pub(crate) fn steady_state_warnings(case: &Case) -> impl Iterator<Item = (String
 }
 
 fn steady_state_warning(case: &Case, at: NamespaceIx) -> Option<(String, String, Span)> {
-    let namespace = &case.namespaces[at.index()];
+    let namespace = &case.namespaces[at];
     let Namespace { name, begins, .. } = namespace;
     let (needed, lead) = (time_to_steady_state(case, at), Time::ZERO.since(*begins));
     let seconds = needed.as_secs_f64().ceil();
@@ -240,7 +240,7 @@ fn steady_state_warning(case: &Case, at: NamespaceIx) -> Option<(String, String,
 fn has_settled_by_purges(case: &Case, at: NamespaceIx, lead: Span) -> bool {
     let Namespace {
         catalogue, edge, ..
-    } = &case.namespaces[at.index()];
+    } = &case.namespaces[at];
     let sub_caches = edge.as_ref().map_or(1.0, |edge| f64::from(edge.sub_caches));
     let keys = KeyMix::of_reads(case, at);
     let first_of_their_key = |location: usize| {
@@ -255,7 +255,7 @@ fn has_settled_by_purges(case: &Case, at: NamespaceIx, lead: Span) -> bool {
         .sum::<f64>()
         * lead.as_secs_f64();
     let losses_are_corrected =
-        !loses_purges(&case.namespaces[at.index()]) || written > 3.0 * catalogue.count() as f64;
+        !loses_purges(&case.namespaces[at]) || written > 3.0 * catalogue.count() as f64;
     losses_are_corrected
         && (0..case.locations.len()).all(|location| first_of_their_key(location) < MAX_FIRST_READS)
 }
@@ -275,7 +275,7 @@ fn has_few_first_reads(case: &Case, at: NamespaceIx) -> bool {
                 * measured
         }
     });
-    let namespace = &case.namespaces[at.index()];
+    let namespace = &case.namespaces[at];
     let caches = case.locations.len()
         * usize::from(namespace.edge.as_ref().map_or(1, |edge| edge.sub_caches));
     let first_reads = (namespace.catalogue.count() * caches) as f64;

@@ -35,7 +35,7 @@ pub(super) fn explain(replay: &ReplayScenario, read: &LogEntry) -> Result<Value,
         // Operations from outside begin at different times. In the replay, their clients have
         // traces.
         record.begun == read.begun
-            && case.populations[record.client.population.index()]
+            && case.populations[record.client.population]
                 .name
                 .starts_with(OUTSIDE)
     };

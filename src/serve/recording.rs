@@ -68,9 +68,7 @@ fn trace_name(population: usize) -> String {
 /// The number of columns in the trace of a population.
 fn columns(session: &Session, population: usize) -> usize {
     let clients = &session.case.populations[population];
-    let has_cache = session.case.namespaces[clients.namespace.index()]
-        .edge
-        .is_some();
+    let has_cache = session.case.namespaces[clients.namespace].edge.is_some();
     if clients.is_outside() {
         5 + usize::from(has_cache)
     } else {
@@ -179,8 +177,7 @@ impl Recorder {
             .or_insert_with(|| {
                 // Encoded keys contain no characters with a meaning in CSV files, and neither `/`
                 // nor `@`.
-                let name = match place.name == session.case.namespaces[place.namespace.index()].name
-                {
+                let name = match place.name == session.case.namespaces[place.namespace].name {
                     true => encode(key),
                     false => format!("{}/{}", encode(&place.name), encode(key)),
                 };
@@ -218,12 +215,7 @@ impl Recorder {
                 rows.entry(population.index()).or_default(),
                 columns(session, population.index()),
             );
-            let key = &self.keys.0[&(
-                session.case.populations[population.index()]
-                    .namespace
-                    .index(),
-                key,
-            )];
+            let key = &self.keys.0[&(session.case.populations[population].namespace.index(), key)];
             let _ = write!(
                 rows,
                 "{},{key},{}",

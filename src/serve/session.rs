@@ -60,7 +60,7 @@ impl Session {
             .collect();
         let clients_of = |namespace: NamespaceIx| {
             let is_outside = |clients: &Population| {
-                clients.name == outside_clients(&case.namespaces[namespace.index()].name)
+                clients.name == outside_clients(&case.namespaces[namespace].name)
             };
             case.populations
                 .iter()
@@ -80,7 +80,7 @@ impl Session {
 
     /// The name of a location.
     pub(super) fn location(&self, location: LocationIx) -> &str {
-        &self.case.locations[location.index()].name
+        &self.case.locations[location].name
     }
 }
 
@@ -88,7 +88,7 @@ impl Session {
 fn client_locations(case: &Case) -> IndexSet<String> {
     let locations = case.populations.iter().flat_map(|clients| &clients.at);
     locations
-        .map(|location| case.locations[location.index()].name.clone())
+        .map(|location| case.locations[*location].name.clone())
         .collect()
 }
 
@@ -263,7 +263,7 @@ fn outside_table(scenario: &Scenario, namespace: NamespaceIx) -> String {
     format!(
         "{{ at = {}, namespace = {}, arrivals.poisson = \"0/s\"{} }}",
         json!(locations),
-        json!(case.namespaces[namespace.index()].name),
+        json!(case.namespaces[namespace].name),
         access.unwrap_or_default()
     )
 }

@@ -84,7 +84,7 @@ impl Values {
             self.keys.push(Key::default());
             KeyId(self.keys.len() as u32 - 1)
         });
-        let key = &mut self.keys[number.index()];
+        let key = &mut self.keys[number];
         (key.last_use, key.cache_ttl) = (now, key.cache_ttl.max(cache_ttl.unwrap_or_default()));
         number
     }
@@ -121,9 +121,7 @@ impl Values {
     /// Stores the value of a version.
     pub(super) fn store(&mut self, key: KeyId, version: Version, content: Arc<Content>) {
         self.bytes += content.bytes.len();
-        self.keys[key.index()]
-            .written
-            .push((version.number(), content));
+        self.keys[key].written.push((version.number(), content));
     }
 
     /// The value of a version; `None` if it is a delete, was never written, or has expired.
@@ -131,7 +129,7 @@ impl Values {
         if version.is_absent() {
             return None;
         }
-        let mut newest_first = self.keys[key.index()].written.iter().rev();
+        let mut newest_first = self.keys[key].written.iter().rev();
         newest_first
             .find(|(number, _)| *number == version.number())
             .map(|(_, content)| content)
@@ -151,7 +149,7 @@ impl Values {
         self.last_release = now;
         let mut unused = Vec::new();
         self.numbers.retain(|_, &mut number| {
-            let key = &mut self.keys[number.index()];
+            let key = &mut self.keys[number];
             // Both tiers follow the time that a read asks for.
             if now.since(key.checked) < self.cached + key.cache_ttl + key.cache_ttl {
                 return true;

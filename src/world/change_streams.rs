@@ -61,12 +61,12 @@ impl World<'_> {
             rng_stream,
         } = write;
         for (to, _) in self.context.trial.case.fed_by(source) {
-            let expires = self.namespaces[source.index()].expiry(key, version);
-            let ledger = self.namespaces[to.index()].ledger();
+            let expires = self.namespaces[source].expiry(key, version);
+            let ledger = self.namespaces[to].ledger();
             let version = ledger.issue_stamped(key, version.number(), version.is_absent());
             ledger.commit(key, version, now);
             if expires != Time::NEVER {
-                self.namespaces[to.index()]
+                self.namespaces[to]
                     .replicas
                     .set_expiry(key, version, expires);
             }
@@ -104,7 +104,7 @@ impl World<'_> {
 
     /// The random stream of the change that brings a write to a namespace.
     fn change_of(&self, to: NamespaceIx, write: RngStream) -> RngStream {
-        self.namespaces[to.index()].stream.substream(write.bits())
+        self.namespaces[to].stream.substream(write.bits())
     }
 
     /// Sends a write that has committed in a namespace to those that have it as their source.
@@ -124,7 +124,7 @@ impl World<'_> {
             if stream.lost.occurs(Purpose::Loss.of(rng_stream).bits()) {
                 continue;
             }
-            let phase = Purpose::ChangeBatch.of(self.namespaces[to.index()].stream);
+            let phase = Purpose::ChangeBatch.of(self.namespaces[to].stream);
             let due = stream.sent_at(write.at, phase, Purpose::ChangeLag.of(rng_stream));
             let due = self
                 .context

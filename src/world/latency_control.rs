@@ -336,7 +336,7 @@ fn share_of_misses(
 ) -> f64 {
     let tallies = trials
         .iter()
-        .filter_map(|trial| trial.namespaces[namespace].locations[location.index()].as_ref());
+        .filter_map(|trial| trial.namespaces[namespace].locations[location].as_ref());
     let (asked, reads) = tallies.fold((0, 0), |(asked, reads), tally| {
         let judged = [OpKind::Read, OpKind::Update].map(|op| tally.op(op).judged.reads);
         (asked + tally.origin_requests, reads + judged[0] + judged[1])

@@ -107,8 +107,7 @@ impl Live<'_> {
 
     /// Begins an operation one nanosecond from now. Returns its number, for [`Live::record`].
     pub fn begin(&mut self, operation: OutsideOperation) -> usize {
-        let namespace =
-            self.world.context.trial.case.populations[operation.population.index()].namespace;
+        let namespace = self.world.context.trial.case.populations[operation.population].namespace;
         if operation.kind != OpKind::Read {
             self.written.insert((namespace, operation.key));
         }
@@ -131,11 +130,11 @@ impl Live<'_> {
             ..
         } = operation;
         let trial = self.world.context.trial;
-        let begun = &mut self.begun[population.index()];
+        let begun = &mut self.begun[population];
         let rng_stream = trial.streams.replayed(population.index()).substream(*begun);
         *begun += 1;
         let namespace =
-            &trial.case.namespaces[trial.case.populations[population.index()].namespace.index()];
+            &trial.case.namespaces[trial.case.populations[population].namespace.index()];
         let arrival = Arrival {
             at,
             rng_stream,
@@ -192,7 +191,7 @@ impl Live<'_> {
         location: LocationIx,
         key: KeyId,
     ) -> Version {
-        let state = &self.world.namespaces[namespace.index()];
+        let state = &self.world.namespaces[namespace];
         state.version_near(location, key, self.now)
     }
 
@@ -203,7 +202,7 @@ impl Live<'_> {
         location: LocationIx,
         key: KeyId,
     ) -> (Version, Holder) {
-        let state = &self.world.namespaces[namespace.index()];
+        let state = &self.world.namespaces[namespace];
         let in_tier = |tier| {
             let snapshot = state.cached(tier, (location, 0), key, self.now)?;
             Some(state.without_expired(key, snapshot, self.now).version)
@@ -263,7 +262,7 @@ impl Live<'_> {
             population,
             location,
         } = drawn;
-        let namespace = context.trial.case.populations[population.index()].namespace;
+        let namespace = context.trial.case.populations[population].namespace;
         if self.written.contains(&(namespace, key)) {
             let operation = OutsideOperation {
                 population,

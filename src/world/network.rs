@@ -62,7 +62,7 @@ impl Context<'_> {
         let (Some(delay), Some(faults)) = (delay, &self.faults) else {
             return Ok(delay);
         };
-        let patience = patience(&self.trial.case.namespaces[namespace.index()]);
+        let patience = patience(&self.trial.case.namespaces[namespace]);
         let sent = Transmission {
             from,
             to,
@@ -83,7 +83,7 @@ impl Context<'_> {
         (namespace, rng_stream): (NamespaceIx, RngStream),
     ) -> Result<Option<Span>, Dropped> {
         let base = delay.unwrap_or_default();
-        let patience = patience(&self.trial.case.namespaces[namespace.index()]);
+        let patience = patience(&self.trial.case.namespaces[namespace]);
         let sent = Transmission {
             from,
             to,
@@ -103,7 +103,7 @@ impl Context<'_> {
     #[inline]
     pub(crate) fn is_closed(&self, namespace: NamespaceIx, location: LocationIx) -> bool {
         self.active_faults().is_some_and(|faults| {
-            let has_edge = self.trial.case.namespaces[namespace.index()].edge.is_some();
+            let has_edge = self.trial.case.namespaces[namespace].edge.is_some();
             faults.is_down(location) || has_edge && faults.are_caches_down(location)
         })
     }
@@ -137,10 +137,8 @@ impl Context<'_> {
         namespace: NamespaceIx,
         location: LocationIx,
     ) -> Option<LocationIx> {
-        let upper = self.trial.case.namespaces[namespace.index()]
-            .upper
-            .as_ref()?;
-        Some(upper.at[usize::from(upper.serving[location.index()])])
+        let upper = self.trial.case.namespaces[namespace].upper.as_ref()?;
+        Some(upper.at[usize::from(upper.serving[location])])
     }
 
     /// Schedules the beginning, detection and end of each fault.

@@ -131,7 +131,7 @@ fn reads(scenario: &Scenario) -> Vec<(String, u32, f64)> {
     reads
         .map(|r| {
             (
-                case.locations[r.location.index()].name.clone(),
+                case.locations[r.location].name.clone(),
                 r.key.0,
                 r.begun.as_nanos() as f64 / 1e9,
             )

@@ -18,7 +18,7 @@ fn rates(replacements: &[(&str, &str)]) -> Vec<(String, f64)> {
     streams
         .map(|stream| {
             (
-                case.locations[stream.location.index()].name.clone(),
+                case.locations[stream.location].name.clone(),
                 stream.per_second,
             )
         })

@@ -18,7 +18,7 @@ const TEXT: &str = "trials = 2\nhorizon = '9s'\nlocations.edges = ['FRA', 'SIN',
 fn names(case: &Case, locations: &[LocationIx]) -> Vec<String> {
     locations
         .iter()
-        .map(|at| case.locations[at.index()].name.clone())
+        .map(|at| case.locations[*at].name.clone())
         .collect()
 }
 

@@ -35,7 +35,7 @@ fn history(scenario: &Scenario) -> History {
 fn exported(scenario: &Scenario, history: &History) -> String {
     let mut csv = "time,location,operation,key\n".to_owned();
     for record in &history.records {
-        let place = &scenario.cases[0].locations[record.location.index()].name;
+        let place = &scenario.cases[0].locations[record.location].name;
         let nanos = record.begun.as_nanos();
         let seconds = format!("{}.{:09}", nanos / 1_000_000_000, nanos % 1_000_000_000);
         let _ = writeln!(
@@ -80,7 +80,7 @@ fn replaying_a_history_reproduces_the_run() {
         };
         assert_eq!(fields(a), fields(b));
         let name = |scenario: &Scenario, r: &edgelag_world::Record| {
-            scenario.cases[0].locations[r.location.index()].name.clone()
+            scenario.cases[0].locations[r.location].name.clone()
         };
         assert_eq!(name(&synthetic, a), name(&replayed, b));
     }
@@ -91,7 +91,7 @@ fn begun(scenario: &Scenario) -> Vec<(u64, String, &'static str, u32)> {
     let fields = |r: &edgelag_world::Record| {
         (
             r.begun.as_nanos(),
-            case.locations[r.location.index()].name.clone(),
+            case.locations[r.location].name.clone(),
             r.kind.name(),
             r.key.0,
         )

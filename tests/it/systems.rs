@@ -56,7 +56,7 @@ fn systems_share_the_workload_and_keep_their_storage() {
                 .placement
                 .at
                 .iter()
-                .map(|at| case.locations[at.index()].name.clone())
+                .map(|at| case.locations[*at].name.clone())
                 .collect()
         };
         assert_eq!(

@@ -152,7 +152,7 @@ fn find_key(
     let selected: Vec<NamespaceIx> = all
         .filter(|at| namespace.is_none_or(|only| only == *at))
         .collect();
-    let count = |at: NamespaceIx| case.namespaces[at.index()].catalogue.count();
+    let count = |at: NamespaceIx| case.namespaces[at].catalogue.count();
     let find = |at: NamespaceIx| match case.traced_keys(at) {
         Some(traced) => traced.find(name.as_bytes()),
         None => name

@@ -92,7 +92,7 @@ pub(crate) fn settings_of_case(single_case: &SingleCase) -> String {
 /// The message for a selected read that is fresh. It names an earlier read that had already
 /// returned a newer version.
 pub(crate) fn fresh(case: &Case, record: &Record, history: &History) -> String {
-    let location = |record: &Record| escape(&case.locations[record.location.index()].name);
+    let location = |record: &Record| escape(&case.locations[record.location].name);
     let seconds = |time: Time| time.since(Time::ZERO).as_secs_f64();
     let text = format!(
         "The read of key {} in {} that started at {} s is not stale: it returned version {}, and no \
@@ -113,7 +113,7 @@ pub(crate) fn fresh(case: &Case, record: &Record, history: &History) -> String {
         .iter()
         .filter(is_ahead)
         .max_by_key(|other| other.ended);
-    let ahead = ahead.filter(|_| !case.namespaces[record.namespace.index()].conflicts.merges());
+    let ahead = ahead.filter(|_| !case.namespaces[record.namespace].conflicts.merges());
     let ahead = ahead.map(|other| {
         format!(
             "But before it started, a read in {} had already returned version {}. That read had started at {} s. So readers \
@@ -149,7 +149,7 @@ pub(crate) fn failed(recorded: &Recorded) -> Option<(bool, String)> {
     let distance = |read: &Record| read.begun.since(at).max(at.since(read.begun));
     let read = *failed.iter().min_by_key(|read| distance(read))?;
     let seconds = |time: Time| format!("{:.3} s", time.since(Time::ZERO).as_secs_f64());
-    let location = escape(&case.locations[read.location.index()].name);
+    let location = escape(&case.locations[read.location].name);
     let reason = match read.failure {
         Some(Failure::Throttled) => "its quota was used up",
         Some(Failure::Overloaded) => "the queue of the servers was full",
@@ -167,7 +167,7 @@ pub(crate) fn failed(recorded: &Recorded) -> Option<(bool, String)> {
     for FaultPeriod { fault, from, until } in faults {
         let [from, until] = [from, until].map(|nanos| Time::ZERO + Span::from_nanos(*nanos));
         if from <= read.ended && read.begun <= until {
-            let namespace = &case.namespaces[read.namespace.index()];
+            let namespace = &case.namespaces[read.namespace];
             let label = fault_label(case, &case.faults[usize::from(*fault)], namespace);
             text += &format!(
                 "Fault at that time: {} from {} to {}.\n",

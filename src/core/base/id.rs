@@ -1,7 +1,10 @@
 //! Indices and versions.
 
+use std::ops::{Index, IndexMut};
+
 use serde::{Deserialize, Serialize};
 
+/// Declares a typed index into slices and vectors, so that a location cannot be taken for a key.
 macro_rules! index {
     ($(#[$doc:meta])* $name:ident($int:ty)) => {
         $(#[$doc])*
@@ -9,7 +12,7 @@ macro_rules! index {
         pub struct $name(pub $int);
 
         impl $name {
-            /// The index for a slice.
+            /// The position in a list. For `list[index]`, no conversion is needed.
             pub const fn index(self) -> usize {
                 self.0 as usize
             }
@@ -17,6 +20,38 @@ macro_rules! index {
             /// Converts a position in a list; the limits of a scenario keep lists short enough.
             pub fn from_position(position: usize) -> $name {
                 $name(<$int>::try_from(position).expect("limits of the scenario keep indices small"))
+            }
+        }
+
+        impl<T> Index<$name> for [T] {
+            type Output = T;
+
+            #[inline]
+            fn index(&self, index: $name) -> &T {
+                &self[index.index()]
+            }
+        }
+
+        impl<T> IndexMut<$name> for [T] {
+            #[inline]
+            fn index_mut(&mut self, index: $name) -> &mut T {
+                &mut self[index.index()]
+            }
+        }
+
+        impl<T> Index<$name> for Vec<T> {
+            type Output = T;
+
+            #[inline]
+            fn index(&self, index: $name) -> &T {
+                &self[index.index()]
+            }
+        }
+
+        impl<T> IndexMut<$name> for Vec<T> {
+            #[inline]
+            fn index_mut(&mut self, index: $name) -> &mut T {
+                &mut self[index.index()]
             }
         }
     };

@@ -40,7 +40,7 @@ impl<'a> KeyMix<'a> {
     }
 
     fn new(case: &'a Case, at: NamespaceIx, kinds: &[OpKind]) -> KeyMix<'a> {
-        let common = case.namespaces[at.index()].catalogue.popularity();
+        let common = case.namespaces[at].catalogue.popularity();
         let clients = case.clients(at);
         let (mut total, mut own) = (0.0, Vec::<(&Popularity, f64)>::new());
         for (clients, &kind) in

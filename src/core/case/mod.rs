@@ -210,7 +210,7 @@ impl Case {
     /// Locations where a namespace's edge caches store anything: where its clients read, or write
     /// through the cache.
     fn edge_caches(&self, namespace: NamespaceIx) -> Vec<LocationIx> {
-        let Some(edge) = &self.namespaces[namespace.index()].edge else {
+        let Some(edge) = &self.namespaces[namespace].edge else {
             return Vec::new();
         };
         let fills = |population: &&Population| {
@@ -229,7 +229,7 @@ impl Case {
 
     /// The caches of a namespace that its writes purge.
     pub fn purged_caches(&self, namespace: NamespaceIx) -> Vec<CacheGroup> {
-        let Namespace { edge, upper, .. } = &self.namespaces[namespace.index()];
+        let Namespace { edge, upper, .. } = &self.namespaces[namespace];
         let mut purged = Vec::new();
         if edge.as_ref().is_some_and(|rules| rules.purge.is_some()) {
             purged.extend(
@@ -283,7 +283,7 @@ impl Case {
         if has_others {
             0
         } else {
-            self.namespaces[namespace.index()].catalogue.hottest()
+            self.namespaces[namespace].catalogue.hottest()
         }
     }
 
@@ -306,7 +306,7 @@ impl Case {
     pub fn operations(&self) -> f64 {
         let seconds = |population: &Population| {
             self.horizon
-                .since(self.namespaces[population.namespace.index()].begins)
+                .since(self.namespaces[population.namespace].begins)
                 .as_secs_f64()
         };
         let operations = |population: &Population| {
@@ -356,7 +356,7 @@ impl CacheGroup {
             CacheGroup::Upper(at) => namespace
                 .upper
                 .as_ref()
-                .is_some_and(|upper| upper.serving[location.index()] == at),
+                .is_some_and(|upper| upper.serving[location] == at),
         }
     }
 }

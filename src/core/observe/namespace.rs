@@ -102,7 +102,7 @@ impl NamespaceTally {
     ) -> NamespaceTally {
         let mut locations = vec![None; locations];
         used.for_each(|location| {
-            locations[location.index()] = Some(Box::new(LocationTally::new(Resolution::Coarse)))
+            locations[location] = Some(Box::new(LocationTally::new(Resolution::Coarse)))
         });
         NamespaceTally {
             locations,
@@ -145,7 +145,7 @@ impl NamespaceTally {
         if caches.len() < self.locations.len() {
             caches.resize(self.locations.len(), BoundedCacheTally::default());
         }
-        &mut caches[location.index()]
+        &mut caches[location]
     }
 
     /// Counts a completed read or the completed get of an update.
@@ -383,7 +383,7 @@ fn location_tally(
     locations: &mut [Option<Box<LocationTally>>],
     location: LocationIx,
 ) -> &mut LocationTally {
-    locations[location.index()].get_or_insert_with(new_location_tally)
+    locations[location].get_or_insert_with(new_location_tally)
 }
 
 /// Creates the counts of a location that has no clients. (A separate function, because the counts

@@ -36,7 +36,7 @@ impl CausalLedger {
 
     /// Registers a write that `replica` coordinates.
     pub fn issue(&mut self, key: KeyId, replica: usize, is_update: bool) {
-        let position = &mut self.history_positions[key.index()];
+        let position = &mut self.history_positions[key];
         if *position == 0 {
             self.histories
                 .push(vec![ReplicaWrites::default(); self.replicas].into());
@@ -50,7 +50,7 @@ impl CausalLedger {
     /// Commits the `number`-th write that a replica coordinated. `now` must not be earlier than
     /// previous commits.
     pub fn commit(&mut self, key: KeyId, replica: usize, number: u32, now: Time) {
-        let writes = &mut self.histories[self.history_positions[key.index()] as usize - 1][replica];
+        let writes = &mut self.histories[self.history_positions[key] as usize - 1][replica];
         writes.complete = history::commit(
             &mut writes.commits,
             writes.complete,
@@ -113,7 +113,7 @@ impl CausalLedger {
     }
 
     fn writes_by_replica(&self, key: KeyId) -> &[ReplicaWrites] {
-        match self.history_positions[key.index()] {
+        match self.history_positions[key] {
             0 => &[],
             position => &self.histories[position as usize - 1],
         }

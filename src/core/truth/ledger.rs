@@ -116,7 +116,7 @@ impl Ledger {
     }
 
     fn history(&mut self, key: KeyId) -> &mut KeyHistory {
-        let position = &mut self.history_positions[key.index()];
+        let position = &mut self.history_positions[key];
         if *position == 0 {
             self.histories.push(KeyHistory::default());
             *position = self.histories.len() as u32;
@@ -127,13 +127,13 @@ impl Ledger {
     /// `None` if the key has not been written.
     #[inline]
     fn written(&self, key: KeyId) -> Option<&KeyHistory> {
-        let position = self.history_positions[key.index()].checked_sub(1)?;
+        let position = self.history_positions[key].checked_sub(1)?;
         Some(&self.histories[position as usize])
     }
 
     /// Commits an issued version. `now` must not be earlier than previous commits.
     pub fn commit(&mut self, key: KeyId, version: Version, now: Time) {
-        let position = self.history_positions[key.index()] as usize;
+        let position = self.history_positions[key] as usize;
         let history = &mut self.histories[position - 1];
         let index = history.count_up_to(version) - 1;
         history.complete = history::commit(&mut history.commits, history.complete, index, now);

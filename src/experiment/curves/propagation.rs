@@ -30,7 +30,7 @@ fn write_points<'a>(
     write: &'a SpreadWrite,
 ) -> impl Iterator<Item = SpreadPoint> + 'a {
     let case = outcome.case;
-    let name = |location: LocationIx| case.locations[location.index()].name.clone();
+    let name = |location: LocationIx| case.locations[location].name.clone();
     let seconds = |at: Time| at.since(Time::ZERO).as_secs_f64();
     let readers = &case.namespaces[namespace].visibility.readers;
     readers

@@ -30,7 +30,7 @@ pub(super) fn faults(
     periods: &[FaultPeriod],
     (from, until): (Time, Time),
 ) -> Vec<RecordedFault> {
-    let namespace = &case.namespaces[index.index()];
+    let namespace = &case.namespaces[index];
     let affecting: Vec<(usize, &Fault)> = affecting_faults(case, index).collect();
     let recorded = periods.iter().filter_map(|period| {
         let (_, fault) = affecting

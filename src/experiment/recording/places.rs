@@ -23,7 +23,7 @@ pub struct Place {
 
 /// All locations of a case, with their roles for a namespace.
 pub(super) fn places(case: &Case, index: NamespaceIx) -> Vec<Place> {
-    let namespace = &case.namespaces[index.index()];
+    let namespace = &case.namespaces[index];
     let leader = namespace.policy.leader(&namespace.placement);
     let primary = leader.map(|leader| namespace.placement.at[usize::from(leader)]);
     let has_clients = |location: LocationIx| {

@@ -228,7 +228,7 @@ impl<'a> Cycles<'a> {
     /// The edge caches in front of a single replica; `None` if more than reads, writes and purges
     /// influences them.
     pub(super) fn of(case: &'a Case, at: NamespaceIx) -> Option<Cycles<'a>> {
-        let namespace = &case.namespaces[at.index()];
+        let namespace = &case.namespaces[at];
         let rules = namespace.edge.as_ref().filter(|rules| is_plain(rules))?;
         let clients = poisson_clients(case, at)?;
         let only_reads_and_writes = [OpKind::Update, OpKind::Delete]

@@ -9,7 +9,7 @@ use edgelag_core::model::workload::OpKind;
 /// rates and choose keys by the popularity of the namespace, and if nothing fails, waits or is
 /// retried. Otherwise `None`.
 pub(super) fn poisson_clients(case: &Case, at: NamespaceIx) -> Option<Vec<&Population>> {
-    let namespace = &case.namespaces[at.index()];
+    let namespace = &case.namespaces[at];
     let is_plain = namespace.quota.is_none()
         && namespace.timeout.is_none()
         && !namespace.has_faults
@@ -68,7 +68,7 @@ const CLASS_WIDTH: f64 = 1e-3;
 
 /// All keys of a namespace. From key to key, popularity only decreases or only increases.
 pub(super) fn key_classes(case: &Case, at: NamespaceIx) -> Vec<KeyClass> {
-    let catalogue = &case.namespaces[at.index()].catalogue;
+    let catalogue = &case.namespaces[at].catalogue;
     let share = |key| catalogue.popularity().share(KeyId(key), Time::ZERO);
     let (mut classes, mut ranges) = (Vec::new(), vec![(0, catalogue.count() as u32)]);
     while let Some((first, end)) = ranges.pop() {

@@ -23,7 +23,7 @@ const OVERWRITTEN: Formula = Formula {
 
 /// The values of a namespace; `None` if the formulas do not describe it.
 pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
-    let namespace = &case.namespaces[at.index()];
+    let namespace = &case.namespaces[at];
     let clients = poisson_clients(case, at)?;
     let only_updates = [OpKind::Write, OpKind::Delete]
         .iter()

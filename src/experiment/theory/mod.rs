@@ -59,10 +59,7 @@ impl Expected {
         value: f64,
         formula: Formula,
     ) -> Expected {
-        let (namespace, location) = (
-            case.namespaces[at.index()].name.clone(),
-            EVERYWHERE.to_owned(),
-        );
+        let (namespace, location) = (case.namespaces[at].name.clone(), EVERYWHERE.to_owned());
         let [op, metric, stat] = key;
         Expected {
             namespace,

@@ -39,7 +39,7 @@ struct Delays {
 
 /// The values of a namespace; `None` if the formulas do not describe it.
 pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
-    let namespace = &case.namespaces[at.index()];
+    let namespace = &case.namespaces[at];
     let Policy::Quorum(quorum) = &namespace.policy else {
         return None;
     };

@@ -160,7 +160,7 @@ pub fn min_ttl_of_service(namespace: &Namespace) -> Option<Span> {
 
 /// All changes that might make a read fresh. Invalid ones are detected when the scenario is loaded.
 pub(super) fn candidates(context: &TrialContext, facts: &ReadHistory) -> Vec<Candidate> {
-    let namespace = &context.case.namespaces[facts.read.namespace.index()];
+    let namespace = &context.case.namespaces[facts.read.namespace];
     let path = format!("namespace.{}", quoted(&namespace.name));
     let mut all = without_faults(context, facts);
     all.extend(cache_changes(context, namespace, facts, &path));
@@ -202,7 +202,7 @@ pub(super) fn candidates(context: &TrialContext, facts: &ReadHistory) -> Vec<Can
 /// Changes that remove the causes of redirections, and the faults that can have the observed
 /// effect.
 fn without_faults(context: &TrialContext, facts: &ReadHistory) -> Vec<Candidate> {
-    let clients = &context.case.populations[facts.read.client.population.index()];
+    let clients = &context.case.populations[facts.read.client.population];
     let single = |change, setting: Option<String>| Some(Candidate::Single(change, vec![setting?]));
     let is_hedged = |detour: &Redirection| matches!(detour.why, RedirectionReason::Hedged { .. });
     let hedge = facts.served.detours.iter().any(is_hedged).then(|| {
@@ -402,7 +402,7 @@ fn replication_changes(
     facts: &ReadHistory,
     path: &str,
 ) -> Vec<Candidate> {
-    let namespace = &context.case.namespaces[facts.read.namespace.index()];
+    let namespace = &context.case.namespaces[facts.read.namespace];
     let mut all = Vec::new();
     let mut add = |change, setting: String| {
         all.push(Candidate::Single(change, vec![format!("{path}.{setting}")]))

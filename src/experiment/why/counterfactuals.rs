@@ -141,7 +141,7 @@ impl ChangeTester<'_> {
                 current,
             } => {
                 let mut durations = tested_durations(*setting, *current);
-                let namespace = &self.context.case.namespaces[self.facts.read.namespace.index()];
+                let namespace = &self.context.case.namespaces[self.facts.read.namespace];
                 durations.retain(|duration| Some(*duration) >= min_ttl_of_service(namespace));
                 let tested = self.test_durations(path, &durations, setting.behind_edge());
                 (!tested.is_empty()).then_some(TestedChange::Duration(*setting, tested))
@@ -224,7 +224,7 @@ impl ChangeTester<'_> {
 
     fn other_locations(&self) -> TestedChange {
         let ReadHistory { read, .. } = self.facts;
-        let namespace = &self.context.case.namespaces[read.namespace.index()];
+        let namespace = &self.context.case.namespaces[read.namespace];
         let others = namespace
             .visibility
             .readers

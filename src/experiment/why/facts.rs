@@ -130,7 +130,7 @@ impl ReadHistory {
             } => (behind, first_missed),
             Outcome::Write { .. } => (0, Time::NEVER),
         };
-        let namespace = &case.namespaces[read.namespace.index()];
+        let namespace = &case.namespaces[read.namespace];
         let served = ServingLocation::of(read, trace_id, steps);
         let (at_edge, (sub, edge_source)) = read_at_edge(&served, (sub, source), steps);
         let mut value_path =
@@ -273,7 +273,7 @@ fn find_value_path(
         .as_ref()
         .filter(|_| namespace.edge.is_some())
     {
-        let at = upper.at[usize::from(upper.serving[served.at.index()])];
+        let at = upper.at[usize::from(upper.serving[served.at])];
         if snapshot.relayed_at > snapshot.read_at {
             let is_this_cache = |tier, place, _| (tier, place) == (Tier::Upper, at);
             path.upper = find_entry(steps, snapshot, snapshot.relayed_at, is_this_cache);

@@ -74,7 +74,7 @@ fn reconstruct(
     trace: &Trace,
 ) -> ReadHistory {
     let record = &history.records[pick.record];
-    let namespace = quoted(&case.namespaces[record.namespace.index()].name);
+    let namespace = quoted(&case.namespaces[record.namespace].name);
     let policy: Option<ReplicationSpec> =
         single_case.read(&format!("namespace.{namespace}.replication"));
     let needed = policy.as_ref().map(RequiredReplies::of).unwrap_or_default();

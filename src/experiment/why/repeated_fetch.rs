@@ -81,7 +81,7 @@ impl Fetch {
         changed: &Case,
         facts: &ReadHistory,
     ) -> Option<RepeatedFetch> {
-        let name = &context.case.locations[self.from.index()].name;
+        let name = &context.case.locations[self.from].name;
         let from = changed
             .locations
             .iter()

@@ -120,7 +120,7 @@ impl StaleKey {
 /// The expected number of reads of the key between the commit of a write and the time at which
 /// their location serves it.
 fn stale_reads(case: &Case, namespace: NamespaceIx, write: &SpreadWrite) -> f64 {
-    let spec = &case.namespaces[namespace.index()];
+    let spec = &case.namespaces[namespace];
     let delays = write
         .since
         .iter()

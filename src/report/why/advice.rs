@@ -9,7 +9,7 @@ use edgelag_experiment::why::{Explanation, min_ttl_of_service};
 /// Remedies in the application; none unless the namespace is such a service and its changes were
 /// tested.
 pub(super) fn advice(case: &Case, Explanation { facts, tried, .. }: &Explanation) -> Vec<String> {
-    let minimum = min_ttl_of_service(&case.namespaces[facts.read.namespace.index()]);
+    let minimum = min_ttl_of_service(&case.namespaces[facts.read.namespace]);
     let Some(minimum) = minimum.filter(|_| !tried.is_empty()).map(format_duration) else {
         return Vec::new();
     };

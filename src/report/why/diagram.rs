@@ -56,7 +56,7 @@ fn rows(context: &ReadContext) -> Vec<LocationIx> {
             .upper
             .as_ref()
             .filter(|_| value_path.edge.is_none())?;
-        Some(upper.at[usize::from(upper.serving[served.at.index()])])
+        Some(upper.at[usize::from(upper.serving[served.at])])
     });
     let answering_replicas = value_path.answers.iter().map(|answer| answer.at);
     let mut replicas: Vec<_> = holders.iter().collect();

@@ -24,7 +24,7 @@ impl<'a> ReadContext<'a> {
     }
 
     pub(super) fn namespace(&self) -> &'a Namespace {
-        &self.case.namespaces[self.facts.read.namespace.index()]
+        &self.case.namespaces[self.facts.read.namespace]
     }
 
     /// The name of the key, shortened if it is long.
@@ -49,7 +49,7 @@ impl<'a> ReadContext<'a> {
     }
 
     pub(super) fn location_name(&self, location: LocationIx) -> &'a str {
-        &self.case.locations[location.index()].name
+        &self.case.locations[location].name
     }
 
     /// The name of the client's location.
@@ -59,7 +59,7 @@ impl<'a> ReadContext<'a> {
 
     /// The client of an operation, as the subject of a sentence.
     pub(super) fn client_name(&self, record: &Record) -> String {
-        let clients = &self.case.populations[record.client.population.index()];
+        let clients = &self.case.populations[record.client.population];
         match clients.sessions {
             Some(_) => format!(
                 "User {} of {}",

@@ -10,7 +10,7 @@ use edgelag_experiment::why::{Explanation, Reason};
 pub(super) fn table(why: &Why) -> ResultFile {
     let case = why.trial_context.case;
     let rows = why.reads.iter().enumerate().flat_map(|(at, read)| {
-        let namespace = &case.namespaces[read.facts.read.namespace.index()].name;
+        let namespace = &case.namespaces[read.facts.read.namespace].name;
         why.lines(read).into_iter().map(move |line| {
             vec![
                 csv_text(&case.label),

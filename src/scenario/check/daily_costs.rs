@@ -15,7 +15,7 @@ pub(crate) fn costs_of_partial_days(case: &Case) -> impl Iterator<Item = (String
     let days = measured.as_secs_f64() / DAY;
     let is_partial = (days - days.round()).abs() > TOLERANCE * days;
     let follows_day = move |clients: &&Population| {
-        let price = case.namespaces[clients.namespace.index()].price.as_ref();
+        let price = case.namespaces[clients.namespace].price.as_ref();
         let is_per_use = |item: &CostItem| {
             !matches!(
                 item,

@@ -94,7 +94,7 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
 fn is_purged(case: &Case, to: Option<&[LocationIx]>) -> bool {
     let all = (0..case.namespaces.len()).map(NamespaceIx::from_position);
     let mut purged_locations = all.flat_map(|at| {
-        let namespace = &case.namespaces[at.index()];
+        let namespace = &case.namespaces[at];
         case.purged_caches(at)
             .into_iter()
             .filter_map(|caches| Some(caches.purge(namespace)?.0))

@@ -40,11 +40,7 @@ fn shared_popularity<'c>(case: &'c Case, clients: &'c Population) -> Option<&'c 
         (None, None)
             if clients.trace.is_none() && readers.any(|other| other.reads_per_second() > 0.0) =>
         {
-            Some(
-                case.namespaces[clients.namespace.index()]
-                    .catalogue
-                    .popularity(),
-            )
+            Some(case.namespaces[clients.namespace].catalogue.popularity())
         }
         // Users read and write their own keys.
         (Some(read), _) if read.home.is_some() => None,

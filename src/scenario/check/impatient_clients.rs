@@ -6,7 +6,7 @@ use edgelag_core::case::Case;
 /// The warnings of a case: the subject and the text of each.
 pub(crate) fn impatient_clients(case: &Case) -> impl Iterator<Item = (String, String)> {
     case.populations.iter().filter_map(|clients| {
-        let namespace = &case.namespaces[clients.namespace.index()];
+        let namespace = &case.namespaces[clients.namespace];
         let serves_expired = namespace.edge.as_ref().is_some_and(|edge| edge.stale_if_error > Span::ZERO);
         let (patience, timeout) = (clients.timeout?, namespace.timeout?);
         let reads = clients.reads_per_second() > 0.0;

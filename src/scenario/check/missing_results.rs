@@ -185,8 +185,7 @@ fn has_clients(
     namespace: &Namespace,
     is_wanted: impl Fn(&Population) -> bool,
 ) -> bool {
-    let is_user =
-        |clients: &&Population| case.namespaces[clients.namespace.index()].name == namespace.name;
+    let is_user = |clients: &&Population| case.namespaces[clients.namespace].name == namespace.name;
     case.populations.iter().filter(is_user).any(is_wanted)
 }
 
@@ -203,7 +202,7 @@ fn why_no_clients(case: &Case, rows: &Selection, namespace: usize) -> Option<Str
     }
     let is_selected = |at: &LocationIx| {
         rows.single_location()
-            .is_none_or(|location| case.locations[at.index()].name == location)
+            .is_none_or(|location| case.locations[*at].name == location)
     };
     let name = &case.namespaces[namespace].name;
     let place = rows

@@ -93,7 +93,7 @@ fn replaced_tables(case: &Case) -> Vec<String> {
         tables
             .entry((name, by))
             .or_default()
-            .push(&case.locations[at.index()].name);
+            .push(&case.locations[*at].name);
     }
     let note = |((replaced, by), places): ((&str, &str), Vec<&str>)| {
         let others = if places.len() > 1 {
@@ -168,7 +168,7 @@ fn slow_server_warning(
 
 /// Adds the load of one arrival stream.
 fn add_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut [Load]) {
-    let namespace = &case.namespaces[clients.namespace.index()];
+    let namespace = &case.namespaces[clients.namespace];
     let mean = |at: LocationIx, work: ServiceKind| case.station(at)?.mean_service[work as usize];
     let (from, rate) = (stream.location, stream.per_second);
     let [reads, lists] = [OpKind::Read, OpKind::List].map(|kind| rate * stream.mix.share(kind));
@@ -200,14 +200,14 @@ fn add_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut [Loa
         reads * miss_share(case, clients, from)
     };
     for (at, requests, mean) in asked {
-        loads[at.index()].uncached_work += uncached_reads * requests * mean;
-        loads[at.index()].miss_work += misses * requests * mean;
-        loads[at.index()].requests += uncached_reads * requests;
+        loads[at].uncached_work += uncached_reads * requests * mean;
+        loads[at].miss_work += misses * requests * mean;
+        loads[at].requests += uncached_reads * requests;
     }
     let mut add_work = |at: LocationIx, work: ServiceKind, rate: f64| {
         if let Some(mean) = mean(at, work) {
-            loads[at.index()].uncached_work += rate * mean;
-            loads[at.index()].requests += rate;
+            loads[at].uncached_work += rate * mean;
+            loads[at].requests += rate;
         }
     };
     let writes = stream.writes_per_second();
@@ -228,7 +228,7 @@ fn add_load(case: &Case, clients: &Population, stream: &Stream, loads: &mut [Loa
 /// the mean time between two reads. 0 without a cache, and where this does not hold: with
 /// write-through, with further tiers, and for keys of unknown popularity.
 fn miss_share(case: &Case, clients: &Population, at: LocationIx) -> f64 {
-    let namespace = &case.namespaces[clients.namespace.index()];
+    let namespace = &case.namespaces[clients.namespace];
     let is_known = clients.read_keys.is_none() && clients.trace.is_none();
     let Some(edge) = &namespace.edge else {
         return 0.0;

@@ -16,7 +16,7 @@ pub struct ExceededLimit {
 
 /// The published limits of its system that a namespace exceeds.
 pub fn exceeded_limits(case: &Case, namespace: NamespaceIx) -> Vec<ExceededLimit> {
-    let spec = &case.namespaces[namespace.index()];
+    let spec = &case.namespaces[namespace];
     let Some(limits) = &spec.limits else {
         return Vec::new();
     };

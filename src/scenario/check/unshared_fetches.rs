@@ -16,7 +16,7 @@ use edgelag_core::model::site::ServiceKind;
 pub(crate) fn unshared_fetches(case: &Case) -> impl Iterator<Item = (String, String)> {
     let delays = MeanDelays::new(&case.network, case.simulated());
     case.populations.iter().filter_map(move |clients| {
-        let namespace = &case.namespaces[clients.namespace.index()];
+        let namespace = &case.namespaces[clients.namespace];
         let edge = namespace.edge.as_ref()?;
         let upper = namespace.upper.as_ref();
         let loads = |rules: &TierSpec, is_upper: bool| {
@@ -38,7 +38,7 @@ pub(crate) fn unshared_fetches(case: &Case) -> impl Iterator<Item = (String, Str
                             reads * edge.ttl.mean.as_secs_f64()
                         };
                         (
-                            upper.at[usize::from(upper.serving[stream.location.index()])],
+                            upper.at[usize::from(upper.serving[stream.location])],
                             reads / (1.0 + hits),
                         )
                     }
@@ -85,7 +85,7 @@ fn warning(
         "reads of the same key of `{name}` wait for one another in {}: the {tier} cache does not store {answer}, so they \
          cannot share a fetch, and {rate:.0} reads a second need {:.0} ms each; set namespace.{}.cache.{tier}.coalesce = \
          false",
-        case.locations[at.index()].name,
+        case.locations[at].name,
         seconds * 1e3,
         quoted(name)
     );

@@ -108,7 +108,7 @@ pub(crate) fn check_change_streams(case: &Case, file: &ScenarioFile, errors: &mu
         let Some(stream) = &namespace.change_stream else {
             continue;
         };
-        let source = &case.namespaces[stream.source.index()];
+        let source = &case.namespaces[stream.source];
         let (count, needed) = (namespace.catalogue.count(), source.catalogue.count());
         if count != needed {
             let problem = format!(

@@ -173,7 +173,7 @@ impl FaultContext<'_, '_> {
             return indices;
         }
         errors.extend(unused.iter().map(|location| {
-            let name = &self.places.used[location.index()].name;
+            let name = &self.places.used[*location].name;
             let problem = format!("`{name}` has no clients, caches or replicas that could fail");
             Diagnostic::new(problem, names.span(), "")
         }));
@@ -445,8 +445,7 @@ impl Draft {
         } = self;
         let flags = |at: &[LocationIx]| {
             let mut flags = vec![false; locations];
-            at.iter()
-                .for_each(|location| flags[location.index()] = true);
+            at.iter().for_each(|location| flags[*location] = true);
             flags
         };
         let fault = |effect, location| {

@@ -340,7 +340,7 @@ impl<'a> Locations<'a> {
             }
             RegionScope::Edges => {
                 let edges = self.edges(place.clone(), errors);
-                let edges = edges.into_iter().map(|edge| &self.used[edge.index()]);
+                let edges = edges.into_iter().map(|edge| &self.used[edge]);
                 edges
                     .filter(|edge| is_inside(edge))
                     .map(|edge| edge.name.clone())

@@ -105,7 +105,7 @@ fn network(
             let between = |a: LocationIx, b: LocationIx| match a == b {
                 true => RTT_WITHIN_A_LOCATION,
                 false => {
-                    let (a, b) = (&approaches[a.index()], &approaches[b.index()]);
+                    let (a, b) = (&approaches[a], &approaches[b]);
                     Span::from_millis_f64(world.round_trip_ms(geo.profile, a, b))
                 }
             };
@@ -162,7 +162,7 @@ fn measured(
         errors.push(Diagnostic::at(problem, span, help));
         return None;
     }
-    let name = |location: LocationIx| places.used[location.index()].name.as_str();
+    let name = |location: LocationIx| places.used[location].name.as_str();
     let all = || (0..places.used.len()).map(LocationIx::from_position);
     let varying = all()
         .flat_map(|a| all().map(move |b| (a, b)))

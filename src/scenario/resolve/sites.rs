@@ -35,7 +35,7 @@ pub(crate) fn sites(
         let unused_names: Vec<&str> = at
             .iter()
             .filter(|at| at.index() >= used)
-            .map(|at| &*places.used[at.index()].name)
+            .map(|at| &*places.used[*at].name)
             .collect();
         let names = spec.at.get_ref().list(spec.at.span());
         let is_group = names.iter().any(|name| places.is_group(name.get_ref()));
@@ -53,8 +53,8 @@ pub(crate) fn sites(
         last_tables.resize(used, "");
         let locations: Vec<LocationIx> = at.into_iter().filter(|at| at.index() < used).collect();
         for &at in &locations {
-            let earlier = sites[at.index()].replace(site.clone());
-            let earlier_name = std::mem::replace(&mut last_tables[at.index()], name.get_ref());
+            let earlier = sites[at].replace(site.clone());
+            let earlier_name = std::mem::replace(&mut last_tables[at], name.get_ref());
             if earlier.is_some_and(|earlier| is_group || site.lacks_keys_of(&earlier)) {
                 let (name, by) = (earlier_name.to_owned(), name.get_ref().clone());
                 replaced.push(ReplacedTable { at, name, by });
@@ -78,7 +78,7 @@ pub(crate) fn check_services(
 ) {
     let has_edge_cache = |at: LocationIx| {
         case.populations.iter().any(|clients| {
-            case.namespaces[clients.namespace.index()].edge.is_some() && clients.at.contains(&at)
+            case.namespaces[clients.namespace].edge.is_some() && clients.at.contains(&at)
         })
     };
     let has_cache = |at: LocationIx| {

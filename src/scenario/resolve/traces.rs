@@ -131,7 +131,7 @@ impl<'a> Traces<'a> {
         }
         for population in populations {
             if let Some(trace) = &mut population.trace {
-                trace.keys = shared[population.namespace.index()].clone();
+                trace.keys = shared[population.namespace].clone();
             }
         }
         shared

@@ -150,7 +150,7 @@ fn trace_traffic(
     let names = context
         .at
         .iter()
-        .map(|&location| (places.used[location.index()].name.as_str(), location));
+        .map(|&location| (places.used[location].name.as_str(), location));
     let mut checked = match traces.check(trace, context.namespace, names) {
         Ok(checked) => checked,
         Err(error) => {
@@ -286,7 +286,7 @@ fn daily_patterns(
     else {
         return vec![None; at.len()];
     };
-    let place = |location: &LocationIx| &places.used[location.index()];
+    let place = |location: &LocationIx| &places.used[*location];
     let without_coordinates: Vec<&str> = at
         .iter()
         .map(place)

@@ -33,7 +33,7 @@ pub(crate) fn shares(
     }
     let names: Vec<&str> = at
         .iter()
-        .map(|location| places.used[location.index()].name.as_str())
+        .map(|location| places.used[*location].name.as_str())
         .collect();
     let named_weights = match weights.get_ref() {
         WeightsSpec::Population => populations(&names, weights.span()),

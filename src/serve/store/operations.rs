@@ -141,8 +141,8 @@ impl Store<'_> {
         if kind != OpKind::Read {
             let writes = &mut self.writes[at];
             writes.resize_with(writes.len().max(key.index() + 1), Default::default);
-            writes[key.index()].truncate(COMPARED_WRITES - 1);
-            writes[key.index()].push_front(record);
+            writes[key].truncate(COMPARED_WRITES - 1);
+            writes[key].push_front(record);
         }
         Ok(record)
     }
@@ -163,7 +163,7 @@ impl Store<'_> {
                     version, failure, ..
                 } = live.record(*record);
                 if version.number() > 0 {
-                    values[namespace.index()].store(*key, *version, Arc::clone(content));
+                    values[*namespace].store(*key, *version, Arc::clone(content));
                 }
                 // After a timeout, the write may still take effect.
                 let may_get_version = matches!(
@@ -205,7 +205,7 @@ impl Store<'_> {
             version,
             ..
         } = record;
-        let content = self.values[namespace.index()].get(key, version).cloned();
+        let content = self.values[namespace].get(key, version).cloned();
         let content = content.filter(|_| failure.is_none() && record.kind == OpKind::Read);
         let case = &self.session.case;
         let entry = self.log.add(LogEntry {
@@ -218,7 +218,7 @@ impl Store<'_> {
                 Action::Put(_) => "put",
                 Action::Delete => "delete",
             },
-            location: case.locations[record.location.index()].name.clone(),
+            location: case.locations[record.location].name.clone(),
             namespace: operation.place.name.clone(),
             key: operation.key.clone(),
             latency_ms: record.ended.since(record.begun).as_nanos() as f64 / 1e6,
@@ -258,7 +258,7 @@ impl Store<'_> {
 
     /// The number of the newest version of a key that had committed at a time; 0 if none had.
     pub(super) fn newest_committed(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> u32 {
-        let writes = self.writes[namespace.index()].get(key.index());
+        let writes = self.writes[namespace].get(key.index());
         let last = writes.into_iter().flatten();
         let had_committed = |write: &&Record| match write.outcome {
             Outcome::Write { committed } => committed <= at,

@@ -31,7 +31,7 @@ impl Store<'_> {
     /// What each location would return for a key now.
     pub(super) fn map(&self, place: &Place, key: &str) -> Vec<MapEntry> {
         let namespace = place.namespace;
-        let key = self.values[namespace.index()].find(&(place.name.clone(), key.to_owned()));
+        let key = self.values[namespace].find(&(place.name.clone(), key.to_owned()));
         let newest = key.map_or(0, |key| {
             self.newest_committed(namespace, key, self.live.now())
         });
@@ -63,7 +63,7 @@ impl Store<'_> {
 
     /// Lists keys. A Worker gets an earlier list as long as its location keeps it.
     pub(super) fn list(&mut self, query: ListQuery) -> Page {
-        let ttl = self.session.case.namespaces[query.place.namespace.index()].list_ttl;
+        let ttl = self.session.case.namespaces[query.place.namespace].list_ttl;
         if !query.by_worker || ttl == Span::ZERO {
             return self.list_replica(&query);
         }
@@ -84,7 +84,7 @@ impl Store<'_> {
             limit,
             ..
         } = query;
-        let values = &self.values[place.namespace.index()];
+        let values = &self.values[place.namespace];
         let existing = values
             .list(&place.name, prefix, after.as_deref())
             .filter_map(|(name, key)| {

@@ -170,7 +170,7 @@ impl World<'_> {
     /// Delivers the new writes that have waited for a replica which has now caught up, or is down
     /// again.
     pub(crate) fn deliver_held_back(&mut self, namespace: NamespaceIx) {
-        let Some(membership) = &mut self.namespaces[namespace.index()].membership else {
+        let Some(membership) = &mut self.namespaces[namespace].membership else {
             return;
         };
         let held_back = std::mem::take(&mut membership.held_back);
@@ -189,7 +189,7 @@ impl World<'_> {
     /// still on its way to the others. This is possible only if the coordinator of a write does not
     /// store it itself.
     pub(crate) fn repeat_catch_up(&mut self, namespace: NamespaceIx, replica: u16) {
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         let Some(membership) = state
             .membership
             .as_mut()
@@ -223,7 +223,7 @@ impl World<'_> {
     ) {
         let at = self.context.now();
         for &(key, version) in missed {
-            let held = self.namespaces[namespace.index()]
+            let held = self.namespaces[namespace]
                 .replicas
                 .store(replica, key, version, at);
             self.applied(

@@ -110,13 +110,13 @@ impl NamespaceState<'_> {
 impl World<'_> {
     /// Completes an election when the votes of a majority have arrived.
     pub(crate) fn elected(&mut self, namespace: NamespaceIx, leader: u16, election: u16) {
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         if !state.end_election(&mut self.context, leader, election) {
             return;
         }
         let missed = state.set_leader(&self.context, leader);
         self.catch_up(namespace, leader, &missed);
-        self.namespaces[namespace.index()].retry_requests_to(&mut self.context, leader);
+        self.namespaces[namespace].retry_requests_to(&mut self.context, leader);
         self.resend_parked(namespace);
     }
 }

@@ -34,7 +34,7 @@ impl World<'_> {
                 },
             );
         }
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         let Some(membership) = &mut state.membership else {
             return;
         };
@@ -87,7 +87,7 @@ impl World<'_> {
                 // it returns.
                 if let Some(missed) = membership.receive_missed(replica) {
                     self.catch_up(namespace, replica, &missed);
-                    self.namespaces[namespace.index()].prefer_reachable_replicas(now);
+                    self.namespaces[namespace].prefer_reachable_replicas(now);
                     self.repeat_catch_up(namespace, replica);
                 }
             }
@@ -107,7 +107,7 @@ impl World<'_> {
                 change: ReplicaChange::Up,
             },
         );
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         if let Some(membership) = &mut state.membership {
             membership.detected[usize::from(replica)] = false;
         }

@@ -37,7 +37,7 @@ impl<'a> World<'a> {
             }
             FaultEffect::Store(namespaces) => {
                 for &namespace in namespaces {
-                    let all = 0..self.namespaces[namespace.index()].placement.count();
+                    let all = 0..self.namespaces[namespace].placement.count();
                     all.for_each(|replica| {
                         self.apply_membership_change(namespace, phase.change_of(replica))
                     });
@@ -46,7 +46,7 @@ impl<'a> World<'a> {
             FaultEffect::Replicas(namespace, replicas, disk) => {
                 for &replica in replicas {
                     if *disk == Disk::Lost && phase == FaultPhase::Begins {
-                        self.namespaces[namespace.index()].lose_disk(replica);
+                        self.namespaces[*namespace].lose_disk(replica);
                     }
                     self.apply_membership_change(*namespace, phase.change_of(replica));
                 }
@@ -79,7 +79,7 @@ impl<'a> World<'a> {
     /// Applies a site fault to the replicas at its locations.
     fn change_replicas_at(&mut self, at: &[LocationIx], phase: FaultPhase, loses_disk: bool) {
         for namespace in self.all_namespaces() {
-            let state = &mut self.namespaces[namespace.index()];
+            let state = &mut self.namespaces[namespace];
             let replicas = (0..).zip(&state.placement.at);
             let affected: Vec<u16> = replicas
                 .filter(|(_, location)| at.contains(location))
@@ -92,12 +92,12 @@ impl<'a> World<'a> {
             }
             for replica in affected {
                 if loses_disk && phase == FaultPhase::Begins {
-                    self.namespaces[namespace.index()].lose_disk(replica);
+                    self.namespaces[namespace].lose_disk(replica);
                 }
                 self.apply_membership_change(namespace, phase.change_of(replica));
             }
             if phase != FaultPhase::Begins {
-                self.namespaces[namespace.index()].update_known_links(&self.context);
+                self.namespaces[namespace].update_known_links(&self.context);
             }
         }
     }
@@ -109,7 +109,7 @@ impl<'a> World<'a> {
             return;
         }
         for namespace in self.all_namespaces() {
-            let state = &mut self.namespaces[namespace.index()];
+            let state = &mut self.namespaces[namespace];
             state.elect_if_needed(&mut self.context);
             if phase == FaultPhase::Begins {
                 continue;

@@ -19,7 +19,7 @@ impl NamespaceState<'_> {
             return;
         };
         let at = self.placement.at[usize::from(replica)];
-        let others = self.spec.placement.nearest[at.index()].iter().copied();
+        let others = self.spec.placement.nearest[at].iter().copied();
         let mut others = others
             .filter(|&other| other != replica && membership.has_disk(other))
             .peekable();

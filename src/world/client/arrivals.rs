@@ -92,14 +92,14 @@ const ARRIVALS: u64 = u64::MAX;
 
 impl ArrivalStream {
     fn new(trial: &Trial, population: PopulationIx, index: usize) -> ArrivalStream {
-        let stream = &trial.case.populations[population.index()].streams[index];
+        let stream = &trial.case.populations[population].streams[index];
         let regular = trial.streams.clients(population.index(), stream.location);
         let rng_stream = stream
             .crowd
             .as_ref()
             .map_or(regular, |crowd| regular.named("flash").named(&crowd.name));
         let case = trial.case;
-        let begins = case.namespaces[case.populations[population.index()].namespace.index()].begins;
+        let begins = case.namespaces[case.populations[population].namespace.index()].begins;
         let after_zero = ArrivalTimes::new(stream, rng_stream, Time::ZERO, case.horizon);
         let (current, after_zero) = match begins < Time::ZERO {
             true => {
@@ -150,7 +150,7 @@ impl ArrivalStream {
 
     /// The arrival process and the mix of operations, as the scenario defines them.
     pub(crate) fn stream<'c>(&self, trial: &'c Trial) -> &'c Stream {
-        &trial.case.populations[self.population.index()].streams[self.stream as usize]
+        &trial.case.populations[self.population].streams[self.stream as usize]
     }
 
     /// Replaces the block with about `count` wanted operations; with none at the end, or if the
@@ -167,7 +167,7 @@ impl ArrivalStream {
                 &mut self.trace_fields,
             );
         }
-        let namespace = trial.case.populations[self.population.index()].namespace;
+        let namespace = trial.case.populations[self.population].namespace;
         while (self.block.len() < count.div_ceil(2) || self.continues_instant())
             && self.draw_times(count, batch)
         {
@@ -199,12 +199,11 @@ impl ArrivalStream {
             kinds,
             keys,
         } = batch;
-        let namespace = &trial.case.namespaces[trial.case.populations[self.population.index()]
-            .namespace
-            .index()];
+        let namespace =
+            &trial.case.namespaces[trial.case.populations[self.population].namespace.index()];
         let (stream, choice, location) = (
             self.stream(trial),
-            &trial.keys[self.population.index()],
+            &trial.keys[self.population],
             self.location,
         );
         let (mix, only_key, wants_reads) =

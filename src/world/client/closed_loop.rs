@@ -63,9 +63,9 @@ impl World<'_> {
         let (population, home) = (client.population, client.location);
         let rng_stream = client.rng_stream.substream(client.begun);
         client.begun += 1;
-        let clients = &case.populations[population.index()];
-        let namespace = &case.namespaces[clients.namespace.index()];
-        let keys = &self.context.trial.keys[population.index()];
+        let clients = &case.populations[population];
+        let namespace = &case.namespaces[clients.namespace];
+        let keys = &self.context.trial.keys[population];
         let arrival = draw(
             &clients.mix,
             None,
@@ -89,7 +89,7 @@ impl ClosedLoops {
     /// Creates all clients in closed loops. Each first thinks, then begins its first operation.
     pub(crate) fn start(&mut self, context: &mut Context) {
         for (index, clients) in context.trial.case.populations.iter().enumerate() {
-            let begins = context.trial.case.namespaces[clients.namespace.index()].begins;
+            let begins = context.trial.case.namespaces[clients.namespace].begins;
             for stream in &clients.streams {
                 let ArrivalProcess::Closed {
                     clients: count,

@@ -73,7 +73,7 @@ impl Context<'_> {
             .faults
             .as_ref()
             .filter(|faults| !faults.redirected.contains_key(&rng_stream.bits()))?;
-        let has_edge = self.trial.case.namespaces[namespace.index()].edge.is_some();
+        let has_edge = self.trial.case.namespaces[namespace].edge.is_some();
         let fault = faults.failover_cause(home, has_edge)?;
         Some((
             self.nearest_available(faults, namespace, home)?,
@@ -106,7 +106,7 @@ impl Context<'_> {
         home: LocationIx,
     ) -> Option<LocationIx> {
         let case = self.trial.case;
-        let has_edge = self.trial.case.namespaces[namespace.index()].edge.is_some();
+        let has_edge = self.trial.case.namespaces[namespace].edge.is_some();
         let others = case
             .clients(namespace)
             .flat_map(|clients| clients.at.iter().copied());

@@ -92,12 +92,12 @@ impl World<'_> {
             location,
         } = first;
         let case = self.context.trial.case;
-        let clients = &case.populations[population.index()];
-        let namespace = &case.namespaces[clients.namespace.index()];
+        let clients = &case.populations[population];
+        let namespace = &case.namespaces[clients.namespace];
         let mut reads = vec![arrival];
         for nth in 1..keys {
             let rng_stream = Purpose::JointRead.nth(arrival.rng_stream, nth);
-            let key_choice = &self.context.trial.keys[population.index()];
+            let key_choice = &self.context.trial.keys[population];
             let place = (location, arrival.at);
             let read = draw(
                 &clients.mix,

@@ -55,10 +55,10 @@ impl World<'_> {
                 location: at,
             } = next[0];
             let (namespace, keys) = (
-                context.trial.case.populations[population.index()].namespace,
+                context.trial.case.populations[population].namespace,
                 next.iter().map(|it| it.arrival.key),
             );
-            if let Some((cache, _)) = namespaces[namespace.index()].edge_cache(at, sub)
+            if let Some((cache, _)) = namespaces[namespace].edge_cache(at, sub)
                 && let Some(bounded) = bounded_caches.get_mut(CachePlace {
                     tier: Tier::Edge,
                     at,
@@ -92,7 +92,7 @@ impl World<'_> {
             if let (Some(ttl_overrides), Some(ttls)) = (&mut self.tiers.ttl_overrides, ttls) {
                 ttl_overrides.begins(arrival.rng_stream, ttls);
             }
-            match self.context.trial.case.populations[population.index()].keys_per_read {
+            match self.context.trial.case.populations[population].keys_per_read {
                 1 => self.begin(population, location, arrival),
                 keys => self.begin_joint_read(
                     NextArrival {
@@ -146,13 +146,13 @@ impl World<'_> {
             kind,
         } = arrival;
         let case = self.context.trial.case;
-        let namespace = case.populations[population.index()].namespace;
+        let namespace = case.populations[population].namespace;
         Operation {
             namespace,
             location,
             key,
             sub,
-            phase: first_phase(kind, &case.namespaces[namespace.index()].updates),
+            phase: first_phase(kind, &case.namespaces[namespace].updates),
             client: Client {
                 population,
                 kind,
@@ -218,7 +218,7 @@ impl World<'_> {
         if operation.is_listed_key() {
             return self.receive_listed_key(&operation, snapshot);
         }
-        let state = &self.namespaces[operation.namespace.index()];
+        let state = &self.namespaces[operation.namespace];
         let snapshot = state.without_expired(operation.key, snapshot, self.context.now());
         self.store_locally(&operation, snapshot);
         let mut served = Operation {
@@ -293,11 +293,11 @@ impl World<'_> {
             invoked,
             ..
         } = operation;
-        self.clients.end_ahead[client.population.index()]
+        self.clients.end_ahead[client.population]
             && client.kind == OpKind::Read
             && snapshot.failure.is_none()
             && invoked < self.context.now()
-            && self.namespaces[namespace.index()].has_settled(key, snapshot.version)
+            && self.namespaces[namespace].has_settled(key, snapshot.version)
     }
 
     /// A client handles the answer to its operation.
@@ -336,7 +336,7 @@ impl World<'_> {
             .first_attempt_start(rng_stream)
             .unwrap_or(invoked);
         let now = self.context.now();
-        self.namespaces[namespace.index()]
+        self.namespaces[namespace]
             .tally
             .listed(location, since, now, measured);
         self.finish_operation(operation, now);
@@ -346,7 +346,7 @@ impl World<'_> {
     /// time of the client.
     fn begin_put(&mut self, operation: Operation) {
         let put_stream = Purpose::Put.of(operation.rng_stream);
-        let clients = &self.context.trial.case.populations[operation.client.population.index()];
+        let clients = &self.context.trial.case.populations[operation.client.population];
         let think_stream = Purpose::Think.of(operation.rng_stream);
         let think = clients
             .think
@@ -418,7 +418,7 @@ impl World<'_> {
             source,
             at,
         };
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         let verdict = state.count_read(location, key, &read);
         let own_write = self.recorder.as_mut().and_then(|recorder| {
             let cause = state.cause(key, source, snapshot, verdict);
@@ -467,7 +467,7 @@ impl World<'_> {
             self.context.now(),
             operation.snapshot.version,
         );
-        let tally = &mut self.namespaces[operation.namespace.index()].tally;
+        let tally = &mut self.namespaces[operation.namespace].tally;
         tally.failed(operation.location, kind, invoked, failure, measured);
         if let Some(recorder) = &mut self.recorder {
             recorder.failed(operation.rng_stream, self.context.now(), failure);
@@ -490,7 +490,7 @@ impl World<'_> {
             ttl_overrides.ends(operation.rng_stream);
         }
         if operation.phase == Phase::Writing {
-            let state = &mut self.namespaces[operation.namespace.index()];
+            let state = &mut self.namespaces[operation.namespace];
             state
                 .tally
                 .written(operation.location, kind, invoked, at, measured);
@@ -516,7 +516,7 @@ impl Clients {
             access_delay: access,
             hedge,
             ..
-        } = &context.trial.case.populations[operation.client.population.index()];
+        } = &context.trial.case.populations[operation.client.population];
         // The reads of a request share its delay. Each retry is a request of its own.
         let request = match self.retried.first_attempt_start(operation.rng_stream) {
             Some(_) => operation.rng_stream,
@@ -540,7 +540,7 @@ impl Clients {
     /// timeout of its namespace.
     #[cold]
     pub(crate) fn lose_answer(&mut self, context: &mut Context, operation: Operation) {
-        let timeout = context.trial.case.namespaces[operation.namespace.index()]
+        let timeout = context.trial.case.namespaces[operation.namespace]
             .timeout
             .unwrap_or_default();
         let at = (operation.invoked + timeout).max(context.now());

@@ -21,7 +21,7 @@ impl World<'_> {
         else {
             return;
         };
-        let sessions = case.populations[population.index()].sessions.as_ref();
+        let sessions = case.populations[population].sessions.as_ref();
         let Some(read_back) = sessions.and_then(|sessions| sessions.read_back.as_ref()) else {
             return;
         };
@@ -30,10 +30,7 @@ impl World<'_> {
         if at >= case.horizon {
             return;
         }
-        let sub = sub_cache(
-            self.namespaces[operation.namespace.index()].spec,
-            rng_stream,
-        );
+        let sub = sub_cache(self.namespaces[operation.namespace].spec, rng_stream);
         let arrival = Arrival {
             at,
             rng_stream,
@@ -90,7 +87,7 @@ impl World<'_> {
         if !client.measured {
             return;
         }
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         let is_stale = !state.replicas.covers(snapshot.version, write.version);
         state
             .tally

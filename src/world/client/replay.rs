@@ -52,7 +52,7 @@ struct FileReplay {
 impl Replay {
     /// Starts to replay the trace of a population; `None` if it has none.
     pub(crate) fn of(trial: &Trial, population: PopulationIx) -> Option<Replay> {
-        let trace = trial.case.populations[population.index()].trace.as_ref()?;
+        let trace = trial.case.populations[population].trace.as_ref()?;
         let rng_stream = trial.streams.replayed(population.index());
         Some(Replay {
             population,
@@ -91,11 +91,11 @@ impl Replay {
         block: &mut Vec<Arrival>,
         trace_fields: &mut Vec<TraceFields>,
     ) {
-        let population = &trial.case.populations[self.population.index()];
+        let population = &trial.case.populations[self.population];
         let Some(trace) = &population.trace else {
             return;
         };
-        let namespace = &trial.case.namespaces[population.namespace.index()];
+        let namespace = &trial.case.namespaces[population.namespace];
         while block.len() < count
             && let Some(rows) = &mut self.rows
         {

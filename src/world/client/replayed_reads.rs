@@ -24,7 +24,7 @@ impl ReplayedReads {
         population: PopulationIx,
         together: bool,
     ) -> Option<ReplayedReads> {
-        let clients = &trial.case.populations[population.index()];
+        let clients = &trial.case.populations[population];
         let trace = clients
             .trace
             .as_ref()
@@ -45,7 +45,7 @@ impl ReplayedReads {
             let row = rows.without_ttls(number);
             if row.kind == OpKind::Read {
                 let location = location_of(&row, trace, rng_stream.substream(number.into()));
-                by_location[location.index()].push(number);
+                by_location[location].push(number);
             }
         }
         Some(ReplayedReads {
@@ -56,7 +56,7 @@ impl ReplayedReads {
 
     /// The reads in a group of locations, possibly among other rows; `None` if there are none.
     pub(crate) fn of_group(&self, group: &[LocationIx]) -> Option<ChosenRows> {
-        let at = |location: &LocationIx| &self.by_location[location.index()];
+        let at = |location: &LocationIx| &self.by_location[*location];
         if self.by_location.is_empty() {
             return Some(ChosenRows {
                 rows: self.rows.clone(),

@@ -115,13 +115,10 @@ impl World<'_> {
             },
         );
         if measured {
-            let tally = &mut self.namespaces[operation.namespace.index()].tally;
+            let tally = &mut self.namespaces[operation.namespace].tally;
             tally.retried(operation.location, kind);
         }
-        let phase = first_phase(
-            kind,
-            &self.namespaces[operation.namespace.index()].spec.updates,
-        );
+        let phase = first_phase(kind, &self.namespaces[operation.namespace].spec.updates);
         if let Some(recorder) = &mut self.recorder {
             recorder.retried(failed_stream, (now, failure), retry_stream, (phase, begins));
         }
@@ -174,10 +171,7 @@ fn retries_of(
     kind: OpKind,
     failure: Failure,
 ) -> Option<Retries> {
-    match (
-        failure,
-        &case.namespaces[operation.namespace.index()].updates,
-    ) {
+    match (failure, &case.namespaces[operation.namespace].updates) {
         (Failure::Conflict, UpdatesSpec::CompareAndSet(retries)) if kind == OpKind::Update => {
             Some(*retries)
         }
@@ -185,6 +179,6 @@ fn retries_of(
         (
             Failure::TimedOut | Failure::Throttled | Failure::Unavailable | Failure::Overloaded,
             _,
-        ) => case.populations[operation.client.population.index()].retries,
+        ) => case.populations[operation.client.population].retries,
     }
 }

@@ -181,7 +181,7 @@ impl World<'_> {
             measured,
         } = operation.client;
         let case = self.context.trial.case;
-        let clients = &case.populations[population.index()];
+        let clients = &case.populations[population];
         let Some(rule) = clients.hedge else { return };
         let home = operation.location;
         let redirected_to = self.context.redirected_to(&operation);
@@ -221,7 +221,7 @@ impl World<'_> {
             .by_rng_stream
             .insert(copy_stream.bits(), id);
         if measured {
-            self.namespaces[operation.namespace.index()]
+            self.namespaces[operation.namespace]
                 .tally
                 .hedged(home, kind);
         }
@@ -254,7 +254,7 @@ impl World<'_> {
             population, kind, ..
         } = operation.client;
         if self.clients.timers.is_used
-            && self.context.trial.case.populations[population.index()].has_timer_for(kind)
+            && self.context.trial.case.populations[population].has_timer_for(kind)
         {
             let Some(&id) = self
                 .clients
@@ -320,7 +320,7 @@ impl ClientTimers {
         location: LocationIx,
     ) {
         if self.is_used
-            && let Some(share) = case.populations[population.index()]
+            && let Some(share) = case.populations[population]
                 .retries
                 .and_then(|it| it.budget)
         {
@@ -333,7 +333,7 @@ impl ClientTimers {
         let Client {
             population, kind, ..
         } = operation.client;
-        let Population { timeout, hedge, .. } = context.trial.case.populations[population.index()];
+        let Population { timeout, hedge, .. } = context.trial.case.populations[population];
         let hedge = hedge.filter(|_| kind == OpKind::Read);
         if timeout.is_none() && hedge.is_none() {
             return;
@@ -390,13 +390,13 @@ impl ClientTimers {
         population: PopulationIx,
         location: LocationIx,
     ) -> bool {
-        let retries = case.populations[population.index()].retries;
+        let retries = case.populations[population].retries;
         retries.is_none_or(|retries| retries.budget.is_none())
             || self.spend_retry(population, location)
     }
 
     fn hedges_by_quantile(case: &Case, population: PopulationIx) -> bool {
-        let hedge = case.populations[population.index()].hedge;
+        let hedge = case.populations[population].hedge;
         hedge.is_some_and(|hedge| matches!(hedge.after, HedgeAfter::Quantile(_)))
     }
 }

@@ -19,7 +19,7 @@ impl World<'_> {
             exchange,
             ..
         } = &self.exchanges[id];
-        let state = &self.namespaces[namespace.index()];
+        let state = &self.namespaces[namespace];
         let has_faults = self.context.active_faults().is_some();
         if exchange.kind != ExchangeKind::Read || !state.confirms_ahead || has_faults {
             return false;

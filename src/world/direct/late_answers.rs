@@ -58,7 +58,7 @@ impl World<'_> {
     /// Whether all replicas that answer the read computed last return the same version, as far as
     /// known.
     pub(super) fn agree(&self, request: Request) -> bool {
-        let replicas = &self.namespaces[request.namespace.index()].replicas;
+        let replicas = &self.namespaces[request.namespace].replicas;
         let held =
             |answer: &ReplicaAnswer| replicas.read(answer.replica, request.key, answer.read_at);
         let mut versions = self.ahead.answers.iter().map(held);
@@ -93,7 +93,7 @@ impl World<'_> {
             answers,
             ..
         } = read;
-        let state = &self.namespaces[request.namespace.index()];
+        let state = &self.namespaces[request.namespace];
         let has_changed = state.has_changed(request.key, computed);
         if !has_changed && state.placement.count() == answers {
             return;
@@ -120,7 +120,7 @@ impl World<'_> {
             ..
         } = read;
         let Request { namespace, key, .. } = request;
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         let mut running = RunningExchange::new(requester, request);
         running.exchange.coordinator =
             state
@@ -185,7 +185,7 @@ impl World<'_> {
                 request, computed, ..
             } = read;
             // The count cannot be undone if a write has followed the read in the same instant.
-            let recent = self.namespaces[request.namespace.index()].replicas.recent();
+            let recent = self.namespaces[request.namespace].replicas.recent();
             let follows = |it: &ReplicaAnswer| {
                 recent.is_some_and(|all| all.is_late(it.replica, request.key, computed))
             };
@@ -211,7 +211,7 @@ impl World<'_> {
             key,
             ..
         } = request;
-        let state = &self.namespaces[namespace.index()];
+        let state = &self.namespaces[namespace];
         let coordinator = state
             .spec
             .policy

@@ -47,10 +47,10 @@ impl World<'_> {
             population,
             ..
         } = next;
-        if arrival.kind != OpKind::Read || !self.clients.end_ahead[population.index()] {
+        if arrival.kind != OpKind::Read || !self.clients.end_ahead[population] {
             return false;
         }
-        let clients = &self.context.trial.case.populations[population.index()];
+        let clients = &self.context.trial.case.populations[population];
         let access = clients.access_delay.as_ref();
         let up = access.map(|access| access.first_of(Purpose::AccessUp.of(arrival.rng_stream)));
         let reached = arrival.at + up.unwrap_or_default();
@@ -78,7 +78,7 @@ impl World<'_> {
     /// Whether reads at a location meet no cache, and nothing else that their clients could notice.
     #[inline]
     fn asks_only_replicas(&self, namespace: NamespaceIx, location: LocationIx) -> bool {
-        let state = &self.namespaces[namespace.index()];
+        let state = &self.namespaces[namespace];
         state.reads_ahead
             && state.spec.edge.is_none()
             && state.spec.local.is_none()
@@ -113,7 +113,7 @@ impl World<'_> {
             invoked,
             ..
         } = operation;
-        if !self.clients.end_ahead[client.population.index()]
+        if !self.clients.end_ahead[client.population]
             || client.kind != OpKind::Read
             || self.stations.delays_hits(location)
             || self
@@ -131,7 +131,7 @@ impl World<'_> {
             return false;
         }
         let now = self.context.now();
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         if state.spec.local.is_some() {
             return false;
         }
@@ -142,7 +142,7 @@ impl World<'_> {
             return false;
         };
         let snapshot = state.as_edge_hit(location, key, state.without_expired(key, snapshot, now));
-        let access = self.context.trial.case.populations[client.population.index()]
+        let access = self.context.trial.case.populations[client.population]
             .access_delay
             .as_ref();
         // A write may still commit in the instant in which the read began.
@@ -187,7 +187,7 @@ impl World<'_> {
         rng_stream: RngStream,
         read: &JudgedRead,
     ) {
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         let verdict = state.count_read(location, key, read);
         if let Some(recorder) = &mut self.recorder {
             let cause = state.cause(key, read.source, read.snapshot, verdict);
@@ -215,7 +215,7 @@ impl World<'_> {
             population,
             ..
         } = next;
-        let clients = &self.context.trial.case.populations[population.index()];
+        let clients = &self.context.trial.case.populations[population];
         let request = Request {
             namespace: clients.namespace,
             from: location,
@@ -290,12 +290,12 @@ impl World<'_> {
             rng_stream,
         } = request;
         let snapshot = self.confirmed(request, (invoked, reached), (snapshot, Some(replied)));
-        let served = self.namespaces[namespace.index()].without_expired(key, snapshot, answered);
+        let served = self.namespaces[namespace].without_expired(key, snapshot, answered);
         if self.stations.are_any() {
             self.count_sent(request, (location, answered), served.version);
         }
         let measured = invoked >= self.context.trial.case.warmup;
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         state.tally.count_origin_request(reached);
         if measured {
             state.count_origin_request(location);

@@ -54,7 +54,7 @@ impl World<'_> {
         }
         let course = self.course(request, begun)?;
         let Course { at, ends, .. } = course;
-        let state = &self.namespaces[request.namespace.index()];
+        let state = &self.namespaces[request.namespace];
         let times_out = state
             .spec
             .timeout
@@ -70,7 +70,7 @@ impl World<'_> {
         }
         let now = self.context.now();
         let longest = at.max(ends).since(now);
-        self.namespaces[request.namespace.index()].keep_changes(longest);
+        self.namespaces[request.namespace].keep_changes(longest);
         self.stations.begin_ahead(&self.ahead.services);
         if self.stations.are_any() && !is_local {
             self.count_replies(request, (Time::MIN, Time::NEVER), true);
@@ -97,7 +97,7 @@ impl World<'_> {
             placement,
             replicas,
             ..
-        } = &self.namespaces[namespace.index()];
+        } = &self.namespaces[namespace];
         let coordinator = spec.policy.coordinator(ExchangeKind::Read, from, placement);
         let exchange = Exchange::new(
             key,
@@ -155,7 +155,7 @@ impl World<'_> {
         (at, begun): (Time, Time),
         (computed, replied): (Snapshot, Option<Time>),
     ) -> Snapshot {
-        let state = &self.namespaces[request.namespace.index()];
+        let state = &self.namespaces[request.namespace];
         let has_changed = state.has_changed(request.key, at);
         if !has_changed && !self.stations.are_any() {
             return computed;
@@ -187,10 +187,7 @@ impl World<'_> {
 
     /// `None` if the coordinator cannot answer.
     pub(super) fn course(&mut self, request: Request, begun: Time) -> Option<Course> {
-        let (trial, state) = (
-            self.context.trial,
-            &self.namespaces[request.namespace.index()],
-        );
+        let (trial, state) = (self.context.trial, &self.namespaces[request.namespace]);
         let faults = self.context.active_faults();
         let services = &mut self.ahead.services;
         services.clear();
@@ -229,7 +226,7 @@ impl World<'_> {
         (from, at): (LocationIx, Time),
         version: Version,
     ) {
-        let state = &self.namespaces[request.namespace.index()];
+        let state = &self.namespaces[request.namespace];
         if !version.is_absent()
             && let Some(station) = self.stations.at(from)
         {

@@ -85,7 +85,7 @@ impl Faults<'_> {
             LinkImpairment::Slow { .. } => false,
             LinkImpairment::Down => true,
             LinkImpairment::Lossy(share) => {
-                let [from, to] = [sent.from, sent.to].map(|end| self.sites[end.index()].label);
+                let [from, to] = [sent.from, sent.to].map(|end| self.sites[end].label);
                 let stream = Purpose::Loss.of(sent.rng_stream).substream(sent.at.label());
                 let stream = stream
                     .substream(self.labels[window])

@@ -84,7 +84,7 @@ impl<'a> Faults<'a> {
             let stream = stream.named(&fault.name);
             let stream = fault
                 .location
-                .map_or(stream, |at| stream.named(&case.locations[at.index()].name));
+                .map_or(stream, |at| stream.named(&case.locations[at].name));
             let occurrences = fault.occurrences(at, stream, case.horizon).into_iter();
             occurrences.map(move |window| (window, stream.substream(window.from.label()).bits()))
         });
@@ -139,7 +139,7 @@ impl<'a> Faults<'a> {
 
     /// Whether a whole location is down.
     pub(crate) fn is_down(&self, location: LocationIx) -> bool {
-        self.sites[location.index()].down > 0
+        self.sites[location].down > 0
     }
 
     /// The next time, now or later, at which a whole location goes down.
@@ -229,7 +229,7 @@ impl<'a> Faults<'a> {
 
     /// Whether the caches of a location are down.
     pub(crate) fn are_caches_down(&self, location: LocationIx) -> bool {
-        let site = &self.sites[location.index()];
+        let site = &self.sites[location];
         site.down + site.caches_down > 0
     }
 
@@ -248,12 +248,12 @@ impl<'a> Faults<'a> {
     /// Whether the location `from` avoids the caches at `location`, because it knows that they are
     /// down or unreachable.
     pub(crate) fn is_avoided(&self, from: LocationIx, location: LocationIx) -> bool {
-        self.sites[location.index()].detected > 0 || self.is_partition_detected(from, location)
+        self.sites[location].detected > 0 || self.is_partition_detected(from, location)
     }
 
     /// Whether the location `from` knows that another one is down as a whole, or unreachable.
     pub(crate) fn is_known_lost(&self, from: LocationIx, location: LocationIx) -> bool {
-        self.is_down(location) && self.sites[location.index()].detected > 0
+        self.is_down(location) && self.sites[location].detected > 0
             || self.is_partition_detected(from, location)
     }
 
@@ -275,12 +275,12 @@ impl<'a> Faults<'a> {
 
     /// Delay added to every message that leaves a location.
     pub(crate) fn added_delay(&self, location: LocationIx) -> Span {
-        self.sites[location.index()].slowness.added
+        self.sites[location].slowness.added
     }
 
     /// The service time at a location, if it is `normal` without faults.
     pub(crate) fn slowed_service(&self, location: LocationIx, normal: Span) -> Span {
-        match self.sites[location.index()].slowness.factor {
+        match self.sites[location].slowness.factor {
             1.0 => normal,
             factor => Span::from_nanos_f64(normal.as_nanos() as f64 * factor),
         }
@@ -354,7 +354,7 @@ impl<'a> Faults<'a> {
                 at, caches_only, ..
             } => {
                 for at in at {
-                    let site = &mut self.sites[at.index()];
+                    let site = &mut self.sites[*at];
                     let down = if *caches_only {
                         &mut site.caches_down
                     } else {
@@ -372,7 +372,7 @@ impl<'a> Faults<'a> {
             }
             FaultEffect::Slow { at, .. } if phase != FaultPhase::Detected => {
                 at.iter()
-                    .for_each(|at| self.sites[at.index()].slowness = self.slowness(*at));
+                    .for_each(|at| self.sites[*at].slowness = self.slowness(*at));
             }
             _ => {}
         }

@@ -27,7 +27,7 @@ impl<'a> NamespaceState<'a> {
         }
         self.edge_places.fill(NOT_SIMULATED);
         for (slot, location) in locations.iter().enumerate() {
-            self.edge_places[location.index()] = slot as u16;
+            self.edge_places[*location] = slot as u16;
         }
         let subs = self
             .spec
@@ -90,7 +90,7 @@ impl<'a> NamespaceState<'a> {
         sub: u16,
     ) -> Option<(&mut Cache<FetchId>, &'a TierSpec)> {
         let rules = self.spec.edge.as_ref()?;
-        let slot = usize::from(self.edge_places[location.index()]);
+        let slot = usize::from(self.edge_places[location]);
         Some((
             &mut self.edge[slot * usize::from(rules.sub_caches) + usize::from(sub)],
             rules,
@@ -107,7 +107,7 @@ impl<'a> NamespaceState<'a> {
         if subs == 0 {
             &[]
         } else {
-            &self.local[usize::from(self.edge_places[location.index()]) * subs..][..subs]
+            &self.local[usize::from(self.edge_places[location]) * subs..][..subs]
         }
     }
 
@@ -118,7 +118,7 @@ impl<'a> NamespaceState<'a> {
         sub: u16,
     ) -> Option<(&mut LocalCache<LocalValue>, &'a LocalSpec)> {
         let rules = self.spec.local.as_ref()?;
-        let slot = usize::from(self.edge_places[location.index()]);
+        let slot = usize::from(self.edge_places[location]);
         Some((
             &mut self.local[slot * usize::from(rules.sub_caches) + usize::from(sub)],
             rules,
@@ -137,7 +137,7 @@ impl<'a> NamespaceState<'a> {
             return self.edge_cache(location, sub);
         }
         let upper = self.spec.upper.as_ref()?;
-        let serving = usize::from(upper.serving[location.index()]);
+        let serving = usize::from(upper.serving[location]);
         let at = serving * usize::from(upper.rules.sub_caches) + usize::from(sub);
         Some((&mut self.upper[at], &upper.rules))
     }
@@ -149,7 +149,7 @@ impl<'a> NamespaceState<'a> {
         match caches {
             CacheGroup::Edge(location) => {
                 let subs = subs(self.spec.edge.as_ref());
-                &mut self.edge[usize::from(self.edge_places[location.index()]) * subs..][..subs]
+                &mut self.edge[usize::from(self.edge_places[location]) * subs..][..subs]
             }
             CacheGroup::Upper(at) => {
                 let subs = subs(self.spec.upper.as_ref().map(|upper| &upper.rules));
@@ -164,7 +164,7 @@ impl<'a> NamespaceState<'a> {
             .edge
             .as_ref()
             .map_or(0, |rules| usize::from(rules.sub_caches));
-        &self.edge[usize::from(self.edge_places[location.index()]) * subs..][..subs]
+        &self.edge[usize::from(self.edge_places[location]) * subs..][..subs]
     }
 
     pub(crate) fn upper_caches(&self, location: LocationIx) -> &[Cache<FetchId>] {
@@ -172,7 +172,7 @@ impl<'a> NamespaceState<'a> {
             return &[];
         };
         let subs = usize::from(upper.rules.sub_caches);
-        &self.upper[usize::from(upper.serving[location.index()]) * subs..][..subs]
+        &self.upper[usize::from(upper.serving[location]) * subs..][..subs]
     }
 
     /// The value with which a sub-cache of a tier would answer a read now, if it has one.

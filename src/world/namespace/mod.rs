@@ -126,7 +126,7 @@ const KEPT_SIZES: usize = 1024;
 impl<'a> NamespaceState<'a> {
     /// Creates the state to simulate all operations at all locations, or only the writes.
     pub(crate) fn new(trial: &Trial<'a>, index: NamespaceIx, part: Part) -> NamespaceState<'a> {
-        let namespace = &trial.case.namespaces[index.index()];
+        let namespace = &trial.case.namespaces[index];
         let initial = initial_versions(namespace, trial.stream(namespace));
         let replicas = Replicas::new(
             namespace.placement.count(),
@@ -184,7 +184,7 @@ impl<'a> NamespaceState<'a> {
         truth: Truth,
     ) -> NamespaceState<'a> {
         let case = trial.case;
-        let namespace = &case.namespaces[index.index()];
+        let namespace = &case.namespaces[index];
         let subs = namespace
             .upper
             .as_ref()
@@ -280,7 +280,7 @@ impl<'a> NamespaceState<'a> {
 
     /// Whether a location is simulated now.
     pub(crate) fn simulates(&self, location: LocationIx) -> bool {
-        self.edge_places[location.index()] != NOT_SIMULATED
+        self.edge_places[location] != NOT_SIMULATED
     }
 
     /// Loads the recorded history of a key into the processor's cache, for a read that soon begins
@@ -298,7 +298,7 @@ impl<'a> NamespaceState<'a> {
 
     /// The version at the nearest replica that may store a key.
     pub(crate) fn version_near(&self, location: LocationIx, key: KeyId, now: Time) -> Version {
-        let mut nearest = self.placement.nearest[location.index()].iter().copied();
+        let mut nearest = self.placement.nearest[location].iter().copied();
         let replica =
             nearest.find(|&replica| self.spec.policy.stores(replica, key, &self.placement));
         self.replicas.read(replica.unwrap_or(0), key, now)

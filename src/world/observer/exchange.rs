@@ -32,7 +32,7 @@ impl Observers {
             from,
             Purpose::Policy.of(read.stream),
         ));
-        if let Some(timeout) = world.namespaces[read.namespace.index()].spec.timeout {
+        if let Some(timeout) = world.namespaces[read.namespace].spec.timeout {
             self.at(world.context.now() + timeout, id, ReadStep::Expired);
         }
         self.send_to_coordinator(world, id);
@@ -48,7 +48,7 @@ impl Observers {
         let Some(exchange) = &mut read.exchange else {
             return;
         };
-        let state = &world.namespaces[read.namespace.index()];
+        let state = &world.namespaces[read.namespace];
         exchange.coordinator =
             state
                 .spec
@@ -74,7 +74,7 @@ impl Observers {
         let Some(exchange) = &mut read.exchange else {
             return;
         };
-        let state = &world.namespaces[read.namespace.index()];
+        let state = &world.namespaces[read.namespace];
         let at = exchange.coordinator;
         if !state.is_up(Node::Coordinator, at) || state.lease_expired(exchange, world.context.now())
         {
@@ -122,7 +122,7 @@ impl Observers {
             return;
         };
         exchange.delivered(at, message);
-        if world.namespaces[read.namespace.index()].responds_to(
+        if world.namespaces[read.namespace].responds_to(
             at,
             message,
             exchange.coordinator,
@@ -147,7 +147,7 @@ impl Observers {
         let Some(exchange) = &mut read.exchange else {
             return;
         };
-        let state = &world.namespaces[read.namespace.index()];
+        let state = &world.namespaces[read.namespace];
         let mut effects = std::mem::take(&mut self.effects);
         let mut context = PolicyContext {
             placement: &state.placement,
@@ -192,12 +192,12 @@ impl Observers {
                     rng_stream: stream,
                 };
                 let Some(Ok(delay)) =
-                    world.namespaces[namespace.index()].transmit(&world.context, outgoing)
+                    world.namespaces[namespace].transmit(&world.context, outgoing)
                 else {
                     return;
                 };
                 exchange.sent(to, message);
-                let channels = &world.namespaces[namespace.index()].channels;
+                let channels = &world.namespaces[namespace].channels;
                 let at = channels.would_arrive(
                     exchange.coordinator,
                     trip,
@@ -218,7 +218,7 @@ impl Observers {
                 self.await_version(world, id, replica, version)
             }
             Effect::Redirect { to } => {
-                let new = world.namespaces[namespace.index()].placement.at[usize::from(to)];
+                let new = world.namespaces[namespace].placement.at[usize::from(to)];
                 let way = [exchange.coordinator, location, new];
                 exchange.coordinator = new;
                 let stream = Purpose::Rerouted.of(stream);
@@ -252,7 +252,7 @@ impl Observers {
         let Some(read) = self.reads.get(id) else {
             return;
         };
-        let replicas = &world.namespaces[read.namespace.index()].replicas;
+        let replicas = &world.namespaces[read.namespace].replicas;
         match replicas.covers(
             replicas.version_at(replica, read.key, world.context.now()),
             version,
@@ -262,7 +262,7 @@ impl Observers {
                 id,
                 ReadStep::AtMember(Node::Replica(replica), Message::CaughtUp),
             ),
-            false => self.version_waiters[read.namespace.index()].insert(
+            false => self.version_waiters[read.namespace].insert(
                 read.key,
                 Waiter {
                     replica,
@@ -275,8 +275,8 @@ impl Observers {
 
     /// Continues the reads that waited for the version that a replica has received.
     pub(super) fn wake(&mut self, world: &World, namespace: NamespaceIx, applied: &Applied) {
-        let replicas = &world.namespaces[namespace.index()].replicas;
-        for id in self.version_waiters[namespace.index()].take_satisfied(applied, replicas) {
+        let replicas = &world.namespaces[namespace].replicas;
+        for id in self.version_waiters[namespace].take_satisfied(applied, replicas) {
             self.at(
                 world.context.now(),
                 id,

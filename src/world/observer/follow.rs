@@ -48,7 +48,7 @@ impl Observers {
     /// Follows a write from now on, if it belongs to the sample.
     pub(crate) fn follow(&mut self, world: &World, namespace: NamespaceIx, write: StartedWrite) {
         let now = world.context.now();
-        let spec = &world.context.trial.case.namespaces[namespace.index()];
+        let spec = &world.context.trial.case.namespaces[namespace];
         let sampled = spec
             .visibility
             .followed_share
@@ -64,7 +64,7 @@ impl Observers {
             applied,
             readers: Vec::new(),
         };
-        let followed_writes = &mut self.followed_writes[namespace.index()];
+        let followed_writes = &mut self.followed_writes[namespace];
         let id = followed_writes.insert(followed);
         followed_writes.add_to_key(id);
     }
@@ -79,9 +79,9 @@ impl Observers {
             at,
         } = applied;
         self.recheck_own_writes(world, namespace, key, |_| true);
-        let FollowedWrites { writes, by_key, .. } = &mut self.followed_writes[namespace.index()];
+        let FollowedWrites { writes, by_key, .. } = &mut self.followed_writes[namespace];
         let Some(ids) = by_key.get(&key) else { return };
-        let replicas = &world.namespaces[namespace.index()].replicas;
+        let replicas = &world.namespaces[namespace].replicas;
         let mut changed = ids.clone();
         // Nothing changes for the other writes: the replica still has them, or still lacks them.
         changed.retain(|&id| writes[id as usize].update(replica, held, replicas, at));
@@ -101,12 +101,12 @@ impl Observers {
         from: LocationIx,
         stream: RngStream,
     ) {
-        let FollowedWrites { writes, by_key, .. } = &mut self.followed_writes[namespace.index()];
+        let FollowedWrites { writes, by_key, .. } = &mut self.followed_writes[namespace];
         let mut ids = by_key.get(&key).into_iter().flatten();
         if let Some(&write) = ids.find(|&&id| writes[id as usize].write.version == version) {
             let (now, followed) = (world.context.now(), &mut writes[write as usize]);
             followed.committed = now;
-            if world.namespaces[namespace.index()].is_always_fresh {
+            if world.namespaces[namespace].is_always_fresh {
                 followed.readers.fill(ReaderState {
                     since: now,
                     settled: true,
@@ -128,7 +128,7 @@ impl Observers {
             return;
         }
         let now = world.context.now();
-        let followed_writes = &mut self.followed_writes[namespace.index()];
+        let followed_writes = &mut self.followed_writes[namespace];
         for id in followed_writes.of_key(key).to_vec() {
             let followed = &followed_writes.writes[id as usize];
             if followed.committed != Time::NEVER && followed.is_applied(now) {
@@ -145,7 +145,7 @@ impl Observers {
         recorded: &[FollowedWrite],
         events: &mut Vec<ScheduledEvent>,
     ) {
-        let followed_writes = &mut self.followed_writes[namespace.index()];
+        let followed_writes = &mut self.followed_writes[namespace];
         let recorded = if followed_writes.watched.is_empty() {
             &[]
         } else {
@@ -167,7 +167,7 @@ impl Observers {
     /// commit and for each time at which a replica receives the write.
     pub(super) fn follow_from_commit(&mut self, id: FollowedWriteId) {
         let FollowedWriteId { namespace, write } = id;
-        let followed_writes = &mut self.followed_writes[namespace.index()];
+        let followed_writes = &mut self.followed_writes[namespace];
         followed_writes.add_to_key(write);
         let followed = &followed_writes.writes[write as usize];
         for &at in followed
@@ -190,8 +190,8 @@ impl Observers {
         key: KeyId,
         changed: impl Fn(LocationIx) -> bool,
     ) {
-        for at in 0..self.followed_writes[namespace.index()].of_key(key).len() {
-            let write = self.followed_writes[namespace.index()].of_key(key)[at];
+        for at in 0..self.followed_writes[namespace].of_key(key).len() {
+            let write = self.followed_writes[namespace].of_key(key)[at];
             self.schedule_checks(world, FollowedWriteId { namespace, write }, &changed);
         }
         self.recheck_own_writes(world, namespace, key, changed);
@@ -200,11 +200,8 @@ impl Observers {
     /// Schedules checks of all locations after a fault or a change of membership: caches may be
     /// empty, locations may read other replicas, and replicas may have lost their disks.
     pub(crate) fn faults_change(&mut self, world: &World, namespace: NamespaceIx) {
-        let (now, replicas) = (
-            world.context.now(),
-            &world.namespaces[namespace.index()].replicas,
-        );
-        for (_, followed) in &mut self.followed_writes[namespace.index()].writes {
+        let (now, replicas) = (world.context.now(), &world.namespaces[namespace].replicas);
+        for (_, followed) in &mut self.followed_writes[namespace].writes {
             for replica in 0..followed.applied.len() as u16 {
                 followed.update(
                     replica,
@@ -214,9 +211,9 @@ impl Observers {
                 );
             }
         }
-        let followed = self.followed_writes[namespace.index()].by_key.keys();
+        let followed = self.followed_writes[namespace].by_key.keys();
         let mut keys: Vec<KeyId> = followed
-            .chain(self.missed_writes[namespace.index()].keys())
+            .chain(self.missed_writes[namespace].keys())
             .copied()
             .collect();
         keys.sort_unstable();
@@ -233,7 +230,7 @@ impl Observers {
         id: FollowedWriteId,
         changed: impl Fn(LocationIx) -> bool,
     ) {
-        let readers = &world.context.trial.case.namespaces[id.namespace.index()]
+        let readers = &world.context.trial.case.namespaces[id.namespace]
             .visibility
             .readers;
         let now = world.context.now();
@@ -244,15 +241,15 @@ impl Observers {
             ..
         } = self;
         let schedule = |reader| new_events.push((now, ObserverEvent::CheckVisibility(id, reader)));
-        followed_writes[id.namespace.index()].mark_due(id.write, now, changed, schedule);
+        followed_writes[id.namespace].mark_due(id.write, now, changed, schedule);
     }
 
     /// Checks whether a watched location would serve a followed write now.
     pub(super) fn check_visibility(&mut self, world: &World, id: FollowedWriteId, reader: u16) {
         let now = world.context.now();
         let FollowedWriteId { namespace, write } = id;
-        let state = &world.namespaces[namespace.index()];
-        let followed_writes = &mut self.followed_writes[namespace.index()];
+        let state = &world.namespaces[namespace];
+        let followed_writes = &mut self.followed_writes[namespace];
         let Some(followed) = followed_writes.writes.get_mut(write as usize) else {
             return;
         };
@@ -298,7 +295,7 @@ impl Observers {
     /// Stops following a write and records its result, once all watched locations are settled.
     fn finish_if_settled(&mut self, world: &World, id: FollowedWriteId) {
         let FollowedWriteId { namespace, write } = id;
-        let followed_writes = &mut self.followed_writes[namespace.index()];
+        let followed_writes = &mut self.followed_writes[namespace];
         if !followed_writes.writes[write as usize]
             .readers
             .iter()
@@ -322,13 +319,11 @@ impl Observers {
             }));
         } else {
             let since: Vec<Time> = followed.readers.iter().map(|reader| reader.since).collect();
-            let spec = &world.context.trial.case.namespaces[namespace.index()];
-            world.context.trial.spread(
-                spec,
-                &followed,
-                &since,
-                &mut self.tallies[namespace.index()],
-            );
+            let spec = &world.context.trial.case.namespaces[namespace];
+            world
+                .context
+                .trial
+                .spread(spec, &followed, &since, &mut self.tallies[namespace]);
         }
     }
 }

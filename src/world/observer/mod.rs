@@ -166,7 +166,7 @@ impl Observers {
 
     /// Whether a change of this key at a replica or cache can affect a followed write.
     pub(crate) fn follows(&self, namespace: NamespaceIx, key: KeyId) -> bool {
-        self.followed_writes[namespace.index()].follows(key)
+        self.followed_writes[namespace].follows(key)
     }
 
     /// Prepares the observers for the reads of another group of locations, from the start of the

@@ -39,7 +39,7 @@ impl Observers {
         write: OwnWrite,
         stream: RngStream,
     ) {
-        let missed = self.missed_writes[namespace.index()].entry(key);
+        let missed = self.missed_writes[namespace].entry(key);
         let missed = missed.or_insert(MissedKey {
             writes: Vec::new(),
             next_check: Time::NEVER,
@@ -63,7 +63,7 @@ impl Observers {
         key: KeyId,
         changed: impl Fn(LocationIx) -> bool,
     ) {
-        let missed = self.missed_writes[namespace.index()].get(&key);
+        let missed = self.missed_writes[namespace].get(&key);
         if missed.is_some_and(|missed| missed.writes.iter().any(|write| changed(write.location))) {
             self.new_events.push((
                 world.context.now(),
@@ -75,9 +75,9 @@ impl Observers {
     /// Checks which of the missed writes of a key their users would see now.
     pub(super) fn check_own_writes(&mut self, world: &World, namespace: NamespaceIx, key: KeyId) {
         let now = world.context.now();
-        let state = &world.namespaces[namespace.index()];
-        let lags = &mut self.tallies[namespace.index()].session_times.read_back_lag;
-        let missed_writes = &mut self.missed_writes[namespace.index()];
+        let state = &world.namespaces[namespace];
+        let lags = &mut self.tallies[namespace].session_times.read_back_lag;
+        let missed_writes = &mut self.missed_writes[namespace];
         let Some(missed) = missed_writes.get_mut(&key) else {
             return;
         };

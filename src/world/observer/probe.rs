@@ -33,7 +33,7 @@ impl Observers {
         stream: RngStream,
     ) {
         let committed = world.context.now();
-        let visibility = &world.context.trial.case.namespaces[namespace.index()].visibility;
+        let visibility = &world.context.trial.case.namespaces[namespace].visibility;
         let sampled = visibility
             .probed_share
             .occurs(Purpose::Sample.nth(stream, 0).bits());
@@ -82,7 +82,7 @@ impl Observers {
             writer,
             ..
         } = self.probes[id.0 as usize];
-        let state = &world.namespaces[namespace.index()];
+        let state = &world.namespaces[namespace];
         for &location in state
             .spec
             .visibility
@@ -91,7 +91,7 @@ impl Observers {
             .filter(|&&at| is_simulated(world, at))
         {
             if state.is_always_fresh {
-                self.tallies[namespace.index()].location(location).probed(
+                self.tallies[namespace].location(location).probed(
                     usize::from(delay),
                     location == writer,
                     true,
@@ -124,12 +124,8 @@ impl Observers {
             writer,
             ..
         } = self.probes[id.0 as usize];
-        let fresh = joins.covers(
-            &world.namespaces[namespace.index()].replicas,
-            answer,
-            version,
-        );
-        let tally = self.tallies[namespace.index()].location(location);
+        let fresh = joins.covers(&world.namespaces[namespace].replicas, answer, version);
+        let tally = self.tallies[namespace].location(location);
         tally.probed(usize::from(delay), location == writer, fresh);
     }
 }
@@ -142,7 +138,7 @@ impl ProbedWrite {
         id: ProbedWriteId,
     ) -> impl Iterator<Item = (Time, ObserverEvent)> + use<'a> {
         let (case, committed) = (world.context.trial.case, self.committed);
-        let visibility = &case.namespaces[self.namespace.index()].visibility;
+        let visibility = &case.namespaces[self.namespace].visibility;
         let is_probed = visibility
             .from
             .iter()

@@ -53,7 +53,7 @@ impl ObserverRead {
         world: &'w World,
         tier: Tier,
     ) -> Option<(&'w Cache<FetchId>, &'w TierSpec)> {
-        let state = &world.namespaces[self.namespace.index()];
+        let state = &world.namespaces[self.namespace];
         let sub = match tier {
             Tier::Edge => sub_cache(state.spec, self.stream),
             Tier::Upper => upper_sub_cache(state.spec, self.stream),
@@ -94,7 +94,7 @@ impl ObserverRead {
 
 /// The version in the local cache that the read reaches first, if there is one.
 fn local_version(world: &World, read: &ObserverRead) -> Option<Version> {
-    let state = &world.namespaces[read.namespace.index()];
+    let state = &world.namespaces[read.namespace];
     let sub = local_sub_cache(state.spec, read.stream);
     let cache = state.local_caches(read.location).get(usize::from(sub))?;
     cache
@@ -291,7 +291,7 @@ impl Observers {
             return;
         };
         read.tier = Tier::Edge;
-        let timeout = world.namespaces[read.namespace.index()]
+        let timeout = world.namespaces[read.namespace]
             .spec
             .timeout
             .unwrap_or_default();

@@ -116,7 +116,7 @@ impl NamespaceState<'_> {
     ) -> bool {
         let placement = &*self.placement;
         let at = match &self.spec.upper {
-            Some(upper) => upper.at[usize::from(upper.serving[location.index()])],
+            Some(upper) => upper.at[usize::from(upper.serving[location])],
             None => location,
         };
         let coordinator = self

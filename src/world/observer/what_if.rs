@@ -79,7 +79,7 @@ impl Observers {
         else {
             return;
         };
-        let stream = Purpose::Probe.of(world.namespaces[namespace.index()].stream);
+        let stream = Purpose::Probe.of(world.namespaces[namespace].stream);
         for (number, location) in (0..).zip(from) {
             let stream = stream.substream(world.context.trial.streams.location(location));
             let place = (namespace, location, key);
@@ -104,7 +104,7 @@ impl Observers {
         begun: Time,
         answer: Option<(Version, &Joins)>,
     ) {
-        let state = &world.namespaces[namespace.index()];
+        let state = &world.namespaces[namespace];
         let result = answer.map(|(version, joins)| {
             let verdict = verdict(state, key, (version, joins), (begun, world.context.now()));
             ReadResult {

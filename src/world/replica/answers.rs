@@ -22,7 +22,7 @@ impl World<'_> {
             .filter(|_| !self.asks_for_list(requester))
         {
             let Request { namespace, key, .. } = self.request_of(requester);
-            self.namespaces[namespace.index()].count_origin_answer(location, key, snapshot);
+            self.namespaces[namespace].count_origin_answer(location, key, snapshot);
         }
         match requester {
             Requester::Operation(op) => self.clients.ops[op].snapshot = snapshot,

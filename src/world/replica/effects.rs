@@ -35,7 +35,7 @@ impl World<'_> {
             read_latencies,
             stream: rng_stream,
             ..
-        } = &mut self.namespaces[running.namespace.index()];
+        } = &mut self.namespaces[running.namespace];
         let (placement, rng_stream, buffer) = (&**placement, *rng_stream, &mut effects);
         let replicas = Access::ReadWrite(replicas);
         let mut context = PolicyContext {
@@ -50,9 +50,7 @@ impl World<'_> {
         };
         handle(&spec.policy, &mut running.exchange, &mut context);
         if self.context.reads_begun == now
-            && let Some(recent) = self.namespaces[running.namespace.index()]
-                .replicas
-                .recent_mut()
+            && let Some(recent) = self.namespaces[running.namespace].replicas.recent_mut()
         {
             recent.note_late(now);
         }
@@ -124,7 +122,7 @@ impl World<'_> {
         let running = &self.exchanges[id];
         let (subject, exchange, put) = (running.subject(), running.exchange, running.put);
         let coordinator = exchange.coordinator;
-        let state = &self.namespaces[subject.0.index()];
+        let state = &self.namespaces[subject.0];
         let mut delay = match state.transmit(
             &self.context,
             OutgoingMessage {
@@ -161,7 +159,7 @@ impl World<'_> {
             }
         }
         let now = self.context.now();
-        let state = &mut self.namespaces[subject.0.index()];
+        let state = &mut self.namespaces[subject.0];
         let holds_value = matches!(message, Message::Store | Message::Relay | Message::Spread);
         let at = state.location_of(from, coordinator);
         let wait = if holds_value {
@@ -214,7 +212,7 @@ impl World<'_> {
         let running = &mut self.exchanges[id];
         running.pending += 1;
         let key = running.exchange.key;
-        let state = &mut self.namespaces[running.namespace.index()];
+        let state = &mut self.namespaces[running.namespace];
         match state
             .replicas
             .covers(state.replicas.version_at(replica, key, now), version)
@@ -243,11 +241,11 @@ impl World<'_> {
     pub(crate) fn applied(&mut self, namespace: NamespaceIx, applied: Applied) {
         let NamespaceState {
             waiters, replicas, ..
-        } = &mut self.namespaces[namespace.index()];
+        } = &mut self.namespaces[namespace];
         for exchange in waiters.take_satisfied(&applied, replicas) {
             self.wake(exchange, applied.replica);
         }
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         if let Some(clocks) = &mut state.clocks {
             let at = state.placement.at[usize::from(applied.replica)];
             clocks.observe(at, applied.held.number());
@@ -261,7 +259,7 @@ impl World<'_> {
                 held: applied.held,
             });
         if self.context.part == Part::Writes {
-            self.namespaces[namespace.index()].log.applied.push(applied);
+            self.namespaces[namespace].log.applied.push(applied);
         }
         self.notify_observers(|observers, world| observers.applied(world, namespace, &applied));
     }
@@ -280,7 +278,7 @@ impl World<'_> {
         let rng_stream = running.rng_stream;
         let base = running.put.base;
         let is_measured = now >= self.context.trial.case.warmup;
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         let conflict = match state.replicas.merge() {
             true => Some(state.commit_merged(key, version, coordinator, base, now)),
             false if let Some(received) = &mut state.received => {

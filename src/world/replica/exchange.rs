@@ -91,14 +91,12 @@ impl World<'_> {
         } = request;
         if kind == ExchangeKind::Read && !self.asks_for_list(requester) {
             let now = self.context.now();
-            self.namespaces[namespace.index()]
-                .tally
-                .count_origin_request(now);
+            self.namespaces[namespace].tally.count_origin_request(now);
             if let Some(location) = self.measured_reader(requester) {
-                self.namespaces[namespace.index()].count_origin_request(location);
+                self.namespaces[namespace].count_origin_request(location);
             }
         }
-        let spec = self.namespaces[namespace.index()].spec;
+        let spec = self.namespaces[namespace].spec;
         self.exchanges.requests = self.exchanges.requests.wrapping_add(1);
         let token_requirement = if kind == ExchangeKind::Read {
             self.requirement_of(requester)
@@ -106,7 +104,7 @@ impl World<'_> {
             None
         };
         let is_ahead = kind == ExchangeKind::Read
-            && self.namespaces[namespace.index()].reads_ahead
+            && self.namespaces[namespace].reads_ahead
             && token_requirement.is_none_or(|it| self.has_version(request, it.version))
             && !self.asks_for_list(requester);
         if is_ahead && self.read_ahead(requester, request) {
@@ -142,7 +140,7 @@ impl World<'_> {
             exchange: Exchange { kind, .. },
             ..
         } = self.exchanges[id];
-        let state = &self.namespaces[namespace.index()];
+        let state = &self.namespaces[namespace];
         let coordinator = state.spec.policy.coordinator(kind, from, &state.placement);
         self.send_request(id, (from, coordinator), rng_stream);
     }
@@ -228,7 +226,7 @@ impl World<'_> {
         if running.is_answered && running.exchange.kind == ExchangeKind::Read {
             return self.end_exchange(id);
         }
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         if !state.is_up(Node::Coordinator, running.exchange.coordinator) {
             return self.park(namespace, id);
         }
@@ -261,7 +259,7 @@ impl World<'_> {
             if let (Requester::Change(_), Exchange { key, version, .. }) =
                 (running.requester, running.exchange)
             {
-                self.namespaces[running.namespace.index()]
+                self.namespaces[running.namespace]
                     .replicas
                     .accept(key, version);
             } else {
@@ -289,7 +287,7 @@ impl World<'_> {
             .trial
             .way_back(Purpose::CoordinatorDown, Leg::Response, (coordinator, from))
             .of(running.rng_stream);
-        let state = &mut self.namespaces[running.namespace.index()];
+        let state = &mut self.namespaces[running.namespace];
         if is_read && state.spec.policy.hedges_by_quantile() {
             state.read_latencies.record(
                 coordinator,
@@ -346,11 +344,11 @@ impl World<'_> {
     /// respond.
     pub(crate) fn deliver(&mut self, id: ExchangeId, at: Node, message: Message) {
         let running = &mut self.exchanges[id];
-        if self.namespaces[running.namespace.index()].hold_back(id, at, message) {
+        if self.namespaces[running.namespace].hold_back(id, at, message) {
             return;
         }
         running.arrives(at, message);
-        let state = &self.namespaces[running.namespace.index()];
+        let state = &self.namespaces[running.namespace];
         let coordinator = running.exchange.coordinator;
         if !state.responds_to(at, message, coordinator, self.context.now()) {
             self.end_exchange(id);
@@ -409,7 +407,7 @@ impl World<'_> {
                 ..
             } = self.exchanges.running.remove(id);
             if exchange.kind == ExchangeKind::Write
-                && let Some(in_flight) = &mut self.namespaces[namespace.index()].in_flight_writes
+                && let Some(in_flight) = &mut self.namespaces[namespace].in_flight_writes
             {
                 in_flight.remove(exchange.key, exchange.version);
             }

@@ -11,7 +11,7 @@ impl World<'_> {
     /// Parks a request whose coordinator is down, or is a leader whose lease has expired.
     pub(crate) fn park(&mut self, namespace: NamespaceIx, id: ExchangeId) {
         self.exchanges[id].pending += 1;
-        if let Some(membership) = &mut self.namespaces[namespace.index()].membership {
+        if let Some(membership) = &mut self.namespaces[namespace].membership {
             membership.parked.push(id);
         }
     }
@@ -19,7 +19,7 @@ impl World<'_> {
     /// Sends all parked requests to their current coordinators.
     pub(crate) fn resend_parked(&mut self, namespace: NamespaceIx) {
         self.notify_observers(|observers, world| observers.coordinators_change(world, namespace));
-        let parked = match &mut self.namespaces[namespace.index()].membership {
+        let parked = match &mut self.namespaces[namespace].membership {
             Some(membership) => std::mem::take(&mut membership.parked),
             None => return,
         };

@@ -16,7 +16,7 @@ impl World<'_> {
             running.from,
             running.exchange.coordinator,
         );
-        let new = self.namespaces[running.namespace.index()].placement.at[usize::from(replica)];
+        let new = self.namespaces[running.namespace].placement.at[usize::from(replica)];
         running.exchange.coordinator = new;
         let Ok(delay) = self
             .context

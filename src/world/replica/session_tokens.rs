@@ -26,7 +26,7 @@ impl World<'_> {
             return false;
         };
         let exchange = running.exchange;
-        let state = &self.namespaces[namespace.index()];
+        let state = &self.namespaces[namespace];
         let policy = &state.spec.policy;
         let mut asked = None;
         policy.asked(&exchange, &state.placement, |replica| asked = Some(replica));
@@ -52,7 +52,7 @@ impl World<'_> {
             _ if token_requirement.tried == u8::MAX => None,
             WhenBehind::Wait => None,
             WhenBehind::OtherReplica => {
-                let nearest = state.placement.nearest[from.index()].iter().copied();
+                let nearest = state.placement.nearest[from].iter().copied();
                 // Excludes witnesses, which serve no reads.
                 let serves_reads = |other: &u16| {
                     let coordinator = state.placement.at[usize::from(*other)];

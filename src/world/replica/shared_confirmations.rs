@@ -12,7 +12,7 @@ impl World<'_> {
     pub(crate) fn awaits_confirmation(&mut self, id: ExchangeId, entry: Entry) -> bool {
         let now = self.context.now();
         let running = &mut self.exchanges[id];
-        let state = &mut self.namespaces[running.namespace.index()];
+        let state = &mut self.namespaces[running.namespace];
         let waits = state.confirming_entry(running.exchange.kind, running.from) == Some(entry)
             && state.confirmations.join(entry, id, now);
         running.pending += u32::from(waits);

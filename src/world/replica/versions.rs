@@ -86,7 +86,7 @@ impl World<'_> {
     pub(crate) fn issue_version(&mut self, id: ExchangeId) {
         let running = &mut self.exchanges[id];
         let namespace = running.namespace;
-        self.namespaces[namespace.index()].assign_version(&self.context, running);
+        self.namespaces[namespace].assign_version(&self.context, running);
         self.set_expiry(id);
         self.notify_observers(|observers, world| observers.write_begins(world, id));
         let RunningExchange {
@@ -111,7 +111,7 @@ impl World<'_> {
             at,
             version,
         });
-        if self.namespaces[namespace.index()].replicas.merge() {
+        if self.namespaces[namespace].replicas.merge() {
             self.apply_merged(namespace, id);
         }
     }
@@ -126,7 +126,7 @@ impl World<'_> {
             put,
             ..
         } = self.exchanges[id];
-        let clients = &self.context.trial.case.populations[put.by.index()];
+        let clients = &self.context.trial.case.populations[put.by];
         let of_row = self
             .tiers
             .ttl_overrides
@@ -142,7 +142,7 @@ impl World<'_> {
         };
         if let Some(ttl) = of_row.or_else(of_clients).filter(|_| !version.is_absent()) {
             let expires = self.context.now() + ttl;
-            self.namespaces[namespace.index()]
+            self.namespaces[namespace]
                 .replicas
                 .set_expiry(key, version, expires);
         }
@@ -160,7 +160,7 @@ impl World<'_> {
                 },
             ..
         } = self.exchanges[id];
-        let replica = self.namespaces[namespace.index()].replica_at(coordinator);
+        let replica = self.namespaces[namespace].replica_at(coordinator);
         self.applied(
             namespace,
             Applied {

@@ -22,7 +22,7 @@ const MIN_RETRANSMISSION_TIMEOUT: Span = Span::from_nanos(200_000_000);
 impl World<'_> {
     /// The edge cache answers an operation from an entry. This may take service time.
     pub(crate) fn serve_edge_hit(&mut self, operation: Operation, snapshot: Snapshot) {
-        let state = &self.namespaces[operation.namespace.index()];
+        let state = &self.namespaces[operation.namespace];
         let snapshot = state.as_edge_hit(operation.location, operation.key, snapshot);
         if !self.stations.owns(operation.location) {
             return self.answer(operation, snapshot);
@@ -152,7 +152,7 @@ impl World<'_> {
             return None;
         }
         let running = &self.exchanges[id];
-        let state = &self.namespaces[running.namespace.index()];
+        let state = &self.namespaces[running.namespace];
         let at = running.exchange.coordinator;
         let needs_server = state.spec.policy.coordinator_stores()
             && state.is_up(Node::Coordinator, at)
@@ -212,7 +212,7 @@ impl World<'_> {
             _ => return None,
         };
         let running = &self.exchanges[id];
-        let state = &self.namespaces[running.namespace.index()];
+        let state = &self.namespaces[running.namespace];
         let is_up = state.is_up(node, running.exchange.coordinator);
         is_up.then(|| (state.placement.at[usize::from(replica)], replica, work))
     }
@@ -223,7 +223,7 @@ impl World<'_> {
     fn refuse_at_replica(&mut self, id: ExchangeId, replica: u16, message: Message) {
         let now = self.context.now();
         let running = &mut self.exchanges[id];
-        let policy = &self.namespaces[running.namespace.index()].spec.policy;
+        let policy = &self.namespaces[running.namespace].spec.policy;
         if running.exchange.kind == ExchangeKind::Write && policy.resends_writes() {
             let delay = now
                 .since(running.exchange.begun)
@@ -241,14 +241,14 @@ impl World<'_> {
             is_answered,
             ..
         } = *running;
-        let spec = self.namespaces[running.namespace.index()].spec;
+        let spec = self.namespaces[running.namespace].spec;
         if exchange.kind != ExchangeKind::Read || is_answered || !asks_one_replica(spec, &exchange)
         {
             return self.end_exchange(id);
         }
         running.snapshot = Snapshot::failed(Failure::Overloaded, now);
         let of = running.subject();
-        let at = self.namespaces[of.0.index()].placement.at[usize::from(replica)];
+        let at = self.namespaces[of.0].placement.at[usize::from(replica)];
         let coordinator = exchange.coordinator;
         let mut to_coordinator = self.context.trial.delay_back(
             spec,

@@ -50,7 +50,7 @@ impl Stations<'_> {
         value: SentValue,
     ) -> Result<Span, Time> {
         let now = context.now();
-        let state = &namespaces[value.namespace.index()];
+        let state = &namespaces[value.namespace];
         let Some(station) = self.at(from).filter(|_| !value.is_absent) else {
             return Ok(Span::ZERO);
         };

@@ -406,7 +406,7 @@ impl Stations<'_> {
             trial: context.trial.number,
             case: context.trial.case_suffix(),
             at: context.now(),
-            location: context.trial.case.locations[location.index()].name.clone(),
+            location: context.trial.case.locations[location].name.clone(),
             most: context.trial.case.max_waiting,
         })
     }

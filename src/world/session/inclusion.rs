@@ -103,7 +103,7 @@ pub(crate) fn count_session_violations(
     let is_counted = |record: &Record| {
         let is_measured = record.measured && record.status() == Status::Done;
         is_measured
-            && case.populations[record.client.population.index()]
+            && case.populations[record.client.population]
                 .sessions
                 .is_some()
     };
@@ -128,7 +128,7 @@ pub(crate) fn count_session_violations(
         let namespace = history.records[place].namespace;
         if !history.unordered.contains(&namespace) {
             count(
-                &mut namespaces[namespace.index()],
+                &mut namespaces[namespace],
                 place,
                 &Guarantee::ALL[..],
                 violations,
@@ -136,7 +136,7 @@ pub(crate) fn count_session_violations(
         }
     }
     for &namespace in &history.unordered {
-        let state = &mut namespaces[namespace.index()];
+        let state = &mut namespaces[namespace];
         for (place, violations) in violations_by_inclusion(history, namespace, &mut state.replicas)
         {
             count(state, place, &BY_INCLUSION[..], violations);

@@ -149,8 +149,8 @@ impl Recorder {
         home: LocationIx,
         arrival: &Arrival,
     ) -> LocationIx {
-        let clients = &case.populations[population.index()];
-        let is_recorded = match self.scopes[population.index()] {
+        let clients = &case.populations[population];
+        let is_recorded = match self.scopes[population] {
             RecordingScope::Everything => true,
             RecordingScope::Updates => arrival.kind == OpKind::Update,
             RecordingScope::Nothing => false,
@@ -234,11 +234,8 @@ impl Recorder {
             kind,
             ..
         } = arrival;
-        let namespace = case.populations[client.population.index()].namespace;
-        let kind = match (
-            kind,
-            first_phase(kind, &case.namespaces[namespace.index()].updates),
-        ) {
+        let namespace = case.populations[client.population].namespace;
+        let kind = match (kind, first_phase(kind, &case.namespaces[namespace].updates)) {
             (OpKind::Update, Phase::Reading) => OpKind::Read,
             (OpKind::Update, Phase::Writing) => OpKind::Write,
             (kind, _) => kind,

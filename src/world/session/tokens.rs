@@ -61,7 +61,7 @@ impl Recorder {
         operation: &Operation,
     ) -> Option<TokenRequirement> {
         let population = operation.client.population;
-        let token = case.populations[population.index()].token?;
+        let token = case.populations[population].token?;
         // A replica that has the value knows when it expires.
         let version = Version::new(
             self.seen(operation.rng_stream, operation.key)?.number(),

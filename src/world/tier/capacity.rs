@@ -58,7 +58,7 @@ impl BoundedCaches {
                     .iter()
                     .filter_map(|namespace| namespace.upper.as_ref());
                 let mut routes = tiers.flat_map(|tier| {
-                    all().map(move |at| (at, tier.at[usize::from(tier.serving[at.index()])]))
+                    all().map(move |at| (at, tier.at[usize::from(tier.serving[at])]))
                 });
                 routes.any(|(at, serving)| serving == upper && is_included(at))
             };
@@ -193,7 +193,7 @@ impl World<'_> {
             snapshot,
             ..
         } = write;
-        let version_stream = self.namespaces[namespace.index()]
+        let version_stream = self.namespaces[namespace]
             .stream
             .substream(u64::from(key.0) << 32 | u64::from(snapshot.version.number()));
         let rng_stream = version_stream.substream(self.context.trial.streams.location(location));
@@ -237,7 +237,7 @@ impl World<'_> {
             return;
         };
         let object = Object::new(namespace, key);
-        let state = &mut namespaces[namespace.index()];
+        let state = &mut namespaces[namespace];
         let size = state.size(key);
         let Some(cache) = state.cache_at(place) else {
             return;
@@ -275,7 +275,7 @@ impl World<'_> {
     fn evict(&mut self, place: CachePlace, victim: Object) {
         let (namespace, key) = (victim.namespace(), victim.key());
         let now = self.context.now();
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         if let Some(cache) = state.cache_at(place) {
             cache.evict(key);
         }
@@ -288,7 +288,7 @@ impl World<'_> {
         let CachePlace { tier, at, sub } = place;
         self.context
             .note(namespace, key, || StepKind::Evicted { tier, at, sub });
-        let spec = self.namespaces[namespace.index()].spec;
+        let spec = self.namespaces[namespace].spec;
         if let Some(group) = place.group(spec.upper.as_ref().map_or(&[], |upper| &upper.at)) {
             self.serving_changed(namespace, key, |reader| group.serves(spec, reader));
         }
@@ -332,7 +332,7 @@ impl Tiers {
                 .flat_map(|(at, subs)| subs.iter().map(move |sub| (at, sub)))
             {
                 for object in cache.objects() {
-                    let state = &mut namespaces[object.namespace().index()];
+                    let state = &mut namespaces[object.namespace()];
                     let bytes = state.size(object.key()).as_u64();
                     let tally = state
                         .tally

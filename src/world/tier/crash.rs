@@ -16,12 +16,12 @@ impl World<'_> {
             bounded_caches.clear_at(site);
         }
         for namespace in self.all_namespaces() {
-            if caches_only && self.namespaces[namespace.index()].spec.edge.is_none() {
+            if caches_only && self.namespaces[namespace].spec.edge.is_none() {
                 continue;
             }
             self.abandon_fetches(namespace, site);
             self.fail_waiting(namespace, site);
-            let state = &mut self.namespaces[namespace.index()];
+            let state = &mut self.namespaces[namespace];
             state.clear_caches_at(site);
             self.tiers.lists.clear_at(namespace, site);
             self.context
@@ -94,7 +94,7 @@ impl World<'_> {
     pub(crate) fn time_out_fetch(&mut self, fetch: FetchId) {
         let edge = &self.tiers.fetches[fetch];
         let begun = edge.snapshot.read_at;
-        let timeout = self.namespaces[edge.namespace.index()]
+        let timeout = self.namespaces[edge.namespace]
             .spec
             .timeout
             .unwrap_or_default();

@@ -72,9 +72,9 @@ impl ListPlace {
             client,
             ..
         } = request;
-        let most = u32::from(case.populations[client.population.index()].keys_per_list);
+        let most = u32::from(case.populations[client.population].keys_per_list);
         let first = key.0 / most * most;
-        let keys = case.namespaces[namespace.index()].catalogue.count() as u32;
+        let keys = case.namespaces[namespace].catalogue.count() as u32;
         ListPlace {
             namespace,
             location,
@@ -102,7 +102,7 @@ impl World<'_> {
             .get(&place)
             .filter(|kept| now < kept.expires)
         {
-            let state = &mut self.namespaces[request.namespace.index()];
+            let state = &mut self.namespaces[request.namespace];
             state.count_list(
                 &Operation {
                     source: Source::Hit,
@@ -155,7 +155,7 @@ impl World<'_> {
         if let Some(failed) = failed {
             return self.answer(request, failed);
         }
-        self.namespaces[request.namespace.index()].count_list(&request, &versions, now);
+        self.namespaces[request.namespace].count_list(&request, &versions, now);
         let snapshot = answer(&request, &versions, now);
         self.keep_list(&request, versions, now);
         self.answer(request, snapshot);
@@ -163,7 +163,7 @@ impl World<'_> {
 
     fn keep_list(&mut self, request: &Operation, versions: Vec<(KeyId, Version)>, now: Time) {
         let trial = self.context.trial;
-        let ttl = trial.case.namespaces[request.namespace.index()].list_ttl;
+        let ttl = trial.case.namespaces[request.namespace].list_ttl;
         if ttl > Span::ZERO {
             let place = ListPlace::of(trial.case, request);
             let expires = trial.list_expiry(

@@ -41,7 +41,7 @@ impl World<'_> {
             client,
             ..
         } = operation;
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         let sub = local_sub_cache(state.spec, self.clients.joint_reads.request_of(rng_stream));
         let (cache, _) = state.local_cache(at, sub)?;
         let case = self.context.trial.case;
@@ -73,7 +73,7 @@ impl World<'_> {
     #[inline]
     pub(crate) fn store_locally(&mut self, operation: &Operation, snapshot: Snapshot) {
         let is_new = !matches!(operation.source, Source::Local(_)) && snapshot.failure.is_none();
-        if self.context.trial.case.namespaces[operation.namespace.index()]
+        if self.context.trial.case.namespaces[operation.namespace]
             .local
             .is_some()
             && operation.phase == Phase::Reading
@@ -95,7 +95,7 @@ impl World<'_> {
             ..
         } = operation;
         let now = self.context.now();
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         // The edge cache has stored the result of a fetch at this instant.
         let held_by = match source {
             Source::Fetched | Source::Coalesced => Source::Hit,

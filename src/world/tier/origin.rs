@@ -30,7 +30,7 @@ impl World<'_> {
         let Some(faults) = &self.context.faults else {
             return false;
         };
-        let state = &self.namespaces[request.namespace.index()];
+        let state = &self.namespaces[request.namespace];
         state.knows_outage(request, self.context.now(), |at| {
             faults.is_known_lost(request.from, at)
         })
@@ -41,8 +41,8 @@ impl World<'_> {
     fn has_expired_entry(&self, id: FetchId) -> bool {
         let fetch = &self.tiers.fetches[id];
         let has_entry = |fetch: &Fetch| {
-            let cache = self.namespaces[fetch.namespace.index()]
-                .cache(fetch.tier, (fetch.location, fetch.sub));
+            let cache =
+                self.namespaces[fetch.namespace].cache(fetch.tier, (fetch.location, fetch.sub));
             let now = self.context.now();
             cache
                 .is_some_and(|(cache, rules)| cache.stale_if_error(fetch.key, now, rules).is_some())

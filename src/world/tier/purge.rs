@@ -125,7 +125,7 @@ impl World<'_> {
             key,
         }: Purge,
     ) {
-        let spec = self.namespaces[namespace.index()].spec;
+        let spec = self.namespaces[namespace].spec;
         let Some((at, rules)) = caches.purge(spec) else {
             return;
         };
@@ -136,7 +136,7 @@ impl World<'_> {
             tiers: Tiers { bounded_caches, .. },
             ..
         } = &mut *self;
-        for (sub, cache) in namespaces[namespace.index()]
+        for (sub, cache) in namespaces[namespace]
             .caches_mut(caches)
             .iter_mut()
             .enumerate()

@@ -88,8 +88,7 @@ impl World<'_> {
             .recorder
             .as_ref()
             .and_then(|recorder| recorder.token_requirement(self.context.trial.case, &operation));
-        let Some((cache, rules)) =
-            self.namespaces[namespace.index()].edge_cache(location, operation.sub)
+        let Some((cache, rules)) = self.namespaces[namespace].edge_cache(location, operation.sub)
         else {
             let requester = Requester::Operation(self.clients.keep(operation));
             return self.request(requester, ExchangeKind::Read, operation.request());
@@ -205,7 +204,7 @@ impl World<'_> {
         {
             ttl_overrides.fetches(operation.rng_stream, rng_stream);
         }
-        let state = &mut self.namespaces[operation.namespace.index()];
+        let state = &mut self.namespaces[operation.namespace];
         if let Some((cache, _)) = state.edge_cache(operation.location, operation.sub) {
             cache.begin_fetch(operation.key, fetch, open);
         }
@@ -266,7 +265,7 @@ impl World<'_> {
         {
             return self.time_out_fetch(fetch);
         }
-        let state = &mut self.namespaces[edge.namespace.index()];
+        let state = &mut self.namespaces[edge.namespace];
         let sub = upper_sub_cache(state.spec, edge.rng_stream);
         let (cache, rules) = state
             .cache_mut(Tier::Upper, edge.location, sub)
@@ -356,7 +355,7 @@ impl World<'_> {
             ..edge
         };
         let fetch = self.tiers.fetches.insert(fetch);
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         let (cache, _) = state
             .cache_mut(Tier::Upper, location, sub)
             .expect("it was asked");
@@ -423,7 +422,7 @@ impl World<'_> {
             .requirement_of_fetch(&fetch)
             .map(|required| required.version);
         let mut is_shared = true;
-        let state = &mut self.namespaces[fetch.namespace.index()];
+        let state = &mut self.namespaces[fetch.namespace];
         if let Some((cache, rules)) = state.cache_mut(fetch.tier, fetch.location, fetch.sub) {
             let was_live = self.tiers.bounded_caches.is_some()
                 && cache.look_up(fetch.key, now, rules) != Lookup::Miss;
@@ -446,7 +445,7 @@ impl World<'_> {
                 self.admit_fill(&fetch, was_live);
             }
         }
-        self.namespaces[fetch.namespace.index()].note_fill(&mut self.context, &fetch);
+        self.namespaces[fetch.namespace].note_fill(&mut self.context, &fetch);
         match is_shared {
             true => self.answer_waiters(id, &fetch, false),
             false => self.answer_first(id, &fetch),
@@ -456,10 +455,10 @@ impl World<'_> {
     /// Notifies observers that the locations served by the filled cache may return another version
     /// of the key.
     fn notify_serving_changed(&mut self, fetch: &Fetch) {
-        let upper = self.namespaces[fetch.namespace.index()].spec.upper.as_ref();
+        let upper = self.namespaces[fetch.namespace].spec.upper.as_ref();
         match (fetch.tier, upper) {
             (Tier::Upper, Some(upper)) => {
-                let serving = |location: LocationIx| upper.serving[location.index()];
+                let serving = |location: LocationIx| upper.serving[location];
                 let filled = serving(fetch.location);
                 self.serving_changed(fetch.namespace, fetch.key, |reader| {
                     serving(reader) == filled

@@ -27,7 +27,7 @@ impl World<'_> {
             rng_stream,
             ..
         } = operation;
-        let state = &mut self.namespaces[namespace.index()];
+        let state = &mut self.namespaces[namespace];
         let writes_through = |edge: &edgelag_core::model::cache::TierSpec| {
             edge.write_through
                 .occurs(Purpose::WriteThrough.of(rng_stream).bits())
@@ -57,14 +57,14 @@ impl World<'_> {
             write_through,
         }: WriteThroughId,
     ) {
-        let write = self.namespaces[namespace.index()].write_throughs[write_through as usize];
+        let write = self.namespaces[namespace].write_throughs[write_through as usize];
         self.write_through(write);
     }
 
     /// Stores the value of a write in the writer's edge cache.
     fn write_through(&mut self, write: WriteThrough) {
         let now = self.context.now();
-        let state = &mut self.namespaces[write.namespace.index()];
+        let state = &mut self.namespaces[write.namespace];
         if let Some((cache, rules)) = state.edge_cache(write.location, write.sub) {
             let was_live = self.tiers.bounded_caches.is_some()
                 && cache.look_up(write.key, now, rules) != Lookup::Miss;
@@ -82,7 +82,7 @@ impl World<'_> {
             if self.tiers.bounded_caches.is_some() {
                 self.admit_write_through(&write, was_live);
             }
-            self.namespaces[write.namespace.index()].note_write_through(&mut self.context, &write);
+            self.namespaces[write.namespace].note_write_through(&mut self.context, &write);
             self.serving_changed(write.namespace, write.key, |reader| {
                 reader == write.location
             });

@@ -47,7 +47,7 @@ impl ReadRates {
         };
         let mut rates = vec![rates; case.namespaces.len()];
         for (index, clients) in case.populations.iter().enumerate() {
-            let NamespaceRates { common, own } = &mut rates[clients.namespace.index()];
+            let NamespaceRates { common, own } = &mut rates[clients.namespace];
             let streams = || {
                 clients
                     .streams
@@ -56,14 +56,13 @@ impl ReadRates {
             };
             let kinds = [OpKind::Read, OpKind::Update];
             if kinds.iter().all(|&kind| clients.own_keys(kind).is_none()) {
-                streams()
-                    .for_each(|stream| common[stream.location.index()] += stream.gets_per_second());
+                streams().for_each(|stream| common[stream.location] += stream.gets_per_second());
                 continue;
             }
             for kind in kinds {
                 let mut rates = none.clone();
                 streams().for_each(|stream| {
-                    rates[stream.location.index()] += stream.per_second * stream.mix.share(kind);
+                    rates[stream.location] += stream.per_second * stream.mix.share(kind);
                 });
                 own.push((index, kind, rates));
             }
@@ -81,7 +80,7 @@ impl Trial<'_> {
         key: KeyId,
         ttl: Span,
     ) -> Time {
-        let begins = self.case.namespaces[id.namespace.index()].begins;
+        let begins = self.case.namespaces[id.namespace].begins;
         // Refresh-ahead renews an entry before it expires.
         let lifetime = ttl - rules.refresh_ahead;
         let rng_stream = self
@@ -125,7 +124,7 @@ impl Trial<'_> {
         (ttl, rate): (Span, f64),
         now: Time,
     ) -> Time {
-        let spec = &self.case.namespaces[namespace.index()];
+        let spec = &self.case.namespaces[namespace];
         let rng_stream = Purpose::InitialExpiry.nth(self.stream(spec), tier);
         let rng_stream = rng_stream
             .substream(self.streams.location(location))
@@ -148,10 +147,7 @@ impl Trial<'_> {
         now: Time,
     ) -> Time {
         let expires = now + ttl;
-        let (spec, Some(first)) = (
-            &self.case.namespaces[namespace.index()],
-            keys.clone().next(),
-        ) else {
+        let (spec, Some(first)) = (&self.case.namespaces[namespace], keys.clone().next()) else {
             return expires;
         };
         if now >= Time::ZERO {
@@ -174,7 +170,7 @@ impl Trial<'_> {
         location: LocationIx,
         keys: impl Iterator<Item = KeyId> + Clone,
     ) -> f64 {
-        let begins = self.case.namespaces[namespace.index()].begins;
+        let begins = self.case.namespaces[namespace].begins;
         let clients = self.case.populations.iter().zip(&self.keys);
         let rate = |(clients, choice): (&Population, &ClientKeys)| {
             let streams = clients
@@ -196,7 +192,7 @@ impl Trial<'_> {
             keys.clone().next().map_or(0, |key| key.0),
             keys.clone().count() as u32,
         );
-        let left = self.case.namespaces[namespace.index()].catalogue.count() as u32 - first;
+        let left = self.case.namespaces[namespace].catalogue.count() as u32 - first;
         let requests_it = |clients: &Population| {
             let most = u32::from(clients.keys_per_list);
             clients.namespace == namespace && first.is_multiple_of(most) && most.min(left) == count
@@ -261,9 +257,9 @@ impl Trial<'_> {
             location,
             sub,
         } = id;
-        let namespace = &self.case.namespaces[namespace.index()];
+        let namespace = &self.case.namespaces[namespace];
         let at = match (tier, &namespace.upper) {
-            (Tier::Upper, Some(upper)) => upper.at[usize::from(upper.serving[location.index()])],
+            (Tier::Upper, Some(upper)) => upper.at[usize::from(upper.serving[location])],
             _ => location,
         };
         let rng_stream = purpose.nth(self.stream(namespace), tier as u16);
@@ -274,8 +270,8 @@ impl Trial<'_> {
 
     /// For each location, the mean number of reads of a key per second.
     fn reads_of_key(&self, namespace: NamespaceIx, key: KeyId) -> impl Fn(usize) -> f64 + '_ {
-        let spec = &self.case.namespaces[namespace.index()];
-        let NamespaceRates { common, own } = &self.read_rates.0[namespace.index()];
+        let spec = &self.case.namespaces[namespace];
+        let NamespaceRates { common, own } = &self.read_rates.0[namespace];
         let share = spec.catalogue.popularity().share(key, spec.begins);
         let own: Vec<(&Vec<f64>, KeyShare)> = own
             .iter()
@@ -295,7 +291,7 @@ impl Trial<'_> {
 
     /// The mean number of requests per second for a key at a cache.
     fn request_rate(&self, id: CacheId, key: KeyId) -> f64 {
-        let namespace = &self.case.namespaces[id.namespace.index()];
+        let namespace = &self.case.namespaces[id.namespace];
         let Some(edge) = &namespace.edge else {
             return 0.0;
         };
@@ -317,7 +313,7 @@ impl Trial<'_> {
             (Tier::Upper, Some(UpperTier { rules, serving, .. })) => {
                 let requests =
                     |at: usize| forwarded(reaching_edge(rate_at(at)), edge.ttl.mean, subs);
-                let upper = serving[id.location.index()];
+                let upper = serving[id.location];
                 let served = (0..serving.len()).filter(|&at| serving[at] == upper);
                 served.map(requests).sum::<f64>() / f64::from(rules.sub_caches)
             }

@@ -27,9 +27,7 @@ impl<'a> ClientKeys<'a> {
         let of = |clients: &'a Population| {
             let choice = |kind| {
                 let Some(own) = clients.own_keys(kind) else {
-                    let popularity = case.namespaces[clients.namespace.index()]
-                        .catalogue
-                        .popularity();
+                    let popularity = case.namespaces[clients.namespace].catalogue.popularity();
                     return KeyChoice {
                         popularity,
                         order: None,

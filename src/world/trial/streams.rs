@@ -143,7 +143,7 @@ impl Streams {
 
     /// The label of a location for substreams. It depends only on the name of the location.
     pub(crate) fn location(&self, location: LocationIx) -> u64 {
-        self.locations[location.index()]
+        self.locations[location]
     }
 
     /// The stream for the trace that a population replays.

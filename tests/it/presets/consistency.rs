@@ -37,7 +37,7 @@ fn strongly_consistent_presets_are_never_stale() {
         let outage = |(at, replica): (usize, &LocationIx)| {
             format!(
                 "{{ replicas = [{:?}], at = \"{}s\", for = \"3s\" }}",
-                locations[replica.index()].name,
+                locations[*replica].name,
                 4 + 7 * at
             )
         };

@@ -62,8 +62,7 @@ fn load(folder: &Folder) -> Case {
 /// The operations of one population in a trial.
 fn operations(case: &Case, clients: &str) -> Vec<Record> {
     let (_, history) = record_trial(case, 0).unwrap();
-    let is_wanted =
-        |record: &Record| case.populations[record.client.population.index()].name == clients;
+    let is_wanted = |record: &Record| case.populations[record.client.population].name == clients;
     history.records.into_iter().filter(is_wanted).collect()
 }
 

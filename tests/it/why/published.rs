@@ -135,7 +135,7 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
             .find(|line| line.contains(words))
             .unwrap_or_else(|| panic!("no `{words}`: {sentences:?}"))
     };
-    let namespace = &why.trial_context.case.namespaces[read.facts.read.namespace.index()].name;
+    let namespace = &why.trial_context.case.namespaces[read.facts.read.namespace].name;
     let key = format!(
         "{namespace}/{}",
         number(between(heading, ", key ", ":").split(' ').next().unwrap())
@@ -306,7 +306,7 @@ fn holds(text: &str, why: &Why, read: &Explanation, trialled: &ChangeResult) {
     // Compares by name, because a change may add or remove locations.
     let whose = |case: &Case, record: &Record| {
         (
-            case.locations[record.client.home.index()].name.clone(),
+            case.locations[record.client.home].name.clone(),
             record.client.population,
             record.client.number,
         )

@@ -158,7 +158,7 @@ impl Clocks {
             StampClock::Coordinator => coordinator,
             StampClock::Client => entered,
         };
-        let (skew, drift) = self.clock_errors[location.index()];
+        let (skew, drift) = self.clock_errors[location];
         let nanos = now.since(self.begins).as_nanos() as f64;
         let faults = self
             .active_faults
@@ -175,7 +175,7 @@ impl Clocks {
             ticks_beyond(ticks)
         } + 1;
         match self.is_hybrid {
-            true => stamp.max(self.latest_seen[location.index()] + 1),
+            true => stamp.max(self.latest_seen[location] + 1),
             false => stamp,
         }
     }
@@ -194,7 +194,7 @@ impl Clocks {
 
     /// Records that a write with this time stamp has reached a location.
     pub fn observe(&mut self, location: LocationIx, stamp: u32) {
-        let latest = &mut self.latest_seen[location.index()];
+        let latest = &mut self.latest_seen[location];
         *latest = (*latest).max(stamp);
     }
 }

@@ -64,7 +64,7 @@ impl<'a> Operation<'a> {
             rng_stream,
             ..
         } = *exchange;
-        let nearest = &placement.nearest[location.index()];
+        let nearest = &placement.nearest[location];
         Operation {
             key: key.0,
             nearest,

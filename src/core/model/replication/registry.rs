@@ -278,7 +278,7 @@ impl Policy {
     pub fn read_plan(&self, exchange: &Exchange, placement: &Placement) -> (Vec<u16>, u16) {
         let mut replicas = Vec::new();
         let awaited = self.asked(exchange, placement, |replica| replicas.push(replica));
-        let preferred = &placement.nearest[exchange.coordinator.index()];
+        let preferred = &placement.nearest[exchange.coordinator];
         replicas.sort_by_key(|replica| preferred.iter().position(|p| p == replica));
         (replicas, awaited)
     }

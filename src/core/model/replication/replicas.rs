@@ -43,7 +43,7 @@ impl Placement {
 
     /// The replica nearest to a location.
     pub fn nearest_to(&self, location: LocationIx) -> u16 {
-        self.nearest[location.index()][0]
+        self.nearest[location][0]
     }
 
     /// The time since which a location has known a replica to be down or unreachable;
@@ -386,7 +386,7 @@ impl Replicas {
         };
         let steps = history.get(&key).map_or(&[][..], Vec::as_slice);
         match steps.partition_point(|&(since, _)| since <= at) {
-            0 => initial[key.index()],
+            0 => initial[key],
             count => steps[count - 1].1,
         }
     }
@@ -421,7 +421,7 @@ impl VersionHistory {
         let replicas = (0..count)
             .map(|replica| Steps::new(&written, steps_of(replica)))
             .collect();
-        let is_absent = |key: KeyId| initial[key.index()].is_absent();
+        let is_absent = |key: KeyId| initial[key].is_absent();
         let any_absent = initial.iter().any(|version| version.is_absent());
         let absent = any_absent.then(|| KeySet::new(initial.len(), is_absent));
         VersionHistory {

@@ -59,12 +59,12 @@ impl Numbering {
 
     /// The number of the key that an event affects.
     fn number(&self, event: &ScheduledEvent) -> u32 {
-        self.first[event.namespace.index()] + event.key.0
+        self.first[event.namespace] + event.key.0
     }
 
     /// The number of the first key of the namespace that an arrival stream reads.
     fn first_read_by(&self, trial: &Trial, arrivals: &ArrivalStream) -> u32 {
-        self.first[trial.case.populations[arrivals.population.index()]
+        self.first[trial.case.populations[arrivals.population]
             .namespace
             .index()]
     }
@@ -117,8 +117,7 @@ impl GroupReads<'_> {
     ) -> Result<(), TrialError> {
         let only_cache = self.only_cache(arrival_streams);
         let case = self.world.context.trial.case;
-        let access =
-            |arrivals: &ArrivalStream| Access::of(&case.populations[arrivals.population.index()]);
+        let access = |arrivals: &ArrivalStream| Access::of(&case.populations[arrivals.population]);
         let are_in_order = matches!(arrival_streams, [only] if access(only).is_immediate());
         let (mut not_prefetched, mut next_check) = (
             reads.len(),
@@ -186,9 +185,9 @@ impl GroupReads<'_> {
         let trial = self.world.context.trial;
         let load = |reads: &[DrawnRead]| {
             let arrivals = &arrival_streams[usize::from(reads[0].origin)];
-            let namespace = trial.case.populations[arrivals.population.index()].namespace;
+            let namespace = trial.case.populations[arrivals.population].namespace;
             let key = KeyId(reads[0].number - numbering.first_read_by(trial, arrivals));
-            self.world.namespaces[namespace.index()].prefetch_past(arrivals.location, key)
+            self.world.namespaces[namespace].prefetch_past(arrivals.location, key)
         };
         let reads_by_key = reads.chunk_by(|one, next| one.number == next.number);
         black_box(reads_by_key.map(load).fold(0, |all, value| all ^ value));
@@ -232,7 +231,7 @@ impl GroupReads<'_> {
             } = read;
             let arrivals = &arrival_streams[usize::from(origin)];
             let access =
-                Access::of(&self.world.context.trial.case.populations[arrivals.population.index()]);
+                Access::of(&self.world.context.trial.case.populations[arrivals.population]);
             while self
                 .world
                 .context

@@ -30,7 +30,7 @@ impl DrawnReads {
         self.reads.clear();
         for (origin, arrivals) in (0..).zip(arrival_streams) {
             let first = first_number(arrivals);
-            let access = Access::of(&trial.case.populations[arrivals.population.index()]);
+            let access = Access::of(&trial.case.populations[arrivals.population]);
             let drawn = |&Arrival {
                              at,
                              rng_stream,

@@ -76,14 +76,14 @@ fn count_followed_writes(
     served: &[ServedSince],
     observations: &mut Observations,
 ) {
-    let spec = &trial.case.namespaces[namespace.index()];
+    let spec = &trial.case.namespaces[namespace];
     let followed = log.observed_writes.followed(namespace);
     let readers = spec.visibility.readers.len();
     let mut since = vec![Time::NEVER; followed.len() * readers];
     for served in served {
         since[served.write as usize * readers + usize::from(served.reader)] = served.since;
     }
-    let tally = &mut observations.namespaces[namespace.index()];
+    let tally = &mut observations.namespaces[namespace];
     for (followed, since) in followed.iter().zip(since.chunks_exact(readers.max(1))) {
         match since.contains(&Time::NEVER) {
             true => tally.propagation.unfinished += 1,
@@ -130,7 +130,7 @@ impl<'a> GroupReads<'a> {
             |location| group.contains(&location),
             Selection::Part(Part::Reads),
             |population| {
-                let reads = self.replayed_reads[population.index()].as_ref()?;
+                let reads = self.replayed_reads[population].as_ref()?;
                 Some(Replay::of_rows(trial, population, reads.of_group(group)?))
             },
         )

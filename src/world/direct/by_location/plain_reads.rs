@@ -43,8 +43,8 @@ impl<'a> GroupReads<'a> {
             return None;
         };
         let case = self.world.context.trial.case;
-        let clients = &case.populations[arrivals.population.index()];
-        let spec = &case.namespaces[clients.namespace.index()];
+        let clients = &case.populations[arrivals.population];
+        let spec = &case.namespaces[clients.namespace];
         let rules = spec.edge.as_ref().filter(|_| spec.upper.is_none())?;
         let refreshes =
             rules.stale_while_revalidate > Span::ZERO || rules.refresh_ahead > Span::ZERO;
@@ -117,7 +117,7 @@ impl<'a> GroupReads<'a> {
         key: KeyId,
         reads: &[DrawnRead],
     ) -> usize {
-        let clients = &self.world.context.trial.case.populations[arrivals.population.index()];
+        let clients = &self.world.context.trial.case.populations[arrivals.population];
         let (namespace, access) = (clients.namespace, Access::of(clients));
         let read_key = ReadKey {
             namespace,
@@ -125,7 +125,7 @@ impl<'a> GroupReads<'a> {
             access,
             key,
         };
-        let state = &mut self.world.namespaces[namespace.index()];
+        let state = &mut self.world.namespaces[namespace];
         let Some(&first) = reads.first() else {
             return 0;
         };
@@ -168,7 +168,7 @@ impl<'a> GroupReads<'a> {
         let Some(first) = reads.first().filter(|first| is_hit(first)) else {
             return 0;
         };
-        let state = &mut self.world.namespaces[namespace.index()];
+        let state = &mut self.world.namespaces[namespace];
         let snapshot = state.as_edge_hit(
             location,
             key,
@@ -241,18 +241,13 @@ impl<'a> GroupReads<'a> {
         } = read_key;
         let is_affected =
             self.is_followed(namespace, key) || !self.world.context.pending.is_empty();
-        if is_affected
-            || self.world.namespaces[namespace.index()]
-                .spec
-                .upper
-                .is_some()
-        {
+        if is_affected || self.world.namespaces[namespace].spec.upper.is_some() {
             return 0;
         }
         let fetched = self.ask(read_key, first, first.at);
         let (waiting, _) = reads.split_at(waiting_for(fetched, reads));
         let Course { snapshot, at, .. } = fetched;
-        let edge = self.world.namespaces[namespace.index()].edge_cache(location, first.sub);
+        let edge = self.world.namespaces[namespace].edge_cache(location, first.sub);
         let are_shared = waiting.len() == 1
             || edge.is_some_and(|(cache, rules)| {
                 rules.shares(snapshot, at, cache.ttl(key, at, rules))
@@ -265,7 +260,7 @@ impl<'a> GroupReads<'a> {
             return 0;
         }
         if let Some((cache, rules)) =
-            self.world.namespaces[namespace.index()].edge_cache(location, first.sub)
+            self.world.namespaces[namespace].edge_cache(location, first.sub)
         {
             cache.fill(key, fetched.snapshot, fetched.at, rules);
             let id = CacheId {
@@ -327,7 +322,7 @@ impl<'a> GroupReads<'a> {
             key,
         } = read_key;
         let warmup = self.world.context.trial.case.warmup;
-        let state = &mut self.world.namespaces[namespace.index()];
+        let state = &mut self.world.namespaces[namespace];
         state.tally.count_origin_request(begun);
         if waiting
             .first()
@@ -372,7 +367,7 @@ impl<'a> GroupReads<'a> {
             source,
             at,
         };
-        self.world.namespaces[namespace.index()].count_read(location, key, &judged);
+        self.world.namespaces[namespace].count_read(location, key, &judged);
         self.world
             .context
             .count_answer(read.rng_stream, at, snapshot.version);

@@ -339,7 +339,7 @@ impl Consensus {
     }
 
     fn nearest_reader(&self, location: LocationIx, placement: &Placement) -> u16 {
-        let nearest = placement.nearest[location.index()].iter();
+        let nearest = placement.nearest[location].iter();
         let can_read = |replica: &&u16| self.witnesses & bit(**replica) == 0;
         nearest
             .copied()

@@ -51,9 +51,7 @@ impl Quorum {
     ) -> impl Iterator<Item = u16> + Clone {
         let homes = self.homes(exchange.key, placement);
         let region = self.region_of(exchange.coordinator, placement);
-        let nearest = placement.nearest[exchange.coordinator.index()]
-            .iter()
-            .copied();
+        let nearest = placement.nearest[exchange.coordinator].iter().copied();
         nearest.filter(move |&replica| {
             region.map_or(homes.contains(replica), |region| region & bit(replica) != 0)
         })
