@@ -30,7 +30,7 @@ fn operations(case: &Case) -> u64 {
     let rate: f64 = case
         .populations
         .iter()
-        .map(|clients| clients.operations_per_second())
+        .map(edgelag_core::case::Population::operations_per_second)
         .sum();
     (rate * case.horizon.as_nanos() as f64 / 1e9) as u64
 }

@@ -20,7 +20,7 @@ fn main() -> Result<(), Error> {
     // The stale rate rises with the TTL, so bisection finds the answer in a few runs.
     let (mut good, mut bad) = (0, 60);
     while bad - good > 1 {
-        let middle = (good + bad) / 2;
+        let middle = u32::midpoint(good, bad);
         if stale_rate(middle)? < 0.05 {
             good = middle;
         } else {

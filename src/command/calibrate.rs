@@ -55,9 +55,10 @@ fn measured(path: &Path, name: &str) -> Result<Measured, CliError> {
 pub(super) fn contents(path: &Path) -> Result<Vec<u8>, CliError> {
     let action = format!("cannot read {}", display_path(path));
     text(path).map_err(|error| {
-        match input::is_io_failure(&error) && error.kind() != ErrorKind::InvalidData {
-            true => CliError::io(&action, &error),
-            false => CliError::user(format!("{action}: {error}")),
+        if input::is_io_failure(&error) && error.kind() != ErrorKind::InvalidData {
+            CliError::io(&action, &error)
+        } else {
+            CliError::user(format!("{action}: {error}"))
         }
     })
 }

@@ -54,9 +54,10 @@ impl Hosts {
         let is_link = is_page && header("sec-fetch-dest").is_some_and(|it| it == "document");
         let is_elsewhere =
             header("sec-fetch-site").is_some_and(|site| site != "same-origin" && site != "none");
-        match header("origin").is_some_and(is_foreign) || is_elsewhere && !is_link {
-            true => Err("Pages of other sites cannot use this server".to_owned()),
-            false => Ok(()),
+        if header("origin").is_some_and(is_foreign) || is_elsewhere && !is_link {
+            Err("Pages of other sites cannot use this server".to_owned())
+        } else {
+            Ok(())
         }
     }
 }

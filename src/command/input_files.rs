@@ -77,11 +77,12 @@ impl InputFile {
         let read_error = |reason: String| user_error(format!("cannot read {shown}: {reason}"));
         let content = input::open_source(Path::new(path), &input::IoFailureFlag::default());
         let content = content.map_err(read_error)?;
-        match content.sha256().map_err(read_error)? == *expected {
-            true => Ok(file(path, content)),
-            false => Err(user_error(format!(
+        if content.sha256().map_err(read_error)? == *expected {
+            Ok(file(path, content))
+        } else {
+            Err(user_error(format!(
                 "{shown} has changed since the shards were run"
-            ))),
+            )))
         }
     }
 }
@@ -101,8 +102,9 @@ pub(super) fn open_input(
             display_path(path)
         )
     })?;
-    match content.matches(&file)? {
-        true => Ok(file),
-        false => Err(format!("{} has changed since the run", display_path(path))),
+    if content.matches(&file)? {
+        Ok(file)
+    } else {
+        Err(format!("{} has changed since the run", display_path(path)))
     }
 }

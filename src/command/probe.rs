@@ -185,7 +185,7 @@ impl Probe<'_> {
             if now >= at {
                 return true;
             }
-            thread::sleep((at - now).min(SIGNAL_INTERVAL));
+            thread::sleep(at.checked_sub(now).unwrap().min(SIGNAL_INTERVAL));
         }
     }
 

@@ -33,7 +33,7 @@ struct State {
 
 /// Steps of the bar.
 const STEPS: f64 = 1_000.0;
-const LOG_INTERVAL: Duration = Duration::from_secs(60);
+const LOG_INTERVAL: Duration = Duration::from_mins(1);
 /// Shorter runs show only their results.
 const DRAW_INTERVAL: Duration = Duration::from_millis(400);
 /// Lines of the screen reserved for the progress bar, the command line and spacing.

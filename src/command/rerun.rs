@@ -78,9 +78,10 @@ fn scenario_argument(path: &Path) -> String {
         path.file_name().unwrap_or_default()
     };
     let argument = argument.to_string_lossy();
-    let is_misread = match is_below {
-        true => argument.starts_with('-') && argument != "-",
-        false => argument.starts_with('-') || argument.starts_with("preset:"),
+    let is_misread = if is_below {
+        argument.starts_with('-') && argument != "-"
+    } else {
+        argument.starts_with('-') || argument.starts_with("preset:")
     };
     if is_misread {
         format!("./{argument}")

@@ -304,13 +304,13 @@ impl Source {
         // The scenario names files relative to its own folder, but the command line relative to the
         // current one.
         let is_elsewhere = !self.folder.as_os_str().is_empty();
-        let systems =
-            systems
-                .iter()
-                .map(|system| match is_elsewhere && system.ends_with(".toml") {
-                    true => std::path::absolute(system).map(|path| path.display().to_string()),
-                    false => Ok(system.clone()),
-                });
+        let systems = systems.iter().map(|system| {
+            if is_elsewhere && system.ends_with(".toml") {
+                std::path::absolute(system).map(|path| path.display().to_string())
+            } else {
+                Ok(system.clone())
+            }
+        });
         let systems: Vec<String> = systems
             .collect::<Result<_, _>>()
             .map_err(|error| CliError::io("finding the current folder", &error))?;

@@ -73,9 +73,10 @@ fn run_description(bundle: &Bundle, first: &CaseRun) -> String {
     let is_replay = cases()
         .flat_map(|case| &case.populations)
         .all(|clients| clients.trace.is_some());
-    let replay = match is_replay && first.trials > 1 {
-        true => "\nAll trials replay the same trace, so ± does not cover variation of the traffic.",
-        false => "",
+    let replay = if is_replay && first.trials > 1 {
+        "\nAll trials replay the same trace, so ± does not cover variation of the traffic."
+    } else {
+        ""
     };
     format!(
         "{title}seed {} · {trials} of {} s, including {} s warm-up · {}{replay}",

@@ -53,9 +53,10 @@ impl Recorded<'_> {
     /// The maximum number of trials to test changes for one read. Without a limit if each simulates
     /// only a single key.
     fn max_trials(&self) -> u64 {
-        match self.case.keys_are_independent() {
-            true => u64::MAX,
-            false => (MAX_EVENTS / self.events.max(1)).max(MIN_TRIALS),
+        if self.case.keys_are_independent() {
+            u64::MAX
+        } else {
+            (MAX_EVENTS / self.events.max(1)).max(MIN_TRIALS)
         }
     }
 }
@@ -107,17 +108,20 @@ pub fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
         files: &files,
     };
     // Each explanation is printed as soon as it is complete.
-    let on_explained = |number: usize, read: &Explanation| match is_text {
-        true => print_results(&stdout::explanation(
-            number,
-            &Why {
-                scenario: name,
-                trial_context,
-                reads: std::slice::from_ref(read),
-            }
-            .lines(read),
-        )),
-        false => Ok(()),
+    let on_explained = |number: usize, read: &Explanation| {
+        if is_text {
+            print_results(&stdout::explanation(
+                number,
+                &Why {
+                    scenario: name,
+                    trial_context,
+                    reads: std::slice::from_ref(read),
+                }
+                .lines(read),
+            ))
+        } else {
+            Ok(())
+        }
     };
     let tester = Tester {
         args,

@@ -61,11 +61,11 @@ impl<'a> ResultsWriter<'a> {
         match self.args.format {
             ResultFormat::Human if self.args.quiet => {}
             ResultFormat::Human => {
-                print_results(&stdout::to_text(self.args, &bundle, out, files.len() + 1))?
+                print_results(&stdout::to_text(self.args, &bundle, out, files.len() + 1))?;
             }
             ResultFormat::Json => {
                 let json = serde_json::to_string_pretty(&ResultsDocument::new(&bundle));
-                print_json(&(json.expect("results are valid JSON") + "\n"))?
+                print_json(&(json.expect("results are valid JSON") + "\n"))?;
             }
             ResultFormat::Junit => print_document(&junit(&report))?,
             ResultFormat::Markdown => print_document(&markdown(&report))?,

@@ -34,7 +34,7 @@ impl EffectiveSample {
             .iter()
             .filter(|clients| clients.namespace.index() == namespace);
         let is_written = clients
-            .map(|clients| clients.writes_per_second())
+            .map(edgelag_core::case::Population::writes_per_second)
             .sum::<f64>()
             > 0.0;
         let commits: u64 = tallies().map(|tally| tally.commits).sum();

@@ -146,9 +146,10 @@ pub(super) fn selected<'r>(selection: &Selection, rows: &'r [Row]) -> Vec<&'r Ro
         .filter(|row| is_selected(selection, row))
         .collect();
     let is_for_all = |row: &&Row| row.namespace == EVERY_NAMESPACE;
-    match selection.namespace.is_none() && matching.iter().any(is_for_all) {
-        true => matching.into_iter().filter(is_for_all).collect(),
-        false => matching,
+    if selection.namespace.is_none() && matching.iter().any(is_for_all) {
+        matching.into_iter().filter(is_for_all).collect()
+    } else {
+        matching
     }
 }
 

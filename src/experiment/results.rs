@@ -127,13 +127,14 @@ impl Results {
             || Summary::of_case(outcome, failure_metrics),
             || curves(outcome),
         );
-        let gates = match outcome.case.gates.is_empty() {
-            true => Vec::new(),
-            false => evaluate_gates(
+        let gates = if outcome.case.gates.is_empty() {
+            Vec::new()
+        } else {
+            evaluate_gates(
                 outcome.case,
                 outcome.trials.len() as u32,
                 &rows_for_gates(outcome),
-            ),
+            )
         };
         Results {
             theory: beside_theory(outcome.case, &summary.rows),

@@ -194,9 +194,10 @@ pub fn each_trial(
         parallel::map(jobs, |&job| {
             let case = &plan.cases[job.case];
             // Each group of keys draws all arrivals, so more groups than threads would take longer.
-            let threads = match case.needs_time_order() {
-                true => (threads / jobs.len()).max(1),
-                false => threads.div_ceil(jobs.len()),
+            let threads = if case.needs_time_order() {
+                (threads / jobs.len()).max(1)
+            } else {
+                threads.div_ceil(jobs.len())
             };
             match run_job(case, job.trial, plan.execution, threads, on_progress) {
                 Ok(observations) => on_finished(job, observations),

@@ -142,7 +142,7 @@ impl Results {
         let stale =
             points.filter(|(_, point)| point.metric == "stale_rate" && point.from >= measured_from);
         let stale: Vec<(&Curves, f64, Estimate)> = stale
-            .map(|(curves, point)| (curves, (point.from + point.to) / 2.0, point.estimate))
+            .map(|(curves, point)| (curves, f64::midpoint(point.from, point.to), point.estimate))
             .collect();
         let &(curves, at, peak) = stale
             .iter()

@@ -243,7 +243,7 @@ impl Distribution {
             let name = percentile_name(share);
             match (self.quantile(share).map(&value), self.bucket(share)) {
                 (_, Some((from, to))) if from == to => {
-                    known.push(format!("{name} above {}", value(to)))
+                    known.push(format!("{name} above {}", value(to)));
                 }
                 (None, _) => unknown.push(name),
                 (Some(at), None) => known.push(format!("{name} {at}")),

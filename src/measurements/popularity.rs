@@ -22,7 +22,7 @@ pub(crate) fn zipf(uses: &[u64]) -> Option<(f64, f64)> {
     let ranks = keys.min(1e6) as u32;
     let (mut low, mut high) = (0.0, 5.0);
     for _ in 0..20 {
-        let exponent = (low + high) / 2.0;
+        let exponent = f64::midpoint(low, high);
         let (sum, squares) = (1..=ranks).fold((0.0, 0.0), |(sum, squares), rank| {
             let weight = pow(f64::from(rank), -exponent);
             (sum + weight, squares + weight * weight)

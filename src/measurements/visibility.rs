@@ -60,11 +60,12 @@ fn keys(history: &History) -> Result<BTreeMap<&str, Key>, String> {
             .version
             .ok_or_else(|| format!("line {} has no version", record.line))?;
         let (writes, reads) = keys.entry(history.name(record.key)).or_default();
-        let operations = match record.writes() {
-            true => writes,
-            false => reads
+        let operations = if record.writes() {
+            writes
+        } else {
+            reads
                 .entry(history.location(record).to_owned())
-                .or_default(),
+                .or_default()
         };
         operations.push(Operation {
             start: record.start as f64 / 1e9,
@@ -98,9 +99,12 @@ impl Visibility {
     /// writes became visible.
     pub fn delay(&self, share: f64) -> (f64, f64) {
         let interval = |end: usize| {
-            let duration = |delay: &[f64; 2]| match delay[1].is_finite() {
-                true => CensoredDuration::Complete(delay[end]),
-                false => CensoredDuration::Censored(delay[0]),
+            let duration = |delay: &[f64; 2]| {
+                if delay[1].is_finite() {
+                    CensoredDuration::Complete(delay[end])
+                } else {
+                    CensoredDuration::Censored(delay[0])
+                }
             };
             let durations: Vec<Vec<_>> = self
                 .delays

@@ -136,7 +136,9 @@ pub(super) fn explain(
     let lines = why.lines(&explanation).into_iter().map(|line| Line {
         kind: line.kind.name(),
         text: line.text,
-        outcome: line.outcome.map(|outcome| outcome.name()),
+        outcome: line
+            .outcome
+            .map(edgelag_report::why::CounterfactualOutcome::name),
     });
     let svg = why
         .files()

@@ -433,12 +433,14 @@ pub(super) fn header(name: &str, axes: &[Axis]) -> Vec<String> {
     let names = table
         .into_iter()
         .flat_map(TableFile::columns)
-        .flat_map(|column| match column.name == AXES[0].name {
-            true => axes
-                .iter()
-                .map(|axis| super::format::csv_text(&axis.path))
-                .collect(),
-            false => vec![column.name.to_owned()],
+        .flat_map(|column| {
+            if column.name == AXES[0].name {
+                axes.iter()
+                    .map(|axis| super::format::csv_text(&axis.path))
+                    .collect()
+            } else {
+                vec![column.name.to_owned()]
+            }
         });
     names.collect()
 }

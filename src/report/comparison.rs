@@ -24,9 +24,10 @@ pub(super) fn verdicts(report: &Report) -> Option<String> {
         .first()
         .map_or(0, |row| row.a.estimate.trials);
     let is_second_variant = |row: &Compared| row.b.case == comparison.rows[0].b.case;
-    let ranking = match comparison.rows.iter().all(is_second_variant) {
-        true => "",
-        false => " The ranking of all variants allows for this, so it needs larger differences.",
+    let ranking = if comparison.rows.iter().all(is_second_variant) {
+        ""
+    } else {
+        " The ranking of all variants allows for this, so it needs larger differences."
     };
     Some(format!(
         "{text}±: 95 % confidence interval of each difference, over {trials} paired trials. Points are percentage \

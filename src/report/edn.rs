@@ -27,15 +27,16 @@ pub fn write_edn(mut out: impl Write, history: &History, checker: Checker) -> Re
     // Operations that touch overlap: starts come first.
     let both = |(at, it): (usize, &&Record)| [(it.start, false, at), (it.end, true, at)];
     let mut events: Vec<_> = operations.iter().enumerate().flat_map(both).collect();
-    events.sort();
+    events.sort_unstable();
     let (mut idle, mut unused) = (IndexMap::<Name, Vec<usize>>::new(), 0..);
     let (mut processes, mut elapsed) = (vec![0; operations.len()], 0);
     for (index, &(time, ends, at)) in events.iter().enumerate() {
         let operation = operations[at];
         let idle = idle.entry(operation.client).or_default();
-        match ends {
-            true => idle.push(processes[at]),
-            false => processes[at] = idle.pop().or_else(|| unused.next()).unwrap_or_default(),
+        if ends {
+            idle.push(processes[at])
+        } else {
+            processes[at] = idle.pop().or_else(|| unused.next()).unwrap_or_default()
         }
         let (process, key) = (processes[at], json!(history.name(operation.key)));
         let kind = if time == Record::NEVER {

@@ -235,12 +235,13 @@ pub fn with_unit(estimate: &Estimate, unit: &str, stat: &str) -> String {
 
 /// A name from the scenario, escaped so that spreadsheets do not run it as a formula.
 pub(super) fn csv_text(name: &str) -> String {
-    match matches!(
+    if matches!(
         name.as_bytes(),
         [b'=' | b'+' | b'-' | b'@' | b'\t' | b'\r' | b'\'', ..]
     ) {
-        true => format!("'{name}"),
-        false => name.to_owned(),
+        format!("'{name}")
+    } else {
+        name.to_owned()
     }
 }
 

@@ -108,12 +108,13 @@ pub fn sentences(report: &Report) -> Vec<String> {
 
 /// Says that trials are missing. `--until` asks for more trials than the scenario.
 pub(super) fn partial_notice(report: &Report) -> Option<String> {
-    report
-        .partial
-        .map(|(finished, asked)| match finished < asked {
-            true => format!("Partial results: only {finished} of {asked} trials have finished."),
-            false => format!("Partial results: the run was interrupted after {finished} trials."),
-        })
+    report.partial.map(|(finished, asked)| {
+        if finished < asked {
+            format!("Partial results: only {finished} of {asked} trials have finished.")
+        } else {
+            format!("Partial results: the run was interrupted after {finished} trials.")
+        }
+    })
 }
 
 /// The answer: its sentences, and the table of the key metrics, or of the points of `solve`. Wider

@@ -42,18 +42,17 @@ impl InputContent {
     /// # Errors
     /// The file cannot be read.
     pub fn of(path: &str, file: &SourceFile) -> Result<InputContent, String> {
-        match file
+        if let Some(text) = file
             .read_up_to(MAX_TEXT)?
             .and_then(|bytes| String::from_utf8(bytes).ok())
         {
-            Some(text) => Ok(InputContent::Text(text)),
-            None => {
-                let sha256 = file.sha256_as_read().map_or_else(|| file.sha256(), Ok)?;
-                Ok(InputContent::File {
-                    path: path.to_owned(),
-                    sha256: hexadecimal(sha256),
-                })
-            }
+            Ok(InputContent::Text(text))
+        } else {
+            let sha256 = file.sha256_as_read().map_or_else(|| file.sha256(), Ok)?;
+            Ok(InputContent::File {
+                path: path.to_owned(),
+                sha256: hexadecimal(sha256),
+            })
         }
     }
 

@@ -347,12 +347,13 @@ fn available(report: &Report, namespace: &str) -> String {
     let mut freshest: Vec<&Curves> = report.curves.iter().filter(answers).collect();
     freshest.sort_by(|a, b| stale(a).unwrap_or(1.0).total_cmp(&stale(b).unwrap_or(1.0)));
     let names: Vec<String> = freshest.into_iter().map(describe).collect();
-    match names.is_empty() {
-        true => "No system answers 99 % of all operations".to_owned(),
-        false => format!(
+    if names.is_empty() {
+        "No system answers 99 % of all operations".to_owned()
+    } else {
+        format!(
             "At least 99 % of all operations are answered by {}",
             list(&names)
-        ),
+        )
     }
 }
 
@@ -442,9 +443,10 @@ fn scope(report: &Report, namespace: &str, criterion: &Criterion, leaders: &Lead
         .iter()
         .filter(|curves| curves.namespace == namespace)
         .count();
-    match criterion.key == MONTHLY_COST && ranked < all {
-        true => format!(" of {ranked} with prices"),
-        false => String::new(),
+    if criterion.key == MONTHLY_COST && ranked < all {
+        format!(" of {ranked} with prices")
+    } else {
+        String::new()
     }
 }
 

@@ -159,12 +159,13 @@ pub fn suggest_preset(name: &str, prefix: &str) -> String {
     let related: Vec<String> = related
         .map(|preset| format!("`{prefix}{}`", preset.name))
         .collect();
-    match related.is_empty() {
-        true => "`edgelag presets` lists all presets".to_owned(),
-        false => format!(
+    if related.is_empty() {
+        "`edgelag presets` lists all presets".to_owned()
+    } else {
+        format!(
             "`edgelag presets` lists all presets; related: {}",
             related.join(", ")
-        ),
+        )
     }
 }
 

@@ -82,17 +82,19 @@ fn time_to_steady_state(case: &Case, at: NamespaceIx) -> Span {
     let lag = namespace
         .policy
         .typical_lag(namespace.placement.count(), case.horizon.since(Time::ZERO));
-    let lists = case.clients(at).any(|clients| clients.list_keys());
+    let lists = case
+        .clients(at)
+        .any(edgelag_core::case::Population::list_keys);
     let kept = longest_kept(namespace).max(if lists {
         namespace.list_ttl
     } else {
         Span::ZERO
     });
     let turnover = cache_turnover_time(case, at);
-    match turnover < kept && forgets_within_turnover(case, at) {
-        true => turnover + lag,
-        // Expired entries occupy space, but answer no reads.
-        false => kept.max(turnover.min(kept + kept)) + lag,
+    if turnover < kept && forgets_within_turnover(case, at) {
+        turnover + lag
+    } else {
+        kept.max(turnover.min(kept + kept)) + lag
     }
 }
 
@@ -176,7 +178,7 @@ fn gets_at(case: &Case, namespace: NamespaceIx, location: LocationIx) -> f64 {
     let streams = case.clients(namespace).flat_map(|clients| &clients.streams);
     streams
         .filter(|stream| stream.location == location)
-        .map(|stream| stream.gets_per_second())
+        .map(edgelag_core::case::Stream::gets_per_second)
         .sum()
 }
 
@@ -270,7 +272,7 @@ fn has_few_first_reads(case: &Case, at: NamespaceIx) -> bool {
             clients
                 .streams
                 .iter()
-                .map(|stream| stream.gets_per_second())
+                .map(edgelag_core::case::Stream::gets_per_second)
                 .sum::<f64>()
                 * measured
         }

@@ -61,9 +61,10 @@ pub(super) fn explain(replay: &ReplayScenario, read: &LogEntry) -> Result<Value,
         key_name: read.key.clone(),
         ..why::facts(&trial_context, &history, pick)
     };
-    let max_trials = match case.keys_are_independent() {
-        true => u64::MAX,
-        false => (MAX_EVENTS / observations.events.max(1)).max(MIN_TRIALS),
+    let max_trials = if case.keys_are_independent() {
+        u64::MAX
+    } else {
+        (MAX_EVENTS / observations.events.max(1)).max(MIN_TRIALS)
     };
     let plan = ChangePlan::new(&trial_context, &facts, max_trials);
     let tried = on_threads(cores(), || {

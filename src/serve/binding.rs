@@ -163,11 +163,10 @@ pub(super) async fn values(
             None => Value::Null,
             Some(content) => {
                 let value = json_value(content, value_type)?;
-                match request.with_metadata {
-                    true => {
-                        json!({ "value": value, "metadata": metadata_value(content.metadata.as_ref()) })
-                    }
-                    false => value,
+                if request.with_metadata {
+                    json!({ "value": value, "metadata": metadata_value(content.metadata.as_ref()) })
+                } else {
+                    value
                 }
             }
         };

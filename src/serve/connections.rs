@@ -29,7 +29,7 @@ const CONNECTIONS: u64 = 16_384;
 const CLOSING_TIMEOUT: Duration = Duration::from_secs(2);
 /// A connection is closed after this time without a complete head of a request, or if the client
 /// does not read an answer.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+const IDLE_TIMEOUT: Duration = Duration::from_mins(1);
 /// While a client waits for a connection, an idle one is closed after each such interval.
 const CLOSING_INTERVAL: Duration = Duration::from_millis(1);
 /// Maximum size of the head of a request, in bytes.

@@ -49,7 +49,7 @@ pub(super) fn check_limits(
         }) => {
             let (size, limit) = (bytes.len() as u64, limits.and_then(|limits| limits.value));
             if let Some(limit) = limit
-                .map(|limit| limit.as_u64())
+                .map(edgelag_core::base::Bytes::as_u64)
                 .filter(|&limit| size > limit)
             {
                 let message = format!("Value length of {size} exceeds limit of {limit}.");

@@ -163,8 +163,9 @@ fn announce(args: &ServeArgs, session: &Session, entrances: &[Entrance]) -> Resu
     let listening = format!("listening on http://{}\n", address(&entrances[0]));
     let port = |entrance: &Entrance| Some((session.location(entrance.1?), address(entrance)));
     let ports: Vec<_> = entrances.iter().filter_map(port).collect();
-    match ports.is_empty() {
-        true => print_document(&listening),
-        false => print_document(&format!("# {listening}{}", workerd_config::text(&ports))),
+    if ports.is_empty() {
+        print_document(&listening)
+    } else {
+        print_document(&format!("# {listening}{}", workerd_config::text(&ports)))
     }
 }

@@ -177,9 +177,10 @@ impl Recorder {
             .or_insert_with(|| {
                 // Encoded keys contain no characters with a meaning in CSV files, and neither `/`
                 // nor `@`.
-                let name = match place.name == session.case.namespaces[place.namespace].name {
-                    true => encode(key),
-                    false => format!("{}/{}", encode(&place.name), encode(key)),
+                let name = if place.name == session.case.namespaces[place.namespace].name {
+                    encode(key)
+                } else {
+                    format!("{}/{}", encode(&place.name), encode(key))
                 };
                 if all.insert(name.clone()) {
                     name

@@ -193,11 +193,12 @@ struct KeyValue {
 async fn put_several(target: &Target<'_>, body: Incoming) -> Result<Answered, Rejection> {
     let pairs: Vec<KeyValue> = parsed(target.server, body).await?;
     let operation = |pair: KeyValue| {
-        let bytes = match pair.base64 {
-            false => pair.value.into_bytes(),
-            true => BASE64_STANDARD
+        let bytes = if pair.base64 {
+            BASE64_STANDARD
                 .decode(pair.value)
-                .map_err(|_| Rejection::bad_request("Invalid base64"))?,
+                .map_err(|_| Rejection::bad_request("Invalid base64"))?
+        } else {
+            pair.value.into_bytes()
         };
         let metadata = check_metadata(pair.metadata.map(|metadata| metadata.to_string()))?;
         let expiration = expiration(pair.expiration, pair.expiration_ttl);

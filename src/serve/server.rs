@@ -216,11 +216,12 @@ async fn collect(mut body: Incoming, limit: usize) -> Result<Bytes, Rejection> {
             break;
         }
     }
-    match size > limit {
-        true => Err(Rejection::too_large(format!(
+    if size > limit {
+        Err(Rejection::too_large(format!(
             "Value length of {size} exceeds limit of {limit}."
-        ))),
-        false => Ok(bytes.into()),
+        )))
+    } else {
+        Ok(bytes.into())
     }
 }
 

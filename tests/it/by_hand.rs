@@ -303,7 +303,9 @@ fn retries_without_jitter_stay_in_step() {
         .iter()
         .filter(|record| record.failure.is_none())
         .map(|record| record.ended);
-    let seconds: Vec<f64> = answered.map(|ended| ended.as_secs_f64()).collect();
+    let seconds: Vec<f64> = answered
+        .map(edgelag_core::base::Time::as_secs_f64)
+        .collect();
     assert_eq!(seconds, [10.0, 11.0, 13.0, 17.0, 25.0]);
 }
 

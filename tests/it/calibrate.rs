@@ -30,7 +30,7 @@ fn law_quantile(share: f64) -> f64 {
     };
     let (mut low, mut high) = (0.0, 1e6);
     for _ in 0..100 {
-        let middle = (low + high) / 2.0;
+        let middle = f64::midpoint(low, high);
         *(if below(middle) < share {
             &mut low
         } else {

@@ -138,13 +138,14 @@ fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
                 }
             }
             let (first, last) = (old.first().copied(), old.last().copied());
-            match serves {
-                true => assert!(
+            if serves {
+                assert!(
                     first.is_some_and(|at| (20_000..20_010).contains(&at))
                         && last.is_some_and(|at| caught_up.contains(&at)),
                     "{policy}: {first:?} {last:?}"
-                ),
-                false => assert_eq!(first, None, "{policy}"),
+                )
+            } else {
+                assert_eq!(first, None, "{policy}")
             }
         }
     }

@@ -495,11 +495,10 @@ fn all_included_scenarios_pass_check() {
         {
             let ran = folder.edgelag("check").arg(&path).run().exits(0);
             // Benchmarks need a single trial. The warning about missing intervals is expected.
-            let expected = match ran.stdout().contains(" 1 trial ") {
-                true => {
-                    "warning: one trial gives no confidence intervals; set `trials` to 2 or more\n"
-                }
-                false => "",
+            let expected = if ran.stdout().contains(" 1 trial ") {
+                "warning: one trial gives no confidence intervals; set `trials` to 2 or more\n"
+            } else {
+                ""
             };
             if path.ends_with("retry-storm.toml") {
                 // Its overload is the point.

@@ -77,13 +77,13 @@ error: `2` has no unit
 fn more_acknowledgements_than_replicas() {
     says(
         &small(&[("w = 2", "w = 4")]),
-        r#"
+        r"
 error: `w` is 4; it must be from 1 to n, the number of replicas (3)
   --> s.toml:12:35
    |
 12 | replication.quorum = { r = 1, w = 4 }
    |                                   ^
-"#,
+",
     );
 }
 
@@ -133,11 +133,11 @@ error: several cities are called `San Jose`
 fn an_empty_file() {
     says(
         "",
-        r#"
+        r"
 error: the scenario is empty
 --> s.toml
  = help: run `edgelag new` to create one
-"#,
+",
     );
 }
 
@@ -340,14 +340,14 @@ fn errors_in_a_setting_show_the_setting() {
         .set("namespace.kv.cache.egde.ttl=5s")
         .run()
         .exits(2);
-    let expected = r#"error: unknown key `egde`
+    let expected = r"error: unknown key `egde`
  --> --set:1:20
   |
 1 | namespace.kv.cache.egde.ttl=5s
   |                    ^^^^ not a key of `namespace.kv.cache`
   |
   = help: did you mean `edge`?
-"#;
+";
     assert_eq!(ran.stderr(), expected);
 }
 

@@ -19,7 +19,7 @@ fn pages() -> Vec<PathBuf> {
             match path.is_dir() {
                 true => folders.push(path),
                 false if path.extension().is_some_and(|extension| extension == "md") => {
-                    pages.push(path)
+                    pages.push(path);
                 }
                 false => {}
             }

@@ -11,7 +11,7 @@ use std::time::Duration;
 /// The default limit of [`Edgelag::cpu_limit`]. The longest command of a test takes half a minute.
 const CPU_SECONDS: u32 = 600;
 /// Commands that wait for something use no CPU time. They are killed after this time.
-const HANGS: Duration = Duration::from_secs(1200);
+const HANGS: Duration = Duration::from_mins(20);
 
 /// A scenario that runs in milliseconds and has stale reads. Tests change its settings.
 pub(crate) const SMALL: &str = r#"seed = 7
@@ -303,7 +303,7 @@ pub(crate) fn interrupted(command: impl Fn() -> Edgelag, by: &str, message: &str
         signal(child.id(), by);
         let ran = Ran::of(child);
         let was_early = matches!(ran.code(), 130 | 143) && !ran.stderr().contains(message);
-        if !was_early || wait > Duration::from_secs(60) {
+        if !was_early || wait > Duration::from_mins(1) {
             return ran.says(message);
         }
         wait *= 2;

@@ -180,7 +180,7 @@ fn the_manifest_names_the_execution() {
         let folder = Folder::with_small();
         let command = folder.edgelag("run small.toml --quiet --out out");
         more.iter()
-            .fold(command, |command, arg| command.arg(arg))
+            .fold(command, super::edgelag::Edgelag::arg)
             .run()
             .exits(0);
         let manifest: Value =

@@ -123,15 +123,16 @@ fn no_policy_returns_an_expired_value() {
                 continue;
             };
             let since = |at| read.ended.since(at).as_nanos();
-            match read.version.is_absent() {
-                true => assert!(
+            if read.version.is_absent() {
+                assert!(
                     since(write.begun) >= 700_000_000,
                     "scenario {index}: too early\n{text}"
-                ),
-                false => assert!(
+                )
+            } else {
+                assert!(
                     since(write.ended) < 900_000_000,
                     "scenario {index}: too late\n{text}"
-                ),
+                )
             }
             (found, expired) = (
                 found + u32::from(!read.version.is_absent()),

@@ -262,11 +262,11 @@ fn users_move_with_the_configured_probability() {
         let (_, history) = record_trial(&case, 0).expect("nothing waits");
         let (mut at, mut of_user, mut moves) = (BTreeMap::new(), BTreeMap::new(), [0u32; 3]);
         for record in &history.records {
-            let was = match sticky {
-                true => at
-                    .insert(record.client, record.location)
-                    .unwrap_or(record.client.home),
-                false => record.client.home,
+            let was = if sticky {
+                at.insert(record.client, record.location)
+                    .unwrap_or(record.client.home)
+            } else {
+                record.client.home
             };
             moves[(record.location.index() + 3 - was.index()) % 3] += 1;
             *of_user.entry(record.client).or_insert(0u32) += 1;

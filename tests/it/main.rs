@@ -1,5 +1,7 @@
 //! The integration tests: one binary with a module per topic.
 
+#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+
 /// Runs the command in a temporary folder.
 mod edgelag;
 

@@ -298,7 +298,7 @@ fn features_that_need_a_total_order_are_refused() {
     let folder = Folder::empty().file("s.toml", small("set", MULTI_PRIMARY, "", MIX));
     let refused = |command: &str| {
         let ran = folder.edgelag(command).run().exits(2).prints_nothing();
-        ran.stderr().to_owned()
+        ran.stderr().clone()
     };
     assert_eq!(
         refused("export history s.toml"),

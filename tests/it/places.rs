@@ -102,7 +102,7 @@ fn locations_add_up_to_the_total() {
         let counted = |row: &Row| [row.number("p_fresh") * row.number("n"), row.number("n")];
         for (key, all, places) in tables.sums("visibility.csv", "source", counted) {
             if key != "threshold" {
-                assert_eq!(all[1], places[1], "{} in\n{text}", key);
+                assert_eq!(all[1], places[1], "{key} in\n{text}");
                 assert_adds_up(places[0], all[0], all[1], &text);
                 tried[3] += 1;
             }
@@ -110,11 +110,10 @@ fn locations_add_up_to_the_total() {
         let figure = |row: &Row| [row.number("value") * row.number("n"), row.number("n")];
         for (key, all, places) in tables.sums("timeline.csv", "metric", figure) {
             if ["stale_rate", "hit_ratio", "read_latency_mean"].contains(&key.as_str()) {
-                assert_eq!(all[1], places[1], "{} in\n{text}", key);
+                assert_eq!(all[1], places[1], "{key} in\n{text}");
                 assert!(
                     (places[0] / all[0] - 1.0).abs() < 1e-5 || all[0] == places[0],
-                    "{} in\n{text}",
-                    key
+                    "{key} in\n{text}"
                 );
                 tried[4] += 1;
             }

@@ -211,7 +211,7 @@ fn waits_grow_at_an_overloaded_server() {
         assert!(
             (found / expected - 1.0).abs() < 1e-3,
             "{found} for {expected}"
-        )
+        );
     };
     near(value(&rows, "queue_wait", "mean"), 0.002 * (n - 1.0) / 2.0);
     // All of the time except up to 2 ms before the first arrival.

@@ -179,10 +179,9 @@ fn two_variants_are_compared_side_by_side() {
 #[test]
 fn a_system_that_answers_too_little_is_not_ranked() {
     let text = format!(
-        "{}[variant.quorum]\n[variant.primary]\n\"namespace.kv.replication\" = {{ primary-backup = {{ primary = \
+        "{SMALL}[variant.quorum]\n[variant.primary]\n\"namespace.kv.replication\" = {{ primary-backup = {{ primary = \
          \"IAD\" }} }}\n\"namespace.kv.outages\" = [{{ replicas = [\"IAD\"], at = \"5s\", for = \"10s\" }}]\n\
-         \"namespace.kv.timeout\" = \"1s\"\n",
-        SMALL
+         \"namespace.kv.timeout\" = \"1s\"\n"
     );
     let text = Folder::empty()
         .file("s.toml", text)

@@ -241,7 +241,7 @@ fn every_dependency_has_a_reason() {
             // Its reason is in `[workspace.dependencies]`.
             entry if entry.contains("workspace = true") => {}
             entry if section.contains("dependencies") && !has_reason => {
-                wrong.push(entry.to_owned())
+                wrong.push(entry.to_owned());
             }
             _ => {}
         }

@@ -24,7 +24,7 @@ const MOST_KEYS: usize = 5_000_000;
 /// A run is cancelled after this CPU time, and must end soon.
 const TIME_OF_A_RUN: Duration = Duration::from_secs(10);
 /// After this CPU time the input counts as hanging and the process ends.
-const HANGS: Duration = Duration::from_secs(120);
+const HANGS: Duration = Duration::from_mins(2);
 
 /// A violation.
 pub(crate) struct Finding {

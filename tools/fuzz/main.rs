@@ -49,7 +49,7 @@ folders of results and trials. Sends damaged HTTP requests to an `edgelag serve`
   --from N     the first input, to see one again: --from N --checks 1";
 
 fn plan() -> Option<Plan> {
-    let day = Duration::from_secs(86_400);
+    let day = Duration::from_hours(24);
     let mut plan = Plan {
         seed: 1,
         from: 0,
@@ -126,9 +126,10 @@ fn fuzz(plan: &Plan, corpus: &[Input], judge: &mut Judge) -> u64 {
         }
         let input = mutator.input(&mut rng);
         judge.begins(&name, &input);
-        let found = match runs < plan.runs {
-            true => judge.check_and_run(&input),
-            false => judge.check(&input).1,
+        let found = if runs < plan.runs {
+            judge.check_and_run(&input)
+        } else {
+            judge.check(&input).1
         };
         runs = judge.runs();
         findings += report(&name, &input, found);

@@ -106,7 +106,7 @@ fn run(path: &Path, settings: &[String]) -> Result<Option<Verdict>, CliError> {
     let text = String::from_utf8_lossy(&bytes);
     let options = settings
         .iter()
-        .fold(Options::new(), |options, setting| options.set(setting));
+        .fold(Options::new(), edgelag_api::Options::set);
     match api::run(&text, &options) {
         Err(error) => {
             print_results(&format!("{}\n\n", error.to_string().trim_end()))?;

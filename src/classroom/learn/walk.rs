@@ -40,10 +40,10 @@ pub(super) fn walk(number: usize) -> Result<(), CliError> {
         "{}\nGuarantee at stake: {}.",
         lesson.summary, lesson.guarantee
     ))?;
-    print(&match number < lessons().len() {
-        true => format!("Next: edgelag learn {}\n", number + 1),
-        false => "This was the last lesson. To describe your own system: edgelag new my.toml\n"
-            .to_owned(),
+    print(&if number < lessons().len() {
+        format!("Next: edgelag learn {}\n", number + 1)
+    } else {
+        "This was the last lesson. To describe your own system: edgelag new my.toml\n".to_owned()
     })
 }
 

@@ -49,11 +49,12 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
         .playground
         .as_deref()
         .or(args.out.is_none().then_some("playground"));
-    let first = match source.is_some() || args.only_playground {
-        true => playground
+    let first = if source.is_some() || args.only_playground {
+        playground
             .clone()
-            .ok_or_else(|| CliError::user("the playground as a file needs --engine"))?,
-        false => catch::page(address, engine),
+            .ok_or_else(|| CliError::user("the playground as a file needs --engine"))?
+    } else {
+        catch::page(address, engine)
     };
     let Some(path) = &args.out else {
         return server::serve(

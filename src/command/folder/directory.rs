@@ -119,15 +119,16 @@ impl Directory {
                 options.read(true).follow(FollowSymlinks::No).nonblock(true),
             )?
             .into_std();
-        match file.metadata()?.is_file() {
-            true => Ok(PlainFile {
+        if file.metadata()?.is_file() {
+            Ok(PlainFile {
                 file,
                 disk: self.disk.clone(),
-            }),
-            false => Err(Error::new(
+            })
+        } else {
+            Err(Error::new(
                 ErrorKind::InvalidInput,
                 "it is not a regular file",
-            )),
+            ))
         }
     }
 
@@ -144,12 +145,13 @@ impl Directory {
             .file
             .take(MAX_BYTES + 1)
             .read_to_end(&mut bytes)?;
-        match bytes.len() as u64 > MAX_BYTES {
-            true => Err(Error::other(format!(
+        if bytes.len() as u64 > MAX_BYTES {
+            Err(Error::other(format!(
                 "it is larger than the limit of {} MiB",
                 MAX_BYTES >> 20
-            ))),
-            false => Ok(bytes),
+            )))
+        } else {
+            Ok(bytes)
         }
     }
 
@@ -158,12 +160,13 @@ impl Directory {
     pub(crate) fn file_in_place(&self, name: &str, create: bool) -> Result<PlainFile> {
         self.has_file(name)?;
         let file = self.open_file(name, OpenOptions::new().write(true).create(create))?;
-        match file.links()? > 1 {
-            true => Err(Error::new(
+        if file.links()? > 1 {
+            Err(Error::new(
                 ErrorKind::InvalidInput,
                 "it has another hard link",
-            )),
-            false => Ok(file),
+            ))
+        } else {
+            Ok(file)
         }
     }
 

@@ -39,12 +39,13 @@ pub const MANIFEST: &str = "run.json";
 /// The default results folder, `results/SCENARIO`. The name may come from an untrusted shard or
 /// from a file such as `...toml`, and must not lead out of `results`.
 pub fn default_folder(scenario: &str) -> Result<PathBuf, CliError> {
-    match is_plain(scenario) {
-        true => Ok(Path::new("results").join(scenario)),
-        false => Err(CliError::user(format!(
+    if is_plain(scenario) {
+        Ok(Path::new("results").join(scenario))
+    } else {
+        Err(CliError::user(format!(
             "`{}` is not a valid folder name\n  = help: choose a results folder with --out",
             escape(scenario)
-        ))),
+        )))
     }
 }
 
@@ -102,7 +103,7 @@ impl ResultsFolder {
         let listed = self
             .manifest
             .iter()
-            .flat_map(|manifest| manifest["files"].as_array())
+            .filter_map(|manifest| manifest["files"].as_array())
             .flatten();
         let names = listed
             .filter_map(Value::as_str)

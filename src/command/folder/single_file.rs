@@ -34,5 +34,7 @@ pub fn write_named(path: &Path, write: impl Fn(&mut dyn Write) -> Result<()>) ->
 fn write_buffered<W: Write>(file: W, write: &impl Fn(&mut dyn Write) -> Result<()>) -> Result<W> {
     let mut buffered = BufWriter::new(file);
     write(&mut buffered)?;
-    buffered.into_inner().map_err(|error| error.into_error())
+    buffered
+        .into_inner()
+        .map_err(std::io::IntoInnerError::into_error)
 }

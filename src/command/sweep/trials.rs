@@ -166,17 +166,18 @@ impl<'r> Runner<'r> {
             signals.exit_code().is_none() && (fraction != 0.0 || lock().result.is_ok())
         };
         let save = |job, entry: &[u8]| lock().save(job, entry);
-        match args.executor {
-            false => simulate(
+        if args.executor {
+            executor::request(&header, &jobs, &on_progress, &save)
+                .map_err(|error| CliError::io("running trials on the executor", &error))?;
+        } else {
+            simulate(
                 plan,
                 &header,
                 &jobs,
                 execution::threads(&args.execution_args),
                 &on_progress,
                 &save,
-            )?,
-            true => executor::request(&header, &jobs, &on_progress, &save)
-                .map_err(|error| CliError::io("running trials on the executor", &error))?,
+            )?;
         }
         let TrialWriter {
             journal, result, ..

@@ -10,9 +10,12 @@ struct Line<'t> {
 
 /// Breaks comments and lists that are too wide. Tables and strings stay whole.
 pub(crate) fn wrap_scenario(text: &str, width: usize) -> String {
-    let wrap_if_wide = |line: &str| match visible_width(line) > width {
-        true => wrap_toml_line(line, width),
-        false => line.to_owned(),
+    let wrap_if_wide = |line: &str| {
+        if visible_width(line) > width {
+            wrap_toml_line(line, width)
+        } else {
+            line.to_owned()
+        }
     };
     text.split('\n')
         .map(wrap_if_wide)

@@ -118,22 +118,21 @@ fn find(kind: &str, name: &str, names: &[&str]) -> Result<usize, CliError> {
     if let Some(index) = names.iter().position(|other| *other == name) {
         return Ok(index);
     }
-    let help = match nearest(name, names) {
-        Some(similar) => format!("did you mean `{}`?", escape(similar)),
-        None => {
-            let more = names.len().saturating_sub(MAX_LISTED);
-            let more = if more > 0 {
-                format!(" and {more} more")
-            } else {
-                String::new()
-            };
-            let listed: Vec<String> = names
-                .iter()
-                .take(MAX_LISTED)
-                .map(|name| escape(name))
-                .collect();
-            format!("available: {}{more}", listed.join(", "))
-        }
+    let help = if let Some(similar) = nearest(name, names) {
+        format!("did you mean `{}`?", escape(similar))
+    } else {
+        let more = names.len().saturating_sub(MAX_LISTED);
+        let more = if more > 0 {
+            format!(" and {more} more")
+        } else {
+            String::new()
+        };
+        let listed: Vec<String> = names
+            .iter()
+            .take(MAX_LISTED)
+            .map(|name| escape(name))
+            .collect();
+        format!("available: {}{more}", listed.join(", "))
     };
     Err(CliError::user(format!(
         "unknown {kind} `{}`\n  = help: {help}",

@@ -98,7 +98,7 @@ impl Percentiles {
     fn fit(&mut self, mean: f64) -> Result<(), String> {
         let gap = self.widest_gap();
         let [(low, from), (high, to)] = [self.curve[gap + 1], self.curve[gap + 2]];
-        self.curve.insert(gap + 2, ((low + high) / 2.0, from));
+        self.curve.insert(gap + 2, (f64::midpoint(low, high), from));
         let least = self.mean();
         if mean < least {
             return Err("the mean is less than these percentiles allow".to_owned());
@@ -157,11 +157,11 @@ impl Percentiles {
     pub fn most_useful(&self) -> (f64, (f64, f64)) {
         let gap = self.widest_gap();
         let [(low, from), (high, to)] = [self.given[gap], self.given[gap + 1]];
-        let middle = (normal_score(low) + normal_score(high)) / 2.0;
+        let middle = f64::midpoint(normal_score(low), normal_score(high));
         let distance = |at: &f64| (normal_score(*at) - middle).abs();
         let inside = USUAL.into_iter().filter(|at| *at > low && *at < high);
         let nearest = inside.min_by(|a, b| distance(a).total_cmp(&distance(b)));
-        (nearest.unwrap_or((low + high) / 2.0), (from, to))
+        (nearest.unwrap_or(f64::midpoint(low, high)), (from, to))
     }
 
     fn widest_gap(&self) -> usize {
@@ -206,7 +206,7 @@ fn normal_score(share: f64) -> f64 {
 /// there.
 fn solve(mut low: f64, mut high: f64, mut is_below: impl FnMut(f64) -> bool) -> f64 {
     for _ in 0..60 {
-        let middle = (low + high) / 2.0;
+        let middle = f64::midpoint(low, high);
         *(if is_below(middle) {
             &mut low
         } else {

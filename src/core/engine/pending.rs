@@ -267,7 +267,7 @@ mod tests {
                             .next()
                             .is_some_and(|(at, _)| at < Time::NEVER) =>
                     {
-                        comparison.pop()
+                        comparison.pop();
                     }
                     _ => {
                         let at = shared_time

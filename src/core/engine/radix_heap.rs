@@ -122,9 +122,12 @@ impl<E: Copy> RadixHeap<E> {
                 self.empty_lowest(|_, key, event| window.append(key, event));
             } else if window.len() == 0 {
                 self.anchor = last_of_bucket(bucket.earliest, 0);
-                self.empty_lowest(|heap, key, event| match key <= heap.anchor {
-                    true => window.append(key, event),
-                    false => heap.push(key, event),
+                self.empty_lowest(|heap, key, event| {
+                    if key <= heap.anchor {
+                        window.append(key, event)
+                    } else {
+                        heap.push(key, event)
+                    }
                 });
             } else {
                 break;

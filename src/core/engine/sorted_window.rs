@@ -55,15 +55,12 @@ impl<E: Copy> SortedWindow<E> {
 
     /// Appends an event without sorting. Call [`SortedWindow::sort`] afterwards.
     pub(super) fn append(&mut self, key: Key, event: E) {
-        let slot = match self.free.pop() {
-            Some(slot) => {
-                self.slots[usize::from(slot)] = event;
-                slot
-            }
-            None => {
-                self.slots.push(event);
-                (self.slots.len() - 1) as u8
-            }
+        let slot = if let Some(slot) = self.free.pop() {
+            self.slots[usize::from(slot)] = event;
+            slot
+        } else {
+            self.slots.push(event);
+            (self.slots.len() - 1) as u8
         };
         self.keys.push(key.in_slot(slot));
     }

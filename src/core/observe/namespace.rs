@@ -102,7 +102,7 @@ impl NamespaceTally {
     ) -> NamespaceTally {
         let mut locations = vec![None; locations];
         used.for_each(|location| {
-            locations[location] = Some(Box::new(LocationTally::new(Resolution::Coarse)))
+            locations[location] = Some(Box::new(LocationTally::new(Resolution::Coarse)));
         });
         NamespaceTally {
             locations,

@@ -119,7 +119,7 @@ impl SiteTally {
             self.most_queued = self.most_queued.max(requests);
         }
         self.each_slice(from, to, |slice, time| {
-            slice.queued += u128::from(requests) * time
+            slice.queued += u128::from(requests) * time;
         });
     }
 

@@ -100,7 +100,7 @@ fn steps(durations: &[CensoredDuration]) -> Vec<KaplanMeierStep> {
         last.at = duration.seconds();
         match duration {
             CensoredDuration::Complete(_) => {
-                last.ended += (1.0 - last.ended) / (count - earlier as f64)
+                last.ended += (1.0 - last.ended) / (count - earlier as f64);
             }
             CensoredDuration::Censored(_) => last.known -= 1.0 / count,
         }

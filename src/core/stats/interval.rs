@@ -103,9 +103,9 @@ fn rare_event_bound(share: f64, chances: u64, confidence: f64) -> f64 {
     for _ in 0..50 {
         let middle = f64::midpoint(lo, hi);
         if beta_cdf(events + 1.0, chances - events, middle) < confidence {
-            lo = middle
+            lo = middle;
         } else {
-            hi = middle
+            hi = middle;
         }
     }
     hi

@@ -106,7 +106,7 @@ fn additional_trials_until(trials: f64, is_sufficient: impl Fn(f64) -> bool) -> 
         }
     }
     while sufficient - too_few > 1.0 {
-        let middle = ((too_few + sufficient) / 2.0).floor();
+        let middle = f64::midpoint(too_few, sufficient).floor();
         *(if is_sufficient(middle) {
             &mut sufficient
         } else {

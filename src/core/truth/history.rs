@@ -45,13 +45,14 @@ impl Verdict {
     /// expired when the read began and had not been overwritten before, the read missed its expiry,
     /// like a delete.
     pub fn with_expiry(self, expires: Time, invoked: Time) -> Verdict {
-        match expires <= invoked && expires < self.first_missed && !self.ahead {
-            true => Verdict {
+        if expires <= invoked && expires < self.first_missed && !self.ahead {
+            Verdict {
                 behind: self.behind + 1,
                 first_missed: expires,
                 ..self
-            },
-            false => self,
+            }
+        } else {
+            self
         }
     }
 
@@ -124,8 +125,8 @@ pub(super) fn judge(
     let missed = commits.get(version..newest).unwrap_or_default();
     let Some(first) = missed.first() else {
         return Verdict {
-            ahead,
             last_commit,
+            ahead,
             ..UNWRITTEN
         };
     };
@@ -196,8 +197,8 @@ impl<'a> Hits<'a> {
             .map_or(Time::NEVER, |index| commits[index].at);
         if version >= self.newest {
             return Verdict {
-                ahead,
                 last_commit,
+                ahead,
                 ..UNWRITTEN
             };
         }

@@ -27,11 +27,11 @@ struct KeyHistory {
 impl KeyHistory {
     /// The number of versions up to `version`.
     fn count_up_to(&self, version: Version) -> usize {
-        match self.stamps.is_empty() {
-            true => version.number() as usize,
-            false => self
-                .stamps
-                .partition_point(|&stamp| stamp <= version.number()),
+        if self.stamps.is_empty() {
+            version.number() as usize
+        } else {
+            self.stamps
+                .partition_point(|&stamp| stamp <= version.number())
         }
     }
 

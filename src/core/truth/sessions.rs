@@ -280,9 +280,10 @@ fn check_own_steps(
         else {
             continue;
         };
-        let guarantees = match step.writes {
-            false => [Guarantee::MonotonicReads, Guarantee::ReadYourWrites],
-            true => [Guarantee::WritesFollowReads, Guarantee::MonotonicWrites],
+        let guarantees = if step.writes {
+            [Guarantee::WritesFollowReads, Guarantee::MonotonicWrites]
+        } else {
+            [Guarantee::MonotonicReads, Guarantee::ReadYourWrites]
         };
         for (guarantee, _) in guarantees
             .into_iter()

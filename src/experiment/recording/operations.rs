@@ -125,7 +125,7 @@ impl Operation {
             failure: record
                 .failure
                 .filter(|_| ended_ns.is_some())
-                .map(|failure| failure.name()),
+                .map(edgelag_core::base::Failure::name),
             committed_ns: known(committed),
             source: None,
             behind,

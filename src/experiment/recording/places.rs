@@ -53,10 +53,10 @@ pub(super) fn places(case: &Case, index: NamespaceIx) -> Vec<Place> {
             city: city(&location.name),
             latitude: location
                 .coordinates
-                .map(|coordinates| coordinates.latitude_deg()),
+                .map(edgelag_core::base::geography::Coordinates::latitude_deg),
             longitude: location
                 .coordinates
-                .map(|coordinates| coordinates.longitude_deg()),
+                .map(edgelag_core::base::geography::Coordinates::longitude_deg),
             roles: roles
                 .into_iter()
                 .filter(|(_, has_role)| *has_role)

@@ -105,7 +105,7 @@ impl Stores {
                 let outages = store.map(|store| &mut store.outages);
                 match (change, outages) {
                     (ReplicaChange::Down, Some(outages)) => {
-                        outages.push((now.signed_nanos(), i64::MAX))
+                        outages.push((now.signed_nanos(), i64::MAX));
                     }
                     (ReplicaChange::Up, Some(outages)) => {
                         outages
@@ -141,10 +141,10 @@ impl Stores {
                 self.hold((StoreKind::Local, at, sub), now, version, Some(expires));
             }
             StepKind::Evicted { tier, at, sub } => {
-                self.release(now, |id| id == (kind_of(tier), at, sub))
+                self.release(now, |id| id == (kind_of(tier), at, sub));
             }
             StepKind::Dropped { tier, at } => {
-                self.release(now, |(kind, place, _)| (kind, place) == (kind_of(tier), at))
+                self.release(now, |(kind, place, _)| (kind, place) == (kind_of(tier), at));
             }
             StepKind::Emptied { at } => {
                 self.release(now, |(kind, place, _)| {

@@ -15,12 +15,13 @@ impl Table<'_> {
     /// Adds the metrics of the caches at one location, or at all locations for `None`.
     pub(super) fn capacity(&mut self, tallies: &[&NamespaceTally], location: Option<usize>) {
         for tier in 0..2 {
-            let caches = per_trial(tallies, |tally| match location {
-                Some(at) => tally.bounded_caches[tier]
-                    .get(at)
-                    .copied()
-                    .unwrap_or_default(),
-                None => {
+            let caches = per_trial(tallies, |tally| {
+                if let Some(at) = location {
+                    tally.bounded_caches[tier]
+                        .get(at)
+                        .copied()
+                        .unwrap_or_default()
+                } else {
                     let mut sum = BoundedCacheTally::default();
                     tally.bounded_caches[tier]
                         .iter()

@@ -93,7 +93,10 @@ fn bill(namespace: &Namespace, tally: &NamespaceTally, seconds: f64) -> Bill {
         } else {
             1
         };
-        (*item, part.tariff.cost(in_month(*item)) * replicas as f64)
+        (
+            *item,
+            part.tariff.cost(in_month(*item)) * f64::from(replicas),
+        )
     };
     price.parts.iter().map(cost).collect()
 }

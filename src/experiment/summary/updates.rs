@@ -16,12 +16,11 @@ impl Table<'_> {
             (tally.updates.overwritten, tally.updates.committed)
         });
         let update = OpKind::Update.name();
-        match self.merges {
-            false => self.share(update, "lost_updates", &blind),
-            true => {
-                self.share(update, "lost_updates", &overwritten);
-                self.share(update, "concurrent_updates", &blind);
-            }
+        if self.merges {
+            self.share(update, "lost_updates", &overwritten);
+            self.share(update, "concurrent_updates", &blind);
+        } else {
+            self.share(update, "lost_updates", &blind)
         }
         self.share(update, "overwritten_updates", &overwritten);
     }

@@ -318,9 +318,12 @@ impl<'a> Cycles<'a> {
             policy.coordinator(ExchangeKind::Read, location, placement),
             placement.at[0],
         );
-        let inner = |leg| match policy.coordinator_stores() && coordinator == replica {
-            true => 0.0,
-            false => self.network.one_way(leg, coordinator, replica),
+        let inner = |leg| {
+            if policy.coordinator_stores() && coordinator == replica {
+                0.0
+            } else {
+                self.network.one_way(leg, coordinator, replica)
+            }
         };
         [
             self.way(Leg::Request, location, coordinator) + inner(Leg::ReadRequest),

@@ -75,7 +75,7 @@ pub(super) fn key_classes(case: &Case, at: NamespaceIx) -> Vec<KeyClass> {
         let (one, other) = (share(first), share(end - 1));
         if one.max(other) <= one.min(other) * (1.0 + CLASS_WIDTH) {
             classes.push(KeyClass {
-                share: (one + other) / 2.0,
+                share: f64::midpoint(one, other),
                 keys: f64::from(end - first),
             });
         } else {

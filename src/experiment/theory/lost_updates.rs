@@ -68,9 +68,10 @@ fn duration(case: &Case, clients: &[&Population], replica: LocationIx) -> Option
             .map_or(Some(Span::ZERO), edgelag_core::dist::Dist::as_constant)?;
         let round_trip = |&location: &LocationIx| {
             let way = |leg| case.network.constant_delay(leg, location, replica);
-            match location == replica {
-                true => Some(think),
-                false => Some(think + way(Leg::Response)? + way(Leg::Request)?),
+            if location == replica {
+                Some(think)
+            } else {
+                Some(think + way(Leg::Response)? + way(Leg::Request)?)
             }
         };
         clients.at.iter().map(round_trip).collect()

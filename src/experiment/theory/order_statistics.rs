@@ -49,9 +49,9 @@ impl RoundTrip {
         for _ in 0..60 {
             let middle = f64::midpoint(low, high);
             if self.have_arrived(k, n, middle) < probability {
-                low = middle
+                low = middle;
             } else {
-                high = middle
+                high = middle;
             }
         }
         high

@@ -405,7 +405,7 @@ fn replication_changes(
     let namespace = &context.case.namespaces[facts.read.namespace];
     let mut all = Vec::new();
     let mut add = |change, setting: String| {
-        all.push(Candidate::Single(change, vec![format!("{path}.{setting}")]))
+        all.push(Candidate::Single(change, vec![format!("{path}.{setting}")]));
     };
     for tombstones in ["gossip.tombstones", "quorum.anti_entropy.tombstones"] {
         let expire = context

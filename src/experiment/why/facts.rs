@@ -162,13 +162,14 @@ impl ReadHistory {
                 && record.begun > read.begun
                 && record.version >= missed.record.version
         };
-        let mut stamps: Vec<u32> = match namespace.conflicts.by_clock() {
-            true => key_records
+        let mut stamps: Vec<u32> = if namespace.conflicts.by_clock() {
+            key_records
                 .clone()
                 .filter(|record| record.writes())
                 .map(|it| it.version.number())
-                .collect(),
-            false => Vec::new(),
+                .collect()
+        } else {
+            Vec::new()
         };
         // Writes that failed before a replica accepted them have no version.
         stamps.retain(|&stamp| stamp > 0);

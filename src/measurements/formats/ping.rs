@@ -32,12 +32,13 @@ fn millis(line: &str) -> Option<f64> {
 pub(crate) fn ping(input: &Input) -> Option<Measured> {
     // Windows writes `Pinging HOST [ADDRESS] with 32 bytes of data:`, or a translation of it.
     let is_windows = input.text.starts_with("Ping") || input.text.contains(" TTL=");
-    let (_, rest) = match is_windows {
-        true => input.text.trim_start().split_once(' ')?,
-        false => input
+    let (_, rest) = if is_windows {
+        input.text.trim_start().split_once(' ')?
+    } else {
+        input
             .text
             .split_once("PING ")
-            .filter(|(before, _)| before.len() < 100)?,
+            .filter(|(before, _)| before.len() < 100)?
     };
     let host = rest
         .split_whitespace()

@@ -115,7 +115,7 @@ pub(crate) fn read(input: &Input) -> Option<Measured> {
         ),
         Some(_) if is_rate => measured.note("these seem to be rates; edgelag assumes rate(…[5m])"),
         Some(3600.0) => {
-            measured.note("rates assume increase(…[1h]); the file does not name the window")
+            measured.note("rates assume increase(…[1h]); the file does not name the window");
         }
         Some(_) => {}
     }

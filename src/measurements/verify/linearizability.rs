@@ -56,7 +56,7 @@ pub(super) fn check(operations: &[&Record], sources: &Sources) -> Finding {
                 Some(true) => {}
                 Some(false) => {
                     (finding.violations, searched) =
-                        (finding.violations + 1, searched.or(Some(of_key)))
+                        (finding.violations + 1, searched.or(Some(of_key)));
                 }
                 None => finding.undecided = Some("values repeat, and too many writes overlap"),
             }

@@ -57,9 +57,10 @@ pub(super) fn check(
             Guarantee::MonotonicWrites | Guarantee::WritesFollowReads
         );
         let is_open = possible.len() > certain.len() || steps.len() < 2 * operations.len();
-        let undecided = match versions.is_none() && is_open && !is_linearizable {
-            true => Some("without versions, the order of overlapping or equal writes is unknown"),
-            false => (is_of_writes && !is_complete).then_some("too many reads are too far behind"),
+        let undecided = if versions.is_none() && is_open && !is_linearizable {
+            Some("without versions, the order of overlapping or equal writes is unknown")
+        } else {
+            (is_of_writes && !is_complete).then_some("too many reads are too far behind")
         };
         // A write needs only one other operation as a witness; a read may need three.
         let violator = certain
@@ -94,7 +95,7 @@ fn missing_versions(operations: &[&Record]) -> Option<FxHashMap<u64, u64>> {
         match it.version {
             Some(version) => known.extend(it.writes().then_some((it.key, version))),
             None if it.end == Record::NEVER => {
-                unknown.entry((it.key, it.value)).or_default().push(it.line)
+                unknown.entry((it.key, it.value)).or_default().push(it.line);
             }
             None => return None,
         }
@@ -154,7 +155,7 @@ fn by_time<'h>(operation: &'h Record, sources: &Sources<'h>) -> Option<[Step<'h>
 
 fn ranked(steps: &[Step]) -> Vec<SessionOp> {
     let mut orders: Vec<_> = steps.iter().map(|step| step.order).collect();
-    orders.sort();
+    orders.sort_unstable();
     orders.dedup();
     let time = |nanos: i64| Time::from_ordinal(nanos.abs_diff(i64::MIN));
     let ranked = |&Step {
@@ -186,9 +187,12 @@ fn witness(steps: &[SessionOp], violator: usize, guarantee: Guarantee) -> Option
             guarantee,
             Guarantee::ReadYourWrites | Guarantee::MonotonicReads
         );
-    let matters = |step: &SessionOp| match is_own {
-        true => step.client == last.client && step.key == last.key,
-        false => step.writes || step.ended <= last.begun,
+    let matters = |step: &SessionOp| {
+        if is_own {
+            step.client == last.client && step.key == last.key
+        } else {
+            step.writes || step.ended <= last.begun
+        }
     };
     let others = (0..steps.len()).filter(|&at| at != violator && matters(&steps[at]));
     let others = reduce(others.collect(), |others| {

@@ -29,7 +29,7 @@ pub(super) fn panel_title(scene: &mut Scene, area: &Rect, title: &str) {
 /// Draws the x axis title below the tick labels.
 pub(super) fn x_axis_title(scene: &mut Scene, area: &Rect, frame: &Rect, title: &str) {
     let title = TITLE.fit(&clean(title), area.width());
-    let middle = (frame.left + frame.right) / 2.0;
+    let middle = f64::midpoint(frame.left, frame.right);
     let at = point(middle, frame.bottom + LABEL_HEIGHT + 16.0);
     scene.text(at, Anchor::Middle, TITLE, INK, &title);
 }
@@ -122,8 +122,8 @@ fn axis_break(scene: &mut Scene, fitted: &FittedAxis, frame: &Rect) {
 
 pub(super) fn no_data(scene: &mut Scene, frame: &Rect) {
     let middle = point(
-        (frame.left + frame.right) / 2.0,
-        (frame.top + frame.bottom) / 2.0,
+        f64::midpoint(frame.left, frame.right),
+        f64::midpoint(frame.top, frame.bottom),
     );
     scene.text(middle, Anchor::Middle, regular(15.0), GREY, "no data");
 }

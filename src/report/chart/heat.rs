@@ -137,8 +137,8 @@ fn draw_cell(scene: &mut Scene, cell: &HeatCell, rect: &Rect) {
     let face = if shade == 1.0 { DARKEST_CELL } else { CELL };
     let ink = if shade == 1.0 { WHITE } else { INK };
     let at = point(
-        (rect.left + rect.right) / 2.0,
-        (rect.top + rect.bottom) / 2.0 + 0.36 * CELL.size,
+        f64::midpoint(rect.left, rect.right),
+        f64::midpoint(rect.top, rect.bottom) + 0.36 * CELL.size,
     );
     scene.text(
         at,

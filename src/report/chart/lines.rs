@@ -108,7 +108,7 @@ impl<'a> LinesLayout<'a> {
             .rev()
             .partition(|series| series.tint == Tint::Other);
         own.iter().for_each(|series| {
-            self.draw_band(scene, series, frame, 0.18_f64.min(0.6 / own.len() as f64))
+            self.draw_band(scene, series, frame, 0.18_f64.min(0.6 / own.len() as f64));
         });
         let mut empty = true;
         for series in others.into_iter().chain(own) {
@@ -268,12 +268,13 @@ pub(super) fn legend(lines: &Lines) -> impl Iterator<Item = Entry> {
         .iter()
         .filter(|series| !series.points.is_empty());
     drawn.map(|series| {
-        let swatch = match is_cloud(series.shape) {
-            true => Swatch::Dot {
+        let swatch = if is_cloud(series.shape) {
+            Swatch::Dot {
                 hollow: series.shape == Shape::Rings,
                 corners: corners(series.shape),
-            },
-            false => Swatch::Line(palette::dash(series.tint)),
+            }
+        } else {
+            Swatch::Line(palette::dash(series.tint))
         };
         Entry {
             name: clean(&series.name),

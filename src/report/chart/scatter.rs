@@ -206,7 +206,7 @@ fn draw_shared_label(
     let (Some(first), Some(last)) = (at_zero.first(), at_zero.last()) else {
         return;
     };
-    let middle = (axes.position(first.at).x + axes.position(last.at).x) / 2.0;
+    let middle = f64::midpoint(axes.position(first.at).x, axes.position(last.at).x);
     let width = OTHER_FONTS
         * lines
             .iter()

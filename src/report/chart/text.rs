@@ -90,7 +90,7 @@ impl Face {
         };
         let (mut fits, mut fails) = (0, chars.len());
         while fails - fits > 1 {
-            let middle = (fits + fails) / 2;
+            let middle = usize::midpoint(fits, fails);
             if self.width(&shortened(middle)) <= max_width {
                 fits = middle;
             } else {

@@ -132,7 +132,7 @@ fn logarithmic(fitted: &FittedAxis, space: &LabelSpace) -> Vec<Tick> {
         return linear(fitted, space);
     }
     if ticks.iter().filter(|tick| !tick.label.is_empty()).count() < 2 {
-        let middle = pow(10.0, (low + high) / 2.0);
+        let middle = pow(10.0, f64::midpoint(low, high));
         add(
             &mut ticks,
             space,

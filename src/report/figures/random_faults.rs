@@ -25,7 +25,7 @@ pub(super) fn shares(
             .fold(Vec::<(Option<u32>, f64, f64)>::new(), |mut merged, next| {
                 match merged.last_mut() {
                     Some(last) if last.0 == next.0 && next.1 <= last.2 => {
-                        last.2 = last.2.max(next.2)
+                        last.2 = last.2.max(next.2);
                     }
                     _ => merged.push(next),
                 }

@@ -56,7 +56,7 @@ pub(super) fn timeline(report: &Report, colours: &Colours) -> Option<Figure> {
                 .iter()
                 .filter(|point| point.metric == metric)
                 .map(|point| CurvePoint {
-                    at: (point.from + point.to) / 2.0,
+                    at: f64::midpoint(point.from, point.to),
                     estimate: point.estimate,
                 })
                 .collect();

@@ -96,10 +96,7 @@ fn format_outcome(context: &ReadContext, outcome: ReadOutcome) -> String {
         ReadOutcome::Fresh { version: returned } if returned < missed => format!(
             "still {}, but that is not stale: {} when the read began",
             context.format_version(returned),
-            match context.facts.missed.is_expiry {
-                true => "its value had not yet expired".to_owned(),
-                false => format!("version {} had not yet committed", context.number(missed)),
-            }
+            if context.facts.missed.is_expiry { "its value had not yet expired".to_owned() } else { format!("version {} had not yet committed", context.number(missed)) }
         ),
         ReadOutcome::Fresh { version: returned } => {
             format!("fresh, returned {}", context.format_version(returned))
@@ -150,13 +147,14 @@ fn duration_sentence(
     let parts = groups.map(|(outcome, durations)| {
         let all_fresh = outcome == OUTCOMES[0] && matches!(fresh, FreshDurations::UpTo(..));
         let covers_all = durations.len() == results.len() || all_fresh;
-        match covers_all {
-            true => format!(
+        if covers_all {
+            format!(
                 "{outcome} at every value tried ({} {})",
                 durations.join(", "),
                 unit.1
-            ),
-            false => format!("{outcome} at {} {}", join_with_and(&durations), unit.1),
+            )
+        } else {
+            format!("{outcome} at {} {}", join_with_and(&durations), unit.1)
         }
     });
     let parts: Vec<String> = parts.collect();

@@ -98,9 +98,10 @@ impl DiagramBuilder<'_> {
     }
 
     fn age(&self, version: Version) -> Freshness {
-        match version < self.facts().missed.record.version {
-            true => Freshness::Old,
-            false => Freshness::New,
+        if version < self.facts().missed.record.version {
+            Freshness::Old
+        } else {
+            Freshness::New
         }
     }
 

@@ -38,9 +38,10 @@ pub(super) fn heading(
         format_time(facts.read.begun),
         context.key_name(),
         context.format_version(facts.read.version),
-        match facts.missed.is_expiry && facts.newest == facts.missed.record.version {
-            true => "\"not found\"".to_owned(),
-            false => format!("version {}", context.number(facts.newest)),
+        if facts.missed.is_expiry && facts.newest == facts.missed.record.version {
+            "\"not found\"".to_owned()
+        } else {
+            format!("version {}", context.number(facts.newest))
         },
         format_version_count(facts.behind),
         format_duration(facts.overdue),

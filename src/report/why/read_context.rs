@@ -74,9 +74,10 @@ impl<'a> ReadContext<'a> {
     /// expiry, "not found".
     pub(super) fn missed_value(&self) -> String {
         let missed = &self.facts.missed;
-        match missed.is_expiry {
-            true => "\"not found\"".to_owned(),
-            false => format!("version {}", self.number(missed.record.version)),
+        if missed.is_expiry {
+            "\"not found\"".to_owned()
+        } else {
+            format!("version {}", self.number(missed.record.version))
         }
     }
 
@@ -105,15 +106,16 @@ impl<'a> ReadContext<'a> {
     /// What had happened before a stale read began, and the versions that were valid until then.
     pub(super) fn missed_event(&self) -> (String, String) {
         let number = self.number(self.facts.missed.record.version);
-        match self.facts.missed.is_expiry {
-            true => (
+        if self.facts.missed.is_expiry {
+            (
                 format!("The value of version {number} had expired"),
                 format!("version {number} or older"),
-            ),
-            false => (
+            )
+        } else {
+            (
                 format!("Version {number} had committed"),
                 format!("older than version {number}"),
-            ),
+            )
         }
     }
 
@@ -144,15 +146,16 @@ impl<'a> ReadContext<'a> {
         } else {
             "the write committed"
         };
-        match at < missed.committed {
-            true => format!(
+        if at < missed.committed {
+            format!(
                 "{} before {event}",
                 format_duration(missed.committed.since(at))
-            ),
-            false => format!(
+            )
+        } else {
+            format!(
                 "{} after {event}",
                 format_duration(at.since(missed.committed))
-            ),
+            )
         }
     }
 }

@@ -20,12 +20,13 @@ pub(super) fn sentences(context: &ReadContext) -> Vec<String> {
     let facts = context.facts;
     let missed = context.missed_value();
     let mut sentences = vec![write_sentence(context)];
-    sentences.push(match facts.missed.is_expiry {
-        true => format!(
+    sentences.push(if facts.missed.is_expiry {
+        format!(
             "Its value expired at {}.",
             format_time(facts.missed.committed)
-        ),
-        false => commit_sentence(context),
+        )
+    } else {
+        commit_sentence(context)
     });
     sentences.extend(outages(context));
     sentences.extend(dropped_messages(context));
@@ -144,9 +145,10 @@ fn outages(context: &ReadContext) -> Vec<String> {
             .map(|(at, _)| at);
         if up.is_none_or(|up| up >= missed.record.begun) {
             let until = up.map_or_else(|| "the end of the trial".to_owned(), format_time);
-            let loss = match context.loses_disk(placement.at[usize::from(replica)]) {
-                true => ", and its disk was destroyed",
-                false => "",
+            let loss = if context.loses_disk(placement.at[usize::from(replica)]) {
+                ", and its disk was destroyed"
+            } else {
+                ""
             };
             sentences.push(format!(
                 "The replica in {} was down from {} to {until}{loss}.",
@@ -450,9 +452,10 @@ fn read_sentence(context: &ReadContext) -> String {
             )
         }
         Source::StaleIfError => {
-            let reason = match asks_replicas(context) {
-                true => "the refresh failed",
-                false => "the replicas were known to be unavailable",
+            let reason = if asks_replicas(context) {
+                "the refresh failed"
+            } else {
+                "the replicas were known to be unavailable"
             };
             format!(
                 "was answered from an entry of the edge cache{cache_location}{edge}, because {reason}"
@@ -505,12 +508,13 @@ fn result_sentence(context: &ReadContext) -> String {
         overdue,
         ..
     } = context.facts;
-    let newest = match context.number(*newest) > context.number(missed.record.version) {
-        true => format!(
+    let newest = if context.number(*newest) > context.number(missed.record.version) {
+        format!(
             " (version {} had committed by then)",
             context.number(*newest)
-        ),
-        false => String::new(),
+        )
+    } else {
+        String::new()
     };
     let initial_note = if read.version == Version::new(0, false) {
         " Version 0 is the initial value."

@@ -26,7 +26,7 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
             continue;
         };
         let mut report = |problem: String, help: &str| {
-            errors.push(Diagnostic::at(problem, spec.what.span(), help))
+            errors.push(Diagnostic::at(problem, spec.what.span(), help));
         };
         match &fault.effect {
             FaultEffect::Link { ends, .. } if !is_used(case, ends) => report(
@@ -40,7 +40,7 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
                     "clock faults have no effect: no namespace orders its writes by clocks"
                         .to_owned(),
                     "set conflicts.clock or conflicts.hybrid-clock in a namespace",
-                )
+                );
             }
             FaultEffect::Purges { to, .. } if !is_purged(case, to.as_deref()) => report(
                 "purge losses have no effect: no purges are sent".to_owned(),
@@ -55,7 +55,7 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
                         case.locations[at[0].index()].name
                     ),
                     "add servers, such as [site.slow] at = \"FRA\", service.replica_read = \"1ms\"; or use `added`",
-                )
+                );
             }
             FaultEffect::Site {
                 at,

@@ -19,7 +19,10 @@ pub(crate) fn check_lists<'a>(
         .conflicts
         .as_ref()
         .is_some_and(|rule| rule.get_ref().merges());
-    let quota = spec.quota.as_ref().map(|quota| quota.get_ref());
+    let quota = spec
+        .quota
+        .as_ref()
+        .map(edgelag_core::base::Spanned::get_ref);
     for (clients, population) in clients {
         if let Some(keys) = &clients.keys_per_list {
             if !KEYS.contains(keys.get_ref()) {

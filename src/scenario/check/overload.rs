@@ -270,7 +270,7 @@ pub(super) fn replicas_asked(namespace: &Namespace, from: LocationIx) -> Vec<(Lo
             RngStream::of_trial(0, draw),
         );
         policy.asked(&exchange, placement, |asked| {
-            requests[usize::from(asked)] += 1.0 / f64::from(DRAWS)
+            requests[usize::from(asked)] += 1.0 / f64::from(DRAWS);
         });
     }
     placement

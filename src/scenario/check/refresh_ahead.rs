@@ -29,9 +29,10 @@ pub(crate) fn check_refresh_ahead(
                 node.map_or_else(|| spec.span(), |node| node.span.clone())
             };
             let problem = format!("`refresh_ahead` is {refresh_ahead}, but the TTL is only {ttl}");
-            let (first, second) = match is_in_preset(document, &place("ttl")) {
-                true => ("refresh_ahead", "ttl"),
-                false => ("ttl", "refresh_ahead"),
+            let (first, second) = if is_in_preset(document, &place("ttl")) {
+                ("refresh_ahead", "ttl")
+            } else {
+                ("ttl", "refresh_ahead")
             };
             let problem =
                 Diagnostic::new(problem, place(first), "").with_secondary(place(second), "");

@@ -113,15 +113,16 @@ pub(crate) fn beyond_limits(case: &Case) -> impl Iterator<Item = (String, String
 /// `25 MiB`.
 fn format_bytes(bytes: Bytes) -> String {
     let is_binary = bytes.as_u64() > 0 && bytes.as_u64().is_multiple_of(1024);
-    let (factor, units) = match is_binary {
-        true => (1024.0, ["B", "KiB", "MiB", "GiB"]),
-        false => (1000.0, ["B", "kB", "MB", "GB"]),
+    let (factor, units) = if is_binary {
+        (1024.0, ["B", "KiB", "MiB", "GiB"])
+    } else {
+        (1000.0, ["B", "kB", "MB", "GB"])
     };
     let (mut value, mut unit) = (bytes.as_u64() as f64, 0);
     while value >= factor && unit + 1 < units.len() {
         (value, unit) = (value / factor, unit + 1);
     }
-    let decimals = if value >= 100.0 { 0 } else { 1 };
+    let decimals = usize::from(value < 100.0);
     let number = format!("{value:.decimals$}");
     format!(
         "{} {}",

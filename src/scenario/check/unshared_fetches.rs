@@ -97,9 +97,12 @@ fn fetch_seconds(case: &Case, namespace: &Namespace, delays: &MeanDelays, from: 
     let coordinator = namespace
         .policy
         .coordinator(ExchangeKind::Read, from, &namespace.placement);
-    let hop = |from, to| match from == to {
-        true => 0.0,
-        false => delays.round_trip([Leg::Request, Leg::Response], from, to),
+    let hop = |from, to| {
+        if from == to {
+            0.0
+        } else {
+            delays.round_trip([Leg::Request, Leg::Response], from, to)
+        }
     };
     let service =
         |at: LocationIx| case.station(at)?.mean_service[ServiceKind::ReplicaRead as usize];

@@ -106,13 +106,14 @@ pub(crate) fn read_base(
         ));
     }
     let bytes = match base.strip_prefix("preset:") {
-        Some(preset) => match preset_named(preset) {
-            Some(known) => known.text.as_bytes().to_vec(),
-            None => {
+        Some(preset) => {
+            if let Some(known) = preset_named(preset) {
+                known.text.as_bytes().to_vec()
+            } else {
                 let help = suggest_preset(preset, "preset:");
                 return Err(to_failure(format!("unknown preset `{preset}`"), &help));
             }
-        },
+        }
         None if !base.ends_with(".toml") => {
             return Err(to_failure(
                 format!("`{base}` is not a scenario file"),
@@ -125,9 +126,10 @@ pub(crate) fn read_base(
     };
     let base_folder = Path::new(base).parent().unwrap_or(Path::new(""));
     let base_files = |name: &str| files(&base_folder.join(name).to_string_lossy());
-    let document = match base.starts_with("preset:") {
-        true => Document::from_bytes(base, &bytes)?,
-        false => Document::from_private_bytes(base, &bytes)?,
+    let document = if base.starts_with("preset:") {
+        Document::from_bytes(base, &bytes)?
+    } else {
+        Document::from_private_bytes(base, &bytes)?
     };
     let mut merged = layered(base, document, &base_files, seen)?;
     // The sliders of a scenario belong to its own question.

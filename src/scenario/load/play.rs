@@ -56,7 +56,7 @@ fn settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, Diagn
                        mut keys, values, ..
                    }| {
         Some(PlaySetting {
-            path: keys.pop()?.0.to_string(),
+            path: keys.pop()?.0.clone(),
             values,
         })
     };

@@ -49,35 +49,33 @@ fn with_sources(document: &Document) -> String {
 }
 
 fn write_values(path: &str, node: &Node, document: &Document, text: &mut String) {
-    match node.as_table().filter(|table| !table.is_empty()) {
-        Some(table) => {
-            for entry in table {
-                write_values(
-                    &format!("{path}.{}", quoted(&entry.key)),
-                    &entry.node,
-                    document,
-                    text,
-                );
-            }
+    if let Some(table) = node.as_table().filter(|table| !table.is_empty()) {
+        for entry in table {
+            write_values(
+                &format!("{path}.{}", quoted(&entry.key)),
+                &entry.node,
+                document,
+                text,
+            );
         }
-        None => {
-            let value = format!("{path} = {}", node.to_inline());
-            let source = document
-                .sources()
-                .locate(&node.span)
-                .map_or_else(String::new, source);
-            let _ = writeln!(text, "{value:SOURCE_COLUMN$}  # {source}");
-        }
+    } else {
+        let value = format!("{path} = {}", node.to_inline());
+        let source = document
+            .sources()
+            .locate(&node.span)
+            .map_or_else(String::new, source);
+        let _ = writeln!(text, "{value:SOURCE_COLUMN$}  # {source}");
     }
 }
 
 /// The name of the text with the line of the place.
 fn source(Located { name, text, range }: Located) -> String {
-    match text.contains('\n') {
-        true => format!(
+    if text.contains('\n') {
+        format!(
             "{name}, line {}",
             text[..range.start].matches('\n').count() + 1
-        ),
-        false => name.to_owned(),
+        )
+    } else {
+        name.to_owned()
     }
 }

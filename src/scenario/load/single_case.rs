@@ -28,25 +28,22 @@ impl Scenario {
             .get(case)
             .into_iter()
             .flat_map(|case| case.futures.settings(trial));
-        match self.variants.get(case) {
-            Some(selected) => {
-                let variant = (!self.resolved.is_empty()).then(|| selected.name.clone());
-                SingleCase {
-                    text: selected.resolved.clone(),
-                    settings: drawn.collect(),
-                    variant,
-                }
+        if let Some(selected) = self.variants.get(case) {
+            let variant = (!self.resolved.is_empty()).then(|| selected.name.clone());
+            SingleCase {
+                text: selected.resolved.clone(),
+                settings: drawn.collect(),
+                variant,
             }
-            None => {
-                let settings = point_settings(&self.resolved, case)
-                    .into_iter()
-                    .chain(drawn)
-                    .collect();
-                SingleCase {
-                    text: self.resolved.clone(),
-                    settings,
-                    variant: None,
-                }
+        } else {
+            let settings = point_settings(&self.resolved, case)
+                .into_iter()
+                .chain(drawn)
+                .collect();
+            SingleCase {
+                text: self.resolved.clone(),
+                settings,
+                variant: None,
             }
         }
     }

@@ -155,7 +155,7 @@ impl SweepKeys {
                 .push(Diagnostic::at(problem, node.span.clone(), help));
             return;
         };
-        for entry in table.iter() {
+        for entry in table {
             let key_path = if path.is_empty() {
                 entry.key.clone()
             } else {

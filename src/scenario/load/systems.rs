@@ -221,15 +221,16 @@ fn on_system(
         files,
         &mut vec![format!("{COMPARE}.systems")],
     );
-    let base = base.map_err(|error| match is_preset {
-        true => {
+    let base = base.map_err(|error| {
+        if is_preset {
             let help = "to use a scenario file, add its extension .toml";
             Failure {
                 diagnostics: with_help(error.diagnostics, help),
                 ..error
             }
+        } else {
+            error
         }
-        false => error,
     })?;
     Ok(Document::layer(
         only_system(base, name, workload, notes)?,

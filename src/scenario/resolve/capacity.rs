@@ -40,7 +40,7 @@ impl CacheSpec {
     ) -> Option<Capacity> {
         let errors_before = errors.len();
         let mut report = |problem: String, place: Range<usize>, help: &str| {
-            errors.push(Diagnostic::at(problem, place, help))
+            errors.push(Diagnostic::at(problem, place, help));
         };
         let limit = match (&self.bytes, &self.entries) {
             (Some(bytes), None) => Some((Limit::Bytes(bytes.get_ref().as_u64()), bytes.span())),

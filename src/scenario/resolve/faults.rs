@@ -472,14 +472,15 @@ impl Draft {
             }
         };
         // One fault at all locations, or one at each.
-        let faults =
-            |at: Vec<LocationIx>, effect_at: &dyn Fn(Vec<LocationIx>) -> FaultEffect| match each {
-                false => vec![fault(effect_at(at), None)],
-                true => at
-                    .into_iter()
+        let faults = |at: Vec<LocationIx>, effect_at: &dyn Fn(Vec<LocationIx>) -> FaultEffect| {
+            if each {
+                at.into_iter()
                     .map(|location| fault(effect_at(vec![location]), Some(location)))
-                    .collect(),
-            };
+                    .collect()
+            } else {
+                vec![fault(effect_at(at), None)]
+            }
+        };
         match effect {
             DraftEffect::Link {
                 from,

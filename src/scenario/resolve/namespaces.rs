@@ -55,19 +55,15 @@ impl NamedLocations {
         if let Some(place) = spec.replication.get_ref().named_location() {
             errors.extend(places.one(place, spec.replication.span()).err());
         }
-        let upper = spec
-            .cache
-            .upper
-            .as_ref()
-            .and_then(|upper| match &upper.get_ref().at {
-                Some(at) => Some(places.list(at, errors)),
-                None => {
-                    let problem =
-                        Diagnostic::new("the upper tier has no locations", upper.span(), "");
-                    errors.push(problem.with_help("list them: at = [\"IAD\", \"FRA\", \"SIN\"]"));
-                    None
-                }
-            });
+        let upper = spec.cache.upper.as_ref().and_then(|upper| {
+            if let Some(at) = &upper.get_ref().at {
+                Some(places.list(at, errors))
+            } else {
+                let problem = Diagnostic::new("the upper tier has no locations", upper.span(), "");
+                errors.push(problem.with_help("list them: at = [\"IAD\", \"FRA\", \"SIN\"]"));
+                None
+            }
+        });
         if let (Some(upper), None) = (&spec.cache.upper, &spec.cache.edge) {
             let problem = Diagnostic::new("an upper tier needs an edge tier", upper.span(), "");
             errors.push(
@@ -146,11 +142,10 @@ impl NamedLocations {
             ));
         }
         if let Some(catch_up) = &spec.catch_up
-            && let Some(problem) = match policy.capabilities().resends_missed {
-                true => catch_up.get_ref().problem(),
-                false => Some(
-                    "`catch_up` has no effect, because this policy does not resend missed writes",
-                ),
+            && let Some(problem) = if policy.capabilities().resends_missed {
+                catch_up.get_ref().problem()
+            } else {
+                Some("`catch_up` has no effect, because this policy does not resend missed writes")
             }
         {
             errors.push(Diagnostic::new(problem, catch_up.span(), ""));

@@ -102,9 +102,10 @@ fn network(
             let world = HubGraph::world();
             let approaches: Vec<HubDistances> =
                 ends.into_iter().map(|end| world.approach(end)).collect();
-            let between = |a: LocationIx, b: LocationIx| match a == b {
-                true => RTT_WITHIN_A_LOCATION,
-                false => {
+            let between = |a: LocationIx, b: LocationIx| {
+                if a == b {
+                    RTT_WITHIN_A_LOCATION
+                } else {
                     let (a, b) = (&approaches[a], &approaches[b]);
                     Span::from_millis_f64(world.round_trip_ms(geo.profile, a, b))
                 }

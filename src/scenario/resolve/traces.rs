@@ -252,9 +252,10 @@ fn ignored_columns_warning(columns: &[String], file: &str) -> Option<String> {
         .take(MAX_LISTED_COLUMNS)
         .map(quoted)
         .collect();
-    let ttl = match columns.iter().any(|name| name == "ttl") {
-        true => ": the namespace has no edge cache",
-        false => "",
+    let ttl = if columns.iter().any(|name| name == "ttl") {
+        ": the namespace has no edge cache"
+    } else {
+        ""
     };
     match columns.len() - listed.len() {
         _ if listed.is_empty() => None,

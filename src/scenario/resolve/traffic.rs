@@ -129,7 +129,7 @@ fn trace_traffic(
     errors: &mut Vec<Diagnostic>,
 ) -> Traffic {
     let mut report = |problem: &str, place: Range<usize>, help: &str| {
-        errors.push(Diagnostic::at(problem, place, help))
+        errors.push(Diagnostic::at(problem, place, help));
     };
     if let Some(mix) = &spec.mix {
         let help = "remove `mix`; in a trace without a column of operations, all rows are reads";
@@ -185,9 +185,10 @@ fn trace_traffic(
     let mut streams = Vec::new();
     for (&location, share) in context.at.iter().zip(shares) {
         cumulative += share / total;
-        let (mix, rows) = match checked.names_locations {
-            true => (checked.at(location).0, checked.at(location).1 as f64),
-            false => (mix, rows * share / total),
+        let (mix, rows) = if checked.names_locations {
+            (checked.at(location).0, checked.at(location).1 as f64)
+        } else {
+            (mix, rows * share / total)
         };
         checked.trace.location_shares.push((location, cumulative));
         streams.push(Stream::new(
@@ -302,9 +303,10 @@ fn daily_patterns(
         errors.push(Diagnostic::at(problem, day.span(), help));
     }
     let longitude = |location| {
-        place(location)
-            .coordinates
-            .map_or(0.0, |coordinates| coordinates.longitude_deg())
+        place(location).coordinates.map_or(
+            0.0,
+            edgelag_core::base::geography::Coordinates::longitude_deg,
+        )
     };
     at.iter()
         .map(|location| day.get_ref().at(longitude(location)))

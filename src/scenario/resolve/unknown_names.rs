@@ -42,9 +42,12 @@ fn unknown_locations(document: &Document) -> Vec<Diagnostic> {
     let names = lists.flat_map(|list| list.as_array().unwrap_or(std::slice::from_ref(list)));
     let names = names.filter_map(|name| Some((name.as_str()?, name.span.clone())));
     names
-        .filter_map(|(name, place)| match locations.is_group(name) {
-            true => None,
-            false => locations.one(name, place).err(),
+        .filter_map(|(name, place)| {
+            if locations.is_group(name) {
+                None
+            } else {
+                locations.one(name, place).err()
+            }
         })
         .collect()
 }

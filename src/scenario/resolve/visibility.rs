@@ -72,11 +72,11 @@ pub(crate) fn visibility(
         probed_share: share(delays.len() * from.len()),
         // Writes that are not sent to all replicas never spread. And if replicas answer reads with
         // other versions than they hold, their state does not show what a location would serve.
-        followed_share: match capabilities.reaches_all
-            && capabilities.reads != ReadPath::OtherVersion
+        followed_share: if capabilities.reaches_all && capabilities.reads != ReadPath::OtherVersion
         {
-            true => share(readers.len()),
-            false => Probability::ZERO,
+            share(readers.len())
+        } else {
+            Probability::ZERO
         },
         follow_until: context.horizon.before(lifetime).max(Time::ZERO),
         delays,

@@ -139,7 +139,7 @@ pub fn nearest<'a, C: AsRef<str>>(name: &str, candidates: &'a [C]) -> Option<&'a
     let max_distance = (length / 3).clamp(1, 3);
     candidates
         .iter()
-        .map(|candidate| candidate.as_ref())
+        .map(std::convert::AsRef::as_ref)
         .filter(|candidate| {
             candidate
                 .chars()

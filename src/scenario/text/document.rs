@@ -273,7 +273,7 @@ fn is_in_toml_order(table: &Table) -> bool {
     table.iter().is_sorted_by_key(is_table)
         && table
             .iter()
-            .flat_map(|entry| entry.node.as_table())
+            .filter_map(|entry| entry.node.as_table())
             .all(is_in_toml_order)
 }
 

@@ -8,24 +8,21 @@ pub(super) fn question(text: &str) -> String {
         .filter(|line| !line.starts_with(":schema"))
         .map(str::trim)
         .collect();
-    match comment.iter().position(|line| line.starts_with(LABEL)) {
-        Some(at) => {
-            let first = comment[at].strip_prefix(LABEL).unwrap_or_default();
-            let rest = comment[at + 1..]
-                .iter()
-                .copied()
-                .take_while(|line| !line.is_empty() && !is_label(line));
-            join_lines([first].into_iter().chain(rest))
-        }
-        None => {
-            let paragraph = comment.iter().copied().skip_while(|line| line.is_empty());
-            let joined = join_lines(paragraph.take_while(|line| !line.is_empty()));
-            let end = [". ", "? ", "! "]
-                .iter()
-                .filter_map(|stop| joined.find(stop))
-                .min();
-            end.map_or_else(|| joined.clone(), |end| joined[..=end].to_owned())
-        }
+    if let Some(at) = comment.iter().position(|line| line.starts_with(LABEL)) {
+        let first = comment[at].strip_prefix(LABEL).unwrap_or_default();
+        let rest = comment[at + 1..]
+            .iter()
+            .copied()
+            .take_while(|line| !line.is_empty() && !is_label(line));
+        join_lines([first].into_iter().chain(rest))
+    } else {
+        let paragraph = comment.iter().copied().skip_while(|line| line.is_empty());
+        let joined = join_lines(paragraph.take_while(|line| !line.is_empty()));
+        let end = [". ", "? ", "! "]
+            .iter()
+            .filter_map(|stop| joined.find(stop))
+            .min();
+        end.map_or_else(|| joined.clone(), |end| joined[..=end].to_owned())
     }
 }
 

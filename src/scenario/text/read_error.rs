@@ -126,9 +126,10 @@ impl ReadError {
                 span,
                 format!("not a key of {parent_name}"),
             )
-            .with_help(match known.is_empty() {
-                true => "no keys are allowed here".to_owned(),
-                false => suggestion(name, known, "keys"),
+            .with_help(if known.is_empty() {
+                "no keys are allowed here".to_owned()
+            } else {
+                suggestion(name, known, "keys")
             }),
             Kind::UnknownChoice { name, known } => Diagnostic::new(
                 format!("unknown choice `{name}`"),

@@ -182,9 +182,10 @@ impl<'s> Store<'s> {
             StoreRequest::Advance(span, reply) => {
                 // Simultaneous requests add up.
                 let from = self.advancing.last().map_or(self.live.now(), |(to, _)| *to);
-                match from + span > self.horizon() {
-                    true => drop(reply.send(Err(beyond_horizon()))),
-                    false => self.advancing.push((from + span, reply)),
+                if from + span > self.horizon() {
+                    drop(reply.send(Err(beyond_horizon())))
+                } else {
+                    self.advancing.push((from + span, reply))
                 }
             }
             StoreRequest::SetPace(pace, reply) => {

@@ -38,9 +38,10 @@ fn object(key: u32) -> Object {
 fn ask(room: &mut BoundedCache, (key, size): (u32, u64)) -> bool {
     let object = object(key);
     let hit = room.contains(object);
-    match hit {
-        true => room.record_use(object),
-        false => drop(room.store(object, Bytes::new(size), 0, &mut Vec::new())),
+    if hit {
+        room.record_use(object)
+    } else {
+        drop(room.store(object, Bytes::new(size), 0, &mut Vec::new()))
     }
     hit
 }

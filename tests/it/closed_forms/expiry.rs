@@ -91,9 +91,10 @@ fn caches_serve_an_expired_value_until_their_entries_end() {
             0.0,
         );
         let edge = found.share(|tally| (tally.all.causes[Cause::EdgeCache as usize], reads(tally)));
-        match serves_expired {
-            true => agrees_within(0.03, "stale by expiry", edge, by_expiry, 0.0),
-            false => assert_eq!(edge.value, 0.0),
+        if serves_expired {
+            agrees_within(0.03, "stale by expiry", edge, by_expiry, 0.0)
+        } else {
+            assert_eq!(edge.value, 0.0)
         }
         // An entry that was stored just before the expiry ends T later.
         assert_eq!(found.overdue_by(10.0).value, 0.0);

@@ -179,7 +179,7 @@ fn hedging_after_a_quantile_repeats_one_read_in_twenty() {
     let noise = (0.05f64 * 0.95 / 25_000.0).sqrt();
     agrees_within(0.01, "hedged", found.read("hedges", "mean"), 0.05, noise);
     let [wait, last] = [20.0f64, 100.0].map(|odds| 10.0 * odds.ln());
-    let expected = (wait + last) / 2.0;
+    let expected = f64::midpoint(wait, last);
     let slack = RESOLUTION * expected + 10.0 * noise / 0.05 / 2.0;
     agrees_within(
         0.01,

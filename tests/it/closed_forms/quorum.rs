@@ -73,7 +73,7 @@ fn a_second_request_after_a_percentile_shortens_the_tail() {
         )
         .readers("hub", "100/s");
     let [wait, last] = [20.0f64, 100.0].map(|odds| 10.0 * odds.ln());
-    let expected = (wait + last) / 2.0;
+    let expected = f64::midpoint(wait, last);
     // The standard deviation of the quantile after 2,000 reads.
     let slack = RESOLUTION * expected + 10.0 * (0.05f64 * 0.95 / 2_000.0).sqrt() / 0.05 / 2.0;
     agrees_within(

@@ -147,9 +147,10 @@ fn a_background_refresh_gets_the_fresh_entry_of_the_upper_cache() {
         ("stale_while_revalidate = '10s'", true, 3),
         ("refresh_ahead = '1s'", true, 2),
     ] {
-        let upper = match with_edge {
-            true => "cache.upper = { ttl = '20s', at = ['origin'], refresh_with_edge = true }",
-            false => "cache.upper = { ttl = '20s', at = ['origin'] }",
+        let upper = if with_edge {
+            "cache.upper = { ttl = '20s', at = ['origin'], refresh_with_edge = true }"
+        } else {
+            "cache.upper = { ttl = '20s', at = ['origin'] }"
         };
         let text = edge_and_origin("11000s", &format!("ttl = '2500ms', {refresh}"))
             .with(upper)

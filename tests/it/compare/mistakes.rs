@@ -54,7 +54,7 @@ fn one_variant() {
     says(
         "compare s.toml",
         "[variant.fast]\n\"namespace.kv.cache.edge.ttl\" = \"1s\"\n",
-        r#"
+        r"
 error: `fast` is the only variant; a comparison needs at least two
   --> s.toml:19:10
    |
@@ -62,7 +62,7 @@ error: `fast` is the only variant; a comparison needs at least two
    |          ^^^^
    |
    = help: add an empty variant for the unchanged scenario: [variant.baseline]
-"#,
+",
     );
 }
 
@@ -174,7 +174,7 @@ fn a_sweep_within_a_comparison() {
     says(
         "compare s.toml small.toml",
         "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"3s\"]\n",
-        r#"
+        r"
 error: `s` cannot be one side of a comparison: it has a `sweep` table
   --> s.toml:19:1
    |
@@ -182,7 +182,7 @@ error: `s` cannot be one side of a comparison: it has a `sweep` table
    | ^^^^^^^
    |
    = help: set the key in each [variant.NAME] instead, or remove the sweep: --set sweep={}
-"#,
+",
     );
 }
 
@@ -191,7 +191,7 @@ fn several_files_one_of_which_has_variants() {
     says(
         "compare small.toml s.toml",
         "[variant.a]\n[variant.b]\n",
-        r#"
+        r"
 error: `s` cannot be one side of a comparison: it has a `variant` table
   --> s.toml:19:2
    |
@@ -199,7 +199,7 @@ error: `s` cannot be one side of a comparison: it has a `variant` table
    |  ^^^^^^^
    |
    = help: compare the variants of one scenario, or several scenarios without variants
-"#,
+",
     );
 }
 
@@ -231,7 +231,7 @@ fn no_namespace_in_common() {
         .run()
         .exits(2)
         .prints_nothing();
-    let expected = r#"error: `small` and `log` have no namespace name in common
+    let expected = r"error: `small` and `log` have no namespace name in common
  --> log.toml:9:2
   |
 9 | [namespace.log]
@@ -239,7 +239,7 @@ fn no_namespace_in_common() {
   |
   = help: only namespaces with the same name are compared: `small` has kv, `log` has log
   = help: to compare systems under one workload: edgelag compare SCENARIO --on SYSTEM,SYSTEM
-"#;
+";
     assert_eq!(ran.stderr(), expected);
 }
 

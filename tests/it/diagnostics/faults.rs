@@ -48,7 +48,7 @@ fn a_fault_that_does_nothing() {
             "clock faults have no effect: no namespace orders its writes by clocks",
         ),
         (
-            r#"what.purge-loss = {}"#,
+            r"what.purge-loss = {}",
             "purge losses have no effect: no purges are sent",
         ),
         (

@@ -246,9 +246,10 @@ impl Draw {
             0 => format!("{:?}", self.some_cities(3)),
             _ => "\"edges\"".to_owned(),
         };
-        let arrivals = match self.with_trace && self.coin() {
-            true => self.rates(),
-            false => format!("arrivals.every = {}", self.time(&[1, 4, 5, 10, 10, 20])),
+        let arrivals = if self.with_trace && self.coin() {
+            self.rates()
+        } else {
+            format!("arrivals.every = {}", self.time(&[1, 4, 5, 10, 10, 20]))
         };
         let crowd = if mix.contains("read") && self.from(0, 3) == 0 {
             self.crowd()
@@ -267,9 +268,10 @@ impl Draw {
     /// Arrivals of all kinds.
     fn rates(&mut self) -> String {
         let rate = self.from(50, 500);
-        let day = match self.coin() {
-            true => "day.sine = { peak = \"20h\", night = 0.2, starts = \"9h\" }\n",
-            false => "",
+        let day = if self.coin() {
+            "day.sine = { peak = \"20h\", night = 0.2, starts = \"9h\" }\n"
+        } else {
+            ""
         };
         match self.from(0, 2) {
             0 => format!(

@@ -41,7 +41,7 @@ fn gates_on_exact_values_pass_or_fail() {
             r#"['latency{op="read",location="SIN"}.mean > 79ms', 'latency.max < 81ms']"#,
             0,
         ),
-        (r#"['latency.max < 79ms', 'stale_rate == 0']"#, 1),
+        (r"['latency.max < 79ms', 'stale_rate == 0']", 1),
         ("['operations > 1000/s']", 1),
         ("['availability >= 99.9%']", 3),
         (
@@ -149,7 +149,7 @@ fn each_variant_has_its_own_verdicts() {
     let verdicts: Vec<&str> = table
         .lines()
         .skip(1)
-        .flat_map(|line| line.split(',').nth(14))
+        .filter_map(|line| line.split(',').nth(14))
         .collect();
     assert!(
         table.contains("near") && table.contains(",pass,") && table.contains(",fail,"),

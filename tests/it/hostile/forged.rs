@@ -166,7 +166,7 @@ fn trials_with_invalid_dimensions_are_refused() {
         (
             "a pulse",
             change(&|trial| {
-                trial.namespaces[0].fine_timeline = Some(forged(&(nanos, nanos, &no_slices)))
+                trial.namespaces[0].fine_timeline = Some(forged(&(nanos, nanos, &no_slices)));
             }),
         ),
         (

@@ -202,13 +202,15 @@ impl Draw {
         let coordinator = self.one_of(&["\"nearest\"", "\"local\"", "{ at = \"GRU\" }"]);
         let reads_to = self.one_of(&["all", "nearest", "random"]);
         let hints = self.maybe("hints = { after = \"300ms\", retry = \"200ms\", window = \"1h\" }");
-        let anti_entropy = match self.n() > 1 && self.coin() {
-            true => format!(", anti_entropy = {}", self.contacts(self.n())),
-            false => String::new(),
+        let anti_entropy = if self.n() > 1 && self.coin() {
+            format!(", anti_entropy = {}", self.contacts(self.n()))
+        } else {
+            String::new()
         };
-        let hedge = match reads_to != "all" && r < self.n() {
-            true => self.maybe("hedge = \"30ms\""),
-            false => String::new(),
+        let hedge = if reads_to != "all" && r < self.n() {
+            self.maybe("hedge = \"30ms\"")
+        } else {
+            String::new()
         };
         let read_repair = if r == 1 && read_repair == "blocking" {
             "none"
@@ -295,15 +297,14 @@ impl Draw {
         if millis != u64::MAX {
             bounds += &format!(", age = \"{millis}ms\"");
         }
-        let policy = match waits == "nobody" && fan_out.contains("log") {
-            true => format!(
+        let policy = if waits == "nobody" && fan_out.contains("log") {
+            format!(
                 "consensus = {{ leader = \"{primary}\", reads = \"local\", bounds = {{ {bounds} }} }}"
-            ),
-            false => {
-                format!(
-                    "primary-backup = {{ primary = \"{primary}\", {fan_out}, bounds = {{ {bounds} }} }}"
-                )
-            }
+            )
+        } else {
+            format!(
+                "primary-backup = {{ primary = \"{primary}\", {fan_out}, bounds = {{ {bounds} }} }}"
+            )
         };
         (policy, versions, millis.saturating_mul(1_000_000))
     }

@@ -17,31 +17,28 @@ impl Draw {
                 }
                 down.push(place);
             }
-            let when = match self.from(0, 2) {
-                0 => {
-                    let (rate, mean) = (
-                        self.one_of(&["0.2/s", "0.6/s"]),
-                        self.one_of(&["100ms", "500ms", "2s"]),
-                    );
-                    format!("rate = \"{rate}\"\nfor.exponential.mean = \"{mean}\"")
-                }
-                _ => {
-                    let (from, lasting) =
-                        (self.from(500, 5_000), self.one_of(&[200, 1_500, 4_000]));
-                    format!("at = \"{from}ms\"\nfor = \"{lasting}ms\"")
-                }
+            let when = if self.from(0, 2) == 0 {
+                let (rate, mean) = (
+                    self.one_of(&["0.2/s", "0.6/s"]),
+                    self.one_of(&["100ms", "500ms", "2s"]),
+                );
+                format!("rate = \"{rate}\"\nfor.exponential.mean = \"{mean}\"")
+            } else {
+                let (from, lasting) = (self.from(500, 5_000), self.one_of(&[200, 1_500, 4_000]));
+                format!("at = \"{from}ms\"\nfor = \"{lasting}ms\"")
             };
-            let noticed = match is_noticed && self.coin() {
-                true => format!(
+            let noticed = if is_noticed && self.coin() {
+                format!(
                     "noticed_after = \"{}\"\n",
                     self.one_of(&["0s", "50ms", "1s", "1h"])
-                ),
-                false => String::new(),
+                )
+            } else {
+                String::new()
             };
-            let noticed = match what.contains("next-nearest") {
-                // Clients must notice the fault before it ends.
-                true => "noticed_after = \"50ms\"\n".to_owned(),
-                false => noticed,
+            let noticed = if what.contains("next-nearest") {
+                "noticed_after = \"50ms\"\n".to_owned()
+            } else {
+                noticed
             };
             tables += &format!("[fault.f{at}]\nwhat.{what}\n{when}\n{noticed}");
         }

@@ -29,12 +29,11 @@ pub(super) fn exit_codes() -> String {
     let mut codes: Vec<(&str, String)> = Vec::new();
     for line in list.lines().take_while(|line| line.starts_with("  ")) {
         let first = line.trim_start().split(' ').next().unwrap();
-        match first.parse::<u8>() {
-            Ok(_) => codes.push((first, line.trim_start()[first.len()..].trim().to_owned())),
-            Err(_) => {
-                let (_, meaning) = codes.last_mut().expect("the list starts with a code");
-                *meaning = format!("{meaning} {}", line.trim());
-            }
+        if let Ok(_) = first.parse::<u8>() {
+            codes.push((first, line.trim_start()[first.len()..].trim().to_owned()))
+        } else {
+            let (_, meaning) = codes.last_mut().expect("the list starts with a code");
+            *meaning = format!("{meaning} {}", line.trim());
         }
     }
     assert!(

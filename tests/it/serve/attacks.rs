@@ -96,7 +96,7 @@ fn other_sites_cannot_use_the_playground() {
         .unwrap()
         .unwrap();
     let checked = std::panic::catch_unwind(|| {
-        assert_closed(line.trim_start_matches("open "), "GET /", &["POST /answer"])
+        assert_closed(line.trim_start_matches("open "), "GET /", &["POST /answer"]);
     });
     play.kill().and_then(|()| play.wait()).unwrap();
     checked.unwrap();

@@ -43,13 +43,14 @@ impl Server {
         let lines = output
             .map_while(Result::ok)
             .take_while(|line| !is_last(line));
-        let ports: Vec<String> = match options.contains("--port-per-location") {
-            true => lines
+        let ports: Vec<String> = if options.contains("--port-per-location") {
+            lines
                 .filter_map(|line| {
                     Some(line.split("address = \"").nth(1)?.split('"').next()?.into())
                 })
-                .collect(),
-            false => Vec::new(),
+                .collect()
+        } else {
+            Vec::new()
         };
         Server {
             folder,

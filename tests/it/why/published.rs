@@ -150,9 +150,10 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
     let begun = find("The read in ");
     let begins = between(begun, " began at ", " s");
     let returned = find("It returned ");
-    let version = match returned.contains("It returned \"not found\"") {
-        true => 0,
-        false => recorded(between(
+    let version = if returned.contains("It returned \"not found\"") {
+        0
+    } else {
+        recorded(between(
             returned,
             "version ",
             if returned.contains("(\"not found\")") {
@@ -160,7 +161,7 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
             } else {
                 ":"
             },
-        )),
+        ))
     };
     let behind = number(between(returned, ": ", " version"));
     let rows: Vec<&Row> = answered.iter().filter(|row| row.key == key).collect();

@@ -65,16 +65,14 @@ impl Disk {
             let plan = self.0.lock().unwrap();
             plan.is_short && plan.failing_step == Some(plan.steps.len()) && bytes > 1
         };
-        match is_half {
-            // The write of the other half fails.
-            true => {
-                let mut plan = self.0.lock().unwrap();
-                plan.steps.push(Step::Write);
-                plan.failing_step = plan.failing_step.map(|at| at + 1);
-                plan.is_short = false;
-                Ok(bytes / 2)
-            }
-            false => self.step(Step::Write).map(|()| bytes),
+        if is_half {
+            let mut plan = self.0.lock().unwrap();
+            plan.steps.push(Step::Write);
+            plan.failing_step = plan.failing_step.map(|at| at + 1);
+            plan.is_short = false;
+            Ok(bytes / 2)
+        } else {
+            self.step(Step::Write).map(|()| bytes)
         }
     }
 }

@@ -24,7 +24,7 @@ impl Shifted {
         let mut own = rng.clone();
         match &self.shape {
             Shape::Exponential { mean } => {
-                places.fill_with(|| mean * standard_exponential(&mut own))
+                places.fill_with(|| mean * standard_exponential(&mut own));
             }
             Shape::Lognormal { log_median, sigma } => {
                 places.fill_with(|| standard_normal(&mut own));

@@ -284,7 +284,7 @@ mod tests {
                     snapshot,
                     expires: Time::ZERO,
                 },
-            )
+            );
         });
         let lines_read = |key: KeyId| {
             let distance =

@@ -27,9 +27,10 @@ impl<F: Copy + PartialEq> Cache<F> {
                     self.passed_writes.insert(key, Time::NEVER);
                 }
                 if let Some(entry) = self.entries.get(key) {
-                    match rules.soft {
-                        true => self.expire(key, entry.expires.min(now)),
-                        false => self.entries.remove(key),
+                    if rules.soft {
+                        self.expire(key, entry.expires.min(now))
+                    } else {
+                        self.entries.remove(key)
                     }
                     purged.push(key);
                 }

@@ -53,11 +53,12 @@ impl TryFrom<f64> for DriftPpm {
     type Error = String;
 
     fn try_from(ppm: f64) -> Result<DriftPpm, String> {
-        match (0.0..=1_000.0).contains(&ppm) {
-            true => Ok(DriftPpm(ppm)),
-            false => Err(format!(
+        if (0.0..=1_000.0).contains(&ppm) {
+            Ok(DriftPpm(ppm))
+        } else {
+            Err(format!(
                 "`drift_ppm` is {ppm} ppm; it must be from 0 to 1000"
-            )),
+            ))
         }
     }
 }
@@ -174,9 +175,10 @@ impl Clocks {
         } else {
             ticks_beyond(ticks)
         } + 1;
-        match self.is_hybrid {
-            true => stamp.max(self.latest_seen[location] + 1),
-            false => stamp,
+        if self.is_hybrid {
+            stamp.max(self.latest_seen[location] + 1)
+        } else {
+            stamp
         }
     }
 

@@ -49,11 +49,12 @@ impl TryFrom<f64> for Money {
     type Error = String;
 
     fn try_from(amount: f64) -> Result<Money, String> {
-        match (0.0..=1e9).contains(&amount) {
-            true => Ok(Money(amount)),
-            false => Err(format!(
+        if (0.0..=1e9).contains(&amount) {
+            Ok(Money(amount))
+        } else {
+            Err(format!(
                 "`{amount}` is not a price\nhelp: write US dollars, 0 or more, such as 0.50"
-            )),
+            ))
         }
     }
 }

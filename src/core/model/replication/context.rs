@@ -71,18 +71,15 @@ pub(super) fn answer(
     context: &mut PolicyContext,
 ) {
     let Exchange { key, version, .. } = *exchange;
-    let message = match message {
-        Message::Store => {
-            context.apply(replica, key, version);
-            Message::Stored { by: replica }
-        }
-        _ => {
-            let version = context.replicas.version_at(replica, key, context.now);
-            Message::ReadReply {
-                by: replica,
-                version,
-                read_at: context.now,
-            }
+    let message = if message == Message::Store {
+        context.apply(replica, key, version);
+        Message::Stored { by: replica }
+    } else {
+        let version = context.replicas.version_at(replica, key, context.now);
+        Message::ReadReply {
+            by: replica,
+            version,
+            read_at: context.now,
         }
     };
     context.effects.push(Effect::send(

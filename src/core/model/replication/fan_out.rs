@@ -91,7 +91,7 @@ impl FanOut {
         let others = (0..placement.count()).filter(|&replica| replica != from);
         match self {
             FanOut::PerKey => {
-                effects.extend(others.map(|to| send(to, lag(to), Delivery::Independent)))
+                effects.extend(others.map(|to| send(to, lag(to), Delivery::Independent)));
             }
             FanOut::Log => effects.extend(others.map(|to| send(to, lag(to), Delivery::InOrder))),
             FanOut::Snapshot(every) => {

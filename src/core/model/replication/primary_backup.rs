@@ -321,7 +321,9 @@ impl PrimaryBackup {
             reads: ReadPath::Local,
             reads_are_fresh: self.read_from == ReadFrom::Primary,
             coupled: self.bounds.map(|_| Coupling::Waits),
-            keeps_history: self.bounds.is_some_and(|bounds| bounds.needs_history()),
+            keeps_history: self
+                .bounds
+                .is_some_and(super::bounds::Bounds::needs_history),
             keeps_message_order: self.fan_out.keeps_order(),
             orders_writes: true,
             counts_versions: self.bounds.is_some_and(|bounds| bounds.versions.is_some()),

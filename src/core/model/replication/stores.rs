@@ -147,7 +147,7 @@ impl Stores {
                     message: Message::Store,
                     extra_delay: self.repair_delay(exchange, store, now, rng_stream),
                     delivery: Delivery::Independent,
-                }))
+                }));
             }
         }
     }

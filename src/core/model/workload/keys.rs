@@ -144,12 +144,13 @@ impl Keys {
 
     /// Sets the known value sizes of the first keys.
     pub fn with_sizes(self, known_sizes: &[Option<Bytes>]) -> Keys {
-        match known_sizes.iter().any(Option::is_some) {
-            true => Keys {
+        if known_sizes.iter().any(Option::is_some) {
+            Keys {
                 known: known_sizes.into(),
                 ..self
-            },
-            false => self,
+            }
+        } else {
+            self
         }
     }
 

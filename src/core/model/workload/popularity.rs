@@ -133,7 +133,7 @@ impl Popularity {
     pub fn sample_each(&self, times: &[Time], rngs: &mut [Rng], keys: &mut [KeyId]) {
         match &self.choice {
             Choice::Zipf(rank) => {
-                rank.sample_each(rngs, |index, rank| keys[index] = KeyId(rank - 1))
+                rank.sample_each(rngs, |index, rank| keys[index] = KeyId(rank - 1));
             }
             _ => {
                 for ((now, rng), key) in times.iter().zip(rngs).zip(keys) {

@@ -251,7 +251,7 @@ impl TailRanks {
     fn total(&self, first: f64) -> f64 {
         let (from, to) = (self.height(first), self.height(self.ranks));
         let slopes = self.exponent * (from / first - to / self.ranks);
-        self.area(self.ranks) - self.area(first) + (from + to) / 2.0 + slopes / 12.0
+        self.area(self.ranks) - self.area(first) + f64::midpoint(from, to) + slopes / 12.0
     }
 
     /// The result of [`TailRanks::sample`], if the approximation determines it with certainty.

@@ -99,9 +99,10 @@ impl BrokenTimeAxis {
 impl AxisSegment {
     fn x(&self, time: f64) -> f64 {
         let (left, right) = (self.left + INSET, self.right - INSET);
-        match self.to > self.from {
-            true => left + (right - left) * (time - self.from) / (self.to - self.from),
-            false => (left + right) / 2.0,
+        if self.to > self.from {
+            left + (right - left) * (time - self.from) / (self.to - self.from)
+        } else {
+            f64::midpoint(left, right)
         }
     }
 }

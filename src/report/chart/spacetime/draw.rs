@@ -116,7 +116,7 @@ fn draw_cuts(scene: &mut Scene, layout: &DiagramLayout) {
             FAINT,
             1.0,
         );
-        let at = point((left + right) / 2.0, layout.top - 5.0);
+        let at = point(f64::midpoint(left, right), layout.top - 5.0);
         scene.text(at, Anchor::Middle, TINY, GREY, &omitted_time(seconds));
     }
 }
@@ -223,7 +223,7 @@ fn draw_bar_label(scene: &mut Scene, layout: &DiagramLayout, bar: &Bar) {
 /// Draws the zigzag lines that interrupt bars and lines at a cut.
 fn draw_zigzags(scene: &mut Scene, layout: &DiagramLayout) {
     for (left, right, _) in layout.axis.cuts() {
-        let middle = (left + right) / 2.0;
+        let middle = f64::midpoint(left, right);
         for shift in [-3.0, 3.0] {
             let zigzag = (0..)
                 .map(|step| layout.top + 6.0 * f64::from(step))

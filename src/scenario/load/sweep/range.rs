@@ -55,12 +55,12 @@ impl Quantity {
                         number.is_finite() && !text[..*end].ends_with(char::is_alphabetic)
                     })?;
                 let unit = text[end..].to_owned();
-                let (number, unit) = match unit.contains(|c: char| c.is_ascii_digit()) {
-                    false => (number, unit),
-                    // Combined units such as 1h30m.
-                    true => axis::number(node)
+                let (number, unit) = if unit.contains(|c: char| c.is_ascii_digit()) {
+                    axis::number(node)
                         .filter(|(_, base)| *base == "s")
-                        .map(|(n, base)| (n, base.to_owned()))?,
+                        .map(|(n, base)| (n, base.to_owned()))?
+                } else {
+                    (number, unit)
                 };
                 Some(Quantity {
                     number,

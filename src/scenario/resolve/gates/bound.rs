@@ -59,8 +59,9 @@ fn number(text: &str, is_share: bool) -> Result<f64, String> {
     let number =
         number.ok_or_else(|| format!("`{text}` is not a number\nhelp: write e.g. {example}"))?;
     let value = number / divisor;
-    match is_share && !(0.0..=1.0).contains(&value) {
-        true => Err(format!("`{text}` is not between 0 and 1 (or 0% and 100%)")),
-        false => Ok(value),
+    if is_share && !(0.0..=1.0).contains(&value) {
+        Err(format!("`{text}` is not between 0 and 1 (or 0% and 100%)"))
+    } else {
+        Ok(value)
     }
 }

@@ -147,9 +147,10 @@ fn check_comparison(
     match decided {
         None => Ok(()),
         Some((beyond, result)) => {
-            let help = match is_share {
-                true => "use `== 0` to require that none was observed, and `== 100%` for all",
-                false => "use a value above 0",
+            let help = if is_share {
+                "use `== 0` to require that none was observed, and `== 100%` for all"
+            } else {
+                "use a value above 0"
             };
             Err(TextError::new(
                 value,
@@ -183,7 +184,7 @@ fn parse_rows(reader: &mut Reader, known: &KnownNames) -> Result<Selection, Text
         match key {
             "namespace" if name == "*" => rows.namespace = Some(name),
             "namespace" => {
-                rows.namespace = Some(find_name(&name, name_at, &known.namespaces, "namespace")?)
+                rows.namespace = Some(find_name(&name, name_at, &known.namespaces, "namespace")?);
             }
             "location" if name == "*" => {
                 let problem = "`*` could mean all locations together, or each of them";
@@ -311,15 +312,16 @@ fn find_stat(
     let known_stat = stats.iter().copied().find(|stat| *stat == name);
     known_stat.ok_or_else(|| {
         let is_for_all_locations = metric.stats.contains(&name);
-        let (problem, scope) = match is_for_all_locations {
-            true => (
+        let (problem, scope) = if is_for_all_locations {
+            (
                 format!(
                     "`{}` has no statistic `{name}` for single locations",
                     metric.name
                 ),
                 " for single locations",
-            ),
-            false => (format!("`{}` has no statistic `{name}`", metric.name), ""),
+            )
+        } else {
+            (format!("`{}` has no statistic `{name}`", metric.name), "")
         };
         TextError::new(at, problem)
             .help(format!("available statistics{scope}: {}", stats.join(", ")))
@@ -338,18 +340,17 @@ fn find_name(
     if names.contains(&name) {
         return Ok(name.to_owned());
     }
-    let help = match nearest(name, names) {
-        Some(near) => format!("did you mean `{near}`?"),
-        None => {
-            let more = names.len().saturating_sub(MAX_NAMES);
-            let more = if more > 0 {
-                format!(" and {more} more")
-            } else {
-                String::new()
-            };
-            let shown = &names[..names.len().min(MAX_NAMES)];
-            format!("available names: {}{more}", shown.join(", "))
-        }
+    let help = if let Some(near) = nearest(name, names) {
+        format!("did you mean `{near}`?")
+    } else {
+        let more = names.len().saturating_sub(MAX_NAMES);
+        let more = if more > 0 {
+            format!(" and {more} more")
+        } else {
+            String::new()
+        };
+        let shown = &names[..names.len().min(MAX_NAMES)];
+        format!("available names: {}{more}", shown.join(", "))
     };
     Err(TextError::new(at, format!("the scenario has no {kind} `{name}`")).help(help))
 }

@@ -99,10 +99,10 @@ impl<'t> Reader<'t> {
         }
         self.skip_blanks();
         let begin = self.at;
-        let name = match self.take_if('"') {
-            true => self.quoted(begin)?,
-            // Simple names need no quotes.
-            false => self.take_word("_-.:*").0.to_owned(),
+        let name = if self.take_if('"') {
+            self.quoted(begin)?
+        } else {
+            self.take_word("_-.:*").0.to_owned()
         };
         if self.at == begin {
             return Err(TextError::new(self.here(), "expected a name").help(LABELS));
@@ -124,9 +124,10 @@ impl<'t> Reader<'t> {
                     self.at += at + 1;
                     return Ok(name);
                 }
-                '\\' => match chars.next() {
-                    Some((_, c @ ('"' | '\\'))) => name.push(c),
-                    _ => {
+                '\\' => {
+                    if let Some((_, c @ ('"' | '\\'))) = chars.next() {
+                        name.push(c)
+                    } else {
                         let escape_at = self.at + at;
                         let error =
                             TextError::new(escape_at..escape_at + 1, "invalid escape in the name");
@@ -134,7 +135,7 @@ impl<'t> Reader<'t> {
                             error.help(r#"write \\ for a backslash and \" for a quote in a name"#)
                         );
                     }
-                },
+                }
                 c => name.push(c),
             }
         }

@@ -150,14 +150,14 @@ fn errors_in_assignments_are_explained() {
     );
     assert_eq!(
         set_error("client.1.at=x"),
-        r#"error: `client` has no element `1`
+        r"error: `client` has no element `1`
  --> --set:1:8
   |
 1 | client.1.at=x
   |        ^ not an index
   |
   = help: the only element is 0
-"#
+"
     );
     assert_eq!(
         set_error("locations.edges=[\"FRA\""),
@@ -170,25 +170,25 @@ fn errors_in_assignments_are_explained() {
     );
     assert_eq!(
         set_error("seed=10000000000000000000"),
-        r#"error: the integer is too large
+        r"error: the integer is too large
  --> --set:1:6
   |
 1 | seed=10000000000000000000
   |      ^^^^^^^^^^^^^^^^^^^^
   |
   = help: integers range from -9223372036854775808 to 9223372036854775807
-"#
+"
     );
     assert_eq!(
         set_error("a..b=1"),
-        r#"error: the path has an empty key
+        r"error: the path has an empty key
  --> --set:1:3
   |
 1 | a..b=1
   |   ^
   |
   = help: separate keys by dots, and quote keys with other characters than letters, digits, `-` and `_`
-"#
+"
     );
 }
 

@@ -28,7 +28,7 @@ fn assert_message(text: &str, expected: &str) {
 fn an_unknown_key_without_similar_keys_lists_all_keys() {
     assert_message(
         "horizon = \"60s\"\ncolour = 1\n",
-        r#"
+        r"
 error: unknown key `colour`
  --> s.toml:2:1
   |
@@ -36,7 +36,7 @@ error: unknown key `colour`
   | ^^^^^^ not a key of the scenario
   |
   = help: available keys: seed, horizon, locations, namespace, client
-"#,
+",
     );
 }
 
@@ -44,13 +44,13 @@ error: unknown key `colour`
 fn an_integer_out_of_range_is_reported_with_the_range() {
     assert_message(
         "horizon = \"60s\"\nnamespace.a.replication.primary-backup.backups = 256\n",
-        r#"
+        r"
 error: expected an integer from 0 to 255, found 256
  --> s.toml:2:50
   |
 2 | namespace.a.replication.primary-backup.backups = 256
   |                                                  ^^^ the value of `namespace.a.replication.primary-backup.backups`
-"#,
+",
     );
 }
 
@@ -58,13 +58,13 @@ error: expected an integer from 0 to 255, found 256
 fn a_missing_key_points_at_the_table() {
     assert_message(
         "horizon = \"60s\"\n[[client]]\nat = \"FRA\"\nreads = true\n[[client]] # second\nat = \"FRA\"\n",
-        r#"
+        r"
 error: missing key `reads`
  --> s.toml:5:1
   |
 5 | [[client]] # second
   | ^^^^^^^^^^ `reads` is required in `client.1`
-"#,
+",
     );
 }
 
@@ -100,13 +100,13 @@ error: syntax error in line 2: missing value
     );
     assert_message(
         "a = 1\na.b = 2\n",
-        r#"
+        r"
 error: syntax error in line 2: `a` is already set to a value of type integer
  --> s.toml:2:1
   |
 2 | a.b = 2
   | ^ a value of this type cannot contain keys
-"#,
+",
     );
 }
 
@@ -127,24 +127,24 @@ fn byte_order_marks_and_crlf_do_not_change_messages() {
 
 #[test]
 fn invalid_utf8_and_control_characters_are_errors() {
-    let expected = r#"error: byte 0xFF at offset 7 is not valid UTF-8
+    let expected = r"error: byte 0xFF at offset 7 is not valid UTF-8
  --> s.toml:1:7
   |
 1 | é = 'a�b'
   |       ^ invalid UTF-8
   |
   = help: save the file as UTF-8
-"#;
+";
     assert_eq!(error_message(b"\xC3\xA9 = 'a\xFFb'"), expected);
     assert_message(
         "name = 'a\0b'\n",
-        r#"
+        r"
 error: control character U+0000 in the text
  --> s.toml:1:10
   |
 1 | name = 'a\u{0}b'
   |          ^^^^^ remove it
-"#,
+",
     );
     assert_message(
         "name = \"a\\u001b]0;\"\n",

@@ -130,19 +130,19 @@ impl Draw {
     /// A quorum with anti-entropy, hints, regions or hedged reads.
     fn repaired_quorum(&mut self, replicas: &[&'static str]) -> String {
         let n = replicas.len() as u64;
-        let anti_entropy = match self.coin() {
-            true => format!(", anti_entropy = {}", self.contacts(n)),
-            false => String::new(),
+        let anti_entropy = if self.coin() {
+            format!(", anti_entropy = {}", self.contacts(n))
+        } else {
+            String::new()
         };
-        let hints = match self.coin() {
-            true => {
-                format!(
-                    ", hints = {{ after = {}, retry = {} }}",
-                    self.time(&[1, 30]),
-                    self.time(&[2, 50])
-                )
-            }
-            false => String::new(),
+        let hints = if self.coin() {
+            format!(
+                ", hints = {{ after = {}, retry = {} }}",
+                self.time(&[1, 30]),
+                self.time(&[2, 50])
+            )
+        } else {
+            String::new()
         };
         let way = match self.from(0, 2) {
             0 => {
@@ -153,9 +153,10 @@ impl Draw {
             }
             1 => {
                 let (r, w, scope) = (1, 1, self.one_of(&["local", "each"]));
-                let regions = match self.coin() {
-                    true => format!(", regions = [{:?}, {:?}]", &replicas[..1], &replicas[1..]),
-                    false => String::new(),
+                let regions = if self.coin() {
+                    format!(", regions = [{:?}, {:?}]", &replicas[..1], &replicas[1..])
+                } else {
+                    String::new()
                 };
                 format!("r = {r}, w = {w}, scope = \"{scope}\"{regions}")
             }

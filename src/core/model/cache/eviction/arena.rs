@@ -150,9 +150,10 @@ impl Arena {
                 free
             }
         };
-        match self.nodes.len() > self.groups.len() {
-            true => self.double_groups(),
-            false => self.add_to_group(at),
+        if self.nodes.len() > self.groups.len() {
+            self.double_groups()
+        } else {
+            self.add_to_group(at)
         }
         self.used_weight += weight;
         at

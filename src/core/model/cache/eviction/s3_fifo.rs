@@ -115,9 +115,10 @@ impl Policy for S3Fifo {
     fn victim(&mut self, arena: &mut Arena) -> Slot {
         self.has_evicted = true;
         loop {
-            let victim = match self.main.weight() > self.main_limit || self.small.is_empty() {
-                true => self.victim_of_main(arena),
-                false => self.victim_of_small(arena),
+            let victim = if self.main.weight() > self.main_limit || self.small.is_empty() {
+                self.victim_of_main(arena)
+            } else {
+                self.victim_of_small(arena)
             };
             if let Some(at) = victim {
                 return at;
@@ -135,9 +136,10 @@ impl Policy for S3Fifo {
     fn insert(&mut self, arena: &mut Arena, object: Object, weight: u64) {
         let at = arena.add(object, weight);
         let fills_main = !self.has_evicted && self.small.weight() >= self.small_limit;
-        match self.was_ghost || fills_main {
-            true => self.main.push(arena, at),
-            false => self.small.push(arena, at),
+        if self.was_ghost || fills_main {
+            self.main.push(arena, at)
+        } else {
+            self.small.push(arena, at)
         }
     }
 

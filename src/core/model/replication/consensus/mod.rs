@@ -177,7 +177,7 @@ impl Consensus {
     ) {
         match (at, message) {
             (Node::Replica(replica), message) => {
-                self.at_replica(replica, message, exchange, context)
+                self.at_replica(replica, message, exchange, context);
             }
             (_, Message::ReadIndexReply(version)) => {
                 let replica = self.reader(exchange, context.placement);
@@ -250,16 +250,17 @@ impl Consensus {
             .replicas
             .newest_at(exchange.key, context.now.before(age));
         context.effects.push(
-            match context
+            if context
                 .replicas
                 .version_at(replica, exchange.key, context.now)
                 >= version
             {
-                true => Effect::Reply {
+                Effect::Reply {
                     version,
                     read_at: context.now,
-                },
-                false => Effect::AwaitVersion { replica, version },
+                }
+            } else {
+                Effect::AwaitVersion { replica, version }
             },
         );
     }

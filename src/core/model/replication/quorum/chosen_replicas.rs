@@ -94,9 +94,10 @@ impl Quorum {
         exchange: &Exchange,
         placement: &Placement,
     ) -> u16 {
-        match self.sloppy && placement.is_known_down(exchange.coordinator, home) {
-            true => self.stand_in(home, placement),
-            false => home,
+        if self.sloppy && placement.is_known_down(exchange.coordinator, home) {
+            self.stand_in(home, placement)
+        } else {
+            home
         }
     }
 

@@ -210,10 +210,10 @@ impl Quorum {
                 }
             }
             (Node::Coordinator, Message::Timer(Timer::AckTimeout)) => {
-                self.store_hints(exchange, context)
+                self.store_hints(exchange, context);
             }
             (Node::Coordinator, Message::Timer(Timer::Hedge)) => {
-                self.send_hedged_read(exchange, context)
+                self.send_hedged_read(exchange, context);
             }
             (Node::Replica(replica), Message::Relay) => {
                 answer(replica, Message::Store, exchange, context);
@@ -223,7 +223,7 @@ impl Quorum {
             }
             (Node::Replica(replica), message) => answer(replica, message, exchange, context),
             (Node::Coordinator, Message::ReadReply { .. }) => {
-                self.receive_read_reply(message, exchange, context)
+                self.receive_read_reply(message, exchange, context);
             }
             (Node::Coordinator, Message::Stored { by }) if exchange.kind == ExchangeKind::Read => {
                 self.receive_repair_ack(by, exchange, context);
@@ -319,17 +319,16 @@ impl Quorum {
             .filter(needs_hint)
         {
             let stand_in = self.stand_in(home, placement);
-            let holder = match self.sloppy {
-                true => {
-                    // The stand-in may already have the write, as the stand-in for another replica.
-                    if exchange.responded & bit(stand_in) == 0 {
-                        context
-                            .effects
-                            .push(send(Node::Coordinator, stand_in, Message::Store));
-                    }
-                    Node::Replica(stand_in)
+            let holder = if self.sloppy {
+                // The stand-in may already have the write, as the stand-in for another replica.
+                if exchange.responded & bit(stand_in) == 0 {
+                    context
+                        .effects
+                        .push(send(Node::Coordinator, stand_in, Message::Store));
                 }
-                false => Node::Coordinator,
+                Node::Replica(stand_in)
+            } else {
+                Node::Coordinator
             };
             hints.schedule_delivery(holder, home, context);
         }

@@ -115,7 +115,7 @@ impl Regions {
         let mut rng = exchange.rng_stream.named("relay").rng();
         for &region in &self.0 {
             let mut send = |to, message| {
-                effects.push(Effect::send(Node::Coordinator, Node::Replica(to), message))
+                effects.push(Effect::send(Node::Coordinator, Node::Replica(to), message));
             };
             if region == own {
                 members(region).for_each(|replica| send(replica, Message::Store));

@@ -106,7 +106,7 @@ fn the_share_of_each_key_matches_the_samples() {
             assert_close(
                 shares[key as usize],
                 keys.popularity().share(KeyId(key), now),
-            )
+            );
         });
     }
 }

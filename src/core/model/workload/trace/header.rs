@@ -231,9 +231,10 @@ impl Header<'_> {
         // TTL.
         let is_twitter =
             self.names.len() == 7 && operation_kind(self.names[5].as_bytes()).is_some();
-        let columns = match is_twitter {
-            true => "time = 1, key = 2, size = 4, operation = 6, ttl = 7",
-            false => "time = 1, key = 2",
+        let columns = if is_twitter {
+            "time = 1, key = 2, size = 4, operation = 6, ttl = 7"
+        } else {
+            "time = 1, key = 2"
         };
         format!(
             "it has no header; its first line is a row\nhelp: set header = false and select columns by number: \

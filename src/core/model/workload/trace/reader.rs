@@ -202,22 +202,21 @@ impl TraceReader {
         let lower = |name: &[u8]| String::from_utf8_lossy(name).to_lowercase();
         let mut known: Vec<&[u8]> = self.locations.keys().map(Vec::as_slice).collect();
         known.sort_unstable();
-        let hint = match known.iter().find(|known| lower(known) == lower(name)) {
-            Some(similar) => format!("did you mean {}?", quoted(similar)),
-            None => {
-                let listed: Vec<String> = known
-                    .iter()
-                    .take(LISTED_LOCATIONS)
-                    .map(|known| quoted(known))
-                    .collect();
-                let more = known.len() - listed.len();
-                let more = if more > 0 {
-                    format!(" and {more} more")
-                } else {
-                    String::new()
-                };
-                format!("their locations are {}{more}", listed.join(", "))
-            }
+        let hint = if let Some(similar) = known.iter().find(|known| lower(known) == lower(name)) {
+            format!("did you mean {}?", quoted(similar))
+        } else {
+            let listed: Vec<String> = known
+                .iter()
+                .take(LISTED_LOCATIONS)
+                .map(|known| quoted(known))
+                .collect();
+            let more = known.len() - listed.len();
+            let more = if more > 0 {
+                format!(" and {more} more")
+            } else {
+                String::new()
+            };
+            format!("their locations are {}{more}", listed.join(", "))
         };
         format!("{} is not a location of the clients; {hint}", quoted(name))
     }

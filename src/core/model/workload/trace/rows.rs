@@ -118,12 +118,13 @@ impl Rows {
             line: number,
             problem,
         };
-        let text = match is_simple {
-            true => text,
-            false => match fields(text, &mut self.unquoted, &mut self.field_ranges) {
+        let text = if is_simple {
+            text
+        } else {
+            match fields(text, &mut self.unquoted, &mut self.field_ranges) {
                 Ok(text) => text,
                 Err(problem) => return Ok(Some(Err(invalid(problem)))),
-            },
+            }
         };
         let columns = &self.columns;
         if self.field_ranges.len() != columns.count {

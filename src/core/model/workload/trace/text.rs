@@ -47,9 +47,10 @@ impl Text {
                 bytes: 0,
             },
         );
-        let content = match file.fill_buf()?.starts_with(GZIP) {
-            true => Content::Packed(Box::new(MultiGzDecoder::new(file))),
-            false => Content::Plain(file),
+        let content = if file.fill_buf()?.starts_with(GZIP) {
+            Content::Packed(Box::new(MultiGzDecoder::new(file)))
+        } else {
+            Content::Plain(file)
         };
         Ok(Text {
             content,
