@@ -252,5 +252,8 @@ impl Tester<'_> {
 
 /// Parses a time of the command line.
 pub fn time(text: &str) -> Result<Span, String> {
-    parse_quantity(text).map_err(|error| error.replace("\nhelp: ", "; "))
+    parse_quantity(text).map_err(|problem| match problem.help {
+        Some(help) => format!("{}; {help}", problem.message),
+        None => problem.message,
+    })
 }

@@ -89,13 +89,13 @@ fn overview(scenario: &Scenario, text: &str) -> Overview {
 
 impl TextError {
     fn new(error: &Diagnostic, sources: &SourceMap, file: &str) -> TextError {
-        let (place, label) = &error.primary;
+        let place = &error.primary.place;
         let located = sources.locate(place).filter(|located| located.name == file);
         // The page counts in UTF-16.
         let position = |text: &str| text.encode_utf16().count();
         TextError {
             message: error.message.clone(),
-            label: label.clone(),
+            label: error.primary.text.clone().unwrap_or_default(),
             help: error.help.clone(),
             place: located.map(|located| {
                 (

@@ -11,7 +11,7 @@ pub(crate) fn check_table_names<'a>(
     let mut known_names = SimilarNames::default();
     for name in names {
         if let Err(problem) = check_name(name.get_ref()) {
-            errors.push(Diagnostic::new(problem, name.span(), ""));
+            errors.push(Diagnostic::from_problem(problem, name.span()));
         }
         if let Some(similar_name) = known_names.add(name.get_ref()) {
             let problem = format!(

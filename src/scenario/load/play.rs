@@ -93,7 +93,7 @@ fn errors_with(
         outer.start <= inner.start && inner.end <= outer.end
     };
     let is_own = |error: &Diagnostic| {
-        let (at, _) = &error.primary;
+        let at = &error.primary.place;
         is_within(at, place) || is_within(at, &value.span)
     };
     checked.err().into_iter().flatten().filter(is_own).collect()

@@ -89,6 +89,7 @@ pub(crate) fn drafts<'f>(
         let is_repeated = drafts.iter().any(|draft| draft.name == name);
         let problem = check_name(&name)
             .err()
+            .map(|problem| problem.message)
             .or_else(|| is_repeated.then(|| format!("`{name}` is listed twice")));
         if let Some(problem) = problem {
             return Err(to_failure(

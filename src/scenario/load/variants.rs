@@ -137,7 +137,7 @@ fn check_variants(
     }
     for variant in variants {
         if let Err(problem) = check_name(&variant.key) {
-            errors.push(Diagnostic::new(problem, variant.key_span.clone(), ""));
+            errors.push(Diagnostic::from_problem(problem, variant.key_span.clone()));
         }
         if let Some(similar_name) = known_names.add(&variant.key) {
             let problem = format!(

@@ -19,7 +19,7 @@ pub(crate) fn flash_crowd(
     errors: &mut Vec<Diagnostic>,
 ) -> Vec<Stream> {
     if let Err(problem) = check_name(name.get_ref()) {
-        errors.push(Diagnostic::new(problem, name.span(), ""));
+        errors.push(Diagnostic::from_problem(problem, name.span()));
     }
     let FlashSpec {
         key,

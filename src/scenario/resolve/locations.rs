@@ -65,7 +65,7 @@ impl<'a> Locations<'a> {
         let mut known_names = SimilarNames::default();
         for (name, place) in &spec.own {
             let problem = match (check_name(name.get_ref()), known_names.add(name.get_ref())) {
-                (Err(problem), _) => Some(problem),
+                (Err(problem), _) => Some(problem.message),
                 (_, Some(similar_name)) => Some(format!(
                     "the name of this location differs from `{similar_name}` only in upper and lower case"
                 )),

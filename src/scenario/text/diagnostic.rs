@@ -2,62 +2,82 @@
 
 use std::ops::Range;
 
+use edgelag_core::base::Problem;
+
 /// A range of offsets in a [`SourceMap`](super::SourceMap).
 pub type SourceRange = Range<usize>;
+
+/// Moves a place by `offset`, after its text has moved in the source map.
+pub(super) fn shift(place: &mut SourceRange, offset: usize) {
+    place.start += offset;
+    place.end += offset;
+}
 
 /// An error in a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostic {
-    /// The problem, in one line.
+    /// What is wrong, in one line.
     pub message: String,
-    /// Where it is, with a short label. An empty label shows only the marker.
-    pub primary: (SourceRange, String),
+    /// Where the error is.
+    pub primary: Label,
     /// Other places that explain the error.
-    pub secondary: Vec<(SourceRange, String)>,
-    /// How to fix it: one help line each.
+    pub secondary: Vec<Label>,
+    /// How to fix the error. Each item is shown as a line of its own.
     pub help: Vec<String>,
 }
 
+/// A place that a diagnostic underlines.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Label {
+    /// The underlined part of the source.
+    pub place: SourceRange,
+    /// A few words beside the underline.
+    pub text: Option<String>,
+}
+
+impl Label {
+    fn new(place: SourceRange, text: impl Into<String>) -> Self {
+        Self {
+            place,
+            text: non_empty(text.into()),
+        }
+    }
+}
+
+fn non_empty(text: String) -> Option<String> {
+    if text.is_empty() { None } else { Some(text) }
+}
+
 impl Diagnostic {
-    /// An error at one place.
+    /// An error with `label` beside its place. An empty label is omitted.
     pub fn new(message: impl Into<String>, place: SourceRange, label: impl Into<String>) -> Self {
+        Self::unlabelled(message, place).with_label(label)
+    }
+
+    /// An error that only underlines its place.
+    pub fn unlabelled(message: impl Into<String>, place: SourceRange) -> Self {
         Self {
             message: message.into(),
-            primary: (place, label.into()),
+            primary: Label { place, text: None },
             secondary: Vec::new(),
             help: Vec::new(),
         }
     }
 
-    /// Adds a second place.
-    pub fn with_secondary(mut self, place: SourceRange, label: impl Into<String>) -> Self {
-        self.secondary.push((place, label.into()));
-        self
-    }
-
-    /// Shifts all places by `offset`.
-    pub(crate) fn shifted(mut self, offset: usize) -> Self {
-        let secondary = self.secondary.iter_mut().map(|(place, _)| place);
-        for place in secondary.chain([&mut self.primary.0]) {
-            *place = place.start + offset..place.end + offset;
-        }
-        self
-    }
-
-    /// Adds a help line.
-    pub fn with_help(mut self, help: impl Into<String>) -> Self {
-        self.help
-            .extend(Some(help.into()).filter(|help| !help.is_empty()));
-        self
-    }
-
-    /// An error without a label at its place. `help` can be empty.
+    /// An error that underlines its place and has a line of help.
     pub(crate) fn at(
         message: impl Into<String>,
         place: SourceRange,
         help: impl Into<String>,
     ) -> Self {
-        Self::new(message, place, "").with_help(help)
+        Self::unlabelled(message, place).with_help(help)
+    }
+
+    /// The error for a problem with the value at `place`.
+    pub fn from_problem(problem: Problem, place: SourceRange) -> Self {
+        let mut diagnostic = Self::unlabelled(problem.message, place);
+        diagnostic.help.extend(problem.help);
+        diagnostic
     }
 
     /// An error from a text in which each help follows `"\nhelp: "`.
@@ -66,24 +86,66 @@ impl Diagnostic {
         let diagnostic = Self::new(parts.next().unwrap_or_default(), place, label);
         parts.fold(diagnostic, Self::with_help)
     }
+
+    /// Sets the words beside the primary place.
+    #[must_use]
+    pub fn with_label(mut self, label: impl Into<String>) -> Self {
+        self.primary = Label::new(self.primary.place, label);
+        self
+    }
+
+    /// Adds another place that explains the error.
+    #[must_use]
+    pub fn with_secondary(mut self, place: SourceRange, label: impl Into<String>) -> Self {
+        self.secondary.push(Label::new(place, label));
+        self
+    }
+
+    /// Adds a line of help. An empty line is omitted.
+    #[must_use]
+    pub fn with_help(mut self, help: impl Into<String>) -> Self {
+        if let Some(help) = non_empty(help.into()) {
+            self.help.push(help);
+        }
+        self
+    }
+
+    /// Moves all places by `offset`.
+    pub(super) fn shifted(mut self, offset: usize) -> Self {
+        shift(&mut self.primary.place, offset);
+        for label in &mut self.secondary {
+            shift(&mut label.place, offset);
+        }
+        self
+    }
 }
 
 /// One or more errors, sorted by place.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostics {
-    pub(super) list: Vec<Diagnostic>,
+    list: Vec<Diagnostic>,
 }
 
 impl Diagnostics {
-    /// `Ok` if `list` is empty; otherwise all errors, sorted by place.
+    /// Turns a list of errors, which may be empty, into a result.
+    ///
+    /// # Errors
+    /// All errors of the list, sorted by place. Equal neighbours count once.
     pub fn check(list: impl IntoIterator<Item = Diagnostic>) -> Result<(), Diagnostics> {
-        let mut list: Vec<_> = list.into_iter().collect();
+        let list: Vec<Diagnostic> = list.into_iter().collect();
         if list.is_empty() {
             return Ok(());
         }
-        list.sort_by_key(|diagnostic| diagnostic.primary.0.start);
-        list.dedup();
-        Err(Self { list })
+
+        let mut errors = Self::sorted(list);
+        errors.list.dedup();
+        Err(errors)
+    }
+
+    /// The sort is stable: errors at the same place stay in the order in which they were found.
+    fn sorted(mut list: Vec<Diagnostic>) -> Self {
+        list.sort_by_key(|diagnostic| diagnostic.primary.place.start);
+        Self { list }
     }
 
     /// The errors, sorted by place; at least one.
@@ -91,20 +153,19 @@ impl Diagnostics {
         self.list.iter()
     }
 
-    /// Shifts all places by `offset`.
-    pub(crate) fn shifted(self, offset: usize) -> Self {
-        let list = self.list.into_iter();
-        Self {
-            list: list.map(|diagnostic| diagnostic.shifted(offset)).collect(),
-        }
+    /// Combines these errors with more.
+    #[must_use]
+    pub fn and(mut self, more: impl Into<Diagnostics>) -> Self {
+        self.list.extend(more.into());
+        Self::sorted(self.list)
     }
 
-    /// Combines these errors with more.
-    pub fn and(mut self, more: impl Into<Diagnostics>) -> Self {
-        self.list.extend(more.into().list);
-        self.list
-            .sort_by_key(|diagnostic| diagnostic.primary.0.start);
-        self
+    /// Moves all places by `offset`.
+    pub(super) fn shifted(self, offset: usize) -> Self {
+        let shifted = self.into_iter().map(|error| error.shifted(offset));
+        Self {
+            list: shifted.collect(),
+        }
     }
 }
 
@@ -125,45 +186,62 @@ impl IntoIterator for Diagnostics {
     }
 }
 
-/// Longer names, in bytes, are not compared with others.
+impl<'a> IntoIterator for &'a Diagnostics {
+    type Item = &'a Diagnostic;
+    type IntoIter = std::slice::Iter<'a, Diagnostic>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.iter()
+    }
+}
+
+/// Longer names, in bytes, are not compared with others: the time for a comparison grows with the
+/// product of both lengths.
 const MAX_COMPARED_LENGTH: usize = 200;
 
-/// The candidate most similar to a misspelt `name`, if any is similar enough.
+/// The candidate most similar to a misspelt `name`, if any is similar enough. Of equally similar
+/// candidates, the first one wins.
 pub fn nearest<'a, C: AsRef<str>>(name: &str, candidates: &'a [C]) -> Option<&'a str> {
-    // The time for the comparison grows with the product of both lengths.
     if name.len() > MAX_COMPARED_LENGTH {
         return None;
     }
+
     let name = name.to_lowercase();
-    let length = name.chars().count();
-    let max_distance = (length / 3).clamp(1, 3);
     candidates
         .iter()
-        .map(std::convert::AsRef::as_ref)
-        .filter(|candidate| {
-            candidate
-                .chars()
-                .take(length + max_distance + 1)
-                .count()
-                .abs_diff(length)
-                <= max_distance
-        })
-        .map(|candidate| {
-            let distance = strsim::osa_distance(&name, &candidate.to_lowercase());
-            (distance, candidate)
-        })
-        .filter(|&(distance, candidate)| distance <= max_distance && distance < candidate.len())
-        .min_by_key(|&(distance, _)| distance)
-        .map(|(_, candidate)| candidate)
+        .map(C::as_ref)
+        .filter_map(|candidate| Some((candidate, typing_errors(&name, candidate)?)))
+        .min_by_key(|&(_, errors)| errors)
+        .map(|(candidate, _)| candidate)
 }
 
-/// The help for an unknown name: the nearest known one, or else all known ones, which are `plural`.
-pub fn suggestion<C: AsRef<str>>(name: &str, known: &[C], plural: &str) -> String {
-    match nearest(name, known) {
-        Some(near) => format!("did you mean `{near}`?"),
-        None => format!(
-            "available {plural}: {}",
-            known.iter().map(C::as_ref).collect::<Vec<_>>().join(", ")
-        ),
+/// The edit distance from `name`, in lower case, to `candidate`. `None` if it is too large for a
+/// misspelling, which has about one error in three characters, and three errors at most.
+fn typing_errors(name: &str, candidate: &str) -> Option<usize> {
+    let length = name.chars().count();
+    let max_distance = (length / 3).clamp(1, 3);
+
+    // The lengths rule out most candidates, and a very long one need not be counted to its end.
+    let candidate_length = candidate.chars().take(length + max_distance + 1).count();
+    if candidate_length.abs_diff(length) > max_distance {
+        return None;
     }
+
+    let distance = strsim::osa_distance(name, &candidate.to_lowercase());
+    let has_nothing_in_common = distance >= candidate.len();
+    if distance > max_distance || has_nothing_in_common {
+        return None;
+    }
+    Some(distance)
+}
+
+/// The help for an unknown name: the nearest known one, or else all known ones. `plural` says what
+/// they are, such as "keys".
+pub fn suggestion<C: AsRef<str>>(name: &str, known: &[C], plural: &str) -> String {
+    if let Some(similar) = nearest(name, known) {
+        return format!("did you mean `{similar}`?");
+    }
+
+    let names: Vec<&str> = known.iter().map(C::as_ref).collect();
+    format!("available {plural}: {}", names.join(", "))
 }

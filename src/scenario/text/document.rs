@@ -155,9 +155,9 @@ impl Document {
         value: Node,
         choices: &[&str],
     ) -> Result<(), Diagnostics> {
-        let at_given_place = |problem: Diagnostic| Diagnostic {
-            primary: (at.clone(), problem.primary.1),
-            ..problem
+        let at_given_place = |mut error: Diagnostic| {
+            error.primary.place = at.clone();
+            error
         };
         let mut segments = parse_path(path, 0).map_err(at_given_place)?;
         for segment in &mut segments {

@@ -26,7 +26,7 @@ mod syntax_error;
 #[cfg(test)]
 mod tests;
 
-pub use diagnostic::{Diagnostic, Diagnostics, SourceRange, nearest, suggestion};
+pub use diagnostic::{Diagnostic, Diagnostics, Label, SourceRange, nearest, suggestion};
 pub use document::{Document, split_assignment};
 pub(crate) use name::SimilarNames;
 pub use name::{check_name, escape, is_hidden, quoted};

@@ -1,51 +1,68 @@
 //! Valid names in a scenario, and escaping of text from outside.
 
-pub use edgelag_core::base::words::quoted;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+
+use edgelag_core::base::Problem;
+pub use edgelag_core::base::words::quoted;
 
 /// Maximum length of a name, in characters.
 const LENGTH_LIMIT: usize = 64;
 
 /// Checks a name that appears in tables, charts and pages. It may contain any visible characters:
 /// it is escaped on output, and no file is named after it.
-pub fn check_name(name: &str) -> Result<(), String> {
-    let length = name.chars().count();
+///
+/// # Errors
+/// The name is empty, too long, a path or `*`, or could look like another name.
+pub fn check_name(name: &str) -> Result<(), Problem> {
     if name.is_empty() {
-        return Err("a name cannot be empty".to_owned());
+        return Err(Problem::new("a name cannot be empty"));
     }
+
+    let length = name.chars().count();
     if length > LENGTH_LIMIT {
-        return Err(format!(
+        return Err(Problem::new(format!(
             "a name has at most {LENGTH_LIMIT} characters, but this one has {length}"
-        ));
+        )));
     }
-    if name
-        .split(['/', '\\'])
-        .any(|part| matches!(part, "." | ".."))
-        || name.starts_with(['/', '\\'])
-    {
-        return Err(format!(
+
+    if is_path(name) {
+        return Err(Problem::new(format!(
             "`{}` is a path and cannot be used as a name",
             escape(name)
-        ));
+        )));
     }
     if name == "*" {
-        return Err("`*` stands for all locations and cannot be used as a name".to_owned());
-    }
-    if name.trim() != name {
-        return Err(format!(
-            "the name `{}` starts or ends with a space",
-            escape(name)
+        return Err(Problem::new(
+            "`*` stands for all locations and cannot be used as a name",
         ));
     }
-    match name.chars().find_map(|c| Some((c, invalid_kind(c)?))) {
-        Some((c, invalid_kind)) => Err(format!(
-            "{invalid_kind} U+{:04X} in the name `{}`",
-            u32::from(c),
+    if name.trim() != name {
+        return Err(Problem::new(format!(
+            "the name `{}` starts or ends with a space",
             escape(name)
-        )),
-        None => Ok(()),
+        )));
     }
+
+    for character in name.chars() {
+        if let Some(kind) = invalid_kind(character) {
+            return Err(Problem::new(format!(
+                "{kind} U+{:04X} in the name `{}`",
+                u32::from(character),
+                escape(name)
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Whether the name is an absolute path, or a relative one through `.` or `..`.
+fn is_path(name: &str) -> bool {
+    const SEPARATORS: [char; 2] = ['/', '\\'];
+    name.starts_with(SEPARATORS)
+        || name
+            .split(SEPARATORS)
+            .any(|part| matches!(part, "." | ".."))
 }
 
 /// Finds names that differ only in upper and lower case.
@@ -121,7 +138,7 @@ mod tests {
 
     #[test]
     fn unsafe_names_are_rejected() {
-        let message = |name: &str| check_name(name).unwrap_err();
+        let message = |name: &str| check_name(name).unwrap_err().to_string();
         assert_eq!(message(""), "a name cannot be empty");
         assert_eq!(
             message(&"é".repeat(65)),

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use edgelag_core::base::Problem;
 use serde::Deserializer;
 use serde::de::DeserializeOwned;
 use serde::de::value::{self, StrDeserializer};
@@ -67,9 +68,10 @@ impl<'a> Reader<'a> {
 /// Parses a quantity with its unit, such as `30s`, outside of a document.
 ///
 /// # Errors
-/// The problem, followed by its advice on lines that begin with `help: `.
-pub fn parse_quantity<T: DeserializeOwned>(text: &str) -> Result<T, String> {
-    T::deserialize(StrDeserializer::<value::Error>::new(text)).map_err(|error| error.to_string())
+/// The text is no valid `T`.
+pub fn parse_quantity<T: DeserializeOwned>(text: &str) -> Result<T, Problem> {
+    T::deserialize(StrDeserializer::<value::Error>::new(text))
+        .map_err(|error| Problem::from_displayed(&error.to_string()))
 }
 
 /// Unknown keys are errors in every struct, even without `deny_unknown_fields`.

@@ -84,7 +84,10 @@ fn explain(error: &ReadError, root: &Node, name: &str, path: &[Step]) -> Diagnos
         .and_then(|table| table.get(key))
     {
         Some(off) => Diagnostic {
-            primary: (off.span.clone(), "\"off\" removes this key".to_owned()),
+            primary: super::Label {
+                place: off.span.clone(),
+                text: Some("\"off\" removes this key".to_owned()),
+            },
             ..problem
         },
         None => problem,

@@ -34,7 +34,7 @@ impl Diagnostics {
             .take(MAX_RENDERED)
             .map(|diagnostic| render(diagnostic, sources, renderer));
         let mut rendered: Vec<String> = first.collect();
-        match self.list.len() - rendered.len() {
+        match self.iter().len() - rendered.len() {
             0 => {}
             1 => rendered.push("and 1 more error\n".to_owned()),
             more => rendered.push(format!("and {more} more errors\n")),
@@ -104,14 +104,14 @@ fn excerpts<'a>(diagnostic: &'a Diagnostic, sources: &'a SourceMap) -> Vec<Excer
         .iter()
         .map(|mark| (AnnotationKind::Context, mark));
     let mut excerpts: Vec<Excerpt<'a>> = Vec::new();
-    for (kind, (place, label)) in primary.chain(secondary) {
-        let Some(Located { name, text, range }) = sources.locate(place) else {
+    for (kind, label) in primary.chain(secondary) {
+        let Some(Located { name, text, range }) = sources.locate(&label.place) else {
             continue;
         };
         let mark = Mark {
             range: within_one_line(text, range),
             kind,
-            label,
+            label: label.text.as_deref().unwrap_or_default(),
         };
         match excerpts
             .iter_mut()

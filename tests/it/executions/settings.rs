@@ -76,7 +76,7 @@ impl Drawn {
             let places = failure
                 .diagnostics
                 .iter()
-                .filter_map(|error| failure.sources.locate(&error.primary.0));
+                .filter_map(|error| failure.sources.locate(&error.primary.place));
             let starts = places
                 .filter(|place| place.name == "case.toml")
                 .map(|place| &text[..place.range.end]);
