@@ -9,7 +9,7 @@ use super::args::CheckArgs;
 use super::execution;
 use super::failure::CliError;
 use super::output::{count_locations, format_range, pluralize, print, print_scenario};
-use super::pilot::{Estimate, estimate};
+use super::pilot::{Forecast, estimate};
 use super::source::{self, Loaded};
 use edgelag_core::base::format_memory;
 use edgelag_core::case::{Case, Population};
@@ -37,7 +37,7 @@ pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
         format_range(scenario.cases.iter().map(operations_per_second)),
     );
     let threads = execution::threads(&args.execution_args);
-    let Estimate {
+    let Forecast {
         seconds,
         bytes,
         sweep_bytes,

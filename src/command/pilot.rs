@@ -14,7 +14,7 @@ use edgelag_world::{Execution, TrialError, run_trial};
 
 /// What a run needs.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Estimate {
+pub(super) struct Forecast {
     /// Time in seconds, without the report.
     pub(super) seconds: f64,
     /// Peak memory in bytes of `run` and `compare`, which keep all trials.
@@ -44,7 +44,7 @@ const PROGRAM: f64 = 12e6;
 
 /// Estimates the needs of a plan on this number of threads. Tries some of its cases with short
 /// horizons, and extends their time and memory linearly.
-pub(super) fn estimate(plan: &Plan, threads: usize) -> Estimate {
+pub(super) fn estimate(plan: &Plan, threads: usize) -> Forecast {
     let step = plan.cases.len().div_ceil(CASES).max(1);
     let tried: Vec<&Case> = plan.cases.iter().step_by(step).collect();
     let trials: usize = plan.cases.iter().map(|case| case.trials as usize).sum();
@@ -60,7 +60,7 @@ pub(super) fn estimate(plan: &Plan, threads: usize) -> Estimate {
         PROGRAM + HELD * (allocated() as f64 + running * largest + mean(|trial| trial.kept) * kept)
     };
     let cases = plan.cases.len() as f64;
-    Estimate {
+    Forecast {
         seconds: mean(|trial| trial.seconds) * trials as f64 / threads as f64,
         bytes: bytes(trials as f64),
         sweep_bytes: bytes(trials as f64 / cases + RESULTS * cases),

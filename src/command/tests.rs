@@ -10,7 +10,7 @@ use rustix::io::Errno;
 
 use super::Command;
 use super::failure::CliError;
-use super::folder::{Disk, Step};
+use super::folder::{FaultInjector, Step};
 
 const SCENARIO: &str = r#"trials = 2
 horizon = "1s"
@@ -103,7 +103,7 @@ impl Drop for TestFolder {
 fn assert_atomic(name: &str, before: &[&str], command: &str) {
     let folder = TestFolder::new(name);
     // Another test may have left its disk in this thread.
-    Disk::fail_at(usize::MAX, Errno::IO, false);
+    FaultInjector::fail_at(usize::MAX, Errno::IO, false);
     fs::create_dir_all(folder.0.join("out")).unwrap();
     before
         .iter()
@@ -122,7 +122,7 @@ fn assert_atomic(name: &str, before: &[&str], command: &str) {
     for step in 0.. {
         folder.put(&old);
         let (error, is_short) = (errors[step % 3], step % 2 == 0);
-        let disk = Disk::fail_at(step, error, is_short);
+        let disk = FaultInjector::fail_at(step, error, is_short);
         let result = folder.run(command);
         let steps = disk.steps();
         if steps.len() <= step {

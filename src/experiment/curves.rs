@@ -14,7 +14,7 @@ use edgelag_core::base::math::{log10, pow};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, LogHistogram, NamespaceTally};
-use edgelag_core::stats::{Distribution, Estimate, Resolution, pooled_quantiles};
+use edgelag_core::stats::{Estimate, Histogram, Resolution, pooled_quantiles};
 use edgelag_core::truth::Cause;
 
 /// The curves of one namespace of one case.
@@ -211,8 +211,7 @@ fn of_location(
 fn latency(tallies: &[&LocationTally], per_nine: f64) -> Vec<(OpKind, Vec<CurvePoint>)> {
     let mut all = Vec::new();
     for op in OpKind::ALL {
-        let trials: Vec<&Distribution> =
-            tallies.iter().map(|tally| &tally.op(op).latency).collect();
+        let trials: Vec<&Histogram> = tallies.iter().map(|tally| &tally.op(op).latency).collect();
         let n: u64 = trials.iter().map(|trial| trial.count()).sum();
         if n == 0 {
             continue;
@@ -241,7 +240,7 @@ fn tail_quantiles(n: u64, per_nine: f64) -> Vec<f64> {
 
 /// Logarithmically spaced points from the smallest positive value to the largest, over at most six
 /// decades. They lie at the ends of histogram buckets, so cumulative counts are exact there.
-fn grid(trials: &[&Distribution]) -> Vec<u64> {
+fn grid(trials: &[&Histogram]) -> Vec<u64> {
     const PER_DECADE: f64 = 30.0;
     const DECADES: f64 = 6.0;
     let Some(max) = trials.iter().filter_map(|trial| trial.max()).max() else {
@@ -268,7 +267,7 @@ fn point(at: f64, estimate: Option<Estimate>) -> Option<CurvePoint> {
 }
 
 fn overdue(tallies: &[&NamespaceTally], sample: &EffectiveSample) -> Vec<CurvePoint> {
-    let trials: Vec<&Distribution> = tallies.iter().map(|tally| &tally.overdue).collect();
+    let trials: Vec<&Histogram> = tallies.iter().map(|tally| &tally.overdue).collect();
     let reads: Vec<u64> = tallies
         .iter()
         .map(|tally| tally.all.op(OpKind::Read).judged.reads)
@@ -288,7 +287,7 @@ fn overdue(tallies: &[&NamespaceTally], sample: &EffectiveSample) -> Vec<CurvePo
 }
 
 /// For each point of the grid, the number of values up to it and of all values, for each trial.
-fn counts_on_grid(trials: &[&Distribution]) -> Vec<(u64, Vec<(u64, u64)>)> {
+fn counts_on_grid(trials: &[&Histogram]) -> Vec<(u64, Vec<(u64, u64)>)> {
     let grid = grid(trials);
     let by_trial = per_trial(trials, |trial| (trial.counts_up_to(&grid), trial.count()));
     let at = |(index, &nanos)| {
@@ -361,7 +360,7 @@ fn behind(
 }
 
 fn propagation(tallies: &[&NamespaceTally], sample: &EffectiveSample) -> Vec<CurvePoint> {
-    let trials: Vec<&Distribution> = tallies
+    let trials: Vec<&Histogram> = tallies
         .iter()
         .map(|tally| &tally.propagation.locations)
         .collect();

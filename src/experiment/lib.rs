@@ -42,7 +42,7 @@ use gates::evaluate_gates;
 pub use gates::{GateResult, GateVerdict, is_selected, overall_verdict};
 pub use leaders::{Leaders, are_same_latency, beats, highest, leaders, low_availabilities};
 pub use levers::{Lever, axes_without_effect, nearest_lever};
-pub use map::{Link, Location, Map, Usage, maps};
+pub use map::{Link, Map, MapLocation, Usage, maps};
 pub use precision::{MAX_ANALYSES, is_precise};
 pub use recovery::Recovery;
 pub use results::{CaseRun, Results, summarise};

@@ -23,7 +23,7 @@ pub struct Map {
     /// The namespace.
     pub namespace: String,
     /// All locations of the case, in their order.
-    pub locations: Vec<Location>,
+    pub locations: Vec<MapLocation>,
     /// The pairs of locations that exchange messages, ordered by use and location.
     pub links: Vec<Link>,
     /// The end of the warm-up in simulated seconds since the start of the trial.
@@ -42,7 +42,7 @@ pub struct Map {
 
 /// A location and its role in a namespace.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Location {
+pub struct MapLocation {
     /// The name.
     pub name: String,
     /// The coordinates, if known.
@@ -143,7 +143,7 @@ impl<'a> Traffic<'a> {
         }
     }
 
-    fn locations(&self) -> Vec<Location> {
+    fn locations(&self) -> Vec<MapLocation> {
         let Traffic {
             case, namespace, ..
         } = self;
@@ -173,7 +173,7 @@ impl<'a> Traffic<'a> {
             {
                 roles.push("upper");
             }
-            Location {
+            MapLocation {
                 name: place.name.clone(),
                 coordinates: place.coordinates,
                 is_region: match find(&place.name) {

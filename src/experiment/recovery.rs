@@ -278,7 +278,7 @@ fn recovery_times(
             CensoredDuration::Censored(_) => f64::INFINITY,
         };
         let value = durations.iter().flatten().map(seconds).fold(0.0, f64::max);
-        SampledEstimate::of_all(Estimate {
+        SampledEstimate::without_variation(Estimate {
             value,
             interval: None,
             ..quantile.estimate

@@ -19,7 +19,7 @@ use answers::per_second;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, NamespaceTally, PROPAGATION_SHARES};
 use edgelag_core::stats::{
-    Distribution, Estimate, SampledEstimate, TrialVariation, sampled_quantiles, sampled_ratio,
+    Estimate, Histogram, SampledEstimate, TrialVariation, sampled_quantiles, sampled_ratio,
 };
 use edgelag_world::LatencyControl;
 pub use failures::FailureMetrics;
@@ -434,8 +434,8 @@ impl Table<'_> {
         self.share(OpKind::Read.name(), "fresh_at_commit", &at_once);
         // Writes that are visible immediately count as zeros, because their share varies between
         // trials.
-        let all: Vec<Distribution> = tallies.iter().map(|tally| tally.thresholds.all()).collect();
-        let all: Vec<&Distribution> = all.iter().collect();
+        let all: Vec<Histogram> = tallies.iter().map(|tally| tally.thresholds.all()).collect();
+        let all: Vec<&Histogram> = all.iter().collect();
         let quantiles = sampled_quantiles(&all, &LATENCIES.map(|(_, at)| at));
         for ((stat, _), sampled) in LATENCIES.into_iter().zip(quantiles) {
             // There is no interval if the quantile is 0 in all trials.
@@ -447,7 +447,7 @@ impl Table<'_> {
             let sampled = if has_interval {
                 sampled
             } else {
-                SampledEstimate::of_all(without_interval)
+                SampledEstimate::without_variation(without_interval)
             };
             self.add(
                 OpKind::Read.name(),
@@ -463,7 +463,7 @@ impl Table<'_> {
         &mut self,
         op: OpKind,
         metric: &'static str,
-        trials: &[&Distribution],
+        trials: &[&Histogram],
         stats: &[(&'static str, f64)],
     ) {
         let sums = per_trial(trials, |d| (d.sum() as f64 / 1e9, d.count()));
@@ -476,7 +476,7 @@ impl Table<'_> {
         &mut self,
         op: OpKind,
         metric: &'static str,
-        trials: &[&Distribution],
+        trials: &[&Histogram],
         stats: &[(&'static str, f64)],
     ) {
         let shares: Vec<f64> = stats.iter().map(|&(_, share)| share).collect();
@@ -489,7 +489,7 @@ impl Table<'_> {
     }
 
     /// Adds the observed maximum, which has no confidence interval.
-    fn maximum(&mut self, op: OpKind, metric: &'static str, trials: &[&Distribution]) {
+    fn maximum(&mut self, op: OpKind, metric: &'static str, trials: &[&Histogram]) {
         let n = trials.iter().map(|trial| trial.count()).sum();
         let max = trials.iter().filter_map(|trial| trial.max()).max();
         let estimate = max.map(|max| Estimate::without_interval(max as f64 / 1e9, trials.len(), n));
@@ -498,7 +498,7 @@ impl Table<'_> {
             metric,
             "max",
             "s",
-            estimate.map(SampledEstimate::of_all),
+            estimate.map(SampledEstimate::without_variation),
         );
     }
 }

@@ -8,7 +8,7 @@ use edgelag_core::base::math::hypot;
 use edgelag_core::case::Metric;
 use edgelag_core::dist::PercentileKey;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::stats::{Distribution, Estimate, pooled_quantiles};
+use edgelag_core::stats::{Estimate, Histogram, pooled_quantiles};
 use edgelag_measurements::Observation;
 
 /// A measured value with its prediction.
@@ -128,7 +128,7 @@ fn latency(outcome: &CaseTrials, measured: &Observation) -> Option<Estimate> {
         Some(at) => trial.namespaces[0].locations[at].as_deref(),
         None => Some(&trial.namespaces[0].all),
     });
-    let trials: Vec<&Distribution> = trials
+    let trials: Vec<&Histogram> = trials
         .map(|tally| Some(&tally?.op(operation).latency))
         .collect::<Option<_>>()?;
     Some(pooled_quantiles(&trials, &[share]).pop()?.in_unit(1e9))

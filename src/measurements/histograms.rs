@@ -6,17 +6,17 @@ use crate::{Distribution, Kind, Measured, Operation, Traffic};
 
 /// Histograms by place and operation.
 #[derive(Default)]
-pub(crate) struct Histograms(pub(crate) BTreeMap<(String, Operation), Histogram>);
+pub(crate) struct Histograms(pub(crate) BTreeMap<(String, Operation), CumulativeHistogram>);
 
 /// Cumulative counts by upper bound, and the sum of all times in nanoseconds.
 #[derive(Default)]
-pub(crate) struct Histogram {
+pub(crate) struct CumulativeHistogram {
     /// By the bits of the bound in nanoseconds, which have the order of positive numbers.
     up_to: BTreeMap<u64, f64>,
     pub(crate) sum: f64,
 }
 
-impl Histogram {
+impl CumulativeHistogram {
     /// Adds the number of samples up to a bound.
     pub(crate) fn add(&mut self, bound: f64, count: f64) {
         *self.up_to.entry(bound.max(0.0).to_bits()).or_default() += count;
@@ -38,7 +38,7 @@ impl Histograms {
 
     /// Adds all histograms, and the traffic that they show if they cover a known time.
     pub(crate) fn add_to(self, measured: &mut Measured, seconds: Option<f64>) {
-        for ((place, operation), Histogram { up_to, sum }) in self.0 {
+        for ((place, operation), CumulativeHistogram { up_to, sum }) in self.0 {
             let up_to: Vec<_> = up_to
                 .into_iter()
                 .map(|(bound, count)| (f64::from_bits(bound), count))

@@ -49,22 +49,21 @@ pub fn observations(
             if *operation == Operation::Any {
                 note("edgelag assumes that all requests are reads");
             }
-            found.extend(
-                values
-                    .statistics()
-                    .into_iter()
-                    .map(|(stat, nanos)| Observation {
-                        location: from.clone(),
-                        operation: if *operation == Operation::Write {
-                            "write"
-                        } else {
-                            "read"
-                        },
-                        metric: "latency",
-                        stat,
-                        estimate: SampledEstimate::of_all(nanos).in_unit(1e9).estimate,
-                    }),
-            );
+            found.extend(values.statistics().into_iter().map(|(stat, nanos)| {
+                Observation {
+                    location: from.clone(),
+                    operation: if *operation == Operation::Write {
+                        "write"
+                    } else {
+                        "read"
+                    },
+                    metric: "latency",
+                    stat,
+                    estimate: SampledEstimate::without_variation(nanos)
+                        .in_unit(1e9)
+                        .estimate,
+                }
+            }));
         }
         found.extend(measured.others.iter().cloned());
         if found.len() == before {

@@ -4,7 +4,7 @@ use super::csv_table::csv;
 use super::format::{csv_estimate, csv_number, csv_text};
 use super::{Report, ResultFile};
 use edgelag_core::base::geography::Coordinates;
-use edgelag_experiment::{Location, Map};
+use edgelag_experiment::{Map, MapLocation};
 
 /// The tables of locations and links; with faults also those of faults and recoveries.
 pub(super) fn tables(report: &Report) -> Vec<ResultFile> {
@@ -19,7 +19,7 @@ pub(super) fn tables(report: &Report) -> Vec<ResultFile> {
 }
 
 fn locations(report: &Report) -> ResultFile {
-    let row = |location: &Location| {
+    let row = |location: &MapLocation| {
         let degrees = |coordinate: fn(Coordinates) -> f64| {
             location
                 .coordinates

@@ -14,7 +14,7 @@ use edgelag_core::engine::Priority;
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::conflicts::UpdatesSpec;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::Source;
+use edgelag_core::truth::AnswerSource;
 
 /// A client's operation in progress. It fills one cache line.
 #[derive(Clone, Copy, Debug)]
@@ -31,7 +31,7 @@ pub(crate) struct Operation {
     pub(crate) rng_stream: RngStream,
     pub(crate) invoked: Time,
     pub(crate) snapshot: Snapshot,
-    pub(crate) source: Source,
+    pub(crate) source: AnswerSource,
     /// The next operation in the linked list of those that wait for the same fetch.
     pub(crate) next: u32,
 }
@@ -173,7 +173,7 @@ pub(crate) struct JudgedRead {
     pub(crate) measured: bool,
     pub(crate) snapshot: Snapshot,
     /// How the answer was obtained.
-    pub(crate) source: Source,
+    pub(crate) source: AnswerSource,
     /// When the answer was received.
     pub(crate) at: Time,
 }

@@ -5,7 +5,7 @@ mod mistakes;
 mod systems;
 
 use edgelag_core::base::RngStream;
-use edgelag_core::model::price::{CostItem, Part, PriceSpec};
+use edgelag_core::model::price::{CostItem, ItemPrice, PriceSpec};
 use edgelag_experiment::{self as experiment, CaseTrials, Summary};
 use edgelag_scenario::Scenario;
 use edgelag_world::Execution;
@@ -236,7 +236,7 @@ fn cost_increases_with_usage() {
         let price = toml::from_str::<PriceSpec>(&text)
             .unwrap_or_else(|error| panic!("{text}: {error}"))
             .over(None);
-        let (item, Part { tariff, .. }) = &price.parts[0];
+        let (item, ItemPrice { tariff, .. }) = &price.parts[0];
         assert_eq!(*item, CostItem::Reads);
         assert_eq!(tariff.cost(included as f64), 0.0, "{index}: {text}");
         let mut before = (0.0, 0.0);

@@ -8,7 +8,7 @@ mod seldom;
 use edgelag_core::base::LocationIx;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::Observations;
-use edgelag_core::stats::{Distribution, Estimate, quantiles};
+use edgelag_core::stats::{Estimate, Histogram, quantiles};
 use edgelag_experiment::{self as experiment, Order, Plan, Summary};
 use edgelag_world::Execution;
 
@@ -286,7 +286,7 @@ fn intervals_of_percentiles_hold_over_many_networks() {
             );
             let latency =
                 |trial: &'_ Observations| trial.namespaces[0].all.op(OpKind::Read).latency.clone();
-            let latencies: Vec<Distribution> = outcomes[0].trials.iter().map(latency).collect();
+            let latencies: Vec<Histogram> = outcomes[0].trials.iter().map(latency).collect();
             plain.push(quantiles(&latencies.iter().collect::<Vec<_>>(), &[0.99])[0]);
         }
         let mean = |estimates: &[Estimate]| {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use cap_fs_ext::{DirExt, FollowSymlinks, MetadataExt, OpenOptionsFollowExt, OpenOptionsSyncExt};
 use cap_std::fs::{Dir, FileType, Metadata, OpenOptions};
 
-use super::fault_injection::{Disk, Step};
+use super::fault_injection::{FaultInjector, Step};
 
 /// The size limit of files to read. The tables of ten thousand cases are smaller.
 const MAX_BYTES: u64 = 256 << 20;
@@ -19,14 +19,14 @@ const MAX_BYTES: u64 = 256 << 20;
 pub struct Directory {
     path: PathBuf,
     handle: Arc<Dir>,
-    disk: Disk,
+    disk: FaultInjector,
 }
 
 /// A regular file of such a folder.
 #[derive(Debug)]
 pub struct PlainFile {
     file: File,
-    disk: Disk,
+    disk: FaultInjector,
 }
 
 impl Directory {
@@ -41,7 +41,7 @@ impl Directory {
         Ok(Directory {
             path: path.to_owned(),
             handle: Arc::new(handle),
-            disk: Disk::of_this_thread(),
+            disk: FaultInjector::of_this_thread(),
         })
     }
 

@@ -4,7 +4,7 @@
 pub(crate) mod tests;
 
 #[cfg(test)]
-pub(super) use tests::Disk;
+pub(super) use tests::FaultInjector;
 
 /// A file system operation that can fail.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -19,12 +19,12 @@ pub(crate) enum Step {
 /// The real disk.
 #[cfg(not(test))]
 #[derive(Clone, Debug)]
-pub(super) struct Disk;
+pub(super) struct FaultInjector;
 
 #[cfg(not(test))]
-impl Disk {
-    pub(super) fn of_this_thread() -> Disk {
-        Disk
+impl FaultInjector {
+    pub(super) fn of_this_thread() -> FaultInjector {
+        FaultInjector
     }
 
     /// Called before each step.

@@ -22,6 +22,6 @@ mod single_file;
 
 pub use directory::{Directory, PlainFile};
 #[cfg(test)]
-pub(super) use fault_injection::{Step, tests::Disk};
+pub(super) use fault_injection::{Step, tests::FaultInjector};
 pub use results::{JOURNAL, MANIFEST, ResultsFolder, UNFINISHED_JOURNAL, default_folder};
 pub use single_file::write_named;

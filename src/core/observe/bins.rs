@@ -194,13 +194,12 @@ impl LogHistogram {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::stats::Distribution;
+    use crate::stats::Histogram;
 
     /// A fine distribution gives the same count at each step.
     #[test]
     fn the_logarithmic_histogram_agrees_with_a_fine_distribution() {
-        let (mut histogram, mut fine) =
-            (LogHistogram::default(), Distribution::new(Resolution::Fine));
+        let (mut histogram, mut fine) = (LogHistogram::default(), Histogram::new(Resolution::Fine));
         let values =
             (0..50).flat_map(|bits| [(1u64 << bits) - 1, 1 << bits, (1 << bits) + (1 << bits) / 3]);
         for value in values.chain(STEPS.bounds[..60].iter().flat_map(|&step| [step, step + 1])) {

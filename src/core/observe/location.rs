@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::{Failure, Span, Time, array};
 use crate::model::workload::OpKind;
-use crate::stats::{Distribution, Resolution};
+use crate::stats::{Histogram, Resolution};
 use crate::truth::{Cause, Verdict};
 
 use super::timeline::SLICES;
@@ -57,7 +57,7 @@ const MAX_VERSIONS_BEHIND: usize = 100;
 pub struct OpTally {
     /// Time from the intended start to the answer in nanoseconds. Immediate answers are added at
     /// the end of a trial.
-    pub latency: Distribution,
+    pub latency: Histogram,
     /// Answers without delay, mostly cache hits.
     at_once: u64,
     /// Number of retries.
@@ -146,7 +146,7 @@ impl LocationTally {
     /// Creates empty counts with latencies at this resolution.
     pub fn new(resolution: Resolution) -> LocationTally {
         let op = OpTally {
-            latency: Distribution::new(resolution),
+            latency: Histogram::new(resolution),
             ..OpTally::default()
         };
         LocationTally {

@@ -1,6 +1,6 @@
 //! Adds up measurements.
 
-use crate::stats::Distribution;
+use crate::stats::Histogram;
 
 /// Measurements to which others of the same kind can be added, in any order.
 pub trait Merge {
@@ -41,9 +41,9 @@ impl Merge for (u64, u64) {
     }
 }
 
-impl Merge for Distribution {
-    fn merge(&mut self, other: &Distribution) {
-        Distribution::merge(self, other);
+impl Merge for Histogram {
+    fn merge(&mut self, other: &Histogram) {
+        Histogram::merge(self, other);
     }
 }
 

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::{Failure, LocationIx, Span, Time};
 use crate::model::workload::OpKind;
-use crate::stats::{Distribution, Resolution};
-use crate::truth::{Cause, Source, UpdateConflict, Verdict};
+use crate::stats::{Histogram, Resolution};
+use crate::truth::{AnswerSource, Cause, UpdateConflict, Verdict};
 
 use super::visibility::{Propagation, Thresholds};
 use super::{
@@ -23,7 +23,7 @@ pub struct NamespaceTally {
     /// Per location of the case; `None` if it has neither clients nor probes.
     pub locations: Vec<Option<Box<LocationTally>>>,
     /// Time by which stale reads were overdue, in nanoseconds.
-    pub overdue: Distribution,
+    pub overdue: Histogram,
     /// Measured reads by their key and their answer.
     pub answers: AnswerTally,
     /// Times in sessions.
@@ -83,7 +83,7 @@ pub struct ReadOutcome {
     /// Comparison with the actual commits.
     pub verdict: Verdict,
     /// How the edge cache answered it; `None` if it did not reach an edge cache.
-    pub edge: Option<Source>,
+    pub edge: Option<AnswerSource>,
     /// The cause, if it was stale.
     pub cause: Option<Cause>,
     /// Latency; `None` for the get of an update, which is still in progress.
@@ -163,7 +163,7 @@ impl NamespaceTally {
         if invoked < Time::ZERO {
             return;
         }
-        let is_hit = matches!(edge, Some(Source::Hit | Source::Revalidating));
+        let is_hit = matches!(edge, Some(AnswerSource::Hit | AnswerSource::Revalidating));
         let later = latency.filter(|&latency| latency != Span::ZERO);
         let index = self.timeline.index(invoked);
         if let Some(latency) = later {
@@ -200,7 +200,9 @@ impl NamespaceTally {
             self.all.answered(kind, latency);
         }
         if edge.is_some() {
-            tally.edge.count(is_hit, edge == Some(Source::Coalesced));
+            tally
+                .edge
+                .count(is_hit, edge == Some(AnswerSource::Coalesced));
         }
         tally.judged(kind, verdict, invoked);
         if kind != OpKind::Read {

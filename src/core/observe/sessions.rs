@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Fraction, merge_fields};
-use crate::stats::{Distribution, Resolution};
+use crate::stats::{Histogram, Resolution};
 use crate::truth::{Guarantee, ViolatedGuarantees};
 
 /// Operations of users with sessions, and their violations of session guarantees.
@@ -27,9 +27,9 @@ merge_fields!(SessionTally {
 pub struct SessionTimes {
     /// For each stale read-back: the time from the answer to the write until its location returned
     /// it.
-    pub read_back_lag: Distribution,
+    pub read_back_lag: Histogram,
     /// The size of the step back in time of each monotonic-read violation.
-    pub step_back: Distribution,
+    pub step_back: Histogram,
 }
 merge_fields!(SessionTimes {
     read_back_lag,

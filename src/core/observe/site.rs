@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::merge_fields;
 use super::timeline::SLICES;
 use crate::base::Time;
-use crate::stats::{Distribution, Resolution};
+use crate::stats::{Histogram, Resolution};
 
 /// All measurements of the servers and the link of one location, over all namespaces.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -19,7 +19,7 @@ pub struct SiteTally {
     pub most_queued: u64,
     /// Waiting times in nanoseconds of requests that arrived between warm-up and horizon; 0 for
     /// requests served immediately.
-    pub waits: Distribution,
+    pub waits: Histogram,
     /// Requests rejected in that time because the queue was full.
     pub refused: u64,
     /// Bytes of values sent in that time to other locations and to clients.
@@ -50,7 +50,7 @@ impl SiteTally {
             busy: 0,
             queued: 0,
             most_queued: 0,
-            waits: Distribution::new(Resolution::Fine),
+            waits: Histogram::new(Resolution::Fine),
             refused: 0,
             egress: 0,
             slices: vec![SiteSlice::default(); SLICES],

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::base::{Span, Time, nanos};
-use crate::stats::{Distribution, Resolution};
+use crate::stats::{Histogram, Resolution};
 
 use super::{Fraction, Merge, merge_fields};
 
@@ -21,7 +21,7 @@ merge_fields!(Timeline { slices, .. });
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Slice {
     /// Latency of reads in nanoseconds. Immediate answers are added at the end of a trial.
-    pub latency: Distribution,
+    pub latency: Histogram,
     /// Completed writes.
     pub writes: u64,
     /// Failed operations.
@@ -105,7 +105,7 @@ impl Timeline {
     pub fn new(horizon: Time) -> Timeline {
         let slice = Span::from_nanos(horizon.as_nanos().div_ceil(SLICES as u64).max(1));
         let empty = Slice {
-            latency: Distribution::new(Resolution::Coarse),
+            latency: Histogram::new(Resolution::Coarse),
             writes: 0,
             failed: 0,
             origin: 0,

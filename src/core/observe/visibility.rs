@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::merge_fields;
 use crate::base::Span;
-use crate::stats::Distribution;
+use crate::stats::Histogram;
 
 /// Shares of locations for which the time to visibility is reported.
 pub const PROPAGATION_SHARES: [f64; 4] = [0.5, 0.9, 0.99, 1.0];
@@ -15,7 +15,7 @@ pub struct Thresholds {
     /// Reads that are fresh immediately after the commit.
     pub at_once: u64,
     /// The times of all other reads in nanoseconds.
-    pub later: Distribution,
+    pub later: Histogram,
     /// Other reads that are fresh within each configured delay. Counted separately because buckets
     /// are not exact there.
     pub(super) within: Vec<u64>,
@@ -31,10 +31,10 @@ merge_fields!(Thresholds {
 pub struct Propagation {
     /// Time from the commit until a location serves the write, in nanoseconds, over all writes and
     /// locations.
-    pub locations: Distribution,
+    pub locations: Histogram,
     /// Time from the commit until a share of the locations serves the write, by
     /// [`PROPAGATION_SHARES`].
-    pub shares: [Distribution; 4],
+    pub shares: [Histogram; 4],
     /// Sampled writes that reached all locations.
     pub writes: u64,
     /// Sampled writes that had not reached all locations at the end of the trial. The distributions
@@ -69,7 +69,7 @@ impl Thresholds {
     }
 
     /// All random reads; those that are fresh immediately count as zero.
-    pub fn all(&self) -> Distribution {
+    pub fn all(&self) -> Histogram {
         let mut all = self.later.clone();
         all.record_times(0, self.at_once);
         all

@@ -7,26 +7,26 @@ use super::buckets::{Bucket, Buckets, Resolution};
 /// A histogram of nanoseconds or other integers, with exact count, sum, minimum and maximum. Values
 /// below 512 share a bucket.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Distribution {
+pub struct Histogram {
     buckets: Buckets,
     sum: u128,
     min: u64,
     max: u64,
 }
 
-impl Default for Distribution {
-    fn default() -> Distribution {
-        Distribution::new(Resolution::Fine)
+impl Default for Histogram {
+    fn default() -> Histogram {
+        Histogram::new(Resolution::Fine)
     }
 }
 
 /// Greater values are recorded as this value: 2^62 ns.
 const HIGHEST: u64 = 1 << 62;
 
-impl Distribution {
+impl Histogram {
     /// An empty distribution.
-    pub fn new(resolution: Resolution) -> Distribution {
-        Distribution {
+    pub fn new(resolution: Resolution) -> Histogram {
+        Histogram {
             buckets: Buckets::new(resolution),
             sum: 0,
             min: u64::MAX,
@@ -67,7 +67,7 @@ impl Distribution {
     }
 
     /// Adds all counts of another distribution.
-    pub fn merge(&mut self, other: &Distribution) {
+    pub fn merge(&mut self, other: &Histogram) {
         self.buckets.merge(&other.buckets);
         self.sum += other.sum;
         self.min = self.min.min(other.min);
@@ -119,7 +119,7 @@ impl Distribution {
     }
 
     /// Quantiles at ascending shares, interpolated within buckets. They change with every value,
-    /// while [`Distribution::quantile`] changes in steps of a bucket. Returns nothing if the
+    /// while [`Histogram::quantile`] changes in steps of a bucket. Returns nothing if the
     /// distribution is empty.
     pub fn smooth_quantiles(&self, shares: &[f64]) -> Vec<f64> {
         debug_assert!(shares.is_sorted());
@@ -181,7 +181,7 @@ impl Distribution {
         self.buckets.cumulative_count(value)
     }
 
-    /// As [`Distribution::count_up_to`], for ascending values.
+    /// As [`Histogram::count_up_to`], for ascending values.
     pub fn counts_up_to(&self, values: &[u64]) -> Vec<u64> {
         self.buckets.cumulative_counts(values)
     }
@@ -202,7 +202,7 @@ mod tests {
     #[test]
     fn quantiles_lie_within_the_promised_error() {
         for (resolution, error) in [(Resolution::Fine, 0.001), (Resolution::Coarse, 0.01)] {
-            let mut distribution = Distribution::new(resolution);
+            let mut distribution = Histogram::new(resolution);
             (1..=100_000u64).for_each(|v| distribution.record(v * 1_000));
             for share in [0.001, 0.5, 0.9, 0.99, 0.999, 1.0] {
                 let expected = (share * 100_000.0f64).ceil() * 1_000.0;
@@ -218,7 +218,7 @@ mod tests {
     /// By hand: values from 0 to 999 ms in steps of 1 ms; half of them are below 500 ms.
     #[test]
     fn smooth_counts_invert_smooth_quantiles() {
-        let mut distribution = Distribution::new(Resolution::Fine);
+        let mut distribution = Histogram::new(Resolution::Fine);
         (0..1000u64).for_each(|v| distribution.record(v * 1_000_000));
         let quantiles = distribution.smooth_quantiles(&[0.25, 0.5, 0.99]);
         for (actual, expected) in quantiles.iter().zip([250e6, 500e6, 990e6]) {
@@ -236,7 +236,7 @@ mod tests {
     /// Also for values beyond the greatest one, and for several in one bucket.
     #[test]
     fn cumulative_counts_of_many_values_are_those_of_each() {
-        let mut distribution = Distribution::new(Resolution::Fine);
+        let mut distribution = Histogram::new(Resolution::Fine);
         (0..1000u64).for_each(|v| distribution.record(v * v * 1_000));
         let values = [0, 1, 511, 512, 5_000, 70_000_000, 70_000_001, 1 << 40];
         let expected: Vec<u64> = values
@@ -248,7 +248,7 @@ mod tests {
 
     #[test]
     fn the_full_time_range_needs_less_than_1_mib() {
-        let mut distribution = Distribution::new(Resolution::Fine);
+        let mut distribution = Histogram::new(Resolution::Fine);
         distribution.record(1);
         distribution.record(u64::MAX);
         assert!(distribution.buckets.memory() < 1 << 20);

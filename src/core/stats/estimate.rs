@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use serde::Serialize;
 
 use super::sampling_distributions::student_t_quantile;
-use super::{CensoredQuantile, Distribution, InterimAnalyses};
+use super::{CensoredQuantile, Histogram, InterimAnalyses};
 
 /// A value over all trials with its 95 % confidence interval.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize)]
@@ -72,7 +72,7 @@ pub struct TrialVariation {
 
 impl SampledEstimate {
     /// An estimate without a value per trial.
-    pub fn of_all(estimate: Estimate) -> SampledEstimate {
+    pub fn without_variation(estimate: Estimate) -> SampledEstimate {
         SampledEstimate {
             estimate,
             variation: TrialVariation::default(),
@@ -169,7 +169,7 @@ pub fn share(trials: &[(u64, u64)], chances: u64) -> Option<Estimate> {
 }
 
 /// [`sampled_quantiles`] without the variation per trial.
-pub fn quantiles(trials: &[&Distribution], shares: &[f64]) -> Vec<Estimate> {
+pub fn quantiles(trials: &[&Histogram], shares: &[f64]) -> Vec<Estimate> {
     sampled_quantiles(trials, shares)
         .into_iter()
         .map(|sampled| sampled.estimate)
@@ -231,7 +231,7 @@ const MIN_TAIL_VALUES: f64 = 10.0;
 /// Quantiles at ascending shares: the mean of the trials' quantiles with Student's interval. If a
 /// trial has too few values, returns the quantile of all values together, without an interval.
 /// Empty if there are no values.
-pub fn sampled_quantiles(trials: &[&Distribution], shares: &[f64]) -> Vec<SampledEstimate> {
+pub fn sampled_quantiles(trials: &[&Histogram], shares: &[f64]) -> Vec<SampledEstimate> {
     let Some(pooled) = pooled(trials) else {
         return Vec::new();
     };
@@ -240,7 +240,7 @@ pub fn sampled_quantiles(trials: &[&Distribution], shares: &[f64]) -> Vec<Sample
         .map(|trial| trial.smooth_quantiles(shares))
         .collect();
     let pooled_values = pooled.smooth_quantiles(shares);
-    let has_enough_values = |trial: &Distribution, share: f64| {
+    let has_enough_values = |trial: &Histogram, share: f64| {
         trial.count() as f64 * share.min(1.0 - share) >= MIN_TAIL_VALUES
     };
     let estimate = |(index, &share): (usize, &f64)| {
@@ -256,7 +256,7 @@ pub fn sampled_quantiles(trials: &[&Distribution], shares: &[f64]) -> Vec<Sample
                     ..mean
                 }
             }
-            _ => SampledEstimate::of_all(Estimate::without_interval(
+            _ => SampledEstimate::without_variation(Estimate::without_interval(
                 pooled_values[index],
                 trials.len(),
                 n,
@@ -270,12 +270,12 @@ pub fn sampled_quantiles(trials: &[&Distribution], shares: &[f64]) -> Vec<Sample
 /// Woodruff's (Confidence intervals for medians and other position measures, JASA 47, 1952): the
 /// share of values up to the quantile is estimated as a ratio over trials, and the ends of its
 /// interval are converted back to values. Empty if there are no values.
-pub fn pooled_quantiles(trials: &[&Distribution], shares: &[f64]) -> Vec<Estimate> {
+pub fn pooled_quantiles(trials: &[&Histogram], shares: &[f64]) -> Vec<Estimate> {
     let Some(pooled) = pooled(trials) else {
         return Vec::new();
     };
     let values = pooled.smooth_quantiles(shares);
-    let of_trial = |trial: &&Distribution| (trial.smooth_counts(&values), trial.count());
+    let of_trial = |trial: &&Histogram| (trial.smooth_counts(&values), trial.count());
     let trial_counts: Vec<(Vec<f64>, u64)> = trials.iter().map(of_trial).collect();
     let half_width = |index: usize| {
         let counts: Vec<(f64, u64)> = trial_counts
@@ -314,7 +314,7 @@ pub fn pooled_quantiles(trials: &[&Distribution], shares: &[f64]) -> Vec<Estimat
 }
 
 /// The merged values of all trials; `None` if there are none.
-fn pooled(trials: &[&Distribution]) -> Option<Distribution> {
+fn pooled(trials: &[&Histogram]) -> Option<Histogram> {
     let (first, rest) = trials.split_first()?;
     let mut pooled = (*first).clone();
     rest.iter().for_each(|trial| pooled.merge(trial));
@@ -387,12 +387,12 @@ mod tests {
     #[test]
     fn variation_within_a_bucket_widens_the_interval_of_a_percentile() {
         let trial = |shift: u64| {
-            let mut distribution = Distribution::new(Resolution::Fine);
+            let mut distribution = Histogram::new(Resolution::Fine);
             (0..1000u64)
                 .for_each(|i| distribution.record(995_000_000 + i * 10_000 + shift * 50_000));
             distribution
         };
-        let trials: Vec<Distribution> = (0..10).map(trial).collect();
+        let trials: Vec<Histogram> = (0..10).map(trial).collect();
         let median = quantiles(&trials.iter().collect::<Vec<_>>(), &[0.5])[0];
         let (lo, hi) = median.interval.unwrap();
         let half = (hi - lo) / 2.0;
@@ -405,7 +405,7 @@ mod tests {
     #[test]
     fn percentiles_are_averaged_over_trials_with_enough_values() {
         let trial = |values: std::ops::Range<u64>| {
-            let mut distribution = Distribution::new(Resolution::Fine);
+            let mut distribution = Histogram::new(Resolution::Fine);
             values.for_each(|v| distribution.record(v * 1_000_000));
             distribution
         };

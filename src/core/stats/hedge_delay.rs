@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde::de::value::{F64Deserializer, I64Deserializer, MapAccessDeserializer, StrDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
-use super::{Distribution, Resolution};
+use super::{Histogram, Resolution};
 use crate::base::{Probability, Span};
 
 /// The hedging delay: a fixed time or a measured quantile.
@@ -53,7 +53,7 @@ const MIN_READS: u64 = 100;
 
 /// Latencies of all reads answered so far, by who measures them, with a resolution of about 1 %.
 #[derive(Debug)]
-pub struct LatencyQuantiles<By>(FxHashMap<By, Distribution>);
+pub struct LatencyQuantiles<By>(FxHashMap<By, Histogram>);
 
 impl<By> Default for LatencyQuantiles<By> {
     fn default() -> LatencyQuantiles<By> {
@@ -67,7 +67,7 @@ impl<By: Eq + Hash> LatencyQuantiles<By> {
         let latencies = self
             .0
             .entry(by)
-            .or_insert_with(|| Distribution::new(Resolution::Coarse));
+            .or_insert_with(|| Histogram::new(Resolution::Coarse));
         latencies.record(latency.as_nanos());
     }
 

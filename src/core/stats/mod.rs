@@ -14,7 +14,7 @@ mod sampling_distributions;
 
 pub use buckets::Resolution;
 pub use censored::{CensoredDuration, CensoredQuantile, sampled_censored};
-pub use distribution::Distribution;
+pub use distribution::Histogram;
 pub use estimate::{
     Estimate, SampledEstimate, TrialVariation, pooled_quantiles, quantiles, ratio,
     sampled_quantiles, sampled_ratio, sampled_share, share,

@@ -5,7 +5,7 @@ use crate::model::cache::Snapshot;
 
 /// How a request was answered.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Source {
+pub enum AnswerSource {
     /// From a cache entry within its TTL.
     Hit,
     /// From an expired cache entry, while it is refreshed.
@@ -21,7 +21,7 @@ pub enum Source {
     Local(Option<Cause>),
 }
 
-const _: () = assert!(size_of::<Source>() == 1);
+const _: () = assert!(size_of::<AnswerSource>() == 1);
 
 crate::named! {
     /// Why a read was stale.
@@ -73,22 +73,22 @@ impl Cause {
 /// value at that time, or the edge cache if a purge has removed the value from the upper cache
 /// since. `source` is how the request was answered where it entered the system. Replicas count as
 /// behind, even if the write is lost.
-pub fn cause(source: Source, snapshot: Snapshot, missed: Time) -> Cause {
+pub fn cause(source: AnswerSource, snapshot: Snapshot, missed: Time) -> Cause {
     if missed <= snapshot.read_at {
         return Cause::ReplicaBehind;
     }
     let was_in_upper_cache = missed <= snapshot.relayed_at && !snapshot.outlives_upper;
     match source {
-        Source::Local(Some(earlier)) => earlier,
-        Source::Local(None) if snapshot.version.is_absent() => Cause::NegativeEntry,
-        Source::Local(None) => Cause::LocalCache,
-        Source::StaleIfError if !was_in_upper_cache => Cause::StaleIfError,
-        Source::Coalesced if !was_in_upper_cache => Cause::Coalesced,
+        AnswerSource::Local(Some(earlier)) => earlier,
+        AnswerSource::Local(None) if snapshot.version.is_absent() => Cause::NegativeEntry,
+        AnswerSource::Local(None) => Cause::LocalCache,
+        AnswerSource::StaleIfError if !was_in_upper_cache => Cause::StaleIfError,
+        AnswerSource::Coalesced if !was_in_upper_cache => Cause::Coalesced,
         _ if was_in_upper_cache && snapshot.past_ttl => Cause::Revalidating,
-        Source::Revalidating if !was_in_upper_cache => Cause::Revalidating,
+        AnswerSource::Revalidating if !was_in_upper_cache => Cause::Revalidating,
         _ if snapshot.version.is_absent() => Cause::NegativeEntry,
         _ if was_in_upper_cache => Cause::UpperCache,
-        Source::Fetched => Cause::Coalesced,
+        AnswerSource::Fetched => Cause::Coalesced,
         _ => Cause::EdgeCache,
     }
 }

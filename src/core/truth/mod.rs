@@ -10,10 +10,10 @@ mod sessions;
 mod updates;
 
 pub use causal::CausalLedger;
-pub use cause::{Cause, Source, cause};
+pub use cause::{AnswerSource, Cause, cause};
 pub use commit_history::{CommitHistory, CommitReader};
 pub use guarantees::{Guarantee, ViolatedGuarantees};
 pub use history::{Hits, Verdict};
 pub use ledger::Ledger;
-pub use sessions::{Client, SessionOp, find_violations, find_violations_within};
+pub use sessions::{ClientId, SessionOp, find_violations, find_violations_within};
 pub use updates::{UpdateConflict, Updates};

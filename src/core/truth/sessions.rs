@@ -26,7 +26,7 @@ use crate::base::{KeyId, LocationIx, PopulationIx, Time};
 /// A client that performs operations in sequence: a user with a session, or a client with a single
 /// operation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub struct Client {
+pub struct ClientId {
     /// Its population.
     pub population: PopulationIx,
     /// Its home location.
@@ -39,7 +39,7 @@ pub struct Client {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SessionOp {
     /// The client.
-    pub client: Client,
+    pub client: ClientId,
     /// Whether it is a write.
     pub writes: bool,
     /// The key within the namespace.

@@ -5,7 +5,7 @@ use crate::effective_sample::EffectiveSample;
 use edgelag_core::observe::{
     Fraction, LocationSlice, LocationTally, Merge, NamespaceTally, Slice, Timeline,
 };
-use edgelag_core::stats::{Distribution, Estimate, quantiles, ratio};
+use edgelag_core::stats::{Estimate, Histogram, quantiles, ratio};
 
 /// A metric, its unit and its value. Single locations have read metrics only.
 type MetricEstimate = (&'static str, &'static str, Option<Estimate>);
@@ -144,7 +144,7 @@ fn read_metrics(slices: &[LocationSlice], sample: &EffectiveSample) -> [MetricEs
 }
 
 fn p99(slices: &[&Slice]) -> Option<Estimate> {
-    let latencies: Vec<&Distribution> = slices.iter().map(|slice| &slice.latency).collect();
+    let latencies: Vec<&Histogram> = slices.iter().map(|slice| &slice.latency).collect();
     quantiles(&latencies, &[0.99])
         .first()
         .map(|nanos| nanos.in_unit(1e9))

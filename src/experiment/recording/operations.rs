@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::messages::RequestNumbers;
 use edgelag_core::base::{LocationIx, Time, Version};
-use edgelag_core::truth::{Cause, Source};
+use edgelag_core::truth::{AnswerSource, Cause};
 use edgelag_world::{History, Outcome, Record, RequestTrace, Step, StepKind};
 
 /// An operation of a client. An update has two: a read, and a write after the answer.
@@ -53,7 +53,7 @@ pub(super) fn operations(
     requests: &RequestNumbers,
     (from, until): (Time, Time),
 ) -> Vec<Operation> {
-    let mut answers: BTreeMap<Answer, (RequestTrace, Source)> = BTreeMap::new();
+    let mut answers: BTreeMap<Answer, (RequestTrace, AnswerSource)> = BTreeMap::new();
     let mut writes: BTreeMap<Version, RequestTrace> = BTreeMap::new();
     for step in steps {
         match step.what {
@@ -138,13 +138,13 @@ impl Operation {
 }
 
 /// How a read was answered, for scripts.
-const fn source_name(source: Source) -> &'static str {
+const fn source_name(source: AnswerSource) -> &'static str {
     match source {
-        Source::Hit => "hit",
-        Source::Revalidating => "revalidating",
-        Source::Coalesced => "coalesced",
-        Source::Fetched => "fetched",
-        Source::StaleIfError => "stale_if_error",
-        Source::Local(_) => "local",
+        AnswerSource::Hit => "hit",
+        AnswerSource::Revalidating => "revalidating",
+        AnswerSource::Coalesced => "coalesced",
+        AnswerSource::Fetched => "fetched",
+        AnswerSource::StaleIfError => "stale_if_error",
+        AnswerSource::Local(_) => "local",
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{EVERY_NAMESPACE, EVERYWHERE, Row, RowKey, Table};
 use crate::CaseTrials;
 use edgelag_core::case::{Case, Namespace};
-use edgelag_core::model::price::{CostItem, MONTH, Part};
+use edgelag_core::model::price::{CostItem, ItemPrice, MONTH};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{NamespaceTally, Observations};
 use edgelag_core::stats::{SampledEstimate, sampled_ratio};
@@ -87,7 +87,7 @@ fn bill(namespace: &Namespace, tally: &NamespaceTally, seconds: f64) -> Bill {
         CostItem::Storage | CostItem::Replicas | CostItem::Base => quantity(part) as f64,
         _ => quantity(part) as f64 * (MONTH / seconds),
     };
-    let cost = |(item, part): &(CostItem, Part)| {
+    let cost = |(item, part): &(CostItem, ItemPrice)| {
         let replicas = if part.each_replica {
             namespace.policy.copies(&namespace.placement)
         } else {

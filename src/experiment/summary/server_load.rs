@@ -115,7 +115,7 @@ fn add_site(key: RowKey, site: &Site, tallies: &[&SiteTally], seconds: f64, rows
             "queue_length",
             "max",
             "1",
-            Some(SampledEstimate::of_all(estimate)),
+            Some(SampledEstimate::without_variation(estimate)),
         );
         if station.queue.is_some() {
             let refused = per_trial(tallies, |tally| {

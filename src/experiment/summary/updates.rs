@@ -48,7 +48,7 @@ impl Table<'_> {
                 "siblings",
                 "max",
                 "1",
-                most.map(SampledEstimate::of_all),
+                most.map(SampledEstimate::without_variation),
             );
         }
     }

@@ -9,7 +9,7 @@ use edgelag_core::base::{LocationIx, Span, Time, Version};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::Message;
-use edgelag_core::truth::{Cause, Source};
+use edgelag_core::truth::{AnswerSource, Cause};
 use edgelag_world::{History, Outcome, Payload, Record, RequestTrace, Step, StepKind, Tier, Trace};
 
 /// The reconstructed events.
@@ -24,7 +24,7 @@ pub struct ReadHistory {
     /// The serving location.
     pub served: ServingLocation,
     /// The source of the answer: cache, fetch or coalesced fetch.
-    pub source: Source,
+    pub source: AnswerSource,
     /// The returned value.
     pub snapshot: Snapshot,
     /// The cause of staleness.
@@ -212,7 +212,7 @@ impl ReadHistory {
 }
 
 /// Finds the answer of a read in its trace.
-fn find_answer(read: &Record, steps: &[Step]) -> (RequestTrace, u16, Source, Snapshot) {
+fn find_answer(read: &Record, steps: &[Step]) -> (RequestTrace, u16, AnswerSource, Snapshot) {
     let end = steps.iter().find_map(|step| match step.what {
         StepKind::Answered {
             trace_id,
@@ -246,7 +246,7 @@ fn held_since(steps: &[Step], index: u16, version: Version) -> Option<Time> {
 /// Follows a value from the read back to the replicas.
 fn find_value_path(
     (namespace, served): (&Namespace, &ServingLocation),
-    (sub, source, snapshot): (u16, Source, Snapshot),
+    (sub, source, snapshot): (u16, AnswerSource, Snapshot),
     steps: &[Step],
 ) -> ValuePath {
     let mut path = ValuePath {
@@ -254,17 +254,17 @@ fn find_value_path(
         ..ValuePath::default()
     };
     match source {
-        Source::Hit | Source::Revalidating | Source::StaleIfError => {
+        AnswerSource::Hit | AnswerSource::Revalidating | AnswerSource::StaleIfError => {
             let is_this_cache =
                 |tier, at, of: u16| (tier, at) == (Tier::Edge, served.at) && of == sub;
             path.edge = find_entry(steps, snapshot, served.left, is_this_cache);
             path.origin = path.edge.and_then(|entry| entry.by);
         }
-        Source::Coalesced => {
+        AnswerSource::Coalesced => {
             path.joined = find_joined_fetch(steps, served.trace_id, Tier::Edge);
             path.origin = path.joined.or(path.origin);
         }
-        Source::Fetched | Source::Local(_) => {}
+        AnswerSource::Fetched | AnswerSource::Local(_) => {}
     }
     let Some(fetch) = path.origin else {
         return path;

@@ -2,7 +2,7 @@
 
 use super::routing::ServingLocation;
 use edgelag_core::base::{LocationIx, Time};
-use edgelag_core::truth::Source;
+use edgelag_core::truth::AnswerSource;
 use edgelag_world::{RequestTrace, Step, StepKind};
 
 /// The entry of a local cache that answered a read.
@@ -17,7 +17,7 @@ pub struct LocalEntry {
     /// The read that brought the value.
     by: RequestTrace,
     /// How the edge cache answered that read: the number of the sub-cache, and the source.
-    edge_answer: (u16, Source),
+    edge_answer: (u16, AnswerSource),
 }
 
 /// The entry of the local cache that answered a read; `None` if no local cache did.
@@ -51,9 +51,9 @@ pub fn local_entry(read: RequestTrace, steps: &[Step]) -> Option<LocalEntry> {
 /// itself or, if a local cache answered it, the earlier read that had brought the value there.
 pub(super) fn read_at_edge(
     served: &ServingLocation,
-    answer: (u16, Source),
+    answer: (u16, AnswerSource),
     steps: &[Step],
-) -> (ServingLocation, (u16, Source)) {
+) -> (ServingLocation, (u16, AnswerSource)) {
     match local_entry(served.trace_id, steps) {
         Some(LocalEntry {
             since,

@@ -224,7 +224,7 @@ mod tests {
     use super::*;
     use edgelag_core::base::{PopulationIx, Version};
     use edgelag_core::model::workload::OpKind;
-    use edgelag_core::truth::Client;
+    use edgelag_core::truth::ClientId;
 
     fn at(millis: u64) -> Time {
         Time::ZERO + Span::from_nanos(millis * 1_000_000)
@@ -238,7 +238,7 @@ mod tests {
             at(begun - overdue)
         };
         Record {
-            client: Client {
+            client: ClientId {
                 population,
                 home,
                 number: 0,

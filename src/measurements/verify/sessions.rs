@@ -6,7 +6,7 @@
 //! end, and never completes: it cannot cause a violation, and its own are certain.
 
 use edgelag_core::base::{KeyId, LocationIx, PopulationIx, Time};
-use edgelag_core::truth::{Client, Guarantee, SessionOp, find_violations_within};
+use edgelag_core::truth::{ClientId, Guarantee, SessionOp, find_violations_within};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::sources::{INITIAL, Sources};
@@ -164,7 +164,7 @@ fn ranked(steps: &[Step]) -> Vec<SessionOp> {
                       end,
                       ..
                   }: &Step| SessionOp {
-        client: Client {
+        client: ClientId {
             population: PopulationIx(0),
             home: LocationIx(0),
             number: operation.client.0,

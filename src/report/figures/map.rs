@@ -40,7 +40,7 @@ pub(super) fn map(report: &Report, _: &Colours) -> Option<Figure> {
         .iter()
         .filter_map(|location| value_at(&location.name))
         .fold(0.0, f64::max);
-    let place = |location: &edgelag_experiment::Location| {
+    let place = |location: &edgelag_experiment::MapLocation| {
         let coordinates = location.coordinates?;
         let value = value_at(&location.name);
         let text = value.map_or_else(String::new, |value| format!(" {}", format_value(value)));

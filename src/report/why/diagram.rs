@@ -6,7 +6,7 @@ use crate::chart::{Arrow, Bar, Event, EventShape, Freshness, LocationLine, Space
 use crate::overview::distinct;
 use edgelag_core::base::{LocationIx, Time, Version};
 use edgelag_core::model::replication::Message;
-use edgelag_core::truth::Source;
+use edgelag_core::truth::AnswerSource;
 use edgelag_experiment::why::{
     CacheEntry, MissedWrite, ReadHistory, RedirectionReason, local_entry,
 };
@@ -599,7 +599,7 @@ impl DiagramBuilder<'_> {
                 _ => false,
             });
         let end = replaced.map_or(entry.expires, |step| step.at.min(entry.expires));
-        let served_the_read = cache_tier == Tier::Edge && !matches!(source, Source::Local(_));
+        let served_the_read = cache_tier == Tier::Edge && !matches!(source, AnswerSource::Local(_));
         let served_at = if served_the_read {
             served.arrived
         } else {

@@ -2,7 +2,7 @@
 
 use super::read_context::{ReadContext, format_time};
 use edgelag_core::base::Time;
-use edgelag_core::truth::Source;
+use edgelag_core::truth::AnswerSource;
 use edgelag_experiment::why::ReadHistory;
 use edgelag_world::{Step, StepKind, Tier};
 
@@ -16,7 +16,7 @@ pub(super) fn eviction_sentence(context: &ReadContext) -> Option<String> {
         source,
         ..
     } = context.facts;
-    if matches!(source, Source::Local(_)) {
+    if matches!(source, AnswerSource::Local(_)) {
         return None;
     }
     let sub = steps.iter().find_map(|step| match step.what {

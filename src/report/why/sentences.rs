@@ -11,7 +11,7 @@ use crate::overview::distinct;
 use edgelag_core::base::{Failure, LocationIx, Time, Version};
 use edgelag_core::model::replication::Message;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::{Cause, Source};
+use edgelag_core::truth::{AnswerSource, Cause};
 use edgelag_experiment::why::{MissedWrite, ReadHistory, ReplicaAnswer};
 use edgelag_world::{Payload, ReplicaChange, StepKind};
 
@@ -444,14 +444,14 @@ fn read_sentence(context: &ReadContext) -> String {
     let edge = expired(value_path.edge.map(|entry| entry.expires));
     let cache_location = cache_location(context);
     let answer = match source {
-        Source::Local(_) => format!("was answered by a local cache{cache_location}"),
-        Source::Hit => format!("was answered by the edge cache{cache_location}"),
-        Source::Revalidating => {
+        AnswerSource::Local(_) => format!("was answered by a local cache{cache_location}"),
+        AnswerSource::Hit => format!("was answered by the edge cache{cache_location}"),
+        AnswerSource::Revalidating => {
             format!(
                 "was answered from an entry of the edge cache{cache_location}{edge}, while the cache refreshed it"
             )
         }
-        Source::StaleIfError => {
+        AnswerSource::StaleIfError => {
             let reason = if asks_replicas(context) {
                 "the refresh failed"
             } else {
@@ -461,19 +461,19 @@ fn read_sentence(context: &ReadContext) -> String {
                 "was answered from an entry of the edge cache{cache_location}{edge}, because {reason}"
             )
         }
-        Source::Coalesced => {
+        AnswerSource::Coalesced => {
             format!("was coalesced{cache_location} with a fetch that another read had started")
         }
-        Source::Fetched if value_path.upper.is_some() && snapshot.past_ttl => {
+        AnswerSource::Fetched if value_path.upper.is_some() && snapshot.past_ttl => {
             let upper = expired(value_path.upper.map(|entry| entry.expires));
             format!(
                 "was answered from an entry of the upper cache{upper}, while the cache refreshed it"
             )
         }
-        Source::Fetched if value_path.upper.is_some() => {
+        AnswerSource::Fetched if value_path.upper.is_some() => {
             "was answered by the upper cache".to_owned()
         }
-        Source::Fetched => "returned this value".to_owned(),
+        AnswerSource::Fetched => "returned this value".to_owned(),
     };
     format!(
         "{beginning} and {answer}; the answer arrived at {}.",

@@ -100,8 +100,10 @@ fn network(
         RttSpec::Geo(geo) => {
             let ends = path_ends(&places.used, &span, errors)?;
             let world = HubGraph::world();
-            let approaches: Vec<HubDistances> =
-                ends.into_iter().map(|end| world.approach(end)).collect();
+            let approaches: Vec<HubDistances> = ends
+                .into_iter()
+                .map(|end| world.hub_distances(end))
+                .collect();
             let between = |a: LocationIx, b: LocationIx| {
                 if a == b {
                     RTT_WITHIN_A_LOCATION

@@ -9,7 +9,7 @@ use crate::text::{Diagnostic, Document};
 use edgelag_core::base::{LocationIx, Span, Spanned};
 use edgelag_core::case::Case;
 use edgelag_core::case::sites::{ReplacedTable, Site};
-use edgelag_core::model::site::{Service, ServiceKind, StationSpec};
+use edgelag_core::model::site::{ServiceKind, ServiceTimes, StationSpec};
 
 /// Maximum number of servers of a location.
 const MAX_SERVERS: u32 = 1_000_000;
@@ -164,7 +164,7 @@ fn site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagnostic>) -
             "remove it for unlimited bandwidth",
         );
     }
-    let takes_time = |service: &&Spanned<Service>| {
+    let takes_time = |service: &&Spanned<ServiceTimes>| {
         ServiceKind::ALL
             .into_iter()
             .any(|work| service.get_ref().of(work).is_some())

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use crate::spec::location_names::LocationNames;
 use edgelag_core::base::{Bandwidth, Bytes, Spanned};
 use edgelag_core::model::cache::{AdmissionSpec, EvictionSpec};
-use edgelag_core::model::site::Service;
+use edgelag_core::model::site::ServiceTimes;
 
 /// Servers, link and cache capacity of locations. If several tables name a location, only the last
 /// one applies there.
@@ -21,7 +21,7 @@ pub(crate) struct SiteSpec {
     pub(crate) servers: Option<Spanned<u32>>,
     /// Service time of each kind of request. Kinds without a service time take no time and do not
     /// wait.
-    pub(crate) service: Option<Spanned<Service>>,
+    pub(crate) service: Option<Spanned<ServiceTimes>>,
     /// Maximum number of waiting requests, without those in service. Further requests are rejected.
     /// Unlimited by default.
     pub(crate) queue: Option<Spanned<u32>>,

@@ -17,7 +17,7 @@ use edgelag_core::case::Population;
 use edgelag_core::model::cache::{Object, Snapshot};
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::{Source, Verdict};
+use edgelag_core::truth::{AnswerSource, Verdict};
 
 impl World<'_> {
     /// Begins the next operation of the arrival queue.
@@ -161,7 +161,7 @@ impl World<'_> {
             rng_stream,
             invoked: at,
             snapshot: NO_ANSWER_YET,
-            source: Source::Fetched,
+            source: AnswerSource::Fetched,
             next: NO_WAITER,
         }
     }

@@ -12,7 +12,7 @@ use edgelag_core::base::{Failure, RngStream, Span, Time};
 use edgelag_core::case::Case;
 use edgelag_core::model::conflicts::{Growth, Retries, UpdatesSpec};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::Source;
+use edgelag_core::truth::AnswerSource;
 
 /// Operations after their first attempt, by the random stream of the current attempt.
 #[derive(Default)]
@@ -127,7 +127,7 @@ impl World<'_> {
             rng_stream: retry_stream,
             invoked: begins,
             snapshot: NO_ANSWER_YET,
-            source: Source::Fetched,
+            source: AnswerSource::Fetched,
             next: NO_WAITER,
             ..*operation
         };

@@ -16,7 +16,7 @@ use crate::trial::streams::Purpose;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Time};
 use edgelag_core::model::cache::{Lookup, Snapshot};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::Source;
+use edgelag_core::truth::AnswerSource;
 
 /// A read whose answer is known, unless a write reaches a replica before the read does.
 #[derive(Clone, Copy, Debug)]
@@ -165,7 +165,7 @@ impl World<'_> {
         if self.stations.owns(location) {
             self.count_sent(operation.request(), (location, now), snapshot.version);
         }
-        let (kind, source, measured) = (OpKind::Read, Source::Hit, client.measured);
+        let (kind, source, measured) = (OpKind::Read, AnswerSource::Hit, client.measured);
         let read = JudgedRead {
             kind,
             invoked,
@@ -301,7 +301,7 @@ impl World<'_> {
             state.count_origin_request(location);
             state.count_origin_answer(location, key, snapshot);
         }
-        let (kind, source) = (OpKind::Read, Source::Fetched);
+        let (kind, source) = (OpKind::Read, AnswerSource::Fetched);
         let read = JudgedRead {
             kind,
             invoked,

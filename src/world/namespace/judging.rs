@@ -11,7 +11,7 @@ use edgelag_core::model::conflicts::ConflictsSpec;
 use edgelag_core::model::price::CostItem;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{AnswerKind, Fraction, ReadOutcome};
-use edgelag_core::truth::{Cause, Source, Verdict, cause};
+use edgelag_core::truth::{AnswerSource, Cause, Verdict, cause};
 
 impl NamespaceState<'_> {
     /// Whether the verdict on reads that have begun and return this version can no longer change:
@@ -86,12 +86,12 @@ impl NamespaceState<'_> {
                 .count(self.answer_kind(key, snapshot), read);
         }
         let cause = self.cause(key, source, snapshot, verdict);
-        let reached_edge = self.spec.edge.is_some() && !matches!(source, Source::Local(_));
+        let reached_edge = self.spec.edge.is_some() && !matches!(source, AnswerSource::Local(_));
         let edge = reached_edge.then_some(source);
         let latency = (kind == OpKind::Read).then(|| at.since(since));
         if measured && edge.is_some() && self.bounded_edges.get(location.index()) == Some(&true) {
             let bytes = self.size(key).as_u64();
-            let is_hit = matches!(source, Source::Hit | Source::Revalidating);
+            let is_hit = matches!(source, AnswerSource::Hit | AnswerSource::Revalidating);
             self.tally
                 .bounded_cache(Tier::Edge as usize, location)
                 .count(bytes, is_hit);
@@ -116,7 +116,7 @@ impl NamespaceState<'_> {
     pub(crate) fn cause(
         &self,
         key: KeyId,
-        source: Source,
+        source: AnswerSource,
         snapshot: Snapshot,
         verdict: Verdict,
     ) -> Option<Cause> {

@@ -2,7 +2,7 @@
 
 use edgelag_core::base::{Failure, KeyId, LocationIx, NamespaceIx, Time, Version};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::{Cause, Client, SessionOp, ViolatedGuarantees, find_violations};
+use edgelag_core::truth::{Cause, ClientId, SessionOp, ViolatedGuarantees, find_violations};
 
 /// The operations of one trial in order of their start, except that a retry is recorded when the
 /// previous attempt fails.
@@ -19,7 +19,7 @@ pub struct History {
 #[derive(Clone, Copy, Debug)]
 pub struct Record {
     /// The client.
-    pub client: Client,
+    pub client: ClientId,
     /// The namespace of the key.
     pub namespace: NamespaceIx,
     /// The location at which the operation entered.

@@ -17,7 +17,7 @@ use crate::session::steps_back::steps_back;
 use edgelag_core::base::{KeyId, NamespaceIx, Time, Version};
 use edgelag_core::case::Case;
 use edgelag_core::model::replication::Replicas;
-use edgelag_core::truth::{Client, Guarantee, ViolatedGuarantees};
+use edgelag_core::truth::{ClientId, Guarantee, ViolatedGuarantees};
 
 /// The guarantees that are judged by inclusion.
 const BY_INCLUSION: [Guarantee; 2] = [Guarantee::ReadYourWrites, Guarantee::MonotonicReads];
@@ -34,7 +34,7 @@ fn violations_by_inclusion(
     namespace: NamespaceIx,
     replicas: &mut Replicas,
 ) -> Vec<(usize, ViolatedGuarantees)> {
-    let mut by_client_and_key: BTreeMap<(Client, KeyId), Vec<usize>> = BTreeMap::new();
+    let mut by_client_and_key: BTreeMap<(ClientId, KeyId), Vec<usize>> = BTreeMap::new();
     let is_answered =
         |record: &Record| record.namespace == namespace && record.status() == Status::Done;
     for (place, record) in history

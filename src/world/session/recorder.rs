@@ -12,7 +12,7 @@ use edgelag_core::base::{
 };
 use edgelag_core::case::{Case, Population, Sessions};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::{Cause, Client, Verdict};
+use edgelag_core::truth::{Cause, ClientId, Verdict};
 
 const UNCOMMITTED: Outcome = Outcome::Write {
     committed: Time::NEVER,
@@ -30,7 +30,7 @@ pub(crate) struct Recorder {
     /// Indices of the records that are not complete, by the random stream of the operation.
     open: FxHashMap<u64, u32>,
     /// The current location of each user who has left the home location.
-    away: FxHashMap<Client, LocationIx>,
+    away: FxHashMap<ClientId, LocationIx>,
     /// Number of clients without a session so far, by population, location, and whether they begin
     /// before time zero. Each has a single operation.
     sessionless: FxHashMap<(PopulationIx, LocationIx, bool), u32>,
@@ -40,7 +40,7 @@ pub(crate) struct Recorder {
     keeps_tokens: bool,
     /// The newest version of each key that a client has read or written. Used only for session
     /// tokens.
-    seen: FxHashMap<(Client, KeyId), Version>,
+    seen: FxHashMap<(ClientId, KeyId), Version>,
     /// For each read-back in progress, the write that it follows, by the random stream of the read.
     own_writes: FxHashMap<u64, OwnWrite>,
 }
@@ -58,7 +58,7 @@ enum RecordingScope {
 /// A scheduled read of a user's own write.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ReadBack {
-    pub(crate) client: Client,
+    pub(crate) client: ClientId,
     pub(crate) location: LocationIx,
     pub(crate) arrival: Arrival,
     pub(crate) write: OwnWrite,
@@ -158,7 +158,7 @@ impl Recorder {
         let (client, location) = match &clients.sessions {
             Some(sessions) => {
                 let mut rng = Purpose::User.of(arrival.rng_stream).rng();
-                let client = Client {
+                let client = ClientId {
                     population,
                     home,
                     number: rng.random_range(0..sessions.users),
@@ -175,7 +175,7 @@ impl Recorder {
                 let number = if is_early { u32::MAX - *count } else { *count };
                 *count += 1;
                 (
-                    Client {
+                    ClientId {
                         population,
                         home,
                         number,
@@ -196,7 +196,7 @@ impl Recorder {
         &mut self,
         clients: &Population,
         sessions: &Sessions,
-        client: Client,
+        client: ClientId,
         rng: &mut edgelag_core::base::Rng,
     ) -> LocationIx {
         let current = self.away.get(&client).copied().unwrap_or(client.home);
@@ -226,7 +226,7 @@ impl Recorder {
     }
 
     /// Adds the record of an operation that begins.
-    fn open(&mut self, case: &Case, client: Client, location: LocationIx, arrival: &Arrival) {
+    fn open(&mut self, case: &Case, client: ClientId, location: LocationIx, arrival: &Arrival) {
         let &Arrival {
             at,
             rng_stream,
@@ -394,7 +394,7 @@ impl Recorder {
         rng_stream: RngStream,
         now: Time,
         version: Version,
-    ) -> Option<Client> {
+    ) -> Option<ClientId> {
         let place = *self.open.get(&rng_stream.bits())?;
         let record = &mut self.records[place as usize];
         (record.ended, record.version) = (now, version);

@@ -10,7 +10,7 @@ use rustc_hash::FxHashMap;
 
 use crate::session::history::{History, Outcome, Record, Status};
 use edgelag_core::base::{KeyId, Span, Time};
-use edgelag_core::truth::Client;
+use edgelag_core::truth::ClientId;
 
 /// Reads of one key by one client: when each ended, and the latest time that it or an earlier one
 /// showed.
@@ -33,7 +33,7 @@ pub(super) fn steps_back<'h>(
     violations: &'h [usize],
 ) -> impl Iterator<Item = (usize, Span)> + use<'h> {
     let key_of = |record: &Record| (record.client, record.key);
-    let mut shown: FxHashMap<(Client, KeyId), ShownTimes> = violations
+    let mut shown: FxHashMap<(ClientId, KeyId), ShownTimes> = violations
         .iter()
         .map(|&at| (key_of(&history.records[at]), Vec::new()))
         .collect();
@@ -75,7 +75,7 @@ mod tests {
     fn a_step_back_is_measured_between_the_times_that_reads_show() {
         let at = |nanos| Time::ZERO + Span::from_nanos(nanos);
         let read = |begun: u64, first_missed: Time| Record {
-            client: Client {
+            client: ClientId {
                 population: PopulationIx(0),
                 home: LocationIx(0),
                 number: 0,

@@ -17,7 +17,7 @@ use edgelag_core::case::Case;
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::ExchangeKind;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::Source;
+use edgelag_core::truth::AnswerSource;
 
 /// The lists in progress, and the results that locations keep.
 #[derive(Debug, Default)]
@@ -105,7 +105,7 @@ impl World<'_> {
             let state = &mut self.namespaces[request.namespace];
             state.count_list(
                 &Operation {
-                    source: Source::Hit,
+                    source: AnswerSource::Hit,
                     ..request
                 },
                 &kept.versions,
@@ -250,7 +250,7 @@ impl NamespaceState<'_> {
             .or_else(|| self.cached(Tier::Upper, (location, upper_sub), key, now));
         match found {
             Some(snapshot) => Some(self.without_expired(key, snapshot, now).version),
-            None if source == Source::Hit => Some(self.version_near(location, key, now)),
+            None if source == AnswerSource::Hit => Some(self.version_near(location, key, now)),
             None => None,
         }
     }

@@ -8,7 +8,7 @@ use crate::requests::{Operation, Phase, local_sub_cache};
 use crate::trace::{RequestTrace, StepKind};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::truth::Source;
+use edgelag_core::truth::AnswerSource;
 
 impl World<'_> {
     /// A read reaches a process at its location. The local cache answers it or passes it on to the
@@ -21,7 +21,7 @@ impl World<'_> {
             }) => {
                 self.answer(
                     Operation {
-                        source: Source::Local(staleness),
+                        source: AnswerSource::Local(staleness),
                         ..operation
                     },
                     snapshot,
@@ -72,7 +72,8 @@ impl World<'_> {
     /// Stores the answer to a read in the local cache of the process that handles it.
     #[inline]
     pub(crate) fn store_locally(&mut self, operation: &Operation, snapshot: Snapshot) {
-        let is_new = !matches!(operation.source, Source::Local(_)) && snapshot.failure.is_none();
+        let is_new =
+            !matches!(operation.source, AnswerSource::Local(_)) && snapshot.failure.is_none();
         if self.context.trial.case.namespaces[operation.namespace]
             .local
             .is_some()
@@ -98,7 +99,7 @@ impl World<'_> {
         let state = &mut self.namespaces[namespace];
         // The edge cache has stored the result of a fetch at this instant.
         let held_by = match source {
-            Source::Fetched | Source::Coalesced => Source::Hit,
+            AnswerSource::Fetched | AnswerSource::Coalesced => AnswerSource::Hit,
             other => other,
         };
         let verdict = state.verdict(key, snapshot.version, now, now);

@@ -10,7 +10,7 @@ use crate::trace::{RequestTrace, StepKind, Tier};
 use edgelag_core::base::{Failure, LocationIx};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::ExchangeKind;
-use edgelag_core::truth::Source;
+use edgelag_core::truth::AnswerSource;
 
 impl World<'_> {
     /// Sends a fetch to the replicas. If they are known to be unable to answer, and an expired
@@ -69,7 +69,7 @@ impl World<'_> {
             });
         fetch.snapshot = match fetch.tier {
             Tier::Edge => expired,
-            Tier::Upper => relayed(expired, self.context.now(), Source::Revalidating),
+            Tier::Upper => relayed(expired, self.context.now(), AnswerSource::Revalidating),
         };
         self.answer_waiters(id, &fetch, true);
     }

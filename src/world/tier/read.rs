@@ -12,12 +12,12 @@ use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::ExchangeKind;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::TierTally;
-use edgelag_core::truth::Source;
+use edgelag_core::truth::AnswerSource;
 
 /// How a cache handles a request. Other requests can join an `open` fetch.
 pub(crate) enum LookupResult {
-    Serve(Snapshot, Source),
-    ServeAndRefresh(Snapshot, Source),
+    Serve(Snapshot, AnswerSource),
+    ServeAndRefresh(Snapshot, AnswerSource),
     Join(FetchId),
     Fetch { open: bool },
 }
@@ -30,20 +30,20 @@ pub(crate) fn evaluate_lookup(
     coalesce: bool,
 ) -> LookupResult {
     if let Lookup::Hit(snapshot) = lookup {
-        return LookupResult::Serve(snapshot, Source::Hit);
+        return LookupResult::Serve(snapshot, AnswerSource::Hit);
     }
     match (lookup, current_fetch()) {
         (Lookup::Hit(snapshot), _) | (Lookup::HitRefresh(snapshot), Some(_)) => {
-            LookupResult::Serve(snapshot, Source::Hit)
+            LookupResult::Serve(snapshot, AnswerSource::Hit)
         }
         (Lookup::HitRefresh(snapshot), None) => {
-            LookupResult::ServeAndRefresh(snapshot, Source::Hit)
+            LookupResult::ServeAndRefresh(snapshot, AnswerSource::Hit)
         }
         (Lookup::Revalidate(snapshot), Some(_)) => {
-            LookupResult::Serve(snapshot, Source::Revalidating)
+            LookupResult::Serve(snapshot, AnswerSource::Revalidating)
         }
         (Lookup::Revalidate(snapshot), None) => {
-            LookupResult::ServeAndRefresh(snapshot, Source::Revalidating)
+            LookupResult::ServeAndRefresh(snapshot, AnswerSource::Revalidating)
         }
         (Lookup::Miss, Some(fetch)) if coalesce => LookupResult::Join(fetch),
         (Lookup::Miss, _) => LookupResult::Fetch { open: coalesce },
@@ -51,10 +51,10 @@ pub(crate) fn evaluate_lookup(
 }
 
 /// The snapshot that an upper cache sends to an edge cache.
-pub(super) fn relayed(snapshot: Snapshot, now: Time, source: Source) -> Snapshot {
+pub(super) fn relayed(snapshot: Snapshot, now: Time, source: AnswerSource) -> Snapshot {
     Snapshot {
         relayed_at: now,
-        past_ttl: source == Source::Revalidating,
+        past_ttl: source == AnswerSource::Revalidating,
         ..snapshot
     }
 }
@@ -159,7 +159,7 @@ impl World<'_> {
                 self.context.note(namespace, key, joins);
                 let next = self.tiers.fetches[fetch].waiting;
                 let op = self.clients.keep(Operation {
-                    source: Source::Coalesced,
+                    source: AnswerSource::Coalesced,
                     next,
                     ..operation
                 });

@@ -10,7 +10,7 @@ use crate::tier::Tiers;
 use crate::trace::Tier;
 use crate::{World, priority};
 use edgelag_core::base::Span;
-use edgelag_core::truth::Source;
+use edgelag_core::truth::AnswerSource;
 
 impl Tiers {
     /// Takes the requests that wait for their turn after a fetch, the first one first.
@@ -41,7 +41,7 @@ impl World<'_> {
                     let mut operation = self.clients.take(OpId(waiting));
                     waiting = operation.next;
                     if is_expired {
-                        operation.source = Source::StaleIfError;
+                        operation.source = AnswerSource::StaleIfError;
                     }
                     self.answer(operation, fetch.snapshot);
                 }
@@ -86,7 +86,7 @@ impl World<'_> {
         match previous.tier {
             Tier::Edge => {
                 let operation = &mut self.clients.ops[OpId(waiting)];
-                operation.source = Source::Fetched;
+                operation.source = AnswerSource::Fetched;
                 let operation = *operation;
                 self.begin_edge_fetch(&operation, operation.rng_stream, None, waiting, true)
             }

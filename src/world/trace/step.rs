@@ -4,7 +4,7 @@ use edgelag_core::base::{Failure, KeyId, LocationIx, NamespaceIx, RngStream, Tim
 use edgelag_core::case::CacheGroup;
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::Message;
-use edgelag_core::truth::{Source, Verdict};
+use edgelag_core::truth::{AnswerSource, Verdict};
 
 /// The identity of a request: an operation of a client, or a refresh in the background. All fetches
 /// and messages that the request causes have the same identity. It does not change when the trial
@@ -50,7 +50,7 @@ pub enum StepKind {
         /// When the read began.
         begun: Time,
         /// How the read was answered.
-        source: Source,
+        source: AnswerSource,
         /// The response.
         snapshot: Snapshot,
         /// The verdict: whether the read was stale.
@@ -139,7 +139,7 @@ pub enum StepKind {
         /// The index of the edge sub-cache that the read used.
         edge_sub: u16,
         /// How the edge cache answered the read.
-        source: Source,
+        source: AnswerSource,
         /// The stored version.
         version: Version,
         /// When the entry expires.

@@ -20,27 +20,27 @@ struct Plan {
 /// The disk of a thread. It applies to all folders that the thread opens and to their files,
 /// whichever thread uses them.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Disk(Arc<Mutex<Plan>>);
+pub(crate) struct FaultInjector(Arc<Mutex<Plan>>);
 
 thread_local! {
-    static DISK: RefCell<Disk> = RefCell::default();
+    static DISK: RefCell<FaultInjector> = RefCell::default();
 }
 
-impl Disk {
-    pub(in crate::folder) fn of_this_thread() -> Disk {
-        DISK.with_borrow(Disk::clone)
+impl FaultInjector {
+    pub(in crate::folder) fn of_this_thread() -> FaultInjector {
+        DISK.with_borrow(FaultInjector::clone)
     }
 
     /// Installs a disk for this thread on which the given step fails; a write fails after half of
     /// its bytes if `is_short`.
-    pub(crate) fn fail_at(step: usize, error: rustix::io::Errno, is_short: bool) -> Disk {
+    pub(crate) fn fail_at(step: usize, error: rustix::io::Errno, is_short: bool) -> FaultInjector {
         let plan = Plan {
             failing_step: Some(step),
             error: Some(error),
             is_short,
             steps: Vec::new(),
         };
-        let disk = Disk(Arc::new(Mutex::new(plan)));
+        let disk = FaultInjector(Arc::new(Mutex::new(plan)));
         DISK.set(disk.clone());
         disk
     }

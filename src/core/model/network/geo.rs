@@ -104,7 +104,7 @@ impl HubGraph {
 
     /// Computes the distances from an end to its hubs.
     #[must_use]
-    pub fn approach(&self, end: PathEnd) -> HubDistances {
+    pub fn hub_distances(&self, end: PathEnd) -> HubDistances {
         let hubs = self.hubs.iter().enumerate();
         let legs = hubs
             .filter(|(_, hub)| hub.region == end.region)
@@ -242,14 +242,14 @@ mod tests {
         let marseille = end(43.3, 5.4, Area::Europe);
         let dubai = end(25.2, 55.3, Area::MiddleEast);
         assert_close(
-            world.path_km(&world.approach(marseille), &world.approach(dubai)),
+            world.path_km(&world.hub_distances(marseille), &world.hub_distances(dubai)),
             7_382.0,
             3.0,
         );
         let perth = end(-31.95, 115.9, Area::Oceania);
         let mumbai = end(19.1, 72.9, Area::SouthAsia);
         assert_close(
-            world.path_km(&world.approach(perth), &world.approach(mumbai)),
+            world.path_km(&world.hub_distances(perth), &world.hub_distances(mumbai)),
             7_817.0,
             1.0,
         );
@@ -262,7 +262,7 @@ mod tests {
         let world = HubGraph::world();
         let tel_aviv = at(32.0, 34.8);
         let approach_in = |region| {
-            world.approach(PathEnd {
+            world.hub_distances(PathEnd {
                 coordinates: tel_aviv,
                 region,
             })
@@ -287,16 +287,20 @@ mod tests {
         let ends = ends();
         for &a in &ends {
             for &b in &ends {
-                let km = world.path_km(&world.approach(a), &world.approach(b));
+                let km = world.path_km(&world.hub_distances(a), &world.hub_distances(b));
                 assert_eq!(
                     km.to_bits(),
                     world
-                        .path_km(&world.approach(b), &world.approach(a))
+                        .path_km(&world.hub_distances(b), &world.hub_distances(a))
                         .to_bits()
                 );
                 assert!(km >= great_circle_km(a.coordinates, b.coordinates) - 1e-3);
                 for profile in PROFILES {
-                    let ms = world.round_trip_ms(profile, &world.approach(a), &world.approach(b));
+                    let ms = world.round_trip_ms(
+                        profile,
+                        &world.hub_distances(a),
+                        &world.hub_distances(b),
+                    );
                     assert!(ms.is_finite() && ms > 0.979 * km / 100.0);
                 }
             }

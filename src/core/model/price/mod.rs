@@ -5,8 +5,8 @@ mod spec;
 mod tariff;
 
 pub use lists::{PriceList, price_lists};
-pub use spec::{Money, PriceSpec, Requests, Volume};
-pub use tariff::{Part, Price, Tariff};
+pub use spec::{Money, PriceSpec, RequestPrice, VolumePrice};
+pub use tariff::{ItemPrice, Price, Tariff};
 
 crate::named! {
     /// A cost item of a bill.

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::tariff::{GIGABYTE, Part, PriceStep, Tariff};
+use super::tariff::{GIGABYTE, ItemPrice, PriceStep, Tariff};
 use super::{CostItem, Price};
 use crate::base::{Bytes, Spanned};
 
@@ -16,23 +16,23 @@ pub struct PriceSpec {
     /// the corresponding prices of the list.
     pub list: Option<Spanned<String>>,
     /// Successful client reads and the reads of updates, whether or not a cache answered.
-    pub reads: Option<Requests>,
+    pub reads: Option<RequestPrice>,
     /// Successful client writes and the writes of updates.
-    pub writes: Option<Requests>,
+    pub writes: Option<RequestPrice>,
     /// Successful client deletes.
-    pub deletes: Option<Requests>,
+    pub deletes: Option<RequestPrice>,
     /// Successful client lists, however many keys they return.
-    pub lists: Option<Requests>,
+    pub lists: Option<RequestPrice>,
     /// Reads that reached the replicas because no cache answered them.
-    pub origin_requests: Option<Requests>,
+    pub origin_requests: Option<RequestPrice>,
     /// Bytes that the replicas returned for these reads.
-    pub origin_bytes: Option<Volume>,
+    pub origin_bytes: Option<VolumePrice>,
     /// Bytes of the values in responses to clients.
-    pub egress: Option<Volume>,
+    pub egress: Option<VolumePrice>,
     /// Bytes of written values that are sent to replicas in other locations, once to each location.
-    pub transfer: Option<Volume>,
+    pub transfer: Option<VolumePrice>,
     /// Stored bytes: the values that exist at the start of a trial.
-    pub storage: Option<Volume>,
+    pub storage: Option<VolumePrice>,
     /// Fixed price per month of each replica, such as that of its server.
     pub replica_per_month: Option<Money>,
     /// Fixed price per month, independent of use.
@@ -122,18 +122,18 @@ pub struct VolumeSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(try_from = "RequestsSpec")]
 #[schemars(with = "RequestsSpec")]
-pub struct Requests(Part);
+pub struct RequestPrice(ItemPrice);
 
 /// A checked `VolumeSpec`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(try_from = "VolumeSpec")]
 #[schemars(with = "VolumeSpec")]
-pub struct Volume(Part);
+pub struct VolumePrice(ItemPrice);
 
-impl TryFrom<RequestsSpec> for Requests {
+impl TryFrom<RequestsSpec> for RequestPrice {
     type Error = String;
 
-    fn try_from(spec: RequestsSpec) -> Result<Requests, String> {
+    fn try_from(spec: RequestsSpec) -> Result<RequestPrice, String> {
         let first = PriceStep {
             from: spec.included as f64,
             each: spec.each_million.0,
@@ -144,7 +144,7 @@ impl TryFrom<RequestsSpec> for Requests {
         });
         let tariff = Tariff::new(1e6, first, beyond)?;
         let unit = spec.unit.map(|unit| unit.as_u64().max(1));
-        Ok(Requests(Part {
+        Ok(RequestPrice(ItemPrice {
             tariff,
             each_replica: spec.each_replica,
             unit,
@@ -152,17 +152,17 @@ impl TryFrom<RequestsSpec> for Requests {
     }
 }
 
-impl TryFrom<VolumeSpec> for Volume {
+impl TryFrom<VolumeSpec> for VolumePrice {
     type Error = String;
 
-    fn try_from(spec: VolumeSpec) -> Result<Volume, String> {
+    fn try_from(spec: VolumeSpec) -> Result<VolumePrice, String> {
         let step = |from: Bytes, each: Money| PriceStep {
             from: from.as_u64() as f64,
             each: each.0,
         };
         let beyond = spec.beyond.iter().map(|next| step(next.from, next.each_gb));
         let tariff = Tariff::new(GIGABYTE, step(spec.included, spec.each_gb), beyond)?;
-        Ok(Volume(Part {
+        Ok(VolumePrice(ItemPrice {
             tariff,
             each_replica: spec.each_replica,
             unit: None,
@@ -173,7 +173,7 @@ impl TryFrom<VolumeSpec> for Volume {
 impl PriceSpec {
     /// Resolves the prices; `list` supplies those that the scenario does not set.
     pub fn over(&self, list: Option<&PriceSpec>) -> Price {
-        let flat = |money: Money| Part {
+        let flat = |money: Money| ItemPrice {
             tariff: Tariff::flat(money.0),
             each_replica: false,
             unit: None,

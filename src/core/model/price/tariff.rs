@@ -6,12 +6,12 @@ use super::CostItem;
 #[derive(Clone, PartialEq, Debug)]
 pub struct Price {
     /// Each cost item with its price.
-    pub parts: Vec<(CostItem, Part)>,
+    pub parts: Vec<(CostItem, ItemPrice)>,
 }
 
 /// The price of a cost item.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Part {
+pub struct ItemPrice {
     /// The price of a quantity.
     pub tariff: Tariff,
     /// Whether the quantity is billed for each replica.

@@ -2,4 +2,4 @@
 
 mod station;
 
-pub use station::{Service, ServiceKind, StationSpec};
+pub use station::{ServiceKind, ServiceTimes, StationSpec};

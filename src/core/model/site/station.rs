@@ -25,7 +25,7 @@ crate::named! {
 /// not queue.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Service {
+pub struct ServiceTimes {
     /// Answering a client's read from the edge cache.
     pub hit: Option<Dist<Span>>,
     /// Storing a fetched value in a cache, at the edge or in the upper tier.
@@ -36,7 +36,7 @@ pub struct Service {
     pub replica_write: Option<Dist<Span>>,
 }
 
-impl Service {
+impl ServiceTimes {
     /// The service time of one piece of work; `None` if it takes no time.
     #[inline]
     pub fn of(&self, work: ServiceKind) -> Option<&Dist<Span>> {
@@ -55,7 +55,7 @@ pub struct StationSpec {
     /// Number of requests served in parallel, at least 1.
     pub servers: u32,
     /// Service times.
-    pub service: Service,
+    pub service: ServiceTimes,
     /// Their means in seconds, in the order of [`ServiceKind::ALL`].
     pub mean_service: [Option<f64>; ServiceKind::ALL.len()],
     /// Maximum number of waiting requests; unlimited if `None`.

@@ -14,7 +14,7 @@ use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::model::cache::{Lookup, Snapshot, TierSpec};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::HitTally;
-use edgelag_core::truth::{Source, cause};
+use edgelag_core::truth::{AnswerSource, cause};
 
 /// The edge cache that serves all reads of a group.
 #[derive(Clone, Copy, Debug)]
@@ -185,7 +185,7 @@ impl<'a> GroupReads<'a> {
                 .take_while(|read| is_hit(read) && read.at < expires)
                 .count();
             for hit in &reads[..served] {
-                self.count(read_key, hit, (snapshot, Source::Hit, hit.at));
+                self.count(read_key, hit, (snapshot, AnswerSource::Hit, hit.at));
             }
             self.world.context.events += served as u64;
             return served;
@@ -217,7 +217,7 @@ impl<'a> GroupReads<'a> {
             let verdict = verdicts.judge(read.at);
             let cause = verdict
                 .is_stale()
-                .then(|| cause(Source::Hit, snapshot, verdict.first_missed));
+                .then(|| cause(AnswerSource::Hit, snapshot, verdict.first_missed));
             counts.count(read.at, verdict, cause);
             self.world
                 .context
@@ -334,9 +334,9 @@ impl<'a> GroupReads<'a> {
         let snapshot = state.without_expired(key, snapshot, at);
         for (index, read) in waiting.iter().enumerate() {
             let source = if index == 0 {
-                Source::Fetched
+                AnswerSource::Fetched
             } else {
-                Source::Coalesced
+                AnswerSource::Coalesced
             };
             self.count(read_key, read, (snapshot, source, at));
         }
@@ -354,7 +354,7 @@ impl<'a> GroupReads<'a> {
             key,
         }: ReadKey,
         read: &DrawnRead,
-        (snapshot, source, served): (Snapshot, Source, Time),
+        (snapshot, source, served): (Snapshot, AnswerSource, Time),
     ) {
         let (invoked, at) = (access.invoked(read), access.answered(read, served));
         let measured = invoked >= self.world.context.trial.case.warmup;
