@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use super::{CaseTrials, Row, Summary};
 use edgelag_core::case::{Better, Metric};
-use edgelag_core::stats::{Difference, difference};
+use edgelag_core::stats::{Difference, Outcomes, difference};
 pub use unanswered::{ENOUGH_ANSWERED, FailingVariant, Unanswered};
 
 /// The differences between the variants of a run.
@@ -108,6 +108,11 @@ pub fn compare(outcomes: &[CaseTrials], summary: &Summary) -> Comparison {
             .map(|row| (row.key(), row))
             .collect();
         let are_same_runs = fingerprints(first).eq(fingerprints(other));
+        let outcomes = if are_same_runs {
+            Outcomes::Identical
+        } else {
+            Outcomes::MayDiffer
+        };
         for a in summary
             .rows
             .iter()
@@ -116,7 +121,7 @@ pub fn compare(outcomes: &[CaseTrials], summary: &Summary) -> Comparison {
             let Some(&b) = other_rows.get(&a.key()) else {
                 continue;
             };
-            let difference = difference(&a.sampled(), &b.sampled(), are_same_runs);
+            let difference = difference(&a.sampled(), &b.sampled(), outcomes);
             let is_identical = are_same_runs && a.estimate == b.estimate && a.spread == b.spread;
             let verdict = DifferenceVerdict::of(a.metric, &difference, is_identical);
             rows.push(Compared {

@@ -4,7 +4,7 @@ use super::CaseTrials;
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::dist::Dist;
-use edgelag_core::model::faults::{Fault, FaultEffect, LinkImpairment, Schedule};
+use edgelag_core::model::faults::{Exposure, Fault, FaultEffect, LinkImpairment, Schedule};
 use edgelag_core::observe::Observations;
 
 /// One occurrence of a fault.
@@ -98,10 +98,12 @@ pub(super) fn affecting_faults(
     case: &Case,
     index: NamespaceIx,
 ) -> impl Iterator<Item = (usize, &Fault)> {
-    let by_clock = case.namespaces[index].conflicts.by_clock();
-    let purged = !case.purged_caches(index).is_empty();
+    let exposure = Exposure {
+        orders_by_clock: case.namespaces[index].conflicts.by_clock(),
+        purges_caches: !case.purged_caches(index).is_empty(),
+    };
     let all = case.faults.iter().enumerate();
-    all.filter(move |(_, fault)| fault.effect.affects_namespace(index, by_clock, purged))
+    all.filter(move |(_, fault)| fault.effect.affects_namespace(index, exposure))
 }
 
 /// The durations of random faults.
@@ -165,8 +167,8 @@ pub(crate) fn fault_locations(effect: &FaultEffect, namespace: &Namespace) -> Ve
         | FaultEffect::Slow { at, .. }
         | FaultEffect::Clock { at, .. } => at.clone(),
         FaultEffect::Purges { to, .. } => to.clone().unwrap_or_default(),
-        FaultEffect::Store(_) | FaultEffect::ChangeStreams(..) => namespace.placement.at.clone(),
-        FaultEffect::Replicas(_, replicas, _) => replicas
+        FaultEffect::Store(_) | FaultEffect::ChangeStreams { .. } => namespace.placement.at.clone(),
+        FaultEffect::Replicas { replicas, .. } => replicas
             .iter()
             .map(|&replica| namespace.placement.at[usize::from(replica)])
             .collect(),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{CaseTrials, EVERYWHERE, Row};
 use edgelag_core::case::UncertainInput;
-use edgelag_core::stats::explained_shares;
+use edgelag_core::stats::{ExplainedShare, explained_shares};
 
 /// An estimate in the futures that the trials drew.
 #[derive(Clone, PartialEq, Debug)]
@@ -85,7 +85,7 @@ pub(super) fn in_futures(outcome: &CaseTrials, rows: &[Row]) -> Vec<InFutures> {
             row: row.clone(),
             range: (low, high),
             inputs: shares
-                .map(|(input, share)| (inputs[input].path.clone(), share))
+                .map(|ExplainedShare { input, share }| (inputs[input].path.clone(), share))
                 .collect(),
         }
     };

@@ -254,17 +254,19 @@ impl NamespaceState<'_> {
         let Some(faults) = context.faults.as_ref().filter(|_| wait > Span::ZERO) else {
             return Some(wait);
         };
-        let replicas = (self.index, &self.placement.at[..]);
+        let replicas = &self.placement.at;
         let is_within =
             |start: Option<Time>| start.is_some_and(|start| start < context.now() + wait);
-        let loses_disk = |effect: &FaultEffect| effect.takes_down(at, replicas) == Some(Disk::Lost);
+        let loses_disk =
+            |effect: &FaultEffect| effect.takes_down(at, self.index, replicas) == Some(Disk::Lost);
         // A promoted backup never receives what the old primary had not sent.
         let promotion = self
             .spec
             .capabilities
             .election
             .filter(|election| election.is_promotion());
-        let takes_down = |effect: &FaultEffect| effect.takes_down(at, replicas).is_some();
+        let takes_down =
+            |effect: &FaultEffect| effect.takes_down(at, self.index, replicas).is_some();
         let is_destroyed = is_within(faults.next_start(context.now(), Span::ZERO, loses_disk))
             || promotion.is_some_and(|Election { timeout, .. }| {
                 is_within(faults.next_start(context.now(), timeout, takes_down))

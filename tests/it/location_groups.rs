@@ -72,7 +72,8 @@ fn regions_name_the_locations_of_the_scenario_in_them() {
         "keys.count = 1",
         &format!("keys.count = 1, outages = [{{ {outage} }}]"),
     );
-    let FaultEffect::Replicas(_, down, ..) = &load(&text).cases[0].faults[0].effect else {
+    let FaultEffect::Replicas { replicas: down, .. } = &load(&text).cases[0].faults[0].effect
+    else {
         panic!("replicas are down")
     };
     assert_eq!(down[..], [0, 2]);

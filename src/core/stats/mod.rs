@@ -21,6 +21,6 @@ pub use estimate::{
 };
 pub use hedge_delay::{HedgeAfter, LatencyQuantiles};
 pub use interim::InterimAnalyses;
-pub use paired::{Difference, difference, interim_difference};
-pub use regression::explained_shares;
+pub use paired::{Difference, Outcomes, difference, interim_difference};
+pub use regression::{ExplainedShare, explained_shares};
 pub use sample_size::additional_trials_needed;

@@ -18,6 +18,15 @@ pub struct Difference {
     pub additional_trials: Option<u64>,
 }
 
+/// How the outcomes of single operations compare in two variants.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Outcomes {
+    /// Every operation had the same outcome in both variants in every trial.
+    Identical,
+    /// They differ, or it is not known.
+    MayDiffer,
+}
+
 /// The difference `b` − `a`, where the n-th trial of both has the same random draws.
 ///
 /// To first order, the error of each estimate is the mean of its trials' deviations. The error of
@@ -30,7 +39,8 @@ pub struct Difference {
 /// between independent proportions, Statistics in Medicine 17, 1998, method 10). `same_outcomes`
 /// states that all operations had the same outcome in both variants in every trial; events that
 /// neither has seen then do not count as a difference.
-pub fn difference(a: &SampledEstimate, b: &SampledEstimate, same_outcomes: bool) -> Difference {
+pub fn difference(a: &SampledEstimate, b: &SampledEstimate, outcomes: Outcomes) -> Difference {
+    let same_outcomes = outcomes == Outcomes::Identical;
     let value = difference_of_values(b.estimate.value, a.estimate.value);
     let interval = interval(a, b, same_outcomes, CONFIDENCE);
     let includes_zero = interval.is_some_and(|(lo, hi)| lo <= 0.0 && 0.0 <= hi);
@@ -161,7 +171,7 @@ mod tests {
             means(&[10.0, 20.0, 30.0, 40.0, 50.0]),
             means(&[11.0, 22.0, 33.0, 42.0, 52.0]),
         );
-        let result = difference(&a, &b, false);
+        let result = difference(&a, &b, Outcomes::MayDiffer);
         let (lo, hi) = result.interval.unwrap();
         assert!((result.value - 2.0).abs() < 1e-12);
         assert!(
@@ -179,7 +189,7 @@ mod tests {
         let result = difference(
             &means(&[0.0; 5]),
             &means(&[1.0, -1.0, 2.0, -1.0, 0.5]),
-            false,
+            Outcomes::MayDiffer,
         );
         let (lo, hi) = result.interval.unwrap();
         assert!(lo < 0.0 && hi > 0.0);
@@ -194,9 +204,15 @@ mod tests {
             interval: Some((0.0, 0.0)),
             additional_trials: None,
         };
-        assert_eq!(difference(&a, &a.clone(), false), no_difference);
+        assert_eq!(
+            difference(&a, &a.clone(), Outcomes::MayDiffer),
+            no_difference
+        );
         let never = sampled_share(&[(0, 10), (0, 10)], 20).unwrap();
-        assert_eq!(difference(&never, &never.clone(), true), no_difference);
+        assert_eq!(
+            difference(&never, &never.clone(), Outcomes::Identical),
+            no_difference
+        );
     }
 
     /// 1 − 0.05^(1/20) = 0.1391: two events that did not occur in 20 chances may differ in rate by
@@ -205,13 +221,17 @@ mod tests {
     #[test]
     fn events_that_never_occurred_may_still_differ() {
         let never = sampled_share(&[(0, 10), (0, 10)], 20).unwrap();
-        let (lo, hi) = difference(&never, &never.clone(), false).interval.unwrap();
+        let (lo, hi) = difference(&never, &never.clone(), Outcomes::MayDiffer)
+            .interval
+            .unwrap();
         assert!(
             (lo + 0.1391).abs() < 1e-4 && (hi - 0.1391).abs() < 1e-4,
             "{lo} to {hi}"
         );
         let always = sampled_share(&[(10, 10), (10, 10)], 20).unwrap();
-        let (lo, hi) = difference(&never, &always, false).interval.unwrap();
+        let (lo, hi) = difference(&never, &always, Outcomes::MayDiffer)
+            .interval
+            .unwrap();
         assert!(
             (lo - (1.0 - 0.1967)).abs() < 1e-4 && hi == 1.0,
             "{lo} to {hi}"
@@ -224,11 +244,14 @@ mod tests {
     fn an_event_seen_on_one_side_only_needs_more_trials() {
         let never = sampled_share(&[(0, 10), (0, 10)], 20).unwrap();
         let rare = sampled_share(&[(5, 100), (5, 100)], 200).unwrap();
-        let result = difference(&never, &rare, false);
+        let result = difference(&never, &rare, Outcomes::MayDiffer);
         let (lo, hi) = result.interval.unwrap();
         assert!(lo < 0.0 && hi > 0.0, "{lo} to {hi}");
         assert_eq!(result.additional_trials, Some(4));
-        assert_eq!(difference(&rare, &never, false).additional_trials, Some(4));
+        assert_eq!(
+            difference(&rare, &never, Outcomes::MayDiffer).additional_trials,
+            Some(4)
+        );
     }
 
     /// Ten recoveries within 10 s are faster than ten without recovery in 50 s, by at least 50 −
@@ -246,12 +269,12 @@ mod tests {
             median_of(|at| CensoredDuration::Complete(at.into())),
             median_of(|_| CensoredDuration::Censored(50.0)),
         );
-        let result = difference(&soon, &never, false);
+        let result = difference(&soon, &never, Outcomes::MayDiffer);
         assert_eq!(
             (result.value, result.interval),
             (f64::INFINITY, Some((41.0, f64::INFINITY)))
         );
-        let undecided = difference(&never, &never.clone(), false);
+        let undecided = difference(&never, &never.clone(), Outcomes::MayDiffer);
         assert_eq!(
             (undecided.value, undecided.interval),
             (0.0, Some((f64::NEG_INFINITY, f64::INFINITY)))
@@ -261,11 +284,16 @@ mod tests {
     #[test]
     fn single_or_unpaired_trials_have_no_interval() {
         assert_eq!(
-            difference(&means(&[1.0]), &means(&[2.0]), false).interval,
+            difference(&means(&[1.0]), &means(&[2.0]), Outcomes::MayDiffer).interval,
             None
         );
         assert_eq!(
-            difference(&means(&[1.0, 2.0]), &means(&[2.0, 1.0, 3.0]), false).interval,
+            difference(
+                &means(&[1.0, 2.0]),
+                &means(&[2.0, 1.0, 3.0]),
+                Outcomes::MayDiffer
+            )
+            .interval,
             None
         );
     }
@@ -296,7 +324,7 @@ mod tests {
                 }
             }
             let [a, b] = variants.map(|trials| sampled_ratio(&trials).unwrap());
-            let (lo, hi) = difference(&a, &b, false).interval.unwrap();
+            let (lo, hi) = difference(&a, &b, Outcomes::MayDiffer).interval.unwrap();
             covered += u64::from(lo <= 0.2 && 0.2 <= hi);
             paired += hi - lo;
             let widths =

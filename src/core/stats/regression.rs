@@ -2,13 +2,22 @@
 
 use super::estimate::{CONFIDENCE, student_t};
 
+/// How much of the variance one input explains.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct ExplainedShare {
+    /// The position of the input in the list of inputs.
+    pub input: usize,
+    /// Its share of the variance, above 0 and at most 1.
+    pub share: f64,
+}
+
 /// The share of the variance of `deviations` that each input explains, the largest first. Inputs
 /// without a significant share are left out.
 ///
 /// By forward selection (Draper and Smith, Applied Regression Analysis, 3rd ed., §15.2) among the
 /// inputs and their squares, so effects may be curved. Each addition must be significant at 95 %,
 /// with Bonferroni's correction for the choice. Joint effects of several inputs are not included.
-pub fn explained_shares(deviations: &[f64], inputs: &[Vec<f64>]) -> Vec<(usize, f64)> {
+pub fn explained_shares(deviations: &[f64], inputs: &[Vec<f64>]) -> Vec<ExplainedShare> {
     let mut residual = centred(deviations.iter().copied());
     let total = dot(&residual, &residual);
     let terms = inputs.iter().enumerate().flat_map(|(at, input)| {
@@ -53,6 +62,9 @@ pub fn explained_shares(deviations: &[f64], inputs: &[Vec<f64>]) -> Vec<(usize, 
         .collect();
     shares.sort_by(|a, b| b.1.total_cmp(&a.1));
     shares
+        .into_iter()
+        .map(|(input, share)| ExplainedShare { input, share })
+        .collect()
 }
 
 fn centred(values: impl Iterator<Item = f64> + Clone) -> Vec<f64> {

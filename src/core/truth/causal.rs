@@ -3,6 +3,7 @@
 //! read result includes a prefix of the writes of each replica.
 
 use super::history::{self, Commit, PENDING, UNWRITTEN, Verdict};
+use super::updates::KeptUpdates;
 use crate::base::{KeyId, Time};
 
 /// Commit times of all writes so far, by key.
@@ -88,8 +89,8 @@ impl CausalLedger {
 
     /// Counts the committed updates included in the final values, and all committed updates.
     /// `final_writes` returns the included writes of a key.
-    pub fn kept(&self, mut final_writes: impl FnMut(KeyId) -> Vec<u32>) -> (u64, u64) {
-        let mut kept = (0, 0);
+    pub fn kept(&self, mut final_writes: impl FnMut(KeyId) -> Vec<u32>) -> KeptUpdates {
+        let mut kept = KeptUpdates::default();
         let written = self
             .history_positions
             .iter()
@@ -104,8 +105,8 @@ impl CausalLedger {
                 for (number, _) in writes
                     .filter(|(_, (commit, is_update))| **is_update && commit.at != Time::NEVER)
                 {
-                    kept.0 += u64::from(number < included);
-                    kept.1 += 1;
+                    kept.included += u64::from(number < included);
+                    kept.committed += 1;
                 }
             }
         }
@@ -154,7 +155,7 @@ mod tests {
         assert_eq!(summary(judge([0, 0], 15)), (1, at(10), at(10)));
         assert_eq!(judge([0, 0], 5), UNWRITTEN);
         assert_eq!(ledger.judge(KeyId(1), &[0, 0], at(35), at(35)), UNWRITTEN);
-        assert_eq!(ledger.kept(|_| vec![2, 0]), (1, 2));
+        assert_eq!(ledger.kept(|_| vec![2, 0]).as_fraction(), (1, 2));
     }
 
     /// The second write of a replica commits at 10, the first at 20. At 15 a read with both is

@@ -144,12 +144,7 @@ impl Ledger {
 
     /// The number of versions after the first and up to the second one that committed at `since` or
     /// later.
-    pub fn count_commits(
-        &self,
-        key: KeyId,
-        (after, up_to): (Version, Version),
-        since: Time,
-    ) -> u64 {
+    pub fn count_commits(&self, key: KeyId, after: Version, up_to: Version, since: Time) -> u64 {
         let Some(history) = self.written(key) else {
             return 0;
         };

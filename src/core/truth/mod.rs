@@ -15,5 +15,5 @@ pub use commit_history::{CommitHistory, CommitReader};
 pub use guarantees::{Guarantee, ViolatedGuarantees};
 pub use history::{Hits, Verdict};
 pub use ledger::Ledger;
-pub use sessions::{ClientId, SessionOp, find_violations, find_violations_within};
-pub use updates::{UpdateConflict, Updates};
+pub use sessions::{ClientId, SessionOp, Violations, find_violations, find_violations_within};
+pub use updates::{KeptUpdates, UpdateConflict, Updates};

@@ -53,17 +53,23 @@ pub struct SessionOp {
     pub ended: Time,
 }
 
+/// The result of a search that may have stopped early.
+#[derive(Clone, Debug)]
+pub struct Violations {
+    /// The guarantees that each operation violated, in the order of the history.
+    pub violated: Vec<ViolatedGuarantees>,
+    /// Whether the search was finished. If not, there may be further violations.
+    pub is_complete: bool,
+}
+
 /// The guarantees that each step of a history violated, in the order of the history.
 pub fn find_violations(steps: &[SessionOp]) -> Vec<ViolatedGuarantees> {
-    find_violations_within(steps, usize::MAX).0
+    find_violations_within(steps, usize::MAX).violated
 }
 
 /// Like [`find_violations`], but stops comparing reads with the steps of other clients after about
 /// `limit` comparisons, whose number can be quadratic. Also returns whether the result is complete.
-pub fn find_violations_within(
-    steps: &[SessionOp],
-    mut limit: usize,
-) -> (Vec<ViolatedGuarantees>, bool) {
+pub fn find_violations_within(steps: &[SessionOp], mut limit: usize) -> Violations {
     let mut violations = vec![ViolatedGuarantees::default(); steps.len()];
     let (all, keys) = numbered(steps);
     // Only a step behind others can violate a guarantee.
@@ -71,7 +77,10 @@ pub fn find_violations_within(
     all.iter()
         .for_each(|step| histories[step.key as usize].is_missed |= step.is_behind);
     if !histories.iter().any(|key| key.is_missed) {
-        return (violations, true);
+        return Violations {
+            violated: violations,
+            is_complete: true,
+        };
     }
     let sessions = sessions(steps, all);
     let mut writers = FxHashMap::default();
@@ -99,13 +108,19 @@ pub fn find_violations_within(
                 let compared =
                     check_seen_writes(read, accesses, &seen, &mut violations[read.index as usize]);
                 let Some(rest) = limit.checked_sub(compared) else {
-                    return (violations, false);
+                    return Violations {
+                        violated: violations,
+                        is_complete: false,
+                    };
                 };
                 limit = rest;
             }
         }
     }
-    (violations, true)
+    Violations {
+        violated: violations,
+        is_complete: true,
+    }
 }
 
 /// A [`SessionOp`] without its client.

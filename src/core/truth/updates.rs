@@ -39,6 +39,22 @@ pub struct UpdateConflict {
     pub lost: Vec<LocationIx>,
 }
 
+/// How many of the committed updates the final values include.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct KeptUpdates {
+    /// The committed updates that the final values include.
+    pub included: u64,
+    /// All committed updates.
+    pub committed: u64,
+}
+
+impl KeptUpdates {
+    /// Numerator and denominator of the share that was kept.
+    pub fn as_fraction(self) -> (u64, u64) {
+        (self.included, self.committed)
+    }
+}
+
 impl Updates {
     /// Registers a write with its version.
     pub fn issue(&mut self, key: KeyId, version: Version, by: LocationIx, base: Option<Version>) {
@@ -96,14 +112,14 @@ impl Updates {
 
     /// The number of committed updates included in the newest values, and the number of all
     /// committed updates.
-    pub fn kept(&self) -> (u64, u64) {
-        let mut kept = (0, 0);
+    pub fn kept(&self) -> KeptUpdates {
+        let mut kept = KeptUpdates::default();
         for writes in self.writes_by_key.values() {
             let newest = writes.iter().rfind(|write| write.has_committed);
             let predecessor = |write: &&UpdateWrite| find(writes, write.base?);
             let lineage = std::iter::successors(newest, predecessor);
-            kept.0 += lineage.filter(|write| write.is_committed_update()).count() as u64;
-            kept.1 += writes
+            kept.included += lineage.filter(|write| write.is_committed_update()).count() as u64;
+            kept.committed += writes
                 .iter()
                 .filter(|write| write.is_committed_update())
                 .count() as u64;
@@ -183,7 +199,7 @@ mod tests {
                 }
             );
         }
-        assert_eq!(updates.kept(), (2, 2));
+        assert_eq!(updates.kept().as_fraction(), (2, 2));
     }
 
     /// A slow clock gives an update the version 1 after version 2 has committed.
@@ -228,7 +244,7 @@ mod tests {
         }
         updates.commit(KEY, version(1), true);
         updates.commit(KEY, version(3), true);
-        assert_eq!(updates.kept(), (2, 2));
+        assert_eq!(updates.kept().as_fraction(), (2, 2));
     }
 
     /// Version 1 commits during the warm-up and is overwritten later, so it is not counted as a

@@ -212,11 +212,9 @@ fn without_faults(context: &TrialContext, facts: &ReadHistory) -> Vec<Candidate>
     let namespace = facts.read.namespace;
     let harms = |effect: &FaultEffect| match facts.cause {
         Cause::ChangeStream => {
-            matches!(effect, FaultEffect::ChangeStreams(to, _) if to.contains(&namespace))
+            matches!(effect, FaultEffect::ChangeStreams { namespaces, .. } if namespaces.contains(&namespace))
         }
-        Cause::StaleIfError => {
-            effect.can_fail_operations() && effect.affects_namespace(namespace, false, false)
-        }
+        Cause::StaleIfError => effect.can_fail_operations_of(namespace),
         _ => false,
     };
     let faults = (0..).zip(&context.case.faults).filter(|&(index, fault)| {

@@ -6,7 +6,7 @@
 //! end, and never completes: it cannot cause a violation, and its own are certain.
 
 use edgelag_core::base::{KeyId, LocationIx, PopulationIx, Time};
-use edgelag_core::truth::{ClientId, Guarantee, SessionOp, find_violations_within};
+use edgelag_core::truth::{ClientId, Guarantee, SessionOp, Violations, find_violations_within};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::sources::{INITIAL, Sources};
@@ -47,7 +47,10 @@ pub(super) fn check(
             .collect(),
     };
     let ranked = ranked(&steps);
-    let (violated, is_complete) = find_violations_within(&ranked, COMPARISONS);
+    let Violations {
+        violated,
+        is_complete,
+    } = find_violations_within(&ranked, COMPARISONS);
     Guarantee::ALL.map(|guarantee| {
         let violators = (0..steps.len()).filter(|&at| violated[at].contains(guarantee));
         let (certain, possible): (Vec<usize>, Vec<usize>) =
@@ -200,7 +203,10 @@ fn witness(steps: &[SessionOp], violator: usize, guarantee: Guarantee) -> Option
         let position = others.partition_point(|&at| at < violator);
         let mut part: Vec<SessionOp> = others.iter().map(|&at| steps[at]).collect();
         part.insert(position, last);
-        let (violated, is_complete) = find_violations_within(&part, COMPARISONS);
+        let Violations {
+            violated,
+            is_complete,
+        } = find_violations_within(&part, COMPARISONS);
         Some(violated[position].contains(guarantee)).filter(|&violates| violates || is_complete)
     })?;
     Some([others, vec![violator]].concat())

@@ -38,14 +38,12 @@ impl<'a> ReadContext<'a> {
 
     /// Whether a fault destroys the disk of the replica at a location.
     pub(super) fn loses_disk(&self, location: LocationIx) -> bool {
-        let replicas = (
-            self.facts.read.namespace,
-            &self.namespace().placement.at[..],
-        );
+        let namespace = self.facts.read.namespace;
+        let replicas = &self.namespace().placement.at;
         self.case
             .faults
             .iter()
-            .any(|fault| fault.effect.takes_down(location, replicas) == Some(Disk::Lost))
+            .any(|fault| fault.effect.takes_down(location, namespace, replicas) == Some(Disk::Lost))
     }
 
     pub(super) fn location_name(&self, location: LocationIx) -> &'a str {

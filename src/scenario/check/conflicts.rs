@@ -76,7 +76,7 @@ pub(crate) fn check_conflicts(
         errors.push(Diagnostic::at(problem, spec.replication.span(), help));
     }
     if let Some(quota) = &spec.quota
-        && let Some(problem) = quota.get_ref().validate()
+        && let Some(problem) = quota.get_ref().problem()
     {
         errors.push(Diagnostic::new(problem, quota.span(), ""));
     }

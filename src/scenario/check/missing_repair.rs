@@ -47,9 +47,9 @@ fn some_miss_writes(effect: &FaultEffect, index: NamespaceIx, namespace: &Namesp
                     .iter()
                     .any(|replica| at.contains(replica))
         }
-        FaultEffect::Replicas(affected, ..) => *affected == index,
+        FaultEffect::Replicas { namespace, .. } => *namespace == index,
         FaultEffect::Store(_)
-        | FaultEffect::ChangeStreams(..)
+        | FaultEffect::ChangeStreams { .. }
         | FaultEffect::Slow { .. }
         | FaultEffect::Clock { .. }
         | FaultEffect::Purges { .. } => false,

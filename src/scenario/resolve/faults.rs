@@ -274,7 +274,10 @@ impl FaultContext<'_, '_> {
                 let (named, problem) = self.namespaces(namespaces, &mut invalid);
                 (
                     "changes-paused",
-                    DraftEffect::Other(FaultEffect::ChangeStreams(named, *replays)),
+                    DraftEffect::Other(FaultEffect::ChangeStreams {
+                        namespaces: named,
+                        replays: *replays,
+                    }),
                     problem,
                 )
             }

@@ -86,7 +86,11 @@ pub(crate) fn outages(
             name: format!("outage of {}", names.join(", ")),
             location: None,
             kind: "outage",
-            effect: FaultEffect::Replicas(namespace, down, spec.disk),
+            effect: FaultEffect::Replicas {
+                namespace,
+                replicas: down,
+                disk: spec.disk,
+            },
             schedule: Schedule::At { from, until },
             detection_delay: spec.noticed_after,
         };

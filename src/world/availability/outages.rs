@@ -43,7 +43,11 @@ impl<'a> World<'a> {
                     });
                 }
             }
-            FaultEffect::Replicas(namespace, replicas, disk) => {
+            FaultEffect::Replicas {
+                namespace,
+                replicas,
+                disk,
+            } => {
                 for &replica in replicas {
                     if *disk == Disk::Lost && phase == FaultPhase::Begins {
                         self.namespaces[*namespace].lose_disk(replica);
@@ -66,11 +70,9 @@ impl<'a> World<'a> {
             }
             FaultEffect::Slow { .. }
             | FaultEffect::Purges { .. }
-            | FaultEffect::ChangeStreams(..) => {}
+            | FaultEffect::ChangeStreams { .. } => {}
         }
-        let is_affected = |&it: &NamespaceIx| {
-            fault.effect.can_fail_operations() && fault.effect.affects_namespace(it, false, false)
-        };
+        let is_affected = |&it: &NamespaceIx| fault.effect.can_fail_operations_of(it);
         for namespace in self.all_namespaces().filter(is_affected) {
             self.notify_observers(|observers, world| observers.faults_change(world, namespace));
         }

@@ -68,7 +68,7 @@ impl LostWrites {
             .iter()
             .flat_map(|(&key, ranges)| ranges.iter().map(move |it| (key, it)));
         ranges
-            .map(|(key, range)| ledger.count_commits(key, (range.after, range.up_to), since))
+            .map(|(key, range)| ledger.count_commits(key, range.after, range.up_to, since))
             .sum()
     }
 }

@@ -6,7 +6,7 @@ use crate::requests::NewValue;
 use edgelag_core::base::{KeyId, LocationIx, Time, Version};
 use edgelag_core::model::conflicts::ConflictsSpec;
 use edgelag_core::model::replication::ReplacedWrites;
-use edgelag_core::truth::{CausalLedger, UpdateConflict};
+use edgelag_core::truth::{CausalLedger, KeptUpdates, UpdateConflict};
 
 impl NamespaceState<'_> {
     /// The replica at a coordinator's location.
@@ -55,7 +55,7 @@ impl NamespaceState<'_> {
 
     /// Counts the committed updates that the join of all replicas includes at the end, and all
     /// committed updates. `None` if replicas do not merge.
-    pub(crate) fn count_kept_updates(&mut self) -> Option<(u64, u64)> {
+    pub(crate) fn count_kept_updates(&mut self) -> Option<KeptUpdates> {
         let NamespaceState {
             replicas,
             truth: Truth::Merged(ledger),
@@ -205,7 +205,10 @@ mod tests {
                 included > 0 && included == state.tally.commits,
                 "scenario {index}"
             );
-            let (kept, all) = state.count_kept_updates().expect("they merge");
+            let (kept, all) = state
+                .count_kept_updates()
+                .expect("they merge")
+                .as_fraction();
             assert_eq!(kept, all, "scenario {index}");
             if matches!(state.spec.conflicts, ConflictsSpec::Counter) {
                 assert!(all > 0 && included > all);

@@ -195,7 +195,6 @@ impl<'a> NamespaceState<'a> {
             .any(|population| population.mix.share(OpKind::Update) > 0.0);
         let compares = !matches!(namespace.updates, UpdatesSpec::ReadThenWrite);
         let clock = trial.rng_stream.named("clock");
-        let times = (case.begins(), case.horizon);
         let clocks = case.locations.iter().map(|place| clock.named(&place.name));
         let (stream, keys) = (
             trial.stream(namespace),
@@ -238,7 +237,13 @@ impl<'a> NamespaceState<'a> {
             edge: Vec::new(),
             upper: std::iter::repeat_with(Cache::default).take(subs).collect(),
             channels: Channels::default(),
-            clocks: Clocks::new(&namespace.conflicts, clocks, times, wrong_clocks(case)),
+            clocks: Clocks::new(
+                &namespace.conflicts,
+                clocks,
+                case.begins(),
+                case.horizon,
+                wrong_clocks(case),
+            ),
             quota: namespace.quota.map(Quota::new),
             in_flight_writes: compares.then(InFlightWrites::default),
             updates: (updates && !namespace.conflicts.merges()).then(Updates::default),
@@ -346,10 +351,10 @@ impl<'a> NamespaceState<'a> {
     /// Returns the measurements at the end of the trial.
     pub(crate) fn into_tally(mut self) -> NamespaceTally {
         if let Some(updates) = &self.updates {
-            self.tally.updates_kept = updates.kept();
+            self.tally.updates_kept = updates.kept().as_fraction();
         }
         if let Some(kept) = self.count_kept_updates() {
-            self.tally.updates_kept = kept;
+            self.tally.updates_kept = kept.as_fraction();
         }
         self.tally.finish();
         self.tally

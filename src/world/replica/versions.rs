@@ -9,6 +9,7 @@ use crate::trace::{RequestTrace, StepKind};
 use crate::trial::streams::Purpose;
 use edgelag_core::base::{Failure, NamespaceIx, Time};
 use edgelag_core::model::conflicts::UpdatesSpec;
+use edgelag_core::model::quota::QuotaRequest;
 use edgelag_core::model::replication::{Applied, Exchange, ExchangeKind};
 
 impl NamespaceState<'_> {
@@ -16,10 +17,15 @@ impl NamespaceState<'_> {
     /// compare-and-set. `None` if it accepts the request.
     pub(crate) fn rejection(&mut self, now: Time, running: &RunningExchange) -> Option<Failure> {
         let Exchange { key, kind, .. } = running.exchange;
+        let request = if kind == ExchangeKind::Write {
+            QuotaRequest::Write
+        } else {
+            QuotaRequest::Read
+        };
         if let Some(quota) = &mut self.quota
             && !quota.accepts(
                 key,
-                kind == ExchangeKind::Write,
+                request,
                 now,
                 Purpose::Quota.of(running.rng_stream).bits(),
             )

@@ -86,12 +86,18 @@ fn concurrent_updates_are_lost_in_a_closed_loop() {
 fn later_loses(skew: &str, gap_nanos: impl Fn(RngStream) -> u64) -> f64 {
     let spec: ConflictsSpec =
         toml::from_str(&format!("clock.skew = {skew}")).expect("it is a rule");
-    let times = (Time::ZERO, Time::ZERO + Span::from_nanos(10_000_000_000));
+    let horizon = Time::ZERO + Span::from_nanos(10_000_000_000);
     let lost = (0..PAIRS).filter(|&pair| {
         let rng_stream = RngStream::of_trial(9, 0).substream(pair);
         let own = [rng_stream.named("a"), rng_stream.named("b")];
-        let mut clocks = Clocks::new(&spec, own.into_iter(), times, std::iter::empty())
-            .expect("they order writes");
+        let mut clocks = Clocks::new(
+            &spec,
+            own.into_iter(),
+            Time::ZERO,
+            horizon,
+            std::iter::empty(),
+        )
+        .expect("they order writes");
         let first = Time::ZERO + Span::from_nanos(5_000_000_000);
         let second = first + Span::from_nanos(gap_nanos(rng_stream));
         let [a, b] = [LocationIx(0), LocationIx(1)];

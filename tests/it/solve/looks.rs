@@ -1,7 +1,7 @@
 //! The error rate of verdicts under interim analyses stays within its limit.
 
 use edgelag_core::base::RngStream;
-use edgelag_core::stats::{InterimAnalyses, SampledEstimate, difference, sampled_ratio};
+use edgelag_core::stats::{InterimAnalyses, Outcomes, SampledEstimate, difference, sampled_ratio};
 use rand::RngExt;
 
 /// The rounds of a search of 64 trials.
@@ -36,7 +36,10 @@ fn wrong(looks: InterimAnalyses) -> [f64; 2] {
         let of_gate = |&count: &usize| leaves_out(at(count)[0].estimate.interval.unwrap(), 100.0);
         let of_pair = |&count: &usize| {
             let [a, b] = at(count);
-            leaves_out(difference(&a, &b, false).interval.unwrap(), 0.0)
+            leaves_out(
+                difference(&a, &b, Outcomes::MayDiffer).interval.unwrap(),
+                0.0,
+            )
         };
         wrong[0] += u64::from(TRIALS.iter().any(of_gate));
         wrong[1] += u64::from(TRIALS.iter().any(of_pair));

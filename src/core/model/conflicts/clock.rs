@@ -111,7 +111,8 @@ impl Clocks {
     pub fn new(
         spec: &ConflictsSpec,
         rng_stream: impl ExactSizeIterator<Item = RngStream>,
-        (begins, horizon): (Time, Time),
+        begins: Time,
+        horizon: Time,
         faults: impl Iterator<Item = ClockFault>,
     ) -> Option<Clocks> {
         let (spec, is_hybrid) = match spec {
@@ -246,7 +247,7 @@ mod tests {
         for horizon in [1_000_000_000, 10_000_000_000, 3_600_000_000_000, 1 << 55] {
             let horizon = Time::ZERO + Span::from_nanos(horizon);
             let rng_stream = std::iter::once(RngStream::of_trial(0, 0));
-            let clocks = Clocks::new(&spec, rng_stream, (Time::ZERO, horizon), std::iter::empty());
+            let clocks = Clocks::new(&spec, rng_stream, Time::ZERO, horizon, std::iter::empty());
             let mut clocks = clocks.expect("it has clocks");
             let mut stamp =
                 |nanos| clocks.stamp(LOCATION, LOCATION, Time::ZERO + Span::from_nanos(nanos));

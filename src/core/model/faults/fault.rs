@@ -91,11 +91,22 @@ pub enum FaultEffect {
     },
     /// Takes all replicas of the namespaces down.
     Store(Vec<NamespaceIx>),
-    /// Pauses the streams that bring changes to the namespaces. Meanwhile they deliver those of
-    /// this time before the fault again.
-    ChangeStreams(Vec<NamespaceIx>, Span),
-    /// Takes some replicas of a namespace down, given by their positions in its list.
-    Replicas(NamespaceIx, Vec<u16>, Disk),
+    /// Pauses the streams that bring changes to some namespaces.
+    ChangeStreams {
+        /// The namespaces that receive the changes.
+        namespaces: Vec<NamespaceIx>,
+        /// During the pause, the streams deliver the changes of this time before the fault again.
+        replays: Span,
+    },
+    /// Takes some replicas of a namespace down.
+    Replicas {
+        /// The namespace to which the replicas belong.
+        namespace: NamespaceIx,
+        /// The positions of the replicas in the namespace's list.
+        replicas: Vec<u16>,
+        /// Whether the replicas keep their data.
+        disk: Disk,
+    },
 }
 
 impl FaultEffect {
@@ -106,7 +117,10 @@ impl FaultEffect {
             FaultEffect::Site {
                 disk: Disk::Lost,
                 ..
-            } | FaultEffect::Replicas(_, _, Disk::Lost)
+            } | FaultEffect::Replicas {
+                disk: Disk::Lost,
+                ..
+            }
         )
     }
 
@@ -115,7 +129,8 @@ impl FaultEffect {
     pub fn takes_down(
         &self,
         at: LocationIx,
-        (namespace, replicas): (NamespaceIx, &[LocationIx]),
+        namespace: NamespaceIx,
+        replicas: &[LocationIx],
     ) -> Option<Disk> {
         match self {
             FaultEffect::Site {
@@ -127,13 +142,26 @@ impl FaultEffect {
             FaultEffect::Store(affected) => {
                 (affected.contains(&namespace) && replicas.contains(&at)).then_some(Disk::Kept)
             }
-            FaultEffect::Replicas(affected, down, disk) => {
+            FaultEffect::Replicas {
+                namespace: affected,
+                replicas: down,
+                disk,
+            } => {
                 let is_here = |&replica: &u16| replicas[usize::from(replica)] == at;
                 (*affected == namespace && down.iter().any(is_here)).then_some(*disk)
             }
             _ => None,
         }
     }
+}
+
+/// The features of a namespace that expose it to faults which others do not notice.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Exposure {
+    /// Whether clocks order its writes.
+    pub orders_by_clock: bool,
+    /// Whether its caches are purged.
+    pub purges_caches: bool,
 }
 
 /// Pairs of locations.
@@ -201,24 +229,31 @@ impl FaultEffect {
     pub fn can_fail_operations(&self) -> bool {
         match self {
             FaultEffect::Link { harm, .. } => !matches!(harm, LinkImpairment::Slow { .. }),
-            FaultEffect::Site { .. } | FaultEffect::Store(_) | FaultEffect::Replicas(..) => true,
+            FaultEffect::Site { .. } | FaultEffect::Store(_) | FaultEffect::Replicas { .. } => true,
             FaultEffect::Slow { .. }
             | FaultEffect::Clock { .. }
             | FaultEffect::Purges { .. }
-            | FaultEffect::ChangeStreams(..) => false,
+            | FaultEffect::ChangeStreams { .. } => false,
         }
     }
 
-    /// Whether the fault affects a namespace. `by_clock`: clocks order its writes. `purged`: its
-    /// caches are purged.
-    pub fn affects_namespace(&self, namespace: NamespaceIx, by_clock: bool, purged: bool) -> bool {
+    /// Whether the fault can leave operations on this namespace without a response.
+    pub fn can_fail_operations_of(&self, namespace: NamespaceIx) -> bool {
+        self.can_fail_operations() && self.affects_namespace(namespace, Exposure::default())
+    }
+
+    /// Whether the fault affects a namespace.
+    pub fn affects_namespace(&self, namespace: NamespaceIx, exposure: Exposure) -> bool {
         match self {
-            FaultEffect::Store(namespaces) | FaultEffect::ChangeStreams(namespaces, _) => {
+            FaultEffect::Store(namespaces) | FaultEffect::ChangeStreams { namespaces, .. } => {
                 namespaces.contains(&namespace)
             }
-            FaultEffect::Replicas(affected, ..) => *affected == namespace,
-            FaultEffect::Clock { .. } => by_clock,
-            FaultEffect::Purges { .. } => purged,
+            FaultEffect::Replicas {
+                namespace: affected,
+                ..
+            } => *affected == namespace,
+            FaultEffect::Clock { .. } => exposure.orders_by_clock,
+            FaultEffect::Purges { .. } => exposure.purges_caches,
             FaultEffect::Link { .. } | FaultEffect::Site { .. } | FaultEffect::Slow { .. } => true,
         }
     }

@@ -3,5 +3,7 @@
 mod fault;
 mod occurrences;
 
-pub use fault::{ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds, LinkImpairment, Schedule};
+pub use fault::{
+    ClientsOfSite, Disk, Exposure, Fault, FaultEffect, LinkEnds, LinkImpairment, Schedule,
+};
 pub use occurrences::Occurrence;

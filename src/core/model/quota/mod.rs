@@ -30,7 +30,7 @@ pub struct QuotaSpec {
 
 impl QuotaSpec {
     /// The error in the quota, if any.
-    pub fn validate(&self) -> Option<&'static str> {
+    pub fn problem(&self) -> Option<&'static str> {
         let rates = [self.writes_per_key, self.requests, self.reads, self.writes];
         if rates
             .iter()
@@ -54,6 +54,15 @@ impl QuotaSpec {
     }
 }
 
+/// What a request counts as.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum QuotaRequest {
+    /// Counts against `requests` and `reads`.
+    Read,
+    /// Counts against `requests`, `writes` and `writes_per_key`.
+    Write,
+}
+
 /// The state of a quota. Its times tell when all accepted requests would be complete if served one
 /// by one: generic cell rate algorithm (ITU-T I.371).
 #[derive(Debug)]
@@ -74,7 +83,14 @@ impl Quota {
 
     /// Whether a request is accepted now. `random_bits` decide where enforcement is best-effort.
     /// Rejected requests, and excess requests that are accepted, do not count against the quota.
-    pub fn accepts(&mut self, key: KeyId, is_write: bool, now: Time, random_bits: u64) -> bool {
+    pub fn accepts(
+        &mut self,
+        key: KeyId,
+        request: QuotaRequest,
+        now: Time,
+        random_bits: u64,
+    ) -> bool {
+        let is_write = request == QuotaRequest::Write;
         let QuotaSpec {
             writes_per_key,
             requests,
@@ -138,7 +154,8 @@ mod tests {
     #[test]
     fn the_write_rate_of_each_key_is_limited() {
         let mut quota = quota("writes_per_key = '1/s'");
-        let mut accepts = |key, millis| quota.accepts(KeyId(key), true, at(millis), 0);
+        let mut accepts =
+            |key, millis| quota.accepts(KeyId(key), QuotaRequest::Write, at(millis), 0);
         assert!(accepts(0, 0) && !accepts(0, 900) && accepts(1, 900) && accepts(0, 1_000));
     }
 
@@ -147,7 +164,7 @@ mod tests {
     fn quotas_may_be_below_one_request_per_second() {
         let mut quota = quota("requests = '30/min'");
         let accepted = [0, 1_999, 2_000, 3_999, 4_000]
-            .map(|millis| quota.accepts(KeyId(0), true, at(millis), 0));
+            .map(|millis| quota.accepts(KeyId(0), QuotaRequest::Write, at(millis), 0));
         assert_eq!(accepted, [true, false, true, false, true]);
     }
 }
