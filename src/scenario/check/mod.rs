@@ -2,21 +2,13 @@
 
 pub(crate) mod client_timeouts;
 pub(crate) mod conflicts;
-pub(crate) mod daily_costs;
 pub(crate) mod expiry;
 pub(crate) mod faults;
-pub(crate) mod harmless_faults;
-pub(crate) mod hot_writes;
-pub(crate) mod impatient_clients;
 pub(crate) mod lists;
 pub(crate) mod merging;
-pub(crate) mod missing_repair;
 pub(crate) mod missing_results;
 pub(crate) mod names;
-pub(crate) mod overload;
-pub(crate) mod percentiles;
 pub(crate) mod refresh_ahead;
 pub(crate) mod size_limits;
 pub(crate) mod system_limits;
-pub(crate) mod unshared_fetches;
-pub(crate) mod upper_ttl;
+pub(crate) mod warnings;

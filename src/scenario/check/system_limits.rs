@@ -1,7 +1,8 @@
 //! Finds the published limits of systems that a scenario exceeds.
 
-use edgelag_core::base::{Bytes, NamespaceIx, Span};
-use edgelag_core::case::{Case, Population};
+use crate::check::warnings::Warning;
+use edgelag_core::base::{Bytes, NamespaceIx, Rate};
+use edgelag_core::case::{Case, Namespace, Population};
 
 /// A limit that a namespace exceeds.
 #[derive(Clone, PartialEq, Debug)]
@@ -14,121 +15,107 @@ pub struct ExceededLimit {
     pub source: String,
 }
 
-/// The published limits of its system that a namespace exceeds.
-pub fn exceeded_limits(case: &Case, namespace: NamespaceIx) -> Vec<ExceededLimit> {
-    let spec = &case.namespaces[namespace];
-    let Some(limits) = &spec.limits else {
+/// The published limits of its system that a namespace exceeds; empty if the scenario names none.
+pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
+    let namespace = &case.namespaces[index];
+    let Some(limits) = &namespace.limits else {
         return Vec::new();
     };
-    let keys = spec.catalogue.count();
-    let data = Bytes::new((keys as f64 * spec.catalogue.mean_size()) as u64);
-    let writes: f64 = case
-        .clients(namespace)
-        .map(Population::writes_per_second)
-        .sum();
-    let ttl = spec.edge.as_ref().map_or(Span::MAX, |edge| edge.ttl.mean);
-    let value = spec.catalogue.largest_size();
-    let is_above = |value: Bytes| move |limit: &Bytes| value > *limit;
-    let exceeded = [
-        (
-            "data",
-            limits.data.filter(is_above(data)).map(|limit| {
-                format!(
-                    "{} of values; the limit is {}",
-                    format_bytes(data),
-                    format_bytes(limit)
-                )
-            }),
-        ),
-        (
-            "value",
-            limits.value.filter(is_above(value)).map(|limit| {
-                format!(
-                    "values of {}; the limit is {}",
-                    format_bytes(value),
-                    format_bytes(limit)
-                )
-            }),
-        ),
-        (
-            "keys",
-            limits
-                .keys
-                .filter(|&limit| keys as u64 > limit)
-                .map(|limit| format!("{keys} keys; the limit is {limit}")),
-        ),
-        (
+
+    let mut exceeded = Vec::new();
+    let mut report = |key, text| {
+        let source = limits.source.clone();
+        exceeded.push(ExceededLimit { key, text, source });
+    };
+
+    let keys = namespace.catalogue.count();
+    let data = Bytes::new((keys as f64 * namespace.catalogue.mean_size()) as u64);
+    if let Some(limit) = limits.data
+        && data > limit
+    {
+        let data = format_bytes(data);
+        let limit = format_bytes(limit);
+        report("data", format!("{data} of values; the limit is {limit}"));
+    }
+
+    let largest_value = namespace.catalogue.largest_size();
+    if let Some(limit) = limits.value
+        && largest_value > limit
+    {
+        let size = format_bytes(largest_value);
+        let limit = format_bytes(limit);
+        report("value", format!("values of {size}; the limit is {limit}"));
+    }
+
+    if let Some(limit) = limits.keys
+        && keys as u64 > limit
+    {
+        report("keys", format!("{keys} keys; the limit is {limit}"));
+    }
+
+    let writes: f64 = case.clients(index).map(Population::writes_per_second).sum();
+    if let Some(limit) = limits.writes.map(Rate::as_per_second)
+        && writes > limit
+    {
+        report(
             "writes",
-            limits
-                .writes
-                .filter(|limit| writes > limit.as_per_second())
-                .map(|limit| {
-                    format!(
-                        "{writes:.0} writes/s; the limit is {:.0}/s",
-                        limit.as_per_second()
-                    )
-                }),
-        ),
-        (
+            format!("{writes:.0} writes/s; the limit is {limit:.0}/s"),
+        );
+    }
+
+    if let Some(minimum) = limits.min_ttl
+        && let Some(edge) = &namespace.edge
+        && edge.ttl.mean < minimum
+    {
+        let ttl = edge.ttl.mean;
+        report(
             "min_ttl",
-            limits
-                .min_ttl
-                .filter(|&limit| ttl < limit)
-                .map(|limit| format!("an edge TTL of {ttl}; the minimum is {limit}")),
-        ),
-    ];
-    let found = exceeded
-        .into_iter()
-        .filter_map(|(key, text)| Some((key, text?)));
-    found
-        .map(|(key, text)| ExceededLimit {
-            key,
-            text,
-            source: limits.source.clone(),
-        })
-        .collect()
+            format!("an edge TTL of {ttl}; the minimum is {minimum}"),
+        );
+    }
+
+    exceeded
 }
 
-/// The warnings of a case: the subject and the text of each.
-pub(crate) fn beyond_limits(case: &Case) -> impl Iterator<Item = (String, String)> {
-    case.namespaces
-        .iter()
-        .enumerate()
-        .flat_map(|(index, namespace)| {
-            let exceeded = exceeded_limits(case, NamespaceIx::from_position(index)).into_iter();
-            exceeded.map(|ExceededLimit { key, text, source }| {
-                let subject = format!("{key} of {} in {source}", namespace.name);
-                (
-                    subject,
-                    format!(
-                        "beyond a limit of the system: `{}` has {text} ({source})",
-                        namespace.name
-                    ),
-                )
-            })
-        })
+/// Warns of each limit that a namespace exceeds.
+pub(crate) fn beyond_limits(case: &Case) -> Vec<Warning> {
+    let mut warnings = Vec::new();
+    for (position, Namespace { name, .. }) in case.namespaces.iter().enumerate() {
+        let index = NamespaceIx::from_position(position);
+        for ExceededLimit { key, text, source } in exceeded_limits(case, index) {
+            warnings.push(Warning {
+                subject: format!("{key} of {name} in {source}"),
+                text: format!("beyond a limit of the system: `{name}` has {text} ({source})"),
+            });
+        }
+    }
+    warnings
 }
 
 /// A size with at most three digits, in binary units if it is a whole number of them: `64 kB`,
 /// `25 MiB`.
 fn format_bytes(bytes: Bytes) -> String {
-    let is_binary = bytes.as_u64() > 0 && bytes.as_u64().is_multiple_of(1024);
-    let (factor, units) = if is_binary {
-        (1024.0, ["B", "KiB", "MiB", "GiB"])
+    let bytes = bytes.as_u64();
+    let (factor, larger_units) = if bytes > 0 && bytes.is_multiple_of(1024) {
+        (1024.0, ["KiB", "MiB", "GiB"])
     } else {
-        (1000.0, ["B", "kB", "MB", "GB"])
+        (1000.0, ["kB", "MB", "GB"])
     };
-    let (mut value, mut unit) = (bytes.as_u64() as f64, 0);
-    while value >= factor && unit + 1 < units.len() {
-        (value, unit) = (value / factor, unit + 1);
+
+    let mut value = bytes as f64;
+    let mut unit = "B";
+    for larger_unit in larger_units {
+        if value < factor {
+            break;
+        }
+        value /= factor;
+        unit = larger_unit;
     }
+
     let decimals = usize::from(value < 100.0);
     let number = format!("{value:.decimals$}");
-    format!(
-        "{} {}",
-        number.strip_suffix(".0").unwrap_or(&number),
-        units[unit]
-    )
+    let number = number.strip_suffix(".0").unwrap_or(&number);
+    format!("{number} {unit}")
 }
 
 #[cfg(test)]
@@ -137,22 +124,18 @@ mod tests {
 
     #[test]
     fn sizes_have_few_digits_and_their_own_units() {
-        let sizes = [
-            64_000,
-            5_000_000,
-            1_024,
-            26_214_400,
-            1_572_864,
-            1_800_000,
-            999,
-            1_234_567_890,
+        let examples = [
+            (64_000, "64 kB"),
+            (5_000_000, "5 MB"),
+            (1_024, "1 KiB"),
+            (26_214_400, "25 MiB"),
+            (1_572_864, "1.5 MiB"),
+            (1_800_000, "1.8 MB"),
+            (999, "999 B"),
+            (1_234_567_890, "1.2 GB"),
         ];
-        let formatted = sizes.map(|bytes| format_bytes(Bytes::new(bytes)));
-        assert_eq!(
-            formatted,
-            [
-                "64 kB", "5 MB", "1 KiB", "25 MiB", "1.5 MiB", "1.8 MB", "999 B", "1.2 GB"
-            ]
-        );
+        for (bytes, expected) in examples {
+            assert_eq!(format_bytes(Bytes::new(bytes)), expected);
+        }
     }
 }

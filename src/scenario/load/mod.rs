@@ -16,9 +16,9 @@ pub(crate) mod variants;
 pub(crate) mod warnings;
 pub(crate) mod workloads;
 
-use crate::check::overload::set_mean_busy;
-use crate::check::percentiles::unsure_percentiles;
 use crate::check::size_limits::{check_counts, check_total_size};
+use crate::check::warnings::overload::set_mean_busy;
+use crate::check::warnings::percentiles::unsure_percentiles;
 use crate::load::content::{ContentHash, FileHashes};
 use crate::load::misspelt_tables::TableNames;
 use crate::load::play::{PlaySetting, take_settings};

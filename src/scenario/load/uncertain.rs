@@ -7,8 +7,8 @@
 //! tenth `high`, and the others are uniform on each side of `mid`. The mean is that of Swanson's
 //! rule, 0.3 low + 0.4 mid + 0.3 high (Hurst, Brown and Swanson, AAPG Bulletin 84, 2000).
 
-use crate::check::overload::set_mean_busy;
 use crate::check::size_limits::check_total_size;
+use crate::check::warnings::overload::set_mean_busy;
 use crate::load::sweep::axis::number;
 use crate::load::sweep::range::Quantity;
 use crate::load::{CHOICES, with_help};

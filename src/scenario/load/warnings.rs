@@ -2,16 +2,12 @@
 
 use indexmap::IndexMap;
 
-use crate::check::daily_costs::costs_of_partial_days;
-use crate::check::harmless_faults::harmless_faults;
-use crate::check::hot_writes::hot_writes;
-use crate::check::impatient_clients::impatient_clients;
-use crate::check::missing_repair::missing_repairs;
 use crate::check::missing_results::gates_without_results;
-use crate::check::overload::overloads;
 use crate::check::system_limits::beyond_limits;
-use crate::check::unshared_fetches::unshared_fetches;
-use crate::check::upper_ttl::limiting_upper_ttls;
+use crate::check::warnings::caches::{limiting_upper_ttls, unshared_fetches};
+use crate::check::warnings::faults::{harmless_faults, impatient_clients, missing_repairs};
+use crate::check::warnings::overload::overloads;
+use crate::check::warnings::workload::{costs_of_partial_days, hot_writes};
 use crate::load::Scenario;
 use crate::resolve::traces;
 use crate::start::{fault_warnings, steady_state_warnings};
@@ -122,14 +118,13 @@ fn case_warnings(case: &Case) -> Vec<(String, String, Span)> {
     let before = overload_warnings
         .into_iter()
         .map(|(subject, text)| (subject, text, Span::ZERO));
-    let others = fault_warnings(case)
-        .chain(hot_writes(case))
-        .chain(beyond_limits(case));
+    let others = hot_writes(case).into_iter().chain(beyond_limits(case));
     let others = others
         .chain(harmless_faults(case))
         .chain(impatient_clients(case))
         .chain(costs_of_partial_days(case));
     let others = others.chain(unshared_fetches(case));
+    let others = fault_warnings(case).chain(others.map(|warning| (warning.subject, warning.text)));
     let others = others.chain(texts.into_iter().map(|text| (text.clone(), text)));
     before
         .chain(steady_state_warnings(case))

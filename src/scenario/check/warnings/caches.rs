@@ -1,0 +1,272 @@
+//! Warnings about settings of caches that defeat one another.
+
+use std::collections::BTreeMap;
+
+use crate::check::warnings::Warning;
+use crate::check::warnings::overload::{FULL_LOAD, mean_service_seconds, replicas_asked};
+use crate::text::quoted;
+use edgelag_core::base::{KeyId, LocationIx, Span, Time, Version};
+use edgelag_core::case::{Case, Namespace, Population, UpperTier};
+use edgelag_core::model::cache::{Snapshot, TierSpec};
+use edgelag_core::model::network::{Leg, MeanDelays};
+use edgelag_core::model::replication::ExchangeKind;
+use edgelag_core::model::site::ServiceKind;
+
+/// Warns if reads of a key wait for one another, because a cache coalesces them but cannot store
+/// what it fetches. The fetches then run one after the other, like a queue with a single server.
+///
+/// The load of this queue is estimated from means.
+pub(crate) fn unshared_fetches(case: &Case) -> Vec<Warning> {
+    let delays = MeanDelays::new(&case.network, case.simulated());
+
+    let mut warnings = Vec::new();
+    for clients in &case.populations {
+        let namespace = &case.namespaces[clients.namespace];
+        let Some(edge) = &namespace.edge else {
+            continue;
+        };
+
+        let path = CachedReads {
+            case,
+            delays: &delays,
+            clients,
+            namespace,
+            edge,
+        };
+        if let Some(warning) = path.overload_warning(Tier::Edge) {
+            warnings.push(warning);
+        } else if let Some(upper) = &namespace.upper {
+            warnings.extend(path.overload_warning(Tier::Upper(upper)));
+        }
+    }
+    warnings
+}
+
+#[derive(Clone, Copy)]
+enum Tier<'c> {
+    Edge,
+    Upper(&'c UpperTier),
+}
+
+/// The reads of one population on their way through the caches of its namespace.
+struct CachedReads<'c> {
+    case: &'c Case,
+    delays: &'c MeanDelays<'c>,
+    clients: &'c Population,
+    namespace: &'c Namespace,
+    edge: &'c TierSpec,
+}
+
+/// The fetches of one key by one sub-cache.
+struct FetchQueue {
+    at: LocationIx,
+    reads_per_second: f64,
+    seconds_per_fetch: f64,
+}
+
+impl FetchQueue {
+    fn load(&self) -> f64 {
+        self.reads_per_second * self.seconds_per_fetch
+    }
+}
+
+impl<'c> CachedReads<'c> {
+    /// The warning if the busiest cache of a tier cannot keep up with the reads of one key.
+    fn overload_warning(&self, tier: Tier<'c>) -> Option<Warning> {
+        let (tier_name, rules) = match tier {
+            Tier::Edge => ("edge", self.edge),
+            Tier::Upper(upper) => ("upper", &upper.rules),
+        };
+        let unstored = hottest_unstored_key(rules, self.namespace)?;
+        if !rules.coalesce {
+            return None;
+        }
+
+        let busiest = self
+            .reads_by_cache(tier, rules, unstored.key)
+            .into_iter()
+            .map(|(at, reads_per_second)| FetchQueue {
+                at,
+                reads_per_second,
+                seconds_per_fetch: self.fetch_seconds(at),
+            })
+            .max_by(|a, b| a.load().total_cmp(&b.load()))
+            .filter(|queue| queue.load() >= FULL_LOAD)?;
+
+        let name = &self.namespace.name;
+        Some(Warning {
+            subject: format!("fetches of {name}"),
+            text: format!(
+                "reads of the same key of `{name}` wait for one another in {location}: the \
+                 {tier_name} cache does not store {answer}, so they cannot share a fetch, and \
+                 {rate:.0} reads a second need {millis:.0} ms each; set \
+                 namespace.{table}.cache.{tier_name}.coalesce = false",
+                location = self.case.locations[busiest.at].name,
+                answer = unstored.answer,
+                rate = busiest.reads_per_second,
+                millis = busiest.seconds_per_fetch * 1e3,
+                table = quoted(name),
+            ),
+        })
+    }
+
+    /// The reads of `key` per second that reach each sub-cache of a tier, by its location.
+    fn reads_by_cache(
+        &self,
+        tier: Tier<'c>,
+        rules: &TierSpec,
+        key: KeyId,
+    ) -> BTreeMap<LocationIx, f64> {
+        let popularity = match &self.clients.read_keys {
+            Some(keys) => &keys.popularity,
+            None => self.namespace.catalogue.popularity(),
+        };
+        let share = popularity.share(key, Time::ZERO);
+
+        let mut reads_by_cache = BTreeMap::new();
+        for stream in &self.clients.streams {
+            let edge_reads = stream.reads_per_second() * share;
+            let (at, reads) = match tier {
+                Tier::Edge => (stream.location, edge_reads),
+                Tier::Upper(upper) => {
+                    let at = upper.at[usize::from(upper.serving[stream.location])];
+                    (at, self.edge_misses(edge_reads))
+                }
+            };
+            *reads_by_cache.entry(at).or_default() += reads / f64::from(rules.sub_caches);
+        }
+        reads_by_cache
+    }
+
+    /// How many of these reads per second of one key an edge cache passes on.
+    fn edge_misses(&self, reads_per_second: f64) -> f64 {
+        if hottest_unstored_key(self.edge, self.namespace).is_some() {
+            return reads_per_second;
+        }
+        // An edge cache that stores the answer asks once in each TTL.
+        let hits_per_miss = reads_per_second * self.edge.ttl.mean.as_secs_f64();
+        reads_per_second / (1.0 + hits_per_miss)
+    }
+
+    /// A lower bound of the mean duration of a fetch: that of the replica that answers first.
+    fn fetch_seconds(&self, from: LocationIx) -> f64 {
+        let Namespace {
+            policy, placement, ..
+        } = self.namespace;
+        let coordinator = policy.coordinator(ExchangeKind::Read, from, placement);
+
+        let first_answer = replicas_asked(self.namespace, from)
+            .iter()
+            .map(|replica| {
+                let service = mean_service_seconds(self.case, replica.at, ServiceKind::ReplicaRead);
+                self.round_trip_seconds(coordinator, replica.at) + service.unwrap_or(0.0)
+            })
+            .reduce(f64::min);
+        self.round_trip_seconds(from, coordinator) + first_answer.unwrap_or(0.0)
+    }
+
+    fn round_trip_seconds(&self, from: LocationIx, to: LocationIx) -> f64 {
+        if from == to {
+            0.0
+        } else {
+            self.delays
+                .round_trip([Leg::Request, Leg::Response], from, to)
+        }
+    }
+}
+
+/// A key that a cache fetches again for each read.
+struct UnstoredKey {
+    key: KeyId,
+    /// The answer that the cache cannot store, as the warning names it.
+    answer: &'static str,
+}
+
+/// The most popular key whose answer a cache cannot store; `None` if it stores all answers.
+fn hottest_unstored_key(rules: &TierSpec, namespace: &Namespace) -> Option<UnstoredKey> {
+    let value = Version::new(0, false);
+    let not_found = Version::new(0, true);
+    let absent_share = 1.0 - namespace.catalogue.existing().as_f64();
+
+    if absent_share < 1.0 && !shares_fetch(rules, value) {
+        return Some(UnstoredKey {
+            key: KeyId(0),
+            answer: "values",
+        });
+    }
+    if absent_share > 0.0 && !shares_fetch(rules, not_found) {
+        // On average, one of this many keys is absent.
+        let keys = ((1.0 / absent_share) as u32).min(namespace.catalogue.count() as u32);
+        return Some(UnstoredKey {
+            key: KeyId(keys - 1),
+            answer: "\"not found\"",
+        });
+    }
+    None
+}
+
+/// Whether the reads that wait for a fetch can all use its answer, if that is `version`.
+fn shares_fetch(rules: &TierSpec, version: Version) -> bool {
+    let answer = Snapshot::of_replica(version, Time::ZERO);
+    rules.shares(answer, Time::ZERO, rules.ttl.longest)
+}
+
+/// Warns if the cases differ in the TTL of edge caches, but an upper tier with a longer TTL, which
+/// is the same in all cases, limits the effect.
+pub(crate) fn limiting_upper_ttls(cases: &[Case]) -> Vec<String> {
+    let Some(first_case) = cases.first() else {
+        return Vec::new();
+    };
+
+    let mut warnings = Vec::new();
+    for Namespace { name, .. } in &first_case.namespaces {
+        if let Some(upper_ttl) = limiting_upper_ttl(cases, name) {
+            warnings.push(format!(
+                "the upper tier's TTL of {upper_ttl} limits the effect of shorter edge TTLs on \
+                 `{name}`; to change both: [sweep] ttl = {{ keys = \
+                 [\"namespace.{name}.cache.edge.ttl\", \"namespace.{name}.cache.upper.ttl\"], \
+                 values = […] }}"
+            ));
+        }
+    }
+    warnings
+}
+
+fn limiting_upper_ttl(cases: &[Case], name: &str) -> Option<Span> {
+    let mut all = Vec::new();
+    for case in cases {
+        let namespace = case
+            .namespaces
+            .iter()
+            .find(|namespace| namespace.name == name)?;
+        all.push(TierTtls::of(namespace)?);
+    }
+    let first = all.first()?;
+
+    let edge_varies = all.iter().any(|ttls| ttls.edge != first.edge);
+    let upper_is_fixed = all.iter().all(|ttls| ttls.upper == first.upper);
+    let edge_is_shorter = all.iter().any(|ttls| ttls.edge < first.upper);
+    (edge_varies && upper_is_fixed && edge_is_shorter).then_some(first.upper)
+}
+
+/// The mean TTLs of both tiers of a namespace.
+struct TierTtls {
+    edge: Span,
+    upper: Span,
+}
+
+impl TierTtls {
+    /// `None` if a tier is missing, or if writes purge the upper tier, whose TTL then limits
+    /// nothing.
+    fn of(namespace: &Namespace) -> Option<TierTtls> {
+        let edge = namespace.edge.as_ref()?;
+        let upper = &namespace.upper.as_ref()?.rules;
+        if upper.purge.is_some() {
+            return None;
+        }
+        Some(TierTtls {
+            edge: edge.ttl.mean,
+            upper: upper.ttl.mean,
+        })
+    }
+}

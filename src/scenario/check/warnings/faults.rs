@@ -1,0 +1,223 @@
+//! Warnings about faults that do less harm, or more, than the author of a scenario expects.
+
+use indexmap::{IndexMap, IndexSet};
+
+use crate::check::faults::has_replica_at;
+use crate::check::warnings::Warning;
+use edgelag_core::base::geography::great_circle_km;
+use edgelag_core::base::{LocationIx, NamespaceIx, Span};
+use edgelag_core::case::{Case, Namespace};
+use edgelag_core::model::faults::{Disk, FaultEffect, LinkImpairment, Schedule};
+use edgelag_core::model::replication::Policy;
+use edgelag_core::model::topology::Location;
+
+/// If a fault is expected this often, one run in twenty has none: e⁻³ is 5 %.
+const FEW_OCCURRENCES: f64 = 3.0;
+
+/// A cloud region within this distance of a failed site is probably in the same place.
+const SAME_PLACE_KM: f64 = 60.0;
+
+/// Warns of faults that hardly show in the results. Gates on them would pass for the wrong reason.
+pub(crate) fn harmless_faults(case: &Case) -> Vec<Warning> {
+    let mut warnings = rare_faults(case);
+    warnings.extend(lost_disks_without_replicas(case));
+    warnings.extend(spared_cloud_regions(case));
+    warnings
+}
+
+/// Random faults that hardly occur in all trials together.
+fn rare_faults(case: &Case) -> Vec<Warning> {
+    let seconds = case.horizon.since(case.warmup).as_secs_f64() * f64::from(case.trials);
+
+    // With `each`, there is one fault of the same name for each location.
+    let mut occurrences: IndexMap<&str, f64> = IndexMap::new();
+    for fault in &case.faults {
+        if let Schedule::Drawn { rate, .. } = &fault.schedule {
+            *occurrences.entry(&fault.name).or_default() += rate.as_per_second() * seconds;
+        }
+    }
+
+    let mut warnings = Vec::new();
+    for (name, expected) in occurrences {
+        if expected >= FEW_OCCURRENCES {
+            continue;
+        }
+        let count = if expected < 0.1 {
+            "less than 0.1".to_owned()
+        } else {
+            format!("about {expected:.1}")
+        };
+        warnings.push(Warning {
+            subject: format!("rare {name}"),
+            text: format!(
+                "fault `{name}` occurs {count} times in all trials together, so the results \
+                 hardly show it; set a longer horizon, more trials, or a fixed time with `at`"
+            ),
+        });
+    }
+    warnings
+}
+
+/// Faults that destroy disks only where there are no replicas.
+fn lost_disks_without_replicas(case: &Case) -> Vec<Warning> {
+    let mut destroys_data: IndexMap<&str, bool> = IndexMap::new();
+    for fault in &case.faults {
+        if let FaultEffect::Site {
+            at,
+            disk: Disk::Lost,
+            ..
+        } = &fault.effect
+        {
+            let has_replica = case
+                .namespaces
+                .iter()
+                .any(|namespace| has_replica_at(namespace, at));
+            *destroys_data.entry(&fault.name).or_default() |= has_replica;
+        }
+    }
+
+    destroys_data
+        .into_iter()
+        .filter(|(_, destroys_data)| !destroys_data)
+        .map(|(name, _)| Warning {
+            subject: format!("disks of {name}"),
+            text: format!(
+                "fault `{name}` destroys no data: its locations have no replicas, so `disk` has \
+                 no effect"
+            ),
+        })
+        .collect()
+}
+
+/// Faults that stop a city, such as `FRA`, but not its cloud region, such as `aws:eu-central-1`.
+fn spared_cloud_regions(case: &Case) -> Vec<Warning> {
+    let mut texts = IndexSet::new();
+    for fault in &case.faults {
+        let FaultEffect::Site {
+            at,
+            caches_only: false,
+            ..
+        } = &fault.effect
+        else {
+            continue;
+        };
+
+        let mut failed = Vec::new();
+        let mut spared_regions = Vec::new();
+        for (position, location) in case.locations.iter().enumerate() {
+            if at.contains(&LocationIx::from_position(position)) {
+                failed.push(location);
+            } else if is_cloud_region(location) {
+                spared_regions.push(location);
+            }
+        }
+
+        for down in failed {
+            for up in &spared_regions {
+                if are_in_same_place(down, up) {
+                    texts.insert(format!(
+                        "fault `{name}` leaves {up} up, in the same place as {down}; for both: \
+                         at = [\"{down}\", \"{up}\"]",
+                        name = fault.name,
+                        down = down.name,
+                        up = up.name,
+                    ));
+                }
+            }
+        }
+    }
+
+    texts
+        .into_iter()
+        .map(|text| Warning {
+            subject: text.clone(),
+            text,
+        })
+        .collect()
+}
+
+/// The names of cloud regions start with their provider: `aws:eu-central-1`.
+fn is_cloud_region(location: &Location) -> bool {
+    location.name.contains(':')
+}
+
+fn are_in_same_place(a: &Location, b: &Location) -> bool {
+    match (a.coordinates, b.coordinates) {
+        (Some(a), Some(b)) => great_circle_km(a, b) < SAME_PLACE_KM,
+        _ => false,
+    }
+}
+
+/// Warns of namespaces whose reads stay stale after a fault, because nothing repairs the replicas.
+pub(crate) fn missing_repairs(case: &Case) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for (position, namespace) in case.namespaces.iter().enumerate() {
+        if namespace.placement.count() <= 1 || !namespace.policy.keeps_gaps() {
+            continue;
+        }
+        let index = NamespaceIx::from_position(position);
+        let misses_writes = case
+            .faults
+            .iter()
+            .any(|fault| makes_replicas_diverge(&fault.effect, index, namespace));
+        if !misses_writes {
+            continue;
+        }
+
+        let repair = match namespace.policy {
+            Policy::Stores(_) => "remove `catch_up = false`",
+            _ => "set `hints`, `read_repair` or `anti_entropy`",
+        };
+        warnings.push(format!(
+            "replicas of `{}` never receive the writes that they miss in a fault, so reads stay \
+             stale after it; {repair}",
+            namespace.name
+        ));
+    }
+    warnings
+}
+
+/// Whether a fault can prevent some replicas from receiving writes that others receive.
+fn makes_replicas_diverge(effect: &FaultEffect, index: NamespaceIx, namespace: &Namespace) -> bool {
+    match effect {
+        FaultEffect::Link { harm, .. } => !matches!(harm, LinkImpairment::Slow { .. }),
+        FaultEffect::Site {
+            at, caches_only, ..
+        } => !caches_only && has_replica_at(namespace, at),
+        FaultEffect::Replicas { namespace, .. } => *namespace == index,
+        FaultEffect::Store(_)
+        | FaultEffect::ChangeStreams { .. }
+        | FaultEffect::Slow { .. }
+        | FaultEffect::Clock { .. }
+        | FaultEffect::Purges { .. } => false,
+    }
+}
+
+/// Warns of clients that time out in an outage before a cache would answer with an expired entry.
+pub(crate) fn impatient_clients(case: &Case) -> Vec<Warning> {
+    let mut warnings = Vec::new();
+    for clients in &case.populations {
+        let namespace = &case.namespaces[clients.namespace];
+        let (Some(client_timeout), Some(cache_timeout)) = (clients.timeout, namespace.timeout)
+        else {
+            continue;
+        };
+
+        let serves_expired = namespace
+            .edge
+            .as_ref()
+            .is_some_and(|edge| edge.stale_if_error > Span::ZERO);
+        if serves_expired && clients.reads_per_second() > 0.0 && client_timeout <= cache_timeout {
+            warnings.push(Warning {
+                subject: format!("timeout of {}", clients.name),
+                text: format!(
+                    "clients `{}` give up after {client_timeout}, before caches serve expired \
+                     entries (`stale_if_error`): until an outage is noticed, these wait \
+                     {cache_timeout} for the replicas; make the timeout of namespace `{}` shorter",
+                    clients.name, namespace.name
+                ),
+            });
+        }
+    }
+    warnings
+}

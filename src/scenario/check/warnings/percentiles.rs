@@ -1,0 +1,102 @@
+//! Warns of distributions whose shape is uncertain, because only a few percentiles are given.
+
+use crate::text::{Node, Table};
+use edgelag_core::base::{Quantity, Span};
+use edgelag_core::dist::{PercentileKey, Percentiles};
+
+/// A percentile that is known within a smaller factor is accurate enough.
+const ACCURATE_FACTOR: f64 = 2.0;
+
+/// The warnings about all tables of times, such as `{ p50 = "12ms", p99 = "80ms" }`, in `node`.
+/// `path` is its dotted key, and empty for the whole scenario.
+pub(crate) fn unsure_percentiles(node: &Node, path: &str) -> Vec<String> {
+    let mut warnings = Vec::new();
+    collect_warnings(node, path, &mut warnings);
+    warnings
+}
+
+fn collect_warnings(node: &Node, path: &str, warnings: &mut Vec<String>) {
+    if let Some(items) = node.as_array() {
+        for item in items {
+            collect_warnings(item, path, warnings);
+        }
+        return;
+    }
+    let Some(table) = node.as_table() else {
+        return;
+    };
+
+    if let Some(distribution) = PercentileTable::parse(table) {
+        warnings.extend(distribution.warning(path));
+        return;
+    }
+    for entry in table {
+        let entry_path = if path.is_empty() {
+            entry.key.clone()
+        } else {
+            format!("{path}.{}", entry.key)
+        };
+        collect_warnings(&entry.node, &entry_path, warnings);
+    }
+}
+
+/// A distribution of times that a scenario gives by its percentiles.
+struct PercentileTable {
+    /// In nanoseconds.
+    percentiles: Percentiles,
+    has_mean: bool,
+}
+
+impl PercentileTable {
+    /// `None` if the table is something else.
+    fn parse(table: &Table) -> Option<PercentileTable> {
+        let mut points = Vec::new();
+        let mut mean = None;
+        for entry in table {
+            let Some(key) = PercentileKey::parse(&entry.key) else {
+                continue;
+            };
+            let Ok(time) = entry.node.deserialize::<Span>() else {
+                continue;
+            };
+            match key {
+                PercentileKey::At(share) => points.push((share, time.to_base())),
+                PercentileKey::Mean => mean = Some(time.to_base()),
+            }
+        }
+
+        Some(PercentileTable {
+            percentiles: Percentiles::new(points, mean).ok()?,
+            has_mean: mean.is_some(),
+        })
+    }
+
+    /// Names the percentile that would help most, unless the given ones nearly determine it.
+    fn warning(&self, path: &str) -> Option<String> {
+        let (share, (lowest, highest)) = self.percentiles.most_useful();
+        if highest < ACCURATE_FACTOR * lowest {
+            return None;
+        }
+
+        // In percent, with at most three decimals: `p99.999`.
+        let name = format!("p{}", (share * 1e5).round() / 1e3);
+        if self.has_mean {
+            return Some(format!(
+                "`{path}`: {name} may be anything from {} to {}; add it if the shape matters",
+                rounded_time(lowest),
+                rounded_time(highest)
+            ));
+        }
+        Some(format!(
+            "`{path}`: these percentiles allow any mean above {}; edgelag assumes {}. The mean \
+             decides how busy servers are: add `mean`, or else `{name}`",
+            rounded_time(self.percentiles.least_mean()),
+            rounded_time(self.percentiles.mean())
+        ))
+    }
+}
+
+/// The time with two significant digits.
+fn rounded_time(nanos: f64) -> String {
+    Span::from_nanos_f64(nanos).rounded(2)
+}

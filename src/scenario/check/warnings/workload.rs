@@ -1,0 +1,113 @@
+//! Warnings about workloads that distort the results.
+
+use std::sync::Arc;
+
+use crate::check::warnings::Warning;
+use crate::text::quoted;
+use edgelag_core::case::{Case, Namespace, Population};
+use edgelag_core::model::price::CostItem;
+use edgelag_core::model::workload::Popularity;
+
+/// The share of the keys that count as the hottest.
+const HOTTEST_SHARE: f64 = 0.01;
+
+const SECONDS_PER_DAY: f64 = 86_400.0;
+
+/// The measured time counts as whole days if it differs from them by at most this share.
+const WHOLE_DAYS_TOLERANCE: f64 = 0.05;
+
+/// Warns if most writes go to the keys that are read most, only because the scenario does not
+/// choose the written keys.
+pub(crate) fn hot_writes(case: &Case) -> Vec<Warning> {
+    case.populations
+        .iter()
+        .filter(|clients| clients.writes_per_second() > 0.0)
+        .filter_map(|clients| hot_writes_of(case, clients))
+        .collect()
+}
+
+fn hot_writes_of(case: &Case, clients: &Population) -> Option<Warning> {
+    let popularity = shared_popularity(case, clients)?;
+    let share = popularity.share_of_hottest(HOTTEST_SHARE)?;
+    let keys = popularity.count();
+    if share <= 0.5 || keys == 1 {
+        return None;
+    }
+
+    let name = &clients.name;
+    let percent = 100.0 * share;
+    let hottest = (HOTTEST_SHARE * f64::from(keys)).round().max(1.0);
+    Some(Warning {
+        subject: format!("written keys of {name}"),
+        text: format!(
+            "clients `{name}` write mostly the keys that are read most: {percent:.0} % of their \
+             writes go to {hottest} of {keys} keys; set client.{}.write_keys.shuffled = true if \
+             other keys are written, or false to confirm",
+            quoted(name)
+        ),
+    })
+}
+
+/// The popularity that the writes of `clients` have in common with reads, unless the scenario sets
+/// one for the writes.
+fn shared_popularity<'c>(case: &'c Case, clients: &'c Population) -> Option<&'c Popularity> {
+    match (&clients.read_keys, &clients.write_keys) {
+        (None, None) if clients.trace.is_none() => {
+            let is_read = case
+                .clients(clients.namespace)
+                .any(|readers| readers.read_keys.is_none() && readers.reads_per_second() > 0.0);
+            is_read.then(|| case.namespaces[clients.namespace].catalogue.popularity())
+        }
+        // Users read and write their own keys.
+        (Some(read), _) if read.home.is_some() => None,
+        // Without `write_keys`, both are the same allocation.
+        (Some(read), Some(written))
+            if Arc::ptr_eq(read, written) && clients.reads_per_second() > 0.0 =>
+        {
+            Some(&written.popularity)
+        }
+        _ => None,
+    }
+}
+
+/// Warns of monthly costs that are extrapolated from a part of a day, although the traffic follows
+/// the time of day.
+pub(crate) fn costs_of_partial_days(case: &Case) -> Vec<Warning> {
+    let measured = case.horizon.since(case.warmup);
+    let days = measured.as_secs_f64() / SECONDS_PER_DAY;
+    if (days - days.round()).abs() <= WHOLE_DAYS_TOLERANCE * days {
+        return Vec::new();
+    }
+
+    let mut warnings = Vec::new();
+    for clients in &case.populations {
+        let follows_day = clients
+            .streams
+            .iter()
+            .any(|stream| stream.process.follows_day());
+        if follows_day && is_billed_by_use(&case.namespaces[clients.namespace]) {
+            let name = &clients.name;
+            warnings.push(Warning {
+                subject: format!("costs of partial days of {name}"),
+                text: format!(
+                    "monthly costs are calculated from {measured}, but the traffic of clients \
+                     `{name}` follows the time of day; measure whole days"
+                ),
+            });
+        }
+    }
+    warnings
+}
+
+/// Whether the cost of a namespace depends on its traffic.
+fn is_billed_by_use(namespace: &Namespace) -> bool {
+    let Some(price) = &namespace.price else {
+        return false;
+    };
+    price.parts.iter().any(|(item, _)| {
+        !matches!(
+            item,
+            CostItem::Storage | CostItem::Replicas | CostItem::Base
+        )
+    })
+}
