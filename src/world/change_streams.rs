@@ -1,8 +1,6 @@
 //! Streams of changes: a write that commits in one namespace is then written to those that have it
 //! as their source.
 
-use std::iter;
-
 use rustc_hash::FxHashMap;
 
 use crate::event::{ChangeId, Event, Requester};
@@ -121,9 +119,6 @@ impl World<'_> {
         } = write;
         for (to, stream) in self.context.trial.case.fed_by(source) {
             let rng_stream = self.change_of(to, write.rng_stream);
-            if stream.lost.occurs(Purpose::Loss.of(rng_stream).bits()) {
-                continue;
-            }
             let phase = Purpose::ChangeBatch.of(self.namespaces[to].stream);
             let due = stream.sent_at(write.at, phase, Purpose::ChangeLag.of(rng_stream));
             let due = self
@@ -145,23 +140,16 @@ impl World<'_> {
                 version: version.max(last.version),
                 due: due.max(last.due),
             };
-            let again = self
-                .context
-                .faults
-                .as_ref()
-                .and_then(|faults| faults.sends_change_again(to, due));
-            let again = again.map(|due| (due, Purpose::Retry.nth(rng_stream, 0)));
-            for (due, rng_stream) in iter::once((due, rng_stream)).chain(again) {
-                let request = Request {
-                    namespace: to,
-                    from,
-                    key,
-                    rng_stream,
-                };
-                let change = self.changes.waiting.insert(Change { request, version });
-                self.context
-                    .at(due, priority::WRITE_BEGINS, Event::ChangeDue(change));
-            }
+
+            let request = Request {
+                namespace: to,
+                from,
+                key,
+                rng_stream,
+            };
+            let change = self.changes.waiting.insert(Change { request, version });
+            self.context
+                .at(due, priority::WRITE_BEGINS, Event::ChangeDue(change));
         }
     }
 

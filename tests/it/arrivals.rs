@@ -8,21 +8,13 @@ use edgelag_scenario::{self as scenario, Scenario};
 use edgelag_world::record_trial;
 
 use crate::edgelag::Folder;
-use crate::lab::{load_with_file, try_load};
+use crate::lab::{load, try_load};
 
 /// Four standard errors: exceeded once in sixteen thousand cases.
 const FAR: f64 = 4.0;
 
 fn seconds(seconds: u64) -> Time {
     Time::ZERO + Span::from_nanos(seconds * 1_000_000_000)
-}
-
-/// The only file that scenarios of this module name.
-const WEIGHTS: &str = "location,weight,people\nSIN,1,x\nFRA,3,y\nSJC,0,z\n";
-
-#[track_caller]
-fn load(text: &str) -> Scenario {
-    load_with_file(text, WEIGHTS)
 }
 
 /// Three cities at longitudes 8.5, 104 and -122 degrees.
@@ -145,7 +137,7 @@ fn reads(scenario: &Scenario) -> Vec<(String, u32, f64)> {
 #[test]
 fn a_flash_crowd_reads_only_its_key_during_its_time() {
     let clients = "arrivals.poisson = \"2/s\"\n\
-                   flash.goal = { key = 49, at = \"100s\", for = \"400s\", ramp = \"100s\", factor = 21, from = [\"FRA\", \"SIN\"] }";
+                   flash.goal = { key = 49, at = \"100s\", for = \"400s\", ramp = \"100s\", factor = 21 }";
     let text = three(clients).replace("48h", "600s");
     let all = reads(&load(&text));
     let count = |name: &str, from: f64, to: f64| {
@@ -154,7 +146,7 @@ fn a_flash_crowd_reads_only_its_key_during_its_time() {
             .filter(|(at, key, begun)| at == name && *key == 49 && (from..to).contains(begun));
         here.count() as f64
     };
-    for name in ["FRA", "SIN"] {
+    for name in ["FRA", "SIN", "SJC"] {
         for (from, to, expected) in [
             (200.0, 400.0, 8_000.0f64),
             (100.0, 200.0, 2_000.0),
@@ -171,7 +163,6 @@ fn a_flash_crowd_reads_only_its_key_during_its_time() {
         }
         assert!(count(name, 0.0, 100.0) + count(name, 500.0, 600.0) < 20.0);
     }
-    assert!(count("SJC", 0.0, 600.0) < 40.0);
 }
 
 /// Settings without effect on the rate do not change any byte of the results: a flash crowd with
@@ -219,23 +210,19 @@ fn a_flash_crowd_does_not_change_other_reads() {
     assert!(plain.iter().all(|read| crowded.contains(read)));
 }
 
-/// Weights divide the rate: 3 to 1 to 0 of eight reads per second, inline or from a file.
+/// Weights divide the rate: 3 to 1 to 0 of eight reads per second.
 #[test]
 fn weights_divide_the_rate() {
-    for weights in [
-        "weights.each = { FRA = 3, SIN = 1, SJC = 0 }",
-        "weights.csv = \"weights.csv\"",
-    ] {
-        let scenario =
-            load(&three(&format!("arrivals.poisson = \"8/s\"\n{weights}")).replace("48h", "2000s"));
-        let case = &scenario.cases[0];
-        let rates = ["FRA", "SIN", "SJC"].map(|name| stream_at(case, name).per_second);
-        assert_eq!(rates, [6.0, 2.0, 0.0]);
-        let all = reads(&scenario);
-        let here = all.iter().filter(|(name, ..)| name == "FRA").count() as f64;
-        assert!((here - 12_000.0).abs() < FAR * 12_000.0f64.sqrt(), "{here}");
-        assert!(all.iter().all(|(name, ..)| name != "SJC"));
-    }
+    let weights = "weights.each = { FRA = 3, SIN = 1, SJC = 0 }";
+    let scenario =
+        load(&three(&format!("arrivals.poisson = \"8/s\"\n{weights}")).replace("48h", "2000s"));
+    let case = &scenario.cases[0];
+    let rates = ["FRA", "SIN", "SJC"].map(|name| stream_at(case, name).per_second);
+    assert_eq!(rates, [6.0, 2.0, 0.0]);
+    let all = reads(&scenario);
+    let here = all.iter().filter(|(name, ..)| name == "FRA").count() as f64;
+    assert!((here - 12_000.0).abs() < FAR * 12_000.0f64.sqrt(), "{here}");
+    assert!(all.iter().all(|(name, ..)| name != "SJC"));
 }
 
 /// Two bursts of ten seconds in each 100 s contain all operations, at the configured rate.
@@ -344,10 +331,6 @@ fn invalid_arrivals_are_reported() {
         "it must be from 0 to 1e12",
     );
     refused(
-        &format!("{poisson}weights.csv = \"no.csv\""),
-        "cannot read `no.csv`",
-    );
-    refused(
         "arrivals.every = \"1s\"\nweights.each = { FRA = 1, SIN = 1, SJC = 1 }",
         "these arrivals have no rate",
     );
@@ -372,10 +355,6 @@ fn invalid_arrivals_are_reported() {
     refused(
         &flash("key = 1, factor = 5, ramp = \"5s\""),
         "at most half of `for`",
-    );
-    refused(
-        &flash("key = 1, factor = 5, from = [\"IAD\"]"),
-        "not in their `at`",
     );
     refused(
         &format!("{}\nmix = {{ write = 1 }}", flash("key = 1, factor = 5")),

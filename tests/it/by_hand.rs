@@ -310,8 +310,7 @@ fn retries_without_jitter_stay_in_step() {
 }
 
 /// A write fails at once, and so do its three retries. The waits are 1 + 2 + 4 s, 1 + 2 + 3 s, 1 +
-/// 1 + 1 s, or 1 + 2 + 2 s if none is longer than 2 s. If the client gives up after 5 s, the third
-/// retry does not begin.
+/// 1 + 1 s, or 1 + 2 + 2 s if none is longer than 2 s.
 #[test]
 fn waits_between_attempts_grow_as_specified() {
     let quota = "replication.single = {}\nquota.writes_per_key = '0.0002/s'";
@@ -320,7 +319,6 @@ fn waits_between_attempts_grow_as_specified() {
         (", growth = 'linear'", 6.0),
         (", growth = 'constant'", 3.0),
         (", longest = '2s'", 5.0),
-        (", give_up_after = '5s'", 3.0),
     ] {
         let retries = format!("retries = {{ backoff = '1s', jitter = false{more} }}\n");
         let operations = [(10.0, "a", "set", "x"), (11.0, "a", "set", "x")];

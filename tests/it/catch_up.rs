@@ -16,7 +16,7 @@ const TEXT: &str = r#"
     [namespace.kv]
     keys.count = 1
     replicas = ["a", "b"]
-    replication.stores = { ack = "first", read = "nearest" OPTION }
+    replication.stores = { ack = "first", read = "nearest" }
     [client.c]
     at = ["a", "b"]
     namespace = "kv"
@@ -33,11 +33,8 @@ const FAULTS: [&str; 3] = [
     "{ link-down = { to = 'b' } }",
 ];
 
-fn loaded(fault: &str, option: &str) -> Scenario {
-    load_with_file(
-        &TEXT.replace("FAULT", fault).replace("OPTION", option),
-        TRACE,
-    )
+fn loaded(fault: &str) -> Scenario {
+    load_with_file(&TEXT.replace("FAULT", fault), TRACE)
 }
 
 /// The number of versions that the read misses.
@@ -53,12 +50,11 @@ fn behind(scenario: &Scenario) -> u32 {
     read.expect("there is a read")
 }
 
-/// By hand: the store requests what it missed at 15 s, and has it at most 50 ms later. Without
-/// catch-up it still has the old value at 20 s, and the scenario is warned of.
+/// By hand: the store requests what it missed at 15 s, and has it at most 50 ms later.
 #[test]
 fn a_store_that_returns_catches_up() {
     for fault in FAULTS {
-        let healing = loaded(fault, "");
+        let healing = loaded(fault);
         assert_eq!(behind(&healing), 0, "{fault}");
         assert!(
             !healing
@@ -66,15 +62,6 @@ fn a_store_that_returns_catches_up() {
                 .iter()
                 .any(|warning| warning.contains("stale after it")),
             "{fault}"
-        );
-        let keeping = loaded(fault, ", catch_up = false");
-        assert_eq!(behind(&keeping), 1, "{fault}");
-        let warnings = keeping.warnings();
-        assert!(
-            warnings
-                .iter()
-                .any(|warning| warning.contains("remove `catch_up = false`")),
-            "{warnings:?}"
         );
     }
 }

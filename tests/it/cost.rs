@@ -57,7 +57,7 @@ const LISTED: &str = "[namespace.listed]\nkeys = { count = 3_000, size.constant 
 const OWN: &str = "[namespace.own]\nkeys = { count = 3_000, size.constant = '1MB' }\n\
                    replicas = ['here', 'there', 'yonder']\nreplication.quorum = { r = 1, w = 2 }\n\
                    visibility = { delays = [], writes = 0 }\n[namespace.own.price]\nbase_per_month = 5\n\
-                   reads = { each_million = 0.40, included = 5_000_000, beyond = [{ from = 20_000_000, each_million = 0.10 }] }\n\
+                   reads = { each_million = 0.40, included = 5_000_000 }\n\
                    writes = { each_million = 0.50, each_replica = true }\n\
                    origin_requests = { each_million = 1, unit = '300kB' }\norigin_bytes = { each_gb = 0.01 }\n\
                    egress = { each_gb = 0.09, included = '920GB' }\n\
@@ -66,7 +66,7 @@ const OWN: &str = "[namespace.own]\nkeys = { count = 3_000, size.constant = '1MB
 /// By hand: a month is 2,592 times 1,000 s, so it has 25.92 million reads, 2.592 million writes and
 /// 259,200 deletions. The price list includes 10 million reads, then 0.50 per million; 1 million
 /// writes, then 5.00; 1 million deletions; and 1 of 3 GB, then 0.50. The other list charges 0.40
-/// per million for 15 million reads and 0.10 for the remaining 5.92 million. Without a cache all
+/// per million for all but 5 million reads. Without a cache all
 /// reads go to the replicas, and each transfers 1 MB twice: 25,920 GB. Its requests have units of
 /// 300 kB, so each read is four. Three replicas store 9 GB and are billed for 7.776 million writes.
 #[test]
@@ -81,16 +81,16 @@ fn costs_match_a_calculation_by_hand() {
             ("listed", "storage", 1.0),
             ("listed", "egress", 0.0),
             ("listed", "*", 16.92),
-            ("own", "reads", 6.592),
+            ("own", "reads", 8.368),
             ("own", "writes", 3.888),
             ("own", "origin_requests", 103.68),
             ("own", "origin_bytes", 259.20),
             ("own", "egress", 2_250.0),
             ("own", "storage", 0.18),
             ("own", "base", 5.0),
-            ("own", "*", 2_628.54),
-            ("*", "reads", 14.552),
-            ("*", "*", 2_645.46),
+            ("own", "*", 2_630.316),
+            ("*", "reads", 16.328),
+            ("*", "*", 2_647.236),
         ] {
             let found = cost(&summary, namespace, part);
             assert!(
@@ -218,21 +218,8 @@ fn cost_increases_with_usage() {
     let mut rng = RngStream::of_trial(6, 0).named("tariffs").rng();
     for index in 0..300 {
         let included: u64 = rng.random_range(0..5_000_000);
-        let mut from = included;
-        let beyond: Vec<String> = (0..rng.random_range(0..4))
-            .map(|_| {
-                from += rng.random_range(1..9_000_000);
-                format!(
-                    "{{ from = {from}, each_million = {} }}",
-                    rng.random_range(0.0..9.0)
-                )
-            })
-            .collect();
         let first: f64 = rng.random_range(0.0..9.0);
-        let text = format!(
-            "reads = {{ each_million = {first}, included = {included}, beyond = [{}] }}",
-            beyond.join(", ")
-        );
+        let text = format!("reads = {{ each_million = {first}, included = {included} }}");
         let price = toml::from_str::<PriceSpec>(&text)
             .unwrap_or_else(|error| panic!("{text}: {error}"))
             .over(None);

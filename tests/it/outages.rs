@@ -52,12 +52,6 @@ fn no_hints_are_stored_beyond_the_hint_window() {
     assert_eq!(behind("window = \"20s\""), [0, 1]);
     assert_eq!(behind("window = \"3s\""), [1, 1]);
     assert_eq!(behind("window = \"29s\""), [0, 0]);
-}
-
-/// When the replica recovers at 45 s, the hints are 35 s and 10 s old.
-#[test]
-fn hints_expire() {
-    assert_eq!(behind("expire_after = \"20s\""), [1, 0]);
     assert_eq!(behind(""), [0, 0]);
 }
 

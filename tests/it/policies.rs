@@ -65,7 +65,7 @@ fn each_operation_ends_exactly_once_whatever_fails() {
         more += draw.one_of(&[
             "",
             "",
-            "quota = { writes_per_key = \"3/s\", requests = \"12/s\", enforced = 0.7 }\n",
+            "quota = { writes_per_key = \"3/s\", requests = \"12/s\" }\n",
         ]);
         let orders = ["primary", "consensus"]
             .iter()

@@ -1,4 +1,4 @@
-//! Damages CSV tables: traces, round trips and weights.
+//! Damages CSV tables: traces and round trips.
 
 use edgelag_core::base::Rng;
 use rand::RngExt;

@@ -2,7 +2,7 @@
 
 use rand::RngExt;
 
-use crate::base::{NamespaceIx, Probability, RngStream, Span, Time};
+use crate::base::{NamespaceIx, RngStream, Span, Time};
 use crate::case::{Case, Population, Stream};
 use crate::dist::Dist;
 use crate::model::workload::{ArrivalProcess, Mix, OpKind};
@@ -16,8 +16,6 @@ pub struct ChangeStream {
     pub lag: Option<Dist<Span>>,
     /// Changes are collected for this time and then sent together; each at once if zero.
     pub batch: Span,
-    /// Share of the changes that are lost.
-    pub lost: Probability,
     /// Whether changes of a key can overtake one another.
     pub unordered: bool,
     /// Whether the receiving store takes changes that are older than what it has.

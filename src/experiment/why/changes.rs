@@ -212,7 +212,8 @@ fn without_faults(context: &TrialContext, facts: &ReadHistory) -> Vec<Candidate>
     let namespace = facts.read.namespace;
     let harms = |effect: &FaultEffect| match facts.cause {
         Cause::ChangeStream => {
-            matches!(effect, FaultEffect::ChangeStreams { namespaces, .. } if namespaces.contains(&namespace))
+            matches!(effect, FaultEffect::ChangeStreams { namespaces }
+                if namespaces.contains(&namespace))
         }
         Cause::StaleIfError => effect.can_fail_operations_of(namespace),
         _ => false,

@@ -19,7 +19,6 @@ pub(crate) fn change_stream(
         namespace: from,
         lag,
         batch,
-        lost,
         unordered,
         overwrites,
     } = source.get_ref();
@@ -59,7 +58,6 @@ pub(crate) fn change_stream(
         source: NamespaceIx::from_position(at),
         lag: lag.clone(),
         batch: *batch,
-        lost: *lost,
         unordered: *unordered,
         overwrites: *overwrites,
     })

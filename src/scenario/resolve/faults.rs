@@ -267,17 +267,11 @@ impl FaultContext<'_, '_> {
                     problem,
                 )
             }
-            FaultKindSpec::ChangesPaused(PausedChangesSpec {
-                namespaces,
-                replays,
-            }) => {
+            FaultKindSpec::ChangesPaused(PausedChangesSpec { namespaces }) => {
                 let (named, problem) = self.namespaces(namespaces, &mut invalid);
                 (
                     "changes-paused",
-                    DraftEffect::Other(FaultEffect::ChangeStreams {
-                        namespaces: named,
-                        replays: *replays,
-                    }),
+                    DraftEffect::Other(FaultEffect::ChangeStreams { namespaces: named }),
                     problem,
                 )
             }

@@ -1,6 +1,5 @@
 //! Flash crowds: additional reads of one key for a limited time.
 
-use crate::resolve::locations::Locations;
 use crate::resolve::traffic::{Traffic, TrafficContext};
 use crate::spec::clients::FlashSpec;
 use crate::spec::file::ClientSpec;
@@ -15,7 +14,6 @@ pub(crate) fn flash_crowd(
     spec: &ClientSpec,
     context: &TrafficContext,
     traffic: &Traffic,
-    places: &mut Locations,
     errors: &mut Vec<Diagnostic>,
 ) -> Vec<Stream> {
     if let Err(problem) = check_name(name.get_ref()) {
@@ -28,11 +26,7 @@ pub(crate) fn flash_crowd(
         ramp,
         factor,
         extra,
-        from,
     } = flash.get_ref();
-    let from = from
-        .as_ref()
-        .map(|from| (places.names(from, errors), from.span()));
     let mut report =
         |problem: String, help: &str| errors.push(Diagnostic::at(problem, flash.span(), help));
     let count = context.keys.count();
@@ -82,20 +76,9 @@ pub(crate) fn flash_crowd(
     let pulses = Pulses::new(vec![*at], *lasting, *ramp, None);
     let pulses =
         pulses.map_err(|problem| report(problem, "`for` must be long enough for both ramps"));
-    if let Some((from, place)) = &from
-        && from.iter().any(|location| !context.at.contains(location))
-    {
-        let problem =
-            "a flash crowd must be at locations of its clients, but some are not in their `at`";
-        errors.push(Diagnostic::new(problem, place.clone(), ""));
-    }
     let Ok(pulses) = pulses else {
         return Vec::new();
     };
-    let streams = traffic.streams.iter().filter(|stream| match &from {
-        Some((from, _)) => from.contains(&stream.location),
-        None => true,
-    });
     let crowd_stream = |stream: &Stream| {
         let rate = match (factor, extra) {
             (_, Some(extra)) => extra.as_per_second(),
@@ -115,7 +98,9 @@ pub(crate) fn flash_crowd(
             ..Stream::new(stream.location, process, Mix::default(), context.horizon)
         }
     };
-    streams
+    traffic
+        .streams
+        .iter()
         .filter(|stream| stream.crowd.is_none())
         .map(crowd_stream)
         .collect()

@@ -300,7 +300,7 @@ fn population(
     };
     let mut traffic = traffic(spec, &context, traces, places, errors);
     for flash in &spec.flash {
-        let crowd = flash_crowd(flash, spec, &context, &traffic, places, errors);
+        let crowd = flash_crowd(flash, spec, &context, &traffic, errors);
         traffic.streams.extend(crowd);
     }
     let keys_per_read = keys_per_read(spec, &mut traffic, errors);

@@ -43,7 +43,7 @@ pub(crate) fn traffic(
     places: &mut Locations,
     errors: &mut Vec<Diagnostic>,
 ) -> Traffic {
-    let shares = weights::shares(spec, context.at, (places, traces.files), errors);
+    let shares = weights::shares(spec, context.at, places, errors);
     let traffic = match (&spec.arrivals, &spec.trace) {
         (Some(arrivals), None) => arrival_traffic(spec, arrivals, shares, context, places, errors),
         (None, Some(trace)) => trace_traffic(spec, trace, shares, context, traces, places, errors),

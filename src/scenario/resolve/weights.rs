@@ -5,7 +5,7 @@ use std::ops::Range;
 use crate::resolve::locations::Locations;
 use crate::spec::clients::WeightsSpec;
 use crate::spec::file::ClientSpec;
-use crate::text::{Diagnostic, Files, nearest};
+use crate::text::{Diagnostic, nearest};
 use edgelag_core::base::{LocationIx, Spanned};
 use edgelag_core::model::topology::metropolitan_area;
 use edgelag_core::model::workload::ArrivalsSpec;
@@ -15,7 +15,7 @@ use edgelag_core::model::workload::ArrivalsSpec;
 pub(crate) fn shares(
     spec: &ClientSpec,
     at: &[LocationIx],
-    (places, files): (&Locations, &Files),
+    places: &Locations,
     errors: &mut Vec<Diagnostic>,
 ) -> Vec<f64> {
     // Without locations there is already an error.
@@ -41,7 +41,6 @@ pub(crate) fn shares(
             .iter()
             .map(|(name, weight)| (name.get_ref().clone(), *weight, name.span()))
             .collect()),
-        WeightsSpec::Csv(path) => read_weights(path, weights.span(), files),
     };
     match named_weights.and_then(|mut named_weights| {
         named_weights
@@ -81,55 +80,6 @@ fn populations(names: &[&str], place: Range<usize>) -> Result<NamedWeights, Diag
         ))
     };
     names.iter().map(weight).collect()
-}
-
-fn read_weights(
-    path: &str,
-    place: Range<usize>,
-    files: &Files,
-) -> Result<NamedWeights, Diagnostic> {
-    let bytes = files(path)
-        .and_then(|file| file.read_all())
-        .map_err(|reason| {
-            Diagnostic::new(format!("cannot read `{path}`: {reason}"), place.clone(), "")
-        })?;
-    let rows = from_csv(&bytes)
-        .map_err(|problem| Diagnostic::new(format!("`{path}`: {problem}"), place.clone(), ""))?;
-    Ok(rows
-        .into_iter()
-        .map(|(name, weight)| (name, weight, place.clone()))
-        .collect())
-}
-
-/// Reads the columns `location` and `weight`; ignores others.
-fn from_csv(bytes: &[u8]) -> Result<Vec<(String, f64)>, String> {
-    let mut reader = csv::ReaderBuilder::new()
-        .trim(csv::Trim::All)
-        .from_reader(bytes);
-    let headers = reader.headers().map_err(|error| error.to_string())?.clone();
-    let column = |name: &str| {
-        let position = headers.iter().position(|header| header == name);
-        position.ok_or_else(|| {
-            format!(
-                "no column `{name}`; the first line must name the columns `location` and `weight`"
-            )
-        })
-    };
-    let (location, weight) = (column("location")?, column("weight")?);
-    let mut rows = Vec::new();
-    for record in reader.records() {
-        let record = record.map_err(|error| error.to_string())?;
-        let line = record.position().map_or(0, csv::Position::line);
-        let number = record[weight].parse::<f64>();
-        let number = number.map_err(|_| {
-            format!(
-                "line {line}: `{}` is not a weight",
-                record[weight].escape_debug()
-            )
-        })?;
-        rows.push((record[location].to_owned(), number));
-    }
-    Ok(rows)
 }
 
 /// The shares of the locations with these names.

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_core::base::{Probability, Span, Spanned};
+use edgelag_core::base::{Span, Spanned};
 use edgelag_core::dist::Dist;
 
 /// A stream of changes from another namespace. Each write that commits there is then written here,
@@ -19,9 +19,6 @@ pub(crate) struct SourceSpec {
     /// once.
     #[serde(default)]
     pub(crate) batch: Span,
-    /// Share of the changes that are lost; 0 by default.
-    #[serde(default)]
-    pub(crate) lost: Probability,
     /// Changes of a key can overtake one another. By default, each waits for earlier ones.
     #[serde(default)]
     pub(crate) unordered: bool,

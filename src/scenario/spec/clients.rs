@@ -4,7 +4,6 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::spec::location_names::LocationNames;
 use edgelag_core::base::{Probability, Rate, Span, Spanned, defaults};
 use edgelag_core::dist::Dist;
 use edgelag_core::model::workload::PopularitySpec;
@@ -28,8 +27,6 @@ pub(crate) struct FlashSpec {
     pub(crate) factor: Option<f64>,
     /// Additional reads per second at the peak, at each location. Set either `factor` or `extra`.
     pub(crate) extra: Option<Rate>,
-    /// Locations of the crowd; all locations of the clients by default.
-    pub(crate) from: Option<Spanned<LocationNames>>,
 }
 
 /// Keys that clients use in their own way. Number and sizes of the keys are those of the namespace.
@@ -93,7 +90,4 @@ pub(crate) enum WeightsSpec {
     /// In proportion to the metropolitan population of each location, which must be a built-in edge
     /// city. Locations in the same area share its population.
     Population,
-    /// From a CSV file with the columns `location` and `weight`. Its path is relative to the
-    /// scenario.
-    Csv(String),
 }

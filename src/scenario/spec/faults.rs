@@ -181,10 +181,6 @@ pub(crate) struct PurgeLossSpec {
 pub(crate) struct PausedChangesSpec {
     /// The namespaces that receive them.
     pub(crate) namespaces: Vec<Spanned<String>>,
-    /// Meanwhile, the changes of this time before the fault arrive again, in their order; none by
-    /// default.
-    #[serde(default)]
-    pub(crate) replays: Span,
 }
 
 /// The affected namespaces.

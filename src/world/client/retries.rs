@@ -85,9 +85,6 @@ impl World<'_> {
         let now = self.context.now();
         let begins = now + backoff(retries, failed, retry_stream);
         if failed >= retries.retries
-            || retries
-                .give_up_after
-                .is_some_and(|limit| begins > invoked + limit)
             || failure != Failure::Conflict
                 && !self.clients.timers.may_retry(
                     self.context.trial.case,

@@ -182,7 +182,7 @@ impl<'a> Faults<'a> {
     /// When the stream of changes to a namespace can send a change that is due at `at`.
     pub(crate) fn sends_change(&self, to: NamespaceIx, at: Time) -> Time {
         self.after_pauses(at, |effect| match effect {
-            FaultEffect::ChangeStreams { namespaces, .. } => namespaces.contains(&to),
+            FaultEffect::ChangeStreams { namespaces } => namespaces.contains(&to),
             _ => false,
         })
     }
@@ -203,29 +203,6 @@ impl<'a> Faults<'a> {
                 at
             }
         })
-    }
-
-    /// When the stream of changes to a namespace sends a change again that it has sent at `at`: in
-    /// the next fault that reaches back so far, if any.
-    pub(crate) fn sends_change_again(&self, to: NamespaceIx, at: Time) -> Option<Time> {
-        let again = |window: &Occurrence| match &self.all[usize::from(window.fault)].effect {
-            FaultEffect::ChangeStreams {
-                namespaces,
-                replays: last,
-            } if namespaces.contains(&to) && at < window.from => {
-                let age = window.from.since(at);
-                let rest = age.as_secs_f64() / last.as_secs_f64()
-                    * window.until.since(window.from).as_nanos() as f64;
-                (age <= *last)
-                    .then(|| (window.from, window.until.before(Span::from_nanos_f64(rest))))
-            }
-            _ => None,
-        };
-        self.windows
-            .iter()
-            .filter_map(again)
-            .min()
-            .map(|(_, at)| at)
     }
 
     /// Whether the caches of a location are down.

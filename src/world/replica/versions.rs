@@ -23,12 +23,7 @@ impl NamespaceState<'_> {
             QuotaRequest::Read
         };
         if let Some(quota) = &mut self.quota
-            && !quota.accepts(
-                key,
-                request,
-                now,
-                Purpose::Quota.of(running.rng_stream).bits(),
-            )
+            && !quota.accepts(key, request, now)
         {
             return Some(Failure::Throttled);
         }

@@ -62,8 +62,6 @@ pub(crate) enum Purpose {
     Retry = 34,
     /// The wait before a retry.
     Backoff = 35,
-    /// Whether a request above the quota is rejected.
-    Quota = 36,
     /// A request that is forwarded to another coordinator or replica.
     Rerouted = 37,
     /// Service time at a server.

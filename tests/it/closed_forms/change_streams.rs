@@ -50,12 +50,6 @@ fn reads_miss_what_the_stream_has_collected() {
     is_stale(&run(&fed("namespace = 'db', batch = '4s'", "")), expected);
 }
 
-/// Without delays, only those reads are stale whose newest write was lost.
-#[test]
-fn lost_changes_are_missed_until_the_next_write() {
-    is_stale(&run(&fed("namespace = 'db', lost = 0.3", "")), 0.3);
-}
-
 /// A cache with TTL T answers rT of 1 + rT reads, uniformly up to T after its fetch. So a read at
 /// age s misses the writes of the last L + s.
 #[test]
@@ -105,41 +99,6 @@ fn changes_that_overtake_others_do_more_harm_if_they_overwrite_them() {
         &run(&fed(&format!("{source}, overwrites = true"), "")),
         1.0 - (-1.0_f64).exp(),
     );
-}
-
-/// Every 40 s, the stream sends the changes of the last 20 s again, which takes 5 s. After x
-/// seconds it has sent those of the first p = 4x seconds, and reads miss what committed in the last
-/// x seconds. If changes overwrite newer values, a read also misses the writes after p if the key
-/// has any before p.
-#[test]
-fn old_values_return_while_changes_are_delivered_again() {
-    let replay = |nth: u32| {
-        let at = 130 + 40 * nth;
-        format!(
-            "[fault.f{nth}]\nwhat.changes-paused = {{ namespaces = ['kv'], replays = '20s' }}\nat = '{at}s'\nfor = '5s'\n"
-        )
-    };
-    let replays: String = (0..9).map(replay).collect();
-    let is_written = |seconds: f64| 1.0 - (-WRITES * seconds).exp();
-    let stale = |overwrites: bool| {
-        let returns = |x: f64| {
-            is_written(4.0 * x) * is_written(20.0 - 4.0 * x) * f64::from(u8::from(overwrites))
-        };
-        let at = |x: f64| 1.0 - (1.0 - is_written(x)) * (1.0 - returns(x));
-        let steps = (0..1_000).map(|step| at((f64::from(step) + 0.5) * 0.005));
-        9.0 * 0.005 * steps.sum::<f64>() / 400.0
-    };
-    for overwrites in [false, true] {
-        let text = fed(
-            &format!("namespace = 'db', overwrites = {overwrites}"),
-            &replays,
-        );
-        // More keys, which the formula does not need.
-        let text = text
-            .replace("count = 10", "count = 200")
-            .replace("'2/s'", "'40/s'");
-        is_stale(&run(&text), stale(overwrites));
-    }
 }
 
 /// Both namespaces replay columns of one file, which name the keys in different orders. x is

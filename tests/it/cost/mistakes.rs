@@ -47,14 +47,6 @@ fn invalid_prices_are_reported_with_their_position() {
             "error: `100` has no unit",
         ),
         (
-            "reads = { each_million = 1, included = 10, beyond = [{ from = 10, each_million = 2 }] }",
-            "error: the price step at 10 must be above the previous one at 10",
-        ),
-        (
-            "egress = { each_gb = 1, included = '50GB', beyond = [{ from = '1500MB', each_gb = 2 }] }",
-            "error: the price step at 1.5 GB must be above the previous one at 50 GB",
-        ),
-        (
             "reads = { each_million = 1, unit = '1kB' }",
             "error: `unit` has no effect in `reads`",
         ),

@@ -125,10 +125,6 @@ fn a_pipe_is_refused() {
             "matrix.toml",
             small(&[("rtt.constant = \"80ms\"", "rtt.matrix = \"pipe\"")]),
         )
-        .file(
-            "weights.toml",
-            small(&[("arrivals.", "weights.csv = \"pipe\"\narrivals.")]),
-        )
         .file("extends.toml", "extends = \"pipe.toml\"\nseed = 1\n")
         .file("trace.toml", small(&[(arrivals, trace)]));
     let pipes = [folder.at("pipe"), folder.at("pipe.toml")];
@@ -144,10 +140,6 @@ fn a_pipe_is_refused() {
         ),
         (
             "matrix.toml",
-            "cannot read `pipe`: it is not a regular file",
-        ),
-        (
-            "weights.toml",
             "cannot read `pipe`: it is not a regular file",
         ),
         (

@@ -362,6 +362,5 @@ const NOT_COMPARED: &[&str] = &[
     "TraceSpec.header",
     "TraceSpec.columns",
     "TimeUnit",
-    "WeightsSpec.csv",
     "ReplicationSpec.custom",
 ];

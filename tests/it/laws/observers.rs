@@ -39,7 +39,7 @@ pub(super) fn anything(index: u64) -> String {
     more += draw.one_of(&[
         "",
         "",
-        "quota = { writes_per_key = \"3/s\", requests = \"12/s\", enforced = 0.7 }\n",
+        "quota = { writes_per_key = \"3/s\", requests = \"12/s\" }\n",
     ]);
     if draw.coin() {
         more += &draw.outages();

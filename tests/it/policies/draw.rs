@@ -123,14 +123,10 @@ impl Draw {
             self.one_of(&["20ms", "300ms", "1s"]),
             self.one_of(&["push", "pull", "both"]),
         );
-        let (timing, scan) = (
-            self.one_of(&["spread", "in-step", "poisson"]),
-            self.one_of(&["0s", "0s", "100ms"]),
-        );
+        let timing = self.one_of(&["spread", "in-step", "poisson"]);
         let fan_out = self.from(1, most - 1);
         format!(
-            "{{ every = \"{every}\", fan_out = {fan_out}, direction = \"{direction}\", timing = \"{timing}\", \
-             scan = \"{scan}\" }}"
+            "{{ every = \"{every}\", fan_out = {fan_out}, direction = \"{direction}\", timing = \"{timing}\" }}"
         )
     }
 

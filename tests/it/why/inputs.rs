@@ -6,31 +6,22 @@ use serde_json::Value;
 
 use crate::edgelag::{Folder, SMALL};
 
-const WEIGHTS: &str = "location,weight\nFRA,3\nSIN,1\n";
 const ROUND_TRIPS: &str = "from,to,rtt_ms\nFRA,SIN,160\nFRA,IAD,90\nSIN,IAD,220\n";
 
-/// `SMALL` with weights and round trips from files.
+/// `SMALL` with round trips from a file.
 fn with_files() -> String {
-    SMALL
-        .replace("rtt.constant = \"80ms\"", "rtt.matrix = \"rtt.csv\"")
-        .replace(
-            "at = \"edges\"",
-            "at = \"edges\"\nweights.csv = \"weights.csv\"",
-        )
+    SMALL.replace("rtt.constant = \"80ms\"", "rtt.matrix = \"rtt.csv\"")
 }
 
 /// `run.json` contains the text of small files, so the originals are not needed.
 #[test]
 fn small_files_are_stored_with_the_results() {
     let folder = Folder::empty().file("s.toml", with_files());
-    let folder = folder
-        .file("weights.csv", WEIGHTS)
-        .file("rtt.csv", ROUND_TRIPS);
+    let folder = folder.file("rtt.csv", ROUND_TRIPS);
     folder.edgelag("run s.toml -q").run().exits(0);
     let manifest: Value = serde_json::from_str(&folder.text("results/s/run.json")).unwrap();
     let inputs = serde_json::json!([
         { "name": "rtt.csv", "text": ROUND_TRIPS },
-        { "name": "weights.csv", "text": WEIGHTS },
     ]);
     assert_eq!(manifest["inputs"], inputs);
     let of_scenario = folder
@@ -38,7 +29,6 @@ fn small_files_are_stored_with_the_results() {
         .run()
         .exits(0)
         .stdout();
-    fs::remove_file(folder.at("weights.csv")).unwrap();
     fs::remove_file(folder.at("rtt.csv")).unwrap();
     let of_results = folder
         .edgelag("why results/s")
@@ -54,11 +44,11 @@ fn small_files_are_stored_with_the_results() {
 #[test]
 fn compared_scenarios_have_their_own_files() {
     let folder = Folder::empty();
-    for (name, weights) in [("a", WEIGHTS), ("b", "location,weight\nFRA,1\nSIN,1\n")] {
+    let longer = ROUND_TRIPS.replace("220", "440");
+    for (name, round_trips) in [("a", ROUND_TRIPS), ("b", longer.as_str())] {
         fs::create_dir(folder.at(name)).unwrap();
         fs::write(folder.at(&format!("{name}/{name}.toml")), with_files()).unwrap();
-        fs::write(folder.at(&format!("{name}/weights.csv")), weights).unwrap();
-        fs::write(folder.at(&format!("{name}/rtt.csv")), ROUND_TRIPS).unwrap();
+        fs::write(folder.at(&format!("{name}/rtt.csv")), round_trips).unwrap();
     }
     folder
         .edgelag("compare a/a.toml b/b.toml -q -o out")

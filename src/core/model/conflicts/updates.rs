@@ -40,8 +40,6 @@ pub struct Retries {
     /// jitter, operations that fail together are also repeated together.
     #[serde(default = "defaults::yes")]
     pub jitter: bool,
-    /// No retry begins later than this after the first attempt; default unlimited.
-    pub give_up_after: Option<Span>,
     /// Retry budget of the clients at one location, as a share of the operations they begin;
     /// default unlimited. A token bucket also allows bursts of up to 10 retries, as in Finagle and
     /// gRPC.

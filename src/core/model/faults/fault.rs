@@ -95,8 +95,6 @@ pub enum FaultEffect {
     ChangeStreams {
         /// The namespaces that receive the changes.
         namespaces: Vec<NamespaceIx>,
-        /// During the pause, the streams deliver the changes of this time before the fault again.
-        replays: Span,
     },
     /// Takes some replicas of a namespace down.
     Replicas {
@@ -245,7 +243,7 @@ impl FaultEffect {
     /// Whether the fault affects a namespace.
     pub fn affects_namespace(&self, namespace: NamespaceIx, exposure: Exposure) -> bool {
         match self {
-            FaultEffect::Store(namespaces) | FaultEffect::ChangeStreams { namespaces, .. } => {
+            FaultEffect::Store(namespaces) | FaultEffect::ChangeStreams { namespaces } => {
                 namespaces.contains(&namespace)
             }
             FaultEffect::Replicas {

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::tariff::{GIGABYTE, ItemPrice, PriceStep, Tariff};
+use super::tariff::{GIGABYTE, ItemPrice, Tariff};
 use super::{CostItem, Price};
 use crate::base::{Bytes, Spanned};
 
@@ -68,9 +68,6 @@ pub struct RequestsSpec {
     /// Number of free requests per month; default 0.
     #[serde(default)]
     pub included: u64,
-    /// Price steps for higher monthly use, in increasing order of `from`.
-    #[serde(default)]
-    pub beyond: Vec<RequestsStep>,
     /// Whether each replica is billed, with its own allowance; default false: each request is
     /// billed once.
     #[serde(default)]
@@ -78,26 +75,6 @@ pub struct RequestsSpec {
     /// Size of a billed unit: a request with a larger value is billed as several. Only for
     /// `origin_requests`, `writes` and `deletes`; by default values of any size are one unit.
     pub unit: Option<Bytes>,
-}
-
-/// A price that applies from a number of requests per month on.
-#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct RequestsStep {
-    /// Number of requests per month at which this price starts.
-    pub from: u64,
-    /// US dollars per million requests beyond `from`.
-    pub each_million: Money,
-}
-
-/// A price that applies from a volume per month on.
-#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct VolumeStep {
-    /// Volume at which this price starts.
-    pub from: Bytes,
-    /// US dollars per gigabyte beyond `from`.
-    pub each_gb: Money,
 }
 
 /// Price of stored or transferred bytes per month. A gigabyte is 10^9 bytes.
@@ -109,64 +86,49 @@ pub struct VolumeSpec {
     /// Free volume; default 0.
     #[serde(default)]
     pub included: Bytes,
-    /// Price steps for larger volumes, in increasing order of `from`.
-    #[serde(default)]
-    pub beyond: Vec<VolumeStep>,
     /// Only for `storage`: whether each replica is billed, with its own allowance; default false:
     /// each value is billed once.
     #[serde(default)]
     pub each_replica: bool,
 }
 
-/// A checked `RequestsSpec`.
+/// A `RequestsSpec` as a tariff.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(try_from = "RequestsSpec")]
+#[serde(from = "RequestsSpec")]
 #[schemars(with = "RequestsSpec")]
 pub struct RequestPrice(ItemPrice);
 
-/// A checked `VolumeSpec`.
+/// A `VolumeSpec` as a tariff.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
-#[serde(try_from = "VolumeSpec")]
+#[serde(from = "VolumeSpec")]
 #[schemars(with = "VolumeSpec")]
 pub struct VolumePrice(ItemPrice);
 
-impl TryFrom<RequestsSpec> for RequestPrice {
-    type Error = String;
-
-    fn try_from(spec: RequestsSpec) -> Result<RequestPrice, String> {
-        let first = PriceStep {
-            from: spec.included as f64,
-            each: spec.each_million.0,
-        };
-        let beyond = spec.beyond.iter().map(|step| PriceStep {
-            from: step.from as f64,
-            each: step.each_million.0,
-        });
-        let tariff = Tariff::new(1e6, first, beyond)?;
-        let unit = spec.unit.map(|unit| unit.as_u64().max(1));
-        Ok(RequestPrice(ItemPrice {
-            tariff,
+impl From<RequestsSpec> for RequestPrice {
+    fn from(spec: RequestsSpec) -> RequestPrice {
+        RequestPrice(ItemPrice {
+            tariff: Tariff {
+                unit: 1e6,
+                included: spec.included as f64,
+                each: spec.each_million.0,
+            },
             each_replica: spec.each_replica,
-            unit,
-        }))
+            unit: spec.unit.map(|unit| unit.as_u64().max(1)),
+        })
     }
 }
 
-impl TryFrom<VolumeSpec> for VolumePrice {
-    type Error = String;
-
-    fn try_from(spec: VolumeSpec) -> Result<VolumePrice, String> {
-        let step = |from: Bytes, each: Money| PriceStep {
-            from: from.as_u64() as f64,
-            each: each.0,
-        };
-        let beyond = spec.beyond.iter().map(|next| step(next.from, next.each_gb));
-        let tariff = Tariff::new(GIGABYTE, step(spec.included, spec.each_gb), beyond)?;
-        Ok(VolumePrice(ItemPrice {
-            tariff,
+impl From<VolumeSpec> for VolumePrice {
+    fn from(spec: VolumeSpec) -> VolumePrice {
+        VolumePrice(ItemPrice {
+            tariff: Tariff {
+                unit: GIGABYTE,
+                included: spec.included.as_u64() as f64,
+                each: spec.each_gb.0,
+            },
             each_replica: spec.each_replica,
             unit: None,
-        }))
+        })
     }
 }
 

@@ -47,67 +47,30 @@ pub(super) const GIGABYTE: f64 = 1e9;
 #[derive(Clone, PartialEq, Debug)]
 pub struct Tariff {
     /// The quantity that a price refers to: a million requests or a gigabyte.
-    unit: f64,
-    /// In increasing order of quantity. Use below the first step is free.
-    steps: Vec<PriceStep>,
-}
-
-/// A price and the quantity at which it starts.
-#[derive(Clone, Copy, PartialEq, Debug)]
-pub(super) struct PriceStep {
-    pub(super) from: f64,
+    pub(super) unit: f64,
+    /// The quantity that is free.
+    pub(super) included: f64,
+    /// US dollars for each further unit.
     pub(super) each: f64,
 }
 
 impl Tariff {
-    pub(super) fn new(
-        unit: f64,
-        first: PriceStep,
-        beyond: impl Iterator<Item = PriceStep>,
-    ) -> Result<Tariff, String> {
-        let steps: Vec<PriceStep> = std::iter::once(first).chain(beyond).collect();
-        match steps.windows(2).find(|pair| pair[1].from <= pair[0].from) {
-            None => Ok(Tariff { unit, steps }),
-            Some(pair) => {
-                let format_quantity = |step: &PriceStep| match unit {
-                    GIGABYTE => format!("{} GB", step.from / GIGABYTE),
-                    _ => step.from.to_string(),
-                };
-                Err(format!(
-                    "the price step at {} must be above the previous one at {}\n\
-                     help: sort the steps of `beyond` in increasing order, all above `included`",
-                    format_quantity(&pair[1]),
-                    format_quantity(&pair[0])
-                ))
-            }
+    /// A price per unit, with nothing included.
+    pub(super) fn flat(each: f64) -> Tariff {
+        Tariff {
+            unit: 1.0,
+            included: 0.0,
+            each,
         }
     }
 
     fn is_free(&self) -> bool {
-        self.steps.iter().all(|step| step.each == 0.0)
+        self.each == 0.0
     }
 
-    /// A price per unit.
-    pub(super) fn flat(each: f64) -> Tariff {
-        Tariff {
-            unit: 1.0,
-            steps: vec![PriceStep { from: 0.0, each }],
-        }
-    }
-
-    /// The cost of a quantity in US dollars. Each step applies only to the part of the quantity
-    /// within it.
+    /// The cost of a quantity in US dollars.
     pub fn cost(&self, quantity: f64) -> f64 {
-        let ends = self
-            .steps
-            .iter()
-            .skip(1)
-            .map(|step| step.from)
-            .chain([f64::INFINITY]);
-        let costs = self.steps.iter().zip(ends).map(|(step, end)| {
-            let within = (quantity.min(end) - step.from).max(0.0);
-            within / self.unit * step.each
-        });
-        costs.sum()
+        let billed = (quantity - self.included).max(0.0);
+        billed / self.unit * self.each
     }
 }

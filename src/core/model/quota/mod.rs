@@ -4,7 +4,7 @@ use rustc_hash::FxHashMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::{KeyId, Probability, Rate, Span, Time, defaults};
+use crate::base::{KeyId, Rate, Span, Time, defaults};
 
 /// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429.
 /// Bursts may contain the requests of one second, and at least one.
@@ -22,10 +22,6 @@ pub struct QuotaSpec {
     /// Number of partitions, to which successive keys belong in turn; default 1.
     #[serde(default = "defaults::number::<u32, 1>")]
     pub partitions: u32,
-    /// Probability that an excess request is rejected; default 1. Use less for quotas that are
-    /// enforced on a best-effort basis.
-    #[serde(default = "defaults::all")]
-    pub enforced: Probability,
 }
 
 impl QuotaSpec {
@@ -81,15 +77,8 @@ impl Quota {
         }
     }
 
-    /// Whether a request is accepted now. `random_bits` decide where enforcement is best-effort.
-    /// Rejected requests, and excess requests that are accepted, do not count against the quota.
-    pub fn accepts(
-        &mut self,
-        key: KeyId,
-        request: QuotaRequest,
-        now: Time,
-        random_bits: u64,
-    ) -> bool {
+    /// Whether a request is accepted now. Rejected requests do not count against the quota.
+    pub fn accepts(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
         let is_write = request == QuotaRequest::Write;
         let QuotaSpec {
             writes_per_key,
@@ -97,7 +86,6 @@ impl Quota {
             reads,
             writes,
             partitions,
-            enforced,
         } = self.spec;
         let partition = key.0 % partitions;
         let limits = [
@@ -115,7 +103,7 @@ impl Quota {
                 .copied()
                 .unwrap_or(Time::MIN);
             let Some(with_this) = completion(accepted, rate, now) else {
-                return !enforced.occurs(random_bits);
+                return false;
             };
             completed[limit] = with_this;
         }
@@ -154,8 +142,7 @@ mod tests {
     #[test]
     fn the_write_rate_of_each_key_is_limited() {
         let mut quota = quota("writes_per_key = '1/s'");
-        let mut accepts =
-            |key, millis| quota.accepts(KeyId(key), QuotaRequest::Write, at(millis), 0);
+        let mut accepts = |key, millis| quota.accepts(KeyId(key), QuotaRequest::Write, at(millis));
         assert!(accepts(0, 0) && !accepts(0, 900) && accepts(1, 900) && accepts(0, 1_000));
     }
 
@@ -164,7 +151,7 @@ mod tests {
     fn quotas_may_be_below_one_request_per_second() {
         let mut quota = quota("requests = '30/min'");
         let accepted = [0, 1_999, 2_000, 3_999, 4_000]
-            .map(|millis| quota.accepts(KeyId(0), QuotaRequest::Write, at(millis), 0));
+            .map(|millis| quota.accepts(KeyId(0), QuotaRequest::Write, at(millis)));
         assert_eq!(accepted, [true, false, true, false, true]);
     }
 }

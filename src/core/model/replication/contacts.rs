@@ -27,10 +27,6 @@ pub struct ContactsSpec {
     /// When in each interval a replica starts its contacts; default `spread`.
     #[serde(default)]
     pub timing: Timing,
-    /// Time to find the differences before data is sent; default 0s. It is negligible with change
-    /// logs or Merkle trees, and longer with full scans.
-    #[serde(default)]
-    pub scan: Span,
     /// Lifetime of tombstones, the marks of deleted keys; default unlimited. After it, a replica
     /// that has missed a delete gives the old value back to those that have forgotten the delete,
     /// as in Cassandra (`gc_grace_seconds`). Replicas that merge never forget deletes.

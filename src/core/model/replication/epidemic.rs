@@ -3,10 +3,10 @@
 
 use super::contacts::{Contact, ContactsSpec, Direction};
 use super::context::PolicyContext;
-use super::effect::{Delivery, Effect, Message, Node, Timer};
+use super::effect::{Effect, Message, Node, Timer};
 use super::exchange::Exchange;
 use super::homes::Homes;
-use crate::base::{Span, Time, Version};
+use crate::base::{Time, Version};
 
 /// Schedules the next contacts, unless all home replicas have the version or the simulated time has
 /// ended.
@@ -38,7 +38,7 @@ pub(super) fn receive(
         (Node::Replica(replica), Message::Pull { by }) if context.holds(replica, exchange) => {
             context
                 .effects
-                .push(spread_message(at, Node::Replica(by), spec.scan));
+                .push(Effect::send(at, Node::Replica(by), Message::Spread));
         }
         (_, Message::Timer(Timer::Contact)) => run_contacts(spec, homes, exchange, context),
         _ => {}
@@ -90,7 +90,7 @@ fn run_contacts(
     for &Contact { from, to, .. } in contacts.at(spec, homes, *now, *rng_stream) {
         let (from_node, to_node) = (Node::Replica(from), Node::Replica(to));
         if holds(from) && spec.direction != Direction::Pull {
-            effects.push(spread_message(from_node, to_node, spec.scan));
+            effects.push(Effect::send(from_node, to_node, Message::Spread));
         }
         if !holds(from) && spec.direction != Direction::Push {
             effects.push(Effect::send(from_node, to_node, Message::Pull { by: from }));
@@ -133,14 +133,7 @@ fn revive_old_values(
                     Node::Replica(receiver),
                     Message::Revive(held(sender)),
                 );
-                let (extra_delay, delivery) = (spec.scan, Delivery::Independent);
-                effects.push(Effect::Send {
-                    from,
-                    to,
-                    message,
-                    extra_delay,
-                    delivery,
-                });
+                effects.push(Effect::send(from, to, message));
             }
         }
     }
@@ -165,15 +158,5 @@ fn revive(replica: u16, old: Version, exchange: &Exchange, context: &mut PolicyC
             key: exchange.key,
             held,
         });
-    }
-}
-
-fn spread_message(from: Node, to: Node, extra_delay: Span) -> Effect {
-    Effect::Send {
-        from,
-        to,
-        message: Message::Spread,
-        extra_delay,
-        delivery: Delivery::Independent,
     }
 }

@@ -199,11 +199,7 @@ impl Policy {
     /// Whether replicas never receive writes that they miss in a fault, so that reads stay stale
     /// after it.
     pub fn keeps_gaps(&self) -> bool {
-        match self {
-            Policy::Quorum(quorum) => quorum.keeps_gaps(),
-            Policy::Stores(stores) => stores.keeps_gaps(),
-            _ => false,
-        }
+        matches!(self, Policy::Quorum(quorum) if quorum.keeps_gaps())
     }
 
     /// Whether replicas can forget a delete, and take an older value back.

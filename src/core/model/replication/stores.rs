@@ -13,7 +13,7 @@ use super::exchange::{Exchange, ExchangeKind, bit};
 use super::isolated::{IsolatedWrite, RoundTrip};
 use super::names::Names;
 use super::replicas::{ConfigError, Placement};
-use crate::base::{LocationIx, Probability, RngStream, Span, Time, defaults};
+use crate::base::{LocationIx, Probability, RngStream, Span, Time};
 use crate::dist::Dist;
 
 /// Central stores; the namespace's replicas are the stores.
@@ -27,11 +27,6 @@ pub struct StoresSpec {
     pub read: StoreRead,
     /// Writes that stores miss without a fault, and their repair; default: stores miss no writes.
     pub repair: Option<Repair>,
-    /// Whether a store that was down or unreachable receives the writes that it missed as soon as
-    /// it is back, from the nearest other store; default true. Otherwise it keeps the old value of
-    /// a key until the next write, or until a read repairs it.
-    #[serde(default = "defaults::yes")]
-    pub catch_up: bool,
 }
 
 /// Number of stores that must acknowledge a write.
@@ -80,7 +75,6 @@ pub struct Stores {
     needed: u16,
     read: StoreRead,
     repair: Option<Repair>,
-    catch_up: bool,
 }
 
 impl Stores {
@@ -107,7 +101,6 @@ impl Stores {
             needed,
             read: spec.read,
             repair: spec.repair.clone(),
-            catch_up: spec.catch_up,
         })
     }
 
@@ -189,14 +182,9 @@ impl Stores {
     pub(super) fn capabilities(&self) -> Capabilities {
         Capabilities {
             coupled: self.repairs_by_reads().then_some(Coupling::Repairs),
-            resends_missed: self.catch_up,
+            resends_missed: true,
             ..Capabilities::DEFAULT
         }
-    }
-
-    /// Whether stores never receive writes that they miss in a fault.
-    pub(super) fn keeps_gaps(&self) -> bool {
-        !self.catch_up && !self.repairs_by_reads()
     }
 
     fn repairs_by_reads(&self) -> bool {

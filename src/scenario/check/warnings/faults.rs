@@ -8,7 +8,6 @@ use edgelag_core::base::geography::great_circle_km;
 use edgelag_core::base::{LocationIx, NamespaceIx, Span};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::faults::{Disk, FaultEffect, LinkImpairment, Schedule};
-use edgelag_core::model::replication::Policy;
 use edgelag_core::model::topology::Location;
 
 /// If a fault is expected this often, one run in twenty has none: e⁻³ is 5 %.
@@ -164,13 +163,9 @@ pub(crate) fn missing_repairs(case: &Case) -> Vec<String> {
             continue;
         }
 
-        let repair = match namespace.policy {
-            Policy::Stores(_) => "remove `catch_up = false`",
-            _ => "set `hints`, `read_repair` or `anti_entropy`",
-        };
         warnings.push(format!(
             "replicas of `{}` never receive the writes that they miss in a fault, so reads stay \
-             stale after it; {repair}",
+             stale after it; set `hints`, `read_repair` or `anti_entropy`",
             namespace.name
         ));
     }

@@ -117,13 +117,13 @@ impl Draw {
     }
 
     fn contacts(&mut self, n: u64) -> String {
-        let (every, scan) = (self.time(&[5, 20, 100]), self.time(&[0, 0, 3]));
+        let every = self.time(&[5, 20, 100]);
         let direction = self.one_of(&["push", "pull", "both"]);
         let timing = self.one_of(&["spread", "in-step", "poisson"]);
         let fan_out = self.from(1, n - 1);
         let tombstones = self.time(&[0, 4, 30, 100_000]);
         format!(
-            "{{ every = {every}, fan_out = {fan_out}, direction = \"{direction}\", timing = \"{timing}\", scan = {scan}, tombstones = {tombstones} }}"
+            "{{ every = {every}, fan_out = {fan_out}, direction = \"{direction}\", timing = \"{timing}\", tombstones = {tombstones} }}"
         )
     }
 

@@ -20,8 +20,6 @@ pub struct HintsSpec {
     /// No hints are stored for a replica that the coordinator has known to be down for longer than
     /// this, as `max_hint_window` in Cassandra; default unlimited.
     pub window: Option<Span>,
-    /// Age, counted from the start of the write, at which a hint is dropped; default never.
-    pub expire_after: Option<Span>,
     /// Interval between delivery attempts; default 10s. An attempt is skipped while an earlier one
     /// is still in transit or queued at the replica, as in Cassandra, whose hint dispatcher waits
     /// for the acknowledgement.
@@ -69,10 +67,7 @@ impl HintsSpec {
         exchange: &Exchange,
         context: &mut PolicyContext,
     ) {
-        let age = context.now.since(exchange.begun);
-        let is_over =
-            context.now >= Time::END || self.expire_after.is_some_and(|after| age > after);
-        if is_over || context.holds(home, exchange) {
+        if context.now >= Time::END || context.holds(home, exchange) {
             return;
         }
         let is_known_down = context.placement.is_known_down(exchange.coordinator, home);
