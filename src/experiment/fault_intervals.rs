@@ -170,7 +170,7 @@ pub(crate) fn fault_locations(effect: &FaultEffect, namespace: &Namespace) -> Ve
         FaultEffect::Store(_) | FaultEffect::ChangeStreams { .. } => namespace.placement.at.clone(),
         FaultEffect::Replicas { replicas, .. } => replicas
             .iter()
-            .map(|&replica| namespace.placement.at[usize::from(replica)])
+            .map(|&replica| namespace.placement.at[replica])
             .collect(),
     }
 }

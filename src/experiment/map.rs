@@ -8,7 +8,7 @@ use super::fault_intervals::{FaultInterval, fault_intervals};
 use super::fault_phases::{FaultPhase, fault_phases};
 use super::recovery::{Recovery, recoveries};
 use edgelag_core::base::geography::Coordinates;
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Time};
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time};
 use edgelag_core::case::{Case, Namespace, Population};
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::{Exchange, ExchangeKind};
@@ -155,7 +155,7 @@ impl<'a> Traffic<'a> {
                     .is_some_and(|upper| upper.at.contains(&location))
         };
         let leader = namespace.policy.leader(&namespace.placement);
-        let leader = leader.map(|replica| namespace.placement.at[usize::from(replica)]);
+        let leader = leader.map(|replica| namespace.placement.at[replica]);
         let describe = |(at, place): (usize, &edgelag_core::model::topology::Location)| {
             let location = LocationIx::from_position(at);
             let mut roles = Vec::new();
@@ -229,8 +229,8 @@ impl<'a> Traffic<'a> {
                 );
             }
         }
-        for (replica, &to) in (0..).zip(at) {
-            let earlier_replicas = (0..replica).zip(at);
+        for (replica, &to) in namespace.placement.replicas().zip(at) {
+            let earlier_replicas = (0..replica.0).map(ReplicaIx).zip(at);
             let peers = earlier_replicas.filter(|&(a, _)| {
                 namespace
                     .policy
@@ -273,7 +273,7 @@ impl<'a> Traffic<'a> {
             let rng_stream = RngStream::of_trial(0, draw);
             let read = Exchange::new(KeyId(0), ExchangeKind::Read, coordinator, rng_stream);
             policy.asked(&read, placement, |replica| {
-                links.insert((Usage::Read, coordinator, placement.at[usize::from(replica)]));
+                links.insert((Usage::Read, coordinator, placement.at[replica]));
             });
         }
     }

@@ -2,9 +2,9 @@
 
 use std::num::NonZeroU32;
 
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Time};
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, Time};
 use edgelag_core::case::CacheGroup;
-use edgelag_core::model::replication::{Message, Node};
+use edgelag_core::model::replication::{Message, Participant};
 
 /// The index of an operation in its slab.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -114,24 +114,24 @@ pub(crate) struct Purge {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum MembershipChange {
     /// A replica goes down.
-    Down(u16),
+    Down(ReplicaIx),
     /// Other nodes learn whether a replica is down.
-    Detected(u16),
+    Detected(ReplicaIx),
     /// A replica returns.
-    Up(u16),
+    Up(ReplicaIx),
     /// A replica's request for missed writes reaches the leader, or another replica if there is no
     /// leader.
-    RequestsMissed(u16),
+    RequestsMissed(ReplicaIx),
     /// A replica receives its missed writes.
-    CaughtUp(u16),
+    CaughtUp(ReplicaIx),
     /// A replica receives the votes of a majority. The second value is the number of the election.
-    Elected(u16, u16),
+    Elected(ReplicaIx, u16),
     /// A replica that lost its disk searches for a source to copy. The second value is the number
     /// of the loss.
-    CopiesData(u16, u16),
+    CopiesData(ReplicaIx, u16),
     /// A replica that lost its disk has copied the data of others. The second value is the number
     /// of the loss.
-    DataCopied(u16, u16),
+    DataCopied(ReplicaIx, u16),
 }
 
 /// A point in the course of a fault.
@@ -192,9 +192,9 @@ pub(crate) enum Event {
     /// The coordinator's answer reaches the requester.
     ReplyAtRequester(ExchangeId),
     /// A message reaches the coordinator or a replica.
-    MessageAtMember(ExchangeId, Node, Message),
+    MessageAtMember(ExchangeId, Participant, Message),
     /// A replica reads its version, after a service that has already been counted.
-    ReplicaReads(ExchangeId, u16),
+    ReplicaReads(ExchangeId, ReplicaIx),
     /// The requester receives the answer to a read that was computed when it began, at this time.
     ReadAnswered(Requester, Time),
     /// A replica's answer to a read that was computed when it began reaches the coordinator.

@@ -42,7 +42,7 @@ pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, Tri
     world.run(&|_| true)?;
     let namespace = &world.namespaces[0];
     let of_key = |key| {
-        let replicas = 0..namespace.placement.count();
+        let replicas = namespace.placement.replicas();
         let held: Vec<Version> = replicas
             .map(|replica| namespace.replicas.version_at(replica, key, Time::NEVER))
             .collect();

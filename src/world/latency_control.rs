@@ -8,7 +8,7 @@
 //! as with queues, long faults or retries, the computed percentiles differ from the measured ones,
 //! and [`SampledEstimate::with_control`] does not use them.
 
-use edgelag_core::base::{KeyId, LocationIx, Rng, RngStream, Span, parallel};
+use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, Rng, RngStream, Span, parallel};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::network::{Leg, TrialNetwork};
 use edgelag_core::model::replication::{Exchange, ExchangeKind, ReadPath};
@@ -286,8 +286,8 @@ fn operations(
             access.random += delay.sample(&mut rng) + delay.sample(&mut rng);
         }
         let mut asked = Vec::new();
-        let mut ask = |replica: u16, legs| {
-            let ends = [coordinator, placement.at[usize::from(replica)]];
+        let mut ask = |replica: ReplicaIx, legs| {
+            let ends = [coordinator, placement.at[replica]];
             asked.push(RoundTrip::draw(legs, ends, &links, &mut rng, ways));
         };
         let needed = match kind {
@@ -300,7 +300,8 @@ fn operations(
                 })
             }
             ExchangeKind::Write => {
-                (0..placement.count())
+                placement
+                    .replicas()
                     .for_each(|replica| ask(replica, [Leg::WriteRequest, Leg::WriteAck]));
                 policy.awaited(placement.count())
             }

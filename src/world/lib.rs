@@ -40,7 +40,7 @@ use client::arrivals::ArrivalQueue;
 use client::selection::Selection;
 use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
 use edgelag_core::engine::Priority;
-use edgelag_core::model::replication::{Message, Node};
+use edgelag_core::model::replication::{Message, Participant};
 use event::Event;
 use faults::Faults;
 use namespace::NamespaceState;
@@ -243,7 +243,7 @@ impl<'a> World<'a> {
                 self.reach_member(exchange, node, message)
             }
             Event::ReplicaReads(exchange, by) => {
-                self.deliver(exchange, Node::Replica(by), Message::Read)
+                self.deliver(exchange, Participant::Replica(by), Message::Read)
             }
             Event::LateAnswer(read) => self.receive_late_answer(read),
             Event::ReadAnswered(requester, begun) => self.receive_answer_ahead(requester, begun),

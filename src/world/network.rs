@@ -9,10 +9,10 @@ use crate::namespace::NamespaceState;
 use crate::priority;
 use crate::trial::MemberMessage;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{LocationIx, NamespaceIx, RngStream, Span, Time};
+use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time};
 use edgelag_core::model::faults::{Disk, FaultEffect};
 use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{Delivery, Election, Node};
+use edgelag_core::model::replication::{Delivery, Election, Participant};
 
 impl Context<'_> {
     /// The delay of a read that a coordinator sends back to its requester, who sends it to another
@@ -175,10 +175,10 @@ pub(crate) struct OutgoingMessage {
 
 impl NamespaceState<'_> {
     /// The location of a member of an exchange.
-    pub(crate) fn location_of(&self, node: Node, coordinator: LocationIx) -> LocationIx {
+    pub(crate) fn location_of(&self, node: Participant, coordinator: LocationIx) -> LocationIx {
         match node {
-            Node::Coordinator => coordinator,
-            Node::Replica(replica) => self.placement.at[usize::from(replica)],
+            Participant::Coordinator => coordinator,
+            Participant::Replica(replica) => self.placement.at[replica],
         }
     }
 
@@ -276,8 +276,8 @@ impl NamespaceState<'_> {
     }
 
     /// The delay of a message between two replicas without jitter and faults.
-    pub(crate) fn base_delay(&self, context: &Context, from: u16, to: u16) -> Span {
-        let [from, to] = [from, to].map(|replica| self.placement.at[usize::from(replica)]);
+    pub(crate) fn base_delay(&self, context: &Context, from: ReplicaIx, to: ReplicaIx) -> Span {
+        let [from, to] = [from, to].map(|replica| self.placement.at[replica]);
         context
             .trial
             .links
@@ -289,14 +289,14 @@ impl NamespaceState<'_> {
     pub(crate) fn connection_delay(
         &self,
         context: &Context,
-        from: u16,
-        to: u16,
+        from: ReplicaIx,
+        to: ReplicaIx,
     ) -> Result<Span, Dropped> {
         let delay = self.base_delay(context, from, to);
         let Some(faults) = &context.faults else {
             return Ok(delay);
         };
-        let [from, to] = [from, to].map(|replica| self.placement.at[usize::from(replica)]);
+        let [from, to] = [from, to].map(|replica| self.placement.at[replica]);
         let rng_stream = self.stream.named("missed");
         // A request for missed writes is repeated when the connection resumes.
         let (at, patience) = (context.now(), Span::ZERO);
@@ -350,11 +350,11 @@ impl NamespaceState<'_> {
     }
 
     /// Whether two replicas can exchange messages in both directions.
-    pub(crate) fn reaches(&self, context: &Context, one: u16, other: u16) -> bool {
+    pub(crate) fn reaches(&self, context: &Context, one: ReplicaIx, other: ReplicaIx) -> bool {
         let Some(faults) = &context.faults else {
             return true;
         };
-        let [one, other] = [one, other].map(|replica| self.placement.at[usize::from(replica)]);
+        let [one, other] = [one, other].map(|replica| self.placement.at[replica]);
         !faults.is_partitioned(one, other) && !faults.is_partitioned(other, one)
     }
 }

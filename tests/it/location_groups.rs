@@ -1,7 +1,7 @@
 //! Groups and regions wherever a scenario lists locations.
 
-use edgelag_core::base::LocationIx;
 use edgelag_core::base::geography::Area;
+use edgelag_core::base::{LocationIx, ReplicaIx};
 use edgelag_core::case::Case;
 use edgelag_core::model::faults::FaultEffect;
 use edgelag_core::model::topology;
@@ -76,7 +76,7 @@ fn regions_name_the_locations_of_the_scenario_in_them() {
     else {
         panic!("replicas are down")
     };
-    assert_eq!(down[..], [0, 2]);
+    assert_eq!(down[..], [ReplicaIx(0), ReplicaIx(2)]);
     let error = try_load(&TEXT.replace("at = 'edges'", "at = 'south-america'"), "").unwrap_err();
     assert!(
         error.contains("the scenario has no location in South America"),

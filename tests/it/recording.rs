@@ -5,8 +5,8 @@ use edgelag_core::base::{KeyId, NamespaceIx, Span, Time};
 use edgelag_core::case::Case;
 use edgelag_core::truth::Cause;
 use edgelag_experiment::recording::{
-    Held, MAX_STEPS, Message, MessageKind, Recording, RecordingError, RecordingSelector, StoreKind,
-    record,
+    Held, MAX_STEPS, MessageKind, RecordedMessage, Recording, RecordingError, RecordingSelector,
+    StoreKind, record,
 };
 use edgelag_world::inspect::trace_trial;
 use edgelag_world::{Step, StepKind};
@@ -43,8 +43,8 @@ type MessageFacts<'r> = (MessageKind, &'r str, &'r str, i64, Option<i64>, Option
 fn messages(recording: &Recording) -> Vec<MessageFacts<'_>> {
     let name = |location: u16| recording.locations[usize::from(location)].name.as_str();
     let millis = |nanos: i64| nanos / 1_000_000;
-    let message = |message: &Message| {
-        let &Message {
+    let message = |message: &RecordedMessage| {
+        let &RecordedMessage {
             kind,
             from,
             to,

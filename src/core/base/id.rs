@@ -70,6 +70,10 @@ index!(
     PopulationIx(u16)
 );
 index!(
+    /// A replica of a namespace, by its position in `replicas` of the scenario.
+    ReplicaIx(u16)
+);
+index!(
     /// A key of a namespace.
     KeyId(u32)
 );

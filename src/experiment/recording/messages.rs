@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use edgelag_core::base::{LocationIx, Time, Version};
-use edgelag_core::model::replication::Message as Exchanged;
+use edgelag_core::model::replication::Message;
 use edgelag_world::{History, Payload, RequestTrace, Step, StepKind};
 
 /// A message from one location to another.
 #[derive(Clone, Debug, Serialize)]
-pub struct Message {
+pub struct RecordedMessage {
     /// Its purpose.
     pub kind: MessageKind,
     /// The location of the sender.
@@ -71,7 +71,7 @@ pub(super) fn messages(
     steps: &[Step],
     history: &History,
     from: Time,
-) -> (Vec<Message>, RequestNumbers) {
+) -> (Vec<RecordedMessage>, RequestNumbers) {
     let mut reader = MessageReader::of(steps);
     for step in steps {
         reader.read(step);
@@ -82,7 +82,7 @@ pub(super) fn messages(
         requests,
         ..
     } = reader;
-    let last_seen = |message: &Message| message.arrives_ns.unwrap_or(message.sent_ns);
+    let last_seen = |message: &RecordedMessage| message.arrives_ns.unwrap_or(message.sent_ns);
     messages
         .retain(|message| message.from != message.to && last_seen(message) >= from.signed_nanos());
     messages.sort_by_key(|message| message.sent_ns);
@@ -92,7 +92,7 @@ pub(super) fn messages(
 /// Reads messages from the steps of a trace.
 #[derive(Default)]
 struct MessageReader {
-    messages: Vec<Message>,
+    messages: Vec<RecordedMessage>,
     requests: RequestNumbers,
     /// The versions that writes received from their coordinators.
     issued: BTreeMap<RequestTrace, Version>,
@@ -133,7 +133,7 @@ impl MessageReader {
                 arrives,
                 payload,
             } => {
-                if let Payload::Member(Exchanged::ReadReply { version, .. }) = payload {
+                if let Payload::Member(Message::ReadReply { version, .. }) = payload {
                     let found = self.found.entry(trace_id).or_insert(version);
                     *found = version.max(*found);
                 }
@@ -203,7 +203,7 @@ impl MessageReader {
         (kind, version): (MessageKind, Option<Version>),
     ) {
         let request = self.requests.number(request);
-        self.messages.push(Message {
+        self.messages.push(RecordedMessage {
             kind,
             from: from.0,
             to: to.0,
@@ -239,24 +239,24 @@ impl MessageReader {
             }
             Payload::Purge(_) => (MessageKind::Purge, issued),
             Payload::Member(message) => match message {
-                Exchanged::ReadReply { version, .. } => (MessageKind::Answer, Some(version)),
+                Message::ReadReply { version, .. } => (MessageKind::Answer, Some(version)),
                 // A read can also store the newest version that it has found (read repair).
-                Exchanged::Store | Exchanged::Relay => (
+                Message::Store | Message::Relay => (
                     MessageKind::Write,
                     issued.or(self.found.get(&request).copied()),
                 ),
-                Exchanged::Spread => (MessageKind::Gossip, issued),
-                Exchanged::Revive(old) => (MessageKind::Gossip, Some(old)),
-                Exchanged::Read
-                | Exchanged::ReadIndex
-                | Exchanged::ConfirmLeader
-                | Exchanged::Pull { .. } => (MessageKind::Request, None),
-                Exchanged::Stored { .. }
-                | Exchanged::Apply
-                | Exchanged::ReadIndexReply(_)
-                | Exchanged::LeaderConfirmed
-                | Exchanged::CaughtUp
-                | Exchanged::Timer(_) => (MessageKind::Confirmation, None),
+                Message::Spread => (MessageKind::Gossip, issued),
+                Message::Revive(old) => (MessageKind::Gossip, Some(old)),
+                Message::Read
+                | Message::ReadIndex
+                | Message::ConfirmLeader
+                | Message::Pull { .. } => (MessageKind::Request, None),
+                Message::Stored { .. }
+                | Message::Apply
+                | Message::ReadIndexReply(_)
+                | Message::LeaderConfirmed
+                | Message::CaughtUp
+                | Message::Timer(_) => (MessageKind::Confirmation, None),
             },
         }
     }

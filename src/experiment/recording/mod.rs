@@ -12,7 +12,7 @@ mod stores;
 mod story;
 
 pub use faults::RecordedFault;
-pub use messages::{Message, MessageKind};
+pub use messages::{MessageKind, RecordedMessage};
 pub use operations::Operation;
 pub use places::{Place, city};
 pub use stores::{Held, Store, StoreKind};
@@ -54,7 +54,7 @@ pub struct Recording {
     /// The replicas, and all caches that held the key.
     pub stores: Vec<Store>,
     /// The messages between different locations, in the order of sending.
-    pub messages: Vec<Message>,
+    pub messages: Vec<RecordedMessage>,
     /// The operations of clients, in the order of their start.
     pub operations: Vec<Operation>,
     /// The newest committed version and the time since which it is the newest. The first entry can

@@ -25,7 +25,7 @@ pub struct Place {
 pub(super) fn places(case: &Case, index: NamespaceIx) -> Vec<Place> {
     let namespace = &case.namespaces[index];
     let leader = namespace.policy.leader(&namespace.placement);
-    let primary = leader.map(|leader| namespace.placement.at[usize::from(leader)]);
+    let primary = leader.map(|leader| namespace.placement.at[leader]);
     let has_clients = |location: LocationIx| {
         case.clients(index)
             .any(|clients| clients.at.contains(&location))

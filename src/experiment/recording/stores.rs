@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use edgelag_core::base::{LocationIx, Time, Version};
+use edgelag_core::base::{LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::case::Namespace;
 use edgelag_world::{ReplicaChange, Step, StepKind, Tier};
 
@@ -56,7 +56,7 @@ pub(super) fn stores(
     steps: &[Step],
     (from, until): (Time, Time),
 ) -> Vec<Store> {
-    let mut stores = Stores(BTreeMap::new());
+    let mut stores = StoresById(BTreeMap::new());
     let begins = steps.first().map_or(from, |step| step.at.min(from));
     for (replica, &location) in (0..).zip(&namespace.placement.at) {
         stores.hold(
@@ -87,9 +87,9 @@ pub(super) fn stores(
 type StoreId = (StoreKind, LocationIx, u16);
 
 /// All stores so far. What a store still holds has the end [`i64::MAX`].
-struct Stores(BTreeMap<StoreId, Store>);
+struct StoresById(BTreeMap<StoreId, Store>);
 
-impl Stores {
+impl StoresById {
     fn apply(&mut self, namespace: &Namespace, step: &Step) {
         let now = step.at;
         match step.what {
@@ -184,11 +184,11 @@ impl Stores {
     }
 }
 
-fn replica_id(namespace: &Namespace, replica: u16) -> StoreId {
+fn replica_id(namespace: &Namespace, replica: ReplicaIx) -> StoreId {
     (
         StoreKind::Replica,
-        namespace.placement.at[usize::from(replica)],
-        replica,
+        namespace.placement.at[replica],
+        replica.0,
     )
 }
 

@@ -8,7 +8,7 @@ use edgelag_core::base::math::{exp, ln};
 use edgelag_core::base::{LocationIx, NamespaceIx};
 use edgelag_core::case::{Case, Population};
 use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::Policy;
+use edgelag_core::model::replication::{Policy, QuorumSizes};
 use edgelag_core::model::workload::OpKind;
 
 const FRESH: Formula = Formula {
@@ -51,7 +51,7 @@ pub(super) fn expected(case: &Case, at: NamespaceIx) -> Option<Vec<Expected>> {
     }
     let delays = delays(case, &clients, &namespace.placement.at)?;
     let value = |key, value, formula| Expected::of(case, at, key, value, formula);
-    let [n, r, w] = quorum;
+    let QuorumSizes { n, r, w } = quorum;
     let latencies = [("read", delays.read, r), ("write", delays.write, w)]
         .into_iter()
         .flat_map(|(op, trip, k)| {
@@ -108,7 +108,7 @@ fn delays(case: &Case, clients: &[&Population], replicas: &[LocationIx]) -> Opti
 /// The R copies that answer must all lack the write when the read reaches them. So the W
 /// confirmations come from the other N − R copies. Given that they take a time c, a copy lacks the
 /// write at a time r after the commit with probability exp(−w(c + r)).
-fn stale_at_commit([n, r, w]: [u16; 3], Delays { read, write }: &Delays) -> f64 {
+fn stale_at_commit(QuorumSizes { n, r, w }: QuorumSizes, Delays { read, write }: &Delays) -> f64 {
     let others = n - r;
     if others < w {
         return 0.0;

@@ -5,7 +5,7 @@ use super::local::read_at_edge;
 use super::missed_write::{MissedWrite, RequiredReplies, committed, find_missed_write, keep_first};
 use super::routing::ServingLocation;
 use super::selection::overdue;
-use edgelag_core::base::{LocationIx, Span, Time, Version};
+use edgelag_core::base::{LocationIx, ReplicaIx, Span, Time, Version};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::Message;
@@ -54,7 +54,7 @@ pub struct ReadHistory {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReplicaReceipt {
     /// The number of the replica.
-    pub replica: u16,
+    pub replica: ReplicaIx,
     /// The location of the replica.
     pub at: LocationIx,
     /// The time; `None` if it never received the write.
@@ -103,7 +103,7 @@ pub struct CacheEntry {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReplicaAnswer {
     /// The number of the replica.
-    pub replica: u16,
+    pub replica: ReplicaIx,
     /// The location of the replica.
     pub at: LocationIx,
     /// The version that it held.
@@ -180,12 +180,14 @@ impl ReadHistory {
             .min_by_key(|record| record.begun)
             .copied();
         let placement = &namespace.placement;
-        let stores_key = |&replica: &u16| namespace.policy.stores(replica, read.key, placement);
-        let holders = (0..placement.count())
+        let stores_key =
+            |&replica: &ReplicaIx| namespace.policy.stores(replica, read.key, placement);
+        let holders = placement
+            .replicas()
             .filter(stores_key)
             .map(|replica| ReplicaReceipt {
                 replica,
-                at: namespace.placement.at[usize::from(replica)],
+                at: namespace.placement.at[replica],
                 since: held_since(steps, replica, missed.record.version),
             });
         ReadHistory {
@@ -232,7 +234,7 @@ fn find_answer(read: &Record, steps: &[Step]) -> (RequestTrace, u16, AnswerSourc
     end.expect("tracing does not change a trial")
 }
 
-fn held_since(steps: &[Step], index: u16, version: Version) -> Option<Time> {
+fn held_since(steps: &[Step], index: ReplicaIx, version: Version) -> Option<Time> {
     steps.iter().find_map(|step| match step.what {
         StepKind::Applied { replica, held }
             if replica == index && held.number() >= version.number() =>

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use edgelag_core::base::{LocationIx, Time};
+use edgelag_core::base::{LocationIx, ReplicaIx, Time};
 use edgelag_core::model::replication::{Ack, Message, ReplicationSpec, Scope};
 use edgelag_world::{History, Outcome, Payload, Record, RequestTrace, Step, StepKind, Tier};
 
@@ -60,7 +60,11 @@ impl RequiredReplies {
 
 /// Keeps the first item of each replica, up to `needed` replicas. Simultaneous items are in the
 /// order of sending.
-pub(super) fn keep_first<T>(items: &mut Vec<T>, replica: impl Fn(&T) -> u16, needed: Option<u16>) {
+pub(super) fn keep_first<T>(
+    items: &mut Vec<T>,
+    replica: impl Fn(&T) -> ReplicaIx,
+    needed: Option<u16>,
+) {
     let Some(needed) = needed else { return };
     let mut seen = BTreeSet::new();
     items.retain(|item| seen.insert(replica(item)));
@@ -131,7 +135,7 @@ pub(super) fn find_missed_write(
         } if id == trace_id && arrived <= first_missed => Some((by, from, arrived)),
         _ => None,
     });
-    let mut acknowledged: Vec<(u16, LocationIx, Time)> = acknowledged.collect();
+    let mut acknowledged: Vec<(ReplicaIx, LocationIx, Time)> = acknowledged.collect();
     acknowledged.sort_by_key(|&(_, _, arrived)| arrived);
     keep_first(&mut acknowledged, |&(by, ..)| by, needed.acknowledgements);
     let acknowledged = acknowledged

@@ -4,7 +4,7 @@
 use super::read_context::{ReadContext, format_duration, format_time, join_with_and};
 use crate::chart::{Arrow, Bar, Event, EventShape, Freshness, LocationLine, SpaceTime};
 use crate::overview::distinct;
-use edgelag_core::base::{LocationIx, Time, Version};
+use edgelag_core::base::{LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::model::replication::Message;
 use edgelag_core::truth::AnswerSource;
 use edgelag_experiment::why::{
@@ -610,7 +610,7 @@ impl DiagramBuilder<'_> {
 }
 
 /// The version that a replica held just before an instant.
-fn held_before(steps: &[Step], replica_index: u16, before: Time) -> Version {
+fn held_before(steps: &[Step], replica_index: ReplicaIx, before: Time) -> Version {
     let held = steps
         .iter()
         .take_while(|step| step.at < before)

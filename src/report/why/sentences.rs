@@ -8,7 +8,7 @@ use super::read_context::{
 };
 use crate::key_metrics::capitalised;
 use crate::overview::distinct;
-use edgelag_core::base::{Failure, LocationIx, Time, Version};
+use edgelag_core::base::{Failure, LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::model::replication::Message;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::{AnswerSource, Cause};
@@ -123,9 +123,9 @@ fn outages(context: &ReadContext) -> Vec<String> {
         ..
     } = context.facts;
     let placement = &context.namespace().placement;
-    let name = |replica: u16| context.location_name(placement.at[usize::from(replica)]);
+    let name = |replica: ReplicaIx| context.location_name(placement.at[replica]);
     let mut sentences = Vec::new();
-    for replica in 0..placement.count() {
+    for replica in placement.replicas() {
         let changes = || {
             steps.iter().filter_map(|step| match step.what {
                 StepKind::Changed {
@@ -145,7 +145,7 @@ fn outages(context: &ReadContext) -> Vec<String> {
             .map(|(at, _)| at);
         if up.is_none_or(|up| up >= missed.record.begun) {
             let until = up.map_or_else(|| "the end of the trial".to_owned(), format_time);
-            let loss = if context.loses_disk(placement.at[usize::from(replica)]) {
+            let loss = if context.loses_disk(placement.at[replica]) {
                 ", and its disk was destroyed"
             } else {
                 ""

@@ -13,13 +13,15 @@ use crate::resolve::sites::any_bounded_queue;
 use crate::resolve::visibility::{VisibilityContext, visibility};
 use crate::spec::file::{ClientSpec, NamespaceSpec};
 use crate::text::Diagnostic;
-use edgelag_core::base::{LocationIx, Span, Time};
+use edgelag_core::base::{LocationIx, ReplicaIx, Span, Time};
 use edgelag_core::case::sites::Site;
 use edgelag_core::case::{Namespace, Population, UpperTier};
 use edgelag_core::model::cache::{LocalSpec, PurgeBy, TierSpec};
 use edgelag_core::model::conflicts::UpdatesSpec;
 use edgelag_core::model::network::Network;
-use edgelag_core::model::replication::{ConfigError, CustomPolicies, Names, Placement, Policy};
+use edgelag_core::model::replication::{
+    ConfigError, CustomPolicies, KnownNames, Placement, Policy,
+};
 use edgelag_core::model::topology::{Location, locations_named};
 
 /// Default timeout of requests to replicas that may not answer. The defaults of etcd and many other
@@ -118,7 +120,7 @@ impl NamedLocations {
             .map(|upper| upper.get_ref().clone());
         let upper = rules.zip(self.upper).map(|(rules, at)| UpperTier {
             serving: locations
-                .map(|from| sort_by_distance(context.network, from, &at)[0])
+                .map(|from| sort_by_distance(context.network, from, &at)[0].0)
                 .collect(),
             rules,
             at,
@@ -290,14 +292,16 @@ impl<'a> NamespaceContext<'a> {
         };
         match spec.replication.get_ref().resolve(
             placement,
-            &Names {
+            &KnownNames {
                 location: &by_name,
                 policies: self.policies,
             },
         ) {
             Ok(policy) => Some(policy),
             Err(ConfigError { field, problem }) => {
-                let place = (self.place_of)(field).unwrap_or_else(|| spec.replication.span());
+                let place = field
+                    .and_then(self.place_of)
+                    .unwrap_or_else(|| spec.replication.span());
                 errors.push(Diagnostic::new(problem, place, ""));
                 None
             }
@@ -306,13 +310,13 @@ impl<'a> NamespaceContext<'a> {
 }
 
 /// The positions in `list`, sorted by distance from `from`.
-fn sort_by_distance(network: &Network, from: LocationIx, list: &[LocationIx]) -> Vec<u16> {
+fn sort_by_distance(network: &Network, from: LocationIx, list: &[LocationIx]) -> Vec<ReplicaIx> {
     let position = |location: LocationIx| list.iter().position(|&l| l == location);
     let nearest = network.nearest_first(from, list);
     nearest
         .into_iter()
         .filter_map(position)
-        .map(|at| at as u16)
+        .map(ReplicaIx::from_position)
         .collect()
 }
 

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use crate::resolve::locations::Locations;
 use crate::spec::file::OutageSpec;
 use crate::text::Diagnostic;
-use edgelag_core::base::{LocationIx, NamespaceIx, Span, Spanned, Time};
+use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, Span, Spanned, Time};
 use edgelag_core::model::faults::{Fault, FaultEffect, Schedule};
 
 /// The outage of one replica.
 struct Outage {
-    replica: u16,
+    replica: ReplicaIx,
     from: Time,
     until: Time,
 }
@@ -52,15 +52,16 @@ pub(crate) fn outages(
             // Locations that nothing else uses have no replica.
             places.truncate(used);
             let replicas = (0..)
+                .map(ReplicaIx)
                 .zip(replicas)
                 .filter(|(_, replica)| at.contains(replica));
-            let affected: Vec<u16> = replicas.map(|(replica, _)| replica).collect();
+            let affected: Vec<ReplicaIx> = replicas.map(|(replica, _)| replica).collect();
             if affected.is_empty() && errors.len() == errors_before {
                 let problem = format!("this namespace has no replica at `{}`", name.get_ref());
                 errors.push(Diagnostic::new(problem, name.span(), ""));
             }
             // A replica can be named once itself and once by a group.
-            let added: Vec<u16> = affected
+            let added: Vec<ReplicaIx> = affected
                 .into_iter()
                 .filter(|replica| !down.contains(replica))
                 .collect();
@@ -105,7 +106,7 @@ pub(crate) fn outages(
 
 /// Checks that the outages of a replica, sorted by start time, do not overlap.
 fn check_overlaps(outages: &[(Outage, &Spanned<String>)], errors: &mut Vec<Diagnostic>) {
-    let mut last: BTreeMap<u16, (Time, &Spanned<String>)> = BTreeMap::new();
+    let mut last: BTreeMap<ReplicaIx, (Time, &Spanned<String>)> = BTreeMap::new();
     for (outage, name) in outages {
         match last.get(&outage.replica) {
             Some(&(until, earlier)) if outage.from < until => {

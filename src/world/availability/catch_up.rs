@@ -5,8 +5,8 @@ use crate::event::{Event, ExchangeId, MembershipChange};
 use crate::namespace::NamespaceState;
 use crate::replica::exchange::RunningExchange;
 use crate::{World, priority};
-use edgelag_core::base::{KeyId, NamespaceIx, Span, Time, Version};
-use edgelag_core::model::replication::{Applied, Exchange, ExchangeKind, Message, Node};
+use edgelag_core::base::{KeyId, NamespaceIx, ReplicaIx, Span, Time, Version};
+use edgelag_core::model::replication::{Applied, Exchange, ExchangeKind, Message, Participant};
 
 /// Time between two requests for missed writes, while older writes are still on their way.
 const REPEAT_AFTER: Span = Span::from_nanos(1_000_000_000);
@@ -20,7 +20,7 @@ impl NamespaceState<'_> {
     /// Starts the catch-up of a replica that is up again, if the policy resends missed writes.
     /// Without a leader, all other replicas request missed writes too: this one may be the only one
     /// that has some of them.
-    pub(crate) fn start_catching_up(&mut self, context: &mut Context, replica: u16) {
+    pub(crate) fn start_catching_up(&mut self, context: &mut Context, replica: ReplicaIx) {
         let capabilities = self.spec.capabilities;
         let leader = self.leader();
         let Some(membership) = self
@@ -31,12 +31,16 @@ impl NamespaceState<'_> {
             return;
         };
         if leader != Some(replica) && self.placement.count() > 1 {
-            membership.catching_up[usize::from(replica)] = true;
+            membership.catching_up[replica] = true;
         }
-        membership.back_since[usize::from(replica)] = context.now();
+        membership.back_since[replica] = context.now();
         // Only a leader, or any replica without one, can have writes that the others lack.
         let has_others = leader.is_none_or(|leader| leader == replica);
-        for other in (0..self.placement.count()).filter(|&other| has_others || other == replica) {
+        for other in self
+            .placement
+            .replicas()
+            .filter(|&other| has_others || other == replica)
+        {
             self.request_missed(context, other, true);
         }
         self.retry_requests_to(context, replica);
@@ -44,7 +48,7 @@ impl NamespaceState<'_> {
 
     /// Repeats failed requests for missed writes after `replica` has become available. Does nothing
     /// if another replica is the leader, because only the leader can answer them.
-    pub(crate) fn retry_requests_to(&mut self, context: &mut Context, replica: u16) {
+    pub(crate) fn retry_requests_to(&mut self, context: &mut Context, replica: ReplicaIx) {
         let leader = self.leader();
         let Some(membership) = &self.membership else {
             return;
@@ -52,11 +56,10 @@ impl NamespaceState<'_> {
         if leader.is_some_and(|leader| leader != replica) {
             return;
         }
-        let failed = |&other: &u16| {
-            membership.catching_up[usize::from(other)]
-                && membership.open_requests[usize::from(other)] == 0
+        let failed = |&other: &ReplicaIx| {
+            membership.catching_up[other] && membership.open_requests[other] == 0
         };
-        let failed: Vec<u16> = (0..self.placement.count()).filter(failed).collect();
+        let failed: Vec<ReplicaIx> = self.placement.replicas().filter(failed).collect();
         failed
             .into_iter()
             .for_each(|other| self.request_missed(context, other, true));
@@ -69,7 +72,7 @@ impl NamespaceState<'_> {
             if let Some(membership) = &mut self.membership {
                 membership.back_since.fill(context.now());
             }
-            for replica in 0..self.placement.count() {
+            for replica in self.placement.replicas() {
                 self.request_missed(context, replica, false);
             }
         }
@@ -77,7 +80,7 @@ impl NamespaceState<'_> {
 
     /// Sends a request for missed writes to the leader. Without a leader, it goes to the nearest
     /// reachable replica. `after_restart`: the connection between the two must be opened first.
-    fn request_missed(&mut self, context: &mut Context, replica: u16, after_restart: bool) {
+    fn request_missed(&mut self, context: &mut Context, replica: ReplicaIx, after_restart: bool) {
         let source = self.source_for(context, replica);
         if self
             .membership
@@ -98,7 +101,7 @@ impl NamespaceState<'_> {
             let Some(membership) = &mut self.membership else {
                 return;
             };
-            membership.open_requests[usize::from(replica)] += 1;
+            membership.open_requests[replica] += 1;
             context.after(
                 out,
                 priority::WRITE,
@@ -109,7 +112,7 @@ impl NamespaceState<'_> {
 
     /// Answers a request for missed writes that has arrived. Without a leader, the response
     /// contains the writes of all replicas that the answering replica can reach.
-    pub(crate) fn send_missed(&mut self, context: &mut Context, replica: u16) {
+    pub(crate) fn send_missed(&mut self, context: &mut Context, replica: ReplicaIx) {
         let source = self.source_for(context, replica);
         let missed = match (self.leader(), source) {
             (None, Some(source)) => {
@@ -118,7 +121,7 @@ impl NamespaceState<'_> {
             }
             (leader, _) => self.missing(replica, leader),
         };
-        let is_up = |&source: &u16| {
+        let is_up = |&source: &ReplicaIx| {
             self.membership
                 .as_ref()
                 .is_some_and(|membership| !membership.is_down(source))
@@ -139,7 +142,7 @@ impl NamespaceState<'_> {
             return;
         };
         let Some(Ok(back)) = back else {
-            membership.open_requests[usize::from(replica)] -= 1;
+            membership.open_requests[replica] -= 1;
             return;
         };
         membership.missed.push((replica, missed));
@@ -152,8 +155,8 @@ impl NamespaceState<'_> {
 
     /// Lets a new write wait if its replica has not caught up and applies writes in order. Returns
     /// whether it waits.
-    pub(crate) fn hold_back(&mut self, id: ExchangeId, at: Node, message: Message) -> bool {
-        let (Some(membership), Node::Replica(replica)) = (&mut self.membership, at) else {
+    pub(crate) fn hold_back(&mut self, id: ExchangeId, at: Participant, message: Message) -> bool {
+        let (Some(membership), Participant::Replica(replica)) = (&mut self.membership, at) else {
             return false;
         };
         let is_write = matches!(message, Message::Store | Message::Apply);
@@ -179,7 +182,7 @@ impl World<'_> {
                 membership.held_back.push((replica, id, message));
             } else {
                 let priority = priority::of(self.exchanges[id].exchange.kind);
-                let event = Event::MessageAtMember(id, Node::Replica(replica), message);
+                let event = Event::MessageAtMember(id, Participant::Replica(replica), message);
                 self.context.after(Span::ZERO, priority, event);
             }
         }
@@ -188,7 +191,7 @@ impl World<'_> {
     /// Lets a replica request missed writes again later, if a write that began before its return is
     /// still on its way to the others. This is possible only if the coordinator of a write does not
     /// store it itself.
-    pub(crate) fn repeat_catch_up(&mut self, namespace: NamespaceIx, replica: u16) {
+    pub(crate) fn repeat_catch_up(&mut self, namespace: NamespaceIx, replica: ReplicaIx) {
         let state = &mut self.namespaces[namespace];
         let Some(membership) = state
             .membership
@@ -197,7 +200,7 @@ impl World<'_> {
         else {
             return;
         };
-        let back_since = membership.back_since[usize::from(replica)];
+        let back_since = membership.back_since[replica];
         let is_older = |running: &RunningExchange| {
             let Exchange { kind, begun, .. } = running.exchange;
             running.namespace == namespace && kind == ExchangeKind::Write && begun < back_since
@@ -208,7 +211,7 @@ impl World<'_> {
             .iter()
             .any(|(_, running)| is_older(running))
         {
-            membership.open_requests[usize::from(replica)] += 1;
+            membership.open_requests[replica] += 1;
             let request = Event::Membership(namespace, MembershipChange::RequestsMissed(replica));
             self.context.after(REPEAT_AFTER, priority::WRITE, request);
         }
@@ -218,7 +221,7 @@ impl World<'_> {
     pub(crate) fn catch_up(
         &mut self,
         namespace: NamespaceIx,
-        replica: u16,
+        replica: ReplicaIx,
         missed: &[(KeyId, Version)],
     ) {
         let at = self.context.now();

@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::event::{Event, MembershipChange};
 use crate::namespace::NamespaceState;
 use crate::{World, priority};
-use edgelag_core::base::{KeyId, NamespaceIx, Span, Version};
+use edgelag_core::base::{KeyId, NamespaceIx, ReplicaIx, Span, Version};
 
 impl NamespaceState<'_> {
     /// Starts an election if the leader is down or cannot reach a majority. The candidate is the
@@ -59,7 +59,7 @@ impl NamespaceState<'_> {
 
     /// Ends an election and returns whether the candidate wins. If the candidate is down or cannot
     /// reach a majority, another election starts. A cancelled election has no winner.
-    fn end_election(&mut self, context: &mut Context, candidate: u16, election: u16) -> bool {
+    fn end_election(&mut self, context: &mut Context, candidate: ReplicaIx, election: u16) -> bool {
         let rules = self.spec.capabilities.election;
         let Some(membership) = &mut self.membership else {
             return false;
@@ -80,7 +80,7 @@ impl NamespaceState<'_> {
     /// Makes a replica the leader. Returns the committed writes that it has missed. A promoted
     /// replica receives them only from replicas within reach. What the old primary alone had is
     /// lost.
-    fn set_leader(&mut self, context: &Context, leader: u16) -> Vec<(KeyId, Version)> {
+    fn set_leader(&mut self, context: &Context, leader: ReplicaIx) -> Vec<(KeyId, Version)> {
         let now = context.now();
         let old = self.leader();
         let missed = match old.filter(|_| self.spec.capabilities.promotes()) {
@@ -109,7 +109,7 @@ impl NamespaceState<'_> {
 
 impl World<'_> {
     /// Completes an election when the votes of a majority have arrived.
-    pub(crate) fn elected(&mut self, namespace: NamespaceIx, leader: u16, election: u16) {
+    pub(crate) fn elected(&mut self, namespace: NamespaceIx, leader: ReplicaIx, election: u16) {
         let state = &mut self.namespaces[namespace];
         if !state.end_election(&mut self.context, leader, election) {
             return;

@@ -3,12 +3,12 @@
 use crate::World;
 use crate::event::MembershipChange;
 use crate::trace::{ReplicaChange, StepKind};
-use edgelag_core::base::NamespaceIx;
+use edgelag_core::base::{NamespaceIx, ReplicaIx};
 
 impl MembershipChange {
     /// The replica and the change to record in the trace, if any. [`ReplicaChange::Down`] and
     /// [`ReplicaChange::Up`] are recorded elsewhere, because outages of a replica can overlap.
-    fn traced_change(self) -> Option<(u16, ReplicaChange)> {
+    fn traced_change(self) -> Option<(ReplicaIx, ReplicaChange)> {
         match self {
             MembershipChange::CaughtUp(replica) => Some((replica, ReplicaChange::CaughtUp)),
             MembershipChange::Elected(replica, _) => Some((replica, ReplicaChange::Leads)),
@@ -52,7 +52,7 @@ impl World<'_> {
                 }
             }
             MembershipChange::Detected(replica) => {
-                membership.detected[usize::from(replica)] = membership.is_down(replica);
+                membership.detected[replica] = membership.is_down(replica);
                 state.prefer_reachable_replicas(now);
                 self.resend_parked(namespace);
             }
@@ -61,7 +61,7 @@ impl World<'_> {
                 } else if membership.has_disk(replica) {
                     self.return_to_service(namespace, replica);
                 } else {
-                    let loss = membership.losses[usize::from(replica)];
+                    let loss = membership.losses[replica];
                     state.rebuild(&mut self.context, replica, loss);
                 }
             }
@@ -72,7 +72,7 @@ impl World<'_> {
             }
             MembershipChange::DataCopied(replica, loss) => {
                 if membership.is_rebuilding(replica, loss) {
-                    membership.lost_disk[usize::from(replica)] = false;
+                    membership.lost_disk[replica] = false;
                     let sources = state.within_reach(&self.context, replica);
                     let copied = state.missing_from(replica, &sources);
                     self.catch_up(namespace, replica, &copied);
@@ -99,7 +99,7 @@ impl World<'_> {
     }
 
     /// Returns a replica to service that is up again and has its data.
-    fn return_to_service(&mut self, namespace: NamespaceIx, replica: u16) {
+    fn return_to_service(&mut self, namespace: NamespaceIx, replica: ReplicaIx) {
         self.context.note_for_all_keys(
             namespace,
             StepKind::Changed {
@@ -109,7 +109,7 @@ impl World<'_> {
         );
         let state = &mut self.namespaces[namespace];
         if let Some(membership) = &mut state.membership {
-            membership.detected[usize::from(replica)] = false;
+            membership.detected[replica] = false;
         }
         state.elect_if_needed(&mut self.context);
         state.start_catching_up(&mut self.context, replica);

@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::event::{Event, FaultPhase, MembershipChange};
 use crate::namespace::NamespaceState;
 use crate::{World, priority};
-use edgelag_core::base::{LocationIx, NamespaceIx};
+use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx};
 use edgelag_core::model::conflicts::ClockFault;
 use edgelag_core::model::faults::{Disk, FaultEffect, LinkEnds, LinkImpairment, Occurrence};
 
@@ -37,7 +37,7 @@ impl<'a> World<'a> {
             }
             FaultEffect::Store(namespaces) => {
                 for &namespace in namespaces {
-                    let all = 0..self.namespaces[namespace].placement.count();
+                    let all = self.namespaces[namespace].placement.replicas();
                     all.for_each(|replica| {
                         self.apply_membership_change(namespace, phase.change_of(replica))
                     });
@@ -82,8 +82,8 @@ impl<'a> World<'a> {
     fn change_replicas_at(&mut self, at: &[LocationIx], phase: FaultPhase, loses_disk: bool) {
         for namespace in self.all_namespaces() {
             let state = &mut self.namespaces[namespace];
-            let replicas = (0..).zip(&state.placement.at);
-            let affected: Vec<u16> = replicas
+            let replicas = state.placement.replicas().zip(&state.placement.at);
+            let affected: Vec<ReplicaIx> = replicas
                 .filter(|(_, location)| at.contains(location))
                 .map(|(replica, _)| replica)
                 .collect();
@@ -163,7 +163,7 @@ impl<'a> World<'a> {
 
 impl FaultPhase {
     /// The change of a replica that the fault takes down.
-    fn change_of(self, replica: u16) -> MembershipChange {
+    fn change_of(self, replica: ReplicaIx) -> MembershipChange {
         match self {
             FaultPhase::Begins => MembershipChange::Down(replica),
             FaultPhase::Detected => MembershipChange::Detected(replica),

@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::event::{Event, MembershipChange};
 use crate::namespace::NamespaceState;
 use crate::priority;
-use edgelag_core::base::Span;
+use edgelag_core::base::{ReplicaIx, Span};
 
 /// A replica that can reach no source retries after this time.
 const RETRY_AFTER: Span = Span::from_nanos(1_000_000_000);
@@ -14,11 +14,11 @@ impl NamespaceState<'_> {
     /// Schedules the end of a rebuild: one round trip to the nearest reachable replica that has its
     /// data. If every other replica has lost its disk too, the rebuild ends immediately. `loss` is
     /// the number of this disk loss.
-    pub(crate) fn rebuild(&self, context: &mut Context, replica: u16, loss: u16) {
+    pub(crate) fn rebuild(&self, context: &mut Context, replica: ReplicaIx, loss: u16) {
         let Some(membership) = &self.membership else {
             return;
         };
-        let at = self.placement.at[usize::from(replica)];
+        let at = self.placement.at[replica];
         let others = self.spec.placement.nearest[at].iter().copied();
         let mut others = others
             .filter(|&other| other != replica && membership.has_disk(other))

@@ -6,7 +6,8 @@ use crate::event::{Event, ExchangeId};
 use crate::priority;
 use crate::replica::exchange::RunningExchange;
 use crate::trial::MemberMessage;
-use edgelag_core::model::replication::{ExchangeKind, Message, Node};
+use edgelag_core::base::ReplicaIx;
+use edgelag_core::model::replication::{ExchangeKind, Message, Participant};
 
 impl World<'_> {
     /// Lets the leader confirm its leadership for a read that it coordinates. Returns false if the
@@ -25,14 +26,14 @@ impl World<'_> {
             return false;
         }
         let (coordinator, placement) = (exchange.coordinator, &state.placement);
-        let arrives = |voter: u16| {
+        let arrives = |voter: ReplicaIx| {
             let delay = |from, to, message| {
                 let trip = MemberMessage { from, to, message };
                 self.context
                     .trial
                     .leg(state.spec, coordinator, trip, rng_stream)
             };
-            let (leader, voter) = (Node::Coordinator, Node::Replica(voter));
+            let (leader, voter) = (Participant::Coordinator, Participant::Replica(voter));
             now + (delay(leader, voter, Message::ConfirmLeader)
                 + delay(voter, leader, Message::LeaderConfirmed))
         };
@@ -51,7 +52,7 @@ impl World<'_> {
         let running = &mut self.exchanges[id];
         running.exchange.responses = majority as u16 - 1;
         running.pending += 1;
-        let event = Event::MessageAtMember(id, Node::Coordinator, Message::LeaderConfirmed);
+        let event = Event::MessageAtMember(id, Participant::Coordinator, Message::LeaderConfirmed);
         self.context
             .pending
             .at_ranked(decides, priority::READ_ANSWER, (running.rank, 1), event);

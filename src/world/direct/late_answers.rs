@@ -9,9 +9,9 @@ use crate::event::{Event, ExchangeId, Requester};
 use crate::priority;
 use crate::replica::exchange::RunningExchange;
 use crate::requests::Request;
-use edgelag_core::base::{KeyId, Time};
+use edgelag_core::base::{KeyId, ReplicaIx, Time};
 use edgelag_core::model::replication::{
-    Access, Effect, ExchangeKind, Message, Node, PolicyContext, Replicas,
+    Effect, ExchangeKind, Message, Participant, PolicyContext, ReplicaAccess, Replicas,
 };
 
 /// A replica's answer.
@@ -20,7 +20,7 @@ pub(crate) struct ReplicaAnswer {
     /// When it reaches the coordinator.
     pub(super) at: Time,
     pub(super) read_at: Time,
-    pub(super) replica: u16,
+    pub(super) replica: ReplicaIx,
 }
 
 /// A computed read with answers to come. All its replicas had the same version when it was
@@ -140,7 +140,7 @@ impl World<'_> {
             let version = state.replicas.read(replica, key, read_at);
             let mut context = PolicyContext {
                 placement: &state.placement,
-                replicas: Access::ReadWrite(&mut state.replicas),
+                replicas: ReplicaAccess::ReadWrite(&mut state.replicas),
                 now: at,
                 no_other_delivery: false,
                 contacts: &mut state.contacts,
@@ -154,7 +154,7 @@ impl World<'_> {
                 read_at,
             };
             state.spec.policy.receive(
-                Node::Coordinator,
+                Participant::Coordinator,
                 message,
                 &mut running.exchange,
                 &mut context,
@@ -220,7 +220,7 @@ impl World<'_> {
             read_at, replica, ..
         } in &self.ahead.answers
         {
-            let at = state.placement.at[usize::from(replica)];
+            let at = state.placement.at[replica];
             let held = state.replicas.version_at(
                 replica,
                 key,
@@ -263,7 +263,7 @@ impl ReplicaAnswer {
             at,
             Event::MessageAtMember(
                 id,
-                Node::Coordinator,
+                Participant::Coordinator,
                 Message::ReadReply {
                     by,
                     version,

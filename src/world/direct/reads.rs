@@ -14,11 +14,11 @@ use crate::requests::{NO_ANSWER_YET, Request};
 use crate::service::station::Stations;
 use crate::trial::streams::Purpose;
 use crate::trial::{MemberMessage, Trial};
-use edgelag_core::base::{LocationIx, RngStream, Span, Time, Version};
+use edgelag_core::base::{LocationIx, ReplicaIx, RngStream, Span, Time, Version};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::{
-    Exchange, ExchangeKind, Message, Node, ReadPath, RecentChanges,
+    Exchange, ExchangeKind, Message, Participant, ReadPath, RecentChanges,
 };
 use edgelag_core::model::site::ServiceKind;
 
@@ -280,7 +280,7 @@ impl Way<'_> {
             return Some(Course::LOST);
         };
         if self.faults.is_some()
-            && (!self.state.is_up(Node::Coordinator, coordinator)
+            && (!self.state.is_up(Participant::Coordinator, coordinator)
                 || self.state.lease_expired(&exchange, reached)
                 || spec.policy.rejects(&exchange, placement))
         {
@@ -391,19 +391,19 @@ impl Way<'_> {
 
     /// When a replica reads its version, if it is asked at `at`; `None` if the request is lost.
     #[inline]
-    fn ask(&mut self, coordinator: LocationIx, replica: u16, at: Time) -> Option<Time> {
+    fn ask(&mut self, coordinator: LocationIx, replica: ReplicaIx, at: Time) -> Option<Time> {
         let Request { rng_stream, .. } = self.request;
         let spec = self.state.spec;
-        let to = spec.placement.at[usize::from(replica)];
+        let to = spec.placement.at[replica];
         let delay = self
             .trial
             .delay_out(spec, Leg::ReadRequest, coordinator, replica, rng_stream);
         let mut reached = at + delay;
         if self.faults.is_some() {
-            let (from, message) = (Node::Coordinator, Message::Read);
+            let (from, message) = (Participant::Coordinator, Message::Read);
             let trip = MemberMessage {
                 from,
-                to: Node::Replica(replica),
+                to: Participant::Replica(replica),
                 message,
             };
             let (ends, delay, rng_stream) =
@@ -425,7 +425,7 @@ impl Way<'_> {
         if !self.stations.owns(to) {
             return Some(reached);
         }
-        let rng_stream = Purpose::Service.nth(rng_stream, replica);
+        let rng_stream = Purpose::Service.nth(rng_stream, replica.0);
         Some(self.serve(
             to,
             reached,
@@ -435,7 +435,7 @@ impl Way<'_> {
 
     /// When the answer of a replica reaches the coordinator; `None` if it is lost.
     #[inline]
-    fn answer(&self, coordinator: LocationIx, replica: u16, read_at: Time) -> Option<Time> {
+    fn answer(&self, coordinator: LocationIx, replica: ReplicaIx, read_at: Time) -> Option<Time> {
         let Request { rng_stream, .. } = self.request;
         let spec = self.state.spec;
         let delay =
@@ -450,11 +450,11 @@ impl Way<'_> {
             read_at,
         };
         let trip = MemberMessage {
-            from: Node::Replica(replica),
-            to: Node::Coordinator,
+            from: Participant::Replica(replica),
+            to: Participant::Coordinator,
             message,
         };
-        let ends = (spec.placement.at[usize::from(replica)], coordinator);
+        let ends = (spec.placement.at[replica], coordinator);
         self.arrives(
             Hop {
                 ends,

@@ -4,14 +4,14 @@
 use rustc_hash::FxHashMap;
 
 use crate::trial::MemberMessage;
-use edgelag_core::base::{LocationIx, Span, Time};
-use edgelag_core::model::replication::{Delivery, Node};
+use edgelag_core::base::{LocationIx, ReplicaIx, Span, Time};
+use edgelag_core::model::replication::{Delivery, Participant};
 
 /// One end of a connection: a coordinator by its location, or a replica.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 enum Endpoint {
     Coordinator(LocationIx),
-    Replica(u16),
+    Replica(ReplicaIx),
 }
 
 /// The latest message times of each connection.
@@ -32,8 +32,8 @@ impl Channels {
     pub(crate) fn arrive(
         &mut self,
         coordinator: LocationIx,
-        from: Node,
-        to: Node,
+        from: Participant,
+        to: Participant,
         at: Time,
     ) -> Time {
         let connection = connection(coordinator, from, to);
@@ -68,8 +68,8 @@ impl Channels {
     pub(crate) fn notice(
         &mut self,
         coordinator: LocationIx,
-        from: Node,
-        to: Node,
+        from: Participant,
+        to: Participant,
         at: Time,
     ) -> Time {
         let connection = connection(coordinator, from, to);
@@ -88,8 +88,8 @@ impl Channels {
     pub(crate) fn leave(
         &mut self,
         coordinator: LocationIx,
-        from: Node,
-        to: Node,
+        from: Participant,
+        to: Participant,
         at: Time,
         gap: Span,
     ) -> Time {
@@ -103,10 +103,10 @@ impl Channels {
     }
 }
 
-fn connection(coordinator: LocationIx, from: Node, to: Node) -> (Endpoint, Endpoint) {
+fn connection(coordinator: LocationIx, from: Participant, to: Participant) -> (Endpoint, Endpoint) {
     let endpoint = |node| match node {
-        Node::Coordinator => Endpoint::Coordinator(coordinator),
-        Node::Replica(replica) => Endpoint::Replica(replica),
+        Participant::Coordinator => Endpoint::Coordinator(coordinator),
+        Participant::Replica(replica) => Endpoint::Replica(replica),
     };
     (endpoint(from), endpoint(to))
 }

@@ -4,7 +4,7 @@
 use rustc_hash::FxHashMap;
 
 use crate::namespace::{NamespaceState, Truth, initial_versions};
-use edgelag_core::base::{KeyId, Time, Version};
+use edgelag_core::base::{KeyId, ReplicaIx, Time, Version};
 use edgelag_core::truth::Ledger;
 
 /// The lost versions of each key.
@@ -75,7 +75,7 @@ impl LostWrites {
 
 impl NamespaceState<'_> {
     /// Resets a replica to the data from the start of the trial.
-    pub(crate) fn lose_disk(&mut self, replica: u16) {
+    pub(crate) fn lose_disk(&mut self, replica: ReplicaIx) {
         let NamespaceState {
             spec,
             stream,

@@ -5,8 +5,8 @@ use crate::namespace::NamespaceState;
 use crate::namespace::lost_writes::LostWrites;
 use crate::requests::Request;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{KeyId, LocationIx, Time, Version};
-use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Node, Timer};
+use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, Time, Version};
+use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Participant, Timer};
 
 /// The state of a namespace's replicas, if faults can occur.
 #[derive(Debug, Default)]
@@ -27,7 +27,7 @@ pub(crate) struct Membership {
     /// For each replica, whether it is up again but has not caught up yet.
     pub(crate) catching_up: Vec<bool>,
     /// New writes that wait until their replica has caught up.
-    pub(crate) held_back: Vec<(u16, ExchangeId, Message)>,
+    pub(crate) held_back: Vec<(ReplicaIx, ExchangeId, Message)>,
     /// For each replica, the number of its unanswered requests for missed writes.
     pub(crate) open_requests: Vec<u16>,
     /// For each replica, when a fault that made it miss writes last ended.
@@ -44,20 +44,20 @@ pub(crate) struct Membership {
     /// Requests that wait at a coordinator that is down or whose lease has expired.
     pub(crate) parked: Vec<ExchangeId>,
     /// Missed writes on their way, with the replica that receives them.
-    pub(crate) missed: Vec<(u16, Vec<(KeyId, Version)>)>,
+    pub(crate) missed: Vec<(ReplicaIx, Vec<(KeyId, Version)>)>,
 }
 
 impl Membership {
     /// Whether a location knows that a replica is down or unreachable.
-    fn is_known_down(&self, location: LocationIx, replica: u16) -> bool {
-        let (count, replica) = (self.down.len(), usize::from(replica));
+    fn is_known_down(&self, location: LocationIx, replica: ReplicaIx) -> bool {
+        let (count, replica) = (self.down.len(), replica.index());
         let is_unreachable = self.unreachable.get(location.index() * count + replica);
         self.detected[replica] || is_unreachable == Some(&true)
     }
 
     /// Whether a replica is up but has not caught up yet.
-    pub(crate) fn is_behind(&self, replica: u16) -> bool {
-        self.catching_up[usize::from(replica)] && !self.is_down(replica)
+    pub(crate) fn is_behind(&self, replica: ReplicaIx) -> bool {
+        self.catching_up[replica] && !self.is_down(replica)
     }
 
     /// Whether a replica catches up or copies data, or a leader is elected. Reads may soon take
@@ -70,8 +70,8 @@ impl Membership {
     }
 
     /// Marks a replica as caught up.
-    pub(crate) fn caught_up(&mut self, replica: u16) {
-        self.catching_up[usize::from(replica)] = false;
+    pub(crate) fn caught_up(&mut self, replica: ReplicaIx) {
+        self.catching_up[replica] = false;
     }
 
     /// All replicas are up.
@@ -89,19 +89,17 @@ impl Membership {
         }
     }
 
-    pub(crate) fn is_down(&self, replica: u16) -> bool {
-        let replica = usize::from(replica);
+    pub(crate) fn is_down(&self, replica: ReplicaIx) -> bool {
         self.down[replica] > 0 || self.lost_disk[replica]
     }
 
     /// Whether a replica has its data: it has not lost its disk, or has copied the data of others.
-    pub(crate) fn has_disk(&self, replica: u16) -> bool {
-        !self.lost_disk[usize::from(replica)]
+    pub(crate) fn has_disk(&self, replica: ReplicaIx) -> bool {
+        !self.lost_disk[replica]
     }
 
     /// Records that a replica loses its disk.
-    pub(crate) fn loses_disk(&mut self, replica: u16) {
-        let replica = usize::from(replica);
+    pub(crate) fn loses_disk(&mut self, replica: ReplicaIx) {
         self.lost_disk[replica] = true;
         self.losses[replica] = self.losses[replica].wrapping_add(1);
     }
@@ -122,38 +120,39 @@ impl Membership {
     }
 
     /// Adds a fault that takes a replica down. Returns whether it is the only one.
-    pub(crate) fn add_outage(&mut self, replica: u16) -> bool {
+    pub(crate) fn add_outage(&mut self, replica: ReplicaIx) -> bool {
         // Not `is_down`: if this fault destroys the disk, the replica already counts as down.
-        let was_up = self.down[usize::from(replica)] == 0;
-        self.down[usize::from(replica)] += 1;
+        let was_up = self.down[replica] == 0;
+        self.down[replica] += 1;
         was_up
     }
 
     /// Whether a replica is up and still has to copy the data of its `loss`-th disk loss.
-    pub(crate) fn is_rebuilding(&self, replica: u16, loss: u16) -> bool {
-        let replica = usize::from(replica);
+    pub(crate) fn is_rebuilding(&self, replica: ReplicaIx, loss: u16) -> bool {
         self.down[replica] == 0 && self.lost_disk[replica] && self.losses[replica] == loss
     }
 
     /// Removes a fault that took a replica down. Returns whether it was the last one.
-    pub(crate) fn end_outage(&mut self, replica: u16) -> bool {
-        self.down[usize::from(replica)] -= 1;
-        self.down[usize::from(replica)] == 0
+    pub(crate) fn end_outage(&mut self, replica: ReplicaIx) -> bool {
+        self.down[replica] -= 1;
+        self.down[replica] == 0
     }
 }
 
 impl NamespaceState<'_> {
     /// Whether a participant of an exchange is up. A coordinator is down if its location is down,
     /// or if its location has replicas and all of them are down.
-    pub(crate) fn is_up(&self, node: Node, coordinator: LocationIx) -> bool {
+    pub(crate) fn is_up(&self, node: Participant, coordinator: LocationIx) -> bool {
         let Some(membership) = &self.membership else {
             return true;
         };
         match node {
-            Node::Replica(replica) => !membership.is_down(replica),
-            Node::Coordinator if membership.locations_down.contains(&coordinator) => false,
-            Node::Coordinator => {
-                let replicas = (0..)
+            Participant::Replica(replica) => !membership.is_down(replica),
+            Participant::Coordinator if membership.locations_down.contains(&coordinator) => false,
+            Participant::Coordinator => {
+                let replicas = self
+                    .placement
+                    .replicas()
                     .zip(&self.placement.at)
                     .filter(|(_, at)| **at == coordinator);
                 let (mut has_replicas, mut any_up) = (false, false);
@@ -169,7 +168,7 @@ impl NamespaceState<'_> {
     /// Whether a participant of an exchange handles a message that has reached it.
     pub(crate) fn responds_to(
         &self,
-        at: Node,
+        at: Participant,
         message: Message,
         coordinator: LocationIx,
         now: Time,
@@ -179,7 +178,7 @@ impl NamespaceState<'_> {
             Message::Timer(Timer::Contact | Timer::HandOff(_) | Timer::AckTimeout) => true,
             Message::ReadIndex if self.lease_expired_at(at, now) => false,
             Message::CaughtUp => {
-                self.is_up(at, coordinator) && self.is_up(Node::Coordinator, coordinator)
+                self.is_up(at, coordinator) && self.is_up(Participant::Coordinator, coordinator)
             }
             _ => self.is_up(at, coordinator),
         }
@@ -201,17 +200,16 @@ impl NamespaceState<'_> {
             .iter_mut()
             .zip(&self.spec.placement.nearest);
         for (at, ((order, preferred), since)) in orders.zip(&mut placement.down_since).enumerate() {
-            for (replica, since) in (0..).zip(since.iter_mut()) {
+            for (replica, since) in (0..).map(ReplicaIx).zip(since.iter_mut()) {
                 let is_down = membership.is_known_down(LocationIx::from_position(at), replica);
-                *since = match is_down || membership.catching_up[usize::from(replica)] {
+                *since = match is_down || membership.catching_up[replica] {
                     true => now.min(*since),
                     false => Time::NEVER,
                 };
             }
             order.clone_from(preferred);
             order.sort_by_key(|&replica| {
-                let refuses =
-                    membership.catching_up[usize::from(replica)] && !self.spec.catch_up.serves;
+                let refuses = membership.catching_up[replica] && !self.spec.catch_up.serves;
                 refuses || membership.is_known_down(LocationIx::from_position(at), replica)
             });
         }
@@ -281,13 +279,13 @@ impl NamespaceState<'_> {
     /// Whether the leader is at a location.
     pub(crate) fn leads(&self, at: LocationIx) -> bool {
         self.leader()
-            .is_some_and(|leader| self.placement.at[usize::from(leader)] == at)
+            .is_some_and(|leader| self.placement.at[leader] == at)
     }
 
     /// Whether a node is a leader whose lease has expired. Such a leader cannot be sure what has
     /// committed.
-    pub(crate) fn lease_expired_at(&self, node: Node, now: Time) -> bool {
-        self.leader().map(Node::Replica) == Some(node) && self.leader_lease_expired(now)
+    pub(crate) fn lease_expired_at(&self, node: Participant, now: Time) -> bool {
+        self.leader().map(Participant::Replica) == Some(node) && self.leader_lease_expired(now)
     }
 
     /// Until when the state of the replicas stays as it is, unless a fault changes it.
@@ -330,7 +328,7 @@ impl NamespaceState<'_> {
 
 impl Membership {
     /// Returns the missed writes that have reached a replica; `None` if the replica is down again.
-    pub(crate) fn receive_missed(&mut self, replica: u16) -> Option<Vec<(KeyId, Version)>> {
+    pub(crate) fn receive_missed(&mut self, replica: ReplicaIx) -> Option<Vec<(KeyId, Version)>> {
         let index = self
             .missed
             .iter()
@@ -338,11 +336,11 @@ impl Membership {
         let missed = index
             .map(|index| self.missed.remove(index).1)
             .unwrap_or_default();
-        self.open_requests[usize::from(replica)] -= 1;
+        self.open_requests[replica] -= 1;
         if self.is_down(replica) {
             return None;
         }
-        self.catching_up[usize::from(replica)] &= self.open_requests[usize::from(replica)] > 0;
+        self.catching_up[replica] &= self.open_requests[replica] > 0;
         Some(missed)
     }
 }

@@ -3,16 +3,16 @@
 
 use crate::namespace::{NamespaceState, Truth};
 use crate::requests::NewValue;
-use edgelag_core::base::{KeyId, LocationIx, Time, Version};
+use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::model::conflicts::ConflictsSpec;
-use edgelag_core::model::replication::ReplacedWrites;
+use edgelag_core::model::replication::{MergingWrite, ReplacedWrites};
 use edgelag_core::truth::{CausalLedger, KeptUpdates, UpdateConflict};
 
 impl NamespaceState<'_> {
     /// The replica at a coordinator's location.
-    pub(crate) fn replica_at(&self, coordinator: LocationIx) -> u16 {
+    pub(crate) fn replica_at(&self, coordinator: LocationIx) -> ReplicaIx {
         let replica = self.placement.at.iter().position(|&at| at == coordinator);
-        replica.expect("where replicas merge, one of them coordinates") as u16
+        ReplicaIx::from_position(replica.expect("where replicas merge, one of them coordinates"))
     }
 
     fn causal_ledger(&mut self) -> &mut CausalLedger {
@@ -47,10 +47,13 @@ impl NamespaceState<'_> {
         value: NewValue,
     ) -> Version {
         let own = self.replica_at(coordinator);
-        let replaced = self.replaced_writes(value);
+        let write = MergingWrite {
+            replaces: self.replaced_writes(value),
+            is_delete: value.absent,
+        };
         self.causal_ledger()
-            .issue(key, usize::from(own), value.base.is_some());
-        self.replicas.write(own, key, replaced, value.absent)
+            .issue(key, own.index(), value.base.is_some());
+        self.replicas.write(own, key, write)
     }
 
     /// Counts the committed updates that the join of all replicas includes at the end, and all
@@ -80,7 +83,7 @@ impl NamespaceState<'_> {
         base: Option<Version>,
         now: Time,
     ) -> UpdateConflict {
-        let own = usize::from(self.replica_at(coordinator));
+        let own = self.replica_at(coordinator).index();
         let number = self.replicas.included(version)[own];
         let NamespaceState {
             replicas,
@@ -107,7 +110,7 @@ mod tests {
 
     use crate::trial::Trial;
     use crate::{Part, World};
-    use edgelag_core::base::{KeyId, LocationIx, RngStream, Time};
+    use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, RngStream, Time};
     use edgelag_core::model::conflicts::ConflictsSpec;
     use edgelag_core::model::replication::ReadPath;
     use edgelag_scenario::{Scenario, load};
@@ -188,9 +191,12 @@ mod tests {
             let mut included = 0;
             for key in (0..state.spec.catalogue.count() as u32).map(KeyId) {
                 let held = |replica| state.replicas.version_at(replica, key, Time::NEVER);
-                let first = held(0);
+                let first = held(ReplicaIx(0));
                 assert!(
-                    (1..state.placement.count()).all(|replica| held(replica) == first),
+                    state
+                        .placement
+                        .replicas()
+                        .all(|replica| held(replica) == first),
                     "scenario {index}"
                 );
                 included += state

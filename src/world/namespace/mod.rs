@@ -28,7 +28,9 @@ use crate::namespace::version_waiters::VersionWaiters;
 use crate::requests::WriteThrough;
 use crate::trial::{Part, Trial};
 use crate::write_log::{NamespaceLog, WriteLog};
-use edgelag_core::base::{Bytes, KeyId, LocationIx, NamespaceIx, RngStream, Span, Time, Version};
+use edgelag_core::base::{
+    Bytes, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Span, Time, Version,
+};
 use edgelag_core::case::{CacheGroup, Case, Namespace};
 use edgelag_core::model::cache::{Cache, LocalCache};
 use edgelag_core::model::conflicts::{Clocks, UpdatesSpec};
@@ -279,7 +281,7 @@ impl<'a> NamespaceState<'a> {
 
     /// The current leader, if the policy has one.
     #[inline]
-    pub(crate) fn leader(&self) -> Option<u16> {
+    pub(crate) fn leader(&self) -> Option<ReplicaIx> {
         self.placement.leader.or(self.spec.capabilities.leader)
     }
 
@@ -306,7 +308,8 @@ impl<'a> NamespaceState<'a> {
         let mut nearest = self.placement.nearest[location].iter().copied();
         let replica =
             nearest.find(|&replica| self.spec.policy.stores(replica, key, &self.placement));
-        self.replicas.read(replica.unwrap_or(0), key, now)
+        self.replicas
+            .read(replica.unwrap_or(ReplicaIx(0)), key, now)
     }
 
     /// The newest version that the replica which orders writes has stored or is about to store.
@@ -314,7 +317,7 @@ impl<'a> NamespaceState<'a> {
         let Some(in_flight_writes) = &self.in_flight_writes else {
             return Version::new(0, true);
         };
-        let leader = self.leader().unwrap_or(0);
+        let leader = self.leader().unwrap_or(ReplicaIx(0));
         let held = self.replicas.read(leader, key, now);
         in_flight_writes
             .newest(key)

@@ -3,20 +3,28 @@
 
 use crate::context::Context;
 use crate::namespace::NamespaceState;
-use edgelag_core::base::{KeyId, Span, Time, Version};
-use edgelag_core::model::replication::Election;
+use edgelag_core::base::{KeyId, ReplicaIx, Span, Time, Version};
+use edgelag_core::model::replication::{Election, ReplicaSet};
 
 impl NamespaceState<'_> {
     /// The versions that a replica lacks and `source` has. Without a source: those that any replica
     /// has.
-    pub(crate) fn missing(&mut self, replica: u16, source: Option<u16>) -> Vec<(KeyId, Version)> {
-        let all: Vec<u16> = (0..self.placement.count()).collect();
+    pub(crate) fn missing(
+        &mut self,
+        replica: ReplicaIx,
+        source: Option<ReplicaIx>,
+    ) -> Vec<(KeyId, Version)> {
+        let all: Vec<ReplicaIx> = self.placement.replicas().collect();
         self.missing_from(replica, source.as_ref().map_or(&all, std::slice::from_ref))
     }
 
     /// The versions that a replica lacks and any of `sources` has: the newest of each key; the join
     /// if replicas merge.
-    pub(crate) fn missing_from(&mut self, replica: u16, sources: &[u16]) -> Vec<(KeyId, Version)> {
+    pub(crate) fn missing_from(
+        &mut self,
+        replica: ReplicaIx,
+        sources: &[ReplicaIx],
+    ) -> Vec<(KeyId, Version)> {
         let replicas = &mut self.replicas;
         let NamespaceState {
             spec, placement, ..
@@ -36,12 +44,12 @@ impl NamespaceState<'_> {
 
     /// The replica that supplies missed writes: the leader; without a leader, the nearest other
     /// replica that is up and reachable.
-    pub(crate) fn source_for(&self, context: &Context, replica: u16) -> Option<u16> {
+    pub(crate) fn source_for(&self, context: &Context, replica: ReplicaIx) -> Option<ReplicaIx> {
         let placement = &self.placement;
-        let mut others = placement.nearest[placement.at[usize::from(replica)].index()]
+        let mut others = placement.nearest[placement.at[replica].index()]
             .iter()
             .copied();
-        let can_supply = |&other: &u16| {
+        let can_supply = |&other: &ReplicaIx| {
             other != replica && self.is_replica_up(other) && self.reaches(context, replica, other)
         };
         self.spec
@@ -51,13 +59,13 @@ impl NamespaceState<'_> {
     }
 
     /// The replicas that are up and that a replica can reach, including itself.
-    pub(crate) fn within_reach(&self, context: &Context, replica: u16) -> Vec<u16> {
-        let all = 0..self.placement.count();
+    pub(crate) fn within_reach(&self, context: &Context, replica: ReplicaIx) -> Vec<ReplicaIx> {
+        let all = self.placement.replicas();
         all.filter(|&other| self.is_replica_up(other) && self.reaches(context, replica, other))
             .collect()
     }
 
-    fn is_replica_up(&self, replica: u16) -> bool {
+    fn is_replica_up(&self, replica: ReplicaIx) -> bool {
         self.membership
             .as_ref()
             .is_none_or(|membership| !membership.is_down(replica))
@@ -68,22 +76,16 @@ impl NamespaceState<'_> {
     pub(crate) fn candidate(
         &self,
         context: &Context,
-        lost: u16,
+        lost: ReplicaIx,
         election: Election,
-    ) -> Option<(u16, Span)> {
+    ) -> Option<(ReplicaIx, Span)> {
         let placement = &self.placement;
         let membership = self.membership.as_ref()?;
-        // Sets of replicas are bit masks.
-        let is_up_in = |replicas: u64| {
-            move |&replica: &u16| {
-                replicas
-                    .checked_shr(replica.into())
-                    .is_some_and(|bits| bits & 1 == 1)
-                    && !membership.is_down(replica)
-            }
+        let is_up_in = |replicas: ReplicaSet| {
+            move |&replica: &ReplicaIx| replicas.contains(replica) && !membership.is_down(replica)
         };
-        let nearest = &self.spec.placement.nearest[placement.at[usize::from(lost)].index()];
-        let is_eligible = |&replica: &u16| {
+        let nearest = &self.spec.placement.nearest[placement.at[lost].index()];
+        let is_eligible = |&replica: &ReplicaIx| {
             is_up_in(election.electable)(&replica)
                 && !self.lacks_majority(context, replica, election)
         };
@@ -91,7 +93,7 @@ impl NamespaceState<'_> {
         if election.is_promotion() {
             return Some((candidate, Span::ZERO));
         }
-        let voters = (0..placement.count()).filter(is_up_in(election.voters));
+        let voters = placement.replicas().filter(is_up_in(election.voters));
         let voters = voters.filter(|&voter| self.reaches(context, candidate, voter));
         let round_trips = voters.map(|voter| {
             self.base_delay(context, candidate, voter) + self.base_delay(context, voter, candidate)
@@ -107,18 +109,14 @@ impl NamespaceState<'_> {
     pub(crate) fn lacks_majority(
         &self,
         context: &Context,
-        replica: u16,
+        replica: ReplicaIx,
         election: Election,
     ) -> bool {
         let Some(membership) = &self.membership else {
             return false;
         };
-        let reachable = (0..self.placement.count()).filter(|&voter| {
-            let can_vote = election
-                .voters
-                .checked_shr(voter.into())
-                .is_some_and(|bits| bits & 1 == 1)
-                && !membership.is_down(voter);
+        let reachable = self.placement.replicas().filter(|&voter| {
+            let can_vote = election.voters.contains(voter) && !membership.is_down(voter);
             can_vote && self.reaches(context, replica, voter)
         });
         !election.is_promotion() && reachable.count() < majority(election)
@@ -127,5 +125,5 @@ impl NamespaceState<'_> {
 
 /// The number of votes that win an election.
 fn majority(election: Election) -> usize {
-    election.voters.count_ones() as usize / 2 + 1
+    usize::from(election.voters.count()) / 2 + 1
 }

@@ -2,14 +2,14 @@
 
 use rustc_hash::FxHashMap;
 
-use edgelag_core::base::{KeyId, Version};
+use edgelag_core::base::{KeyId, ReplicaIx, Version};
 use edgelag_core::model::replication::{Applied, Replicas};
 
 /// A waiting exchange, and the replica and version for which it waits. `T` is the id of the
 /// exchange, or of an observer's read.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Waiter<T> {
-    pub(crate) replica: u16,
+    pub(crate) replica: ReplicaIx,
     pub(crate) version: Version,
     pub(crate) item: T,
 }

@@ -10,10 +10,11 @@ use crate::namespace::version_waiters::Waiter;
 use crate::network::OutgoingMessage;
 use crate::trial::MemberMessage;
 use crate::trial::streams::Purpose;
-use edgelag_core::base::{NamespaceIx, Version};
+use edgelag_core::base::{NamespaceIx, ReplicaIx, Version};
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::{
-    Access, Applied, Contacts, Effect, Exchange, ExchangeKind, Message, Node, Policy, PolicyContext,
+    Applied, Contacts, Effect, Exchange, ExchangeKind, Message, Participant, Policy, PolicyContext,
+    ReplicaAccess,
 };
 
 impl Observers {
@@ -76,7 +77,8 @@ impl Observers {
         };
         let state = &world.namespaces[read.namespace];
         let at = exchange.coordinator;
-        if !state.is_up(Node::Coordinator, at) || state.lease_expired(exchange, world.context.now())
+        if !state.is_up(Participant::Coordinator, at)
+            || state.lease_expired(exchange, world.context.now())
         {
             return self.parked.push(id);
         }
@@ -114,7 +116,7 @@ impl Observers {
     }
 
     /// Handles a message that has reached a participant of a read's exchange.
-    pub(super) fn deliver(&mut self, world: &World, id: ReadId, at: Node, message: Message) {
+    pub(super) fn deliver(&mut self, world: &World, id: ReadId, at: Participant, message: Message) {
         let Some(read) = self.reads.get_mut(id) else {
             return;
         };
@@ -151,7 +153,7 @@ impl Observers {
         let mut effects = std::mem::take(&mut self.effects);
         let mut context = PolicyContext {
             placement: &state.placement,
-            replicas: Access::ReadOnly(&state.replicas, &mut read.joins),
+            replicas: ReplicaAccess::ReadOnly(&state.replicas, &mut read.joins),
             now: world.context.now(),
             no_other_delivery: false,
             contacts: &mut Contacts::default(),
@@ -218,7 +220,7 @@ impl Observers {
                 self.await_version(world, id, replica, version)
             }
             Effect::Redirect { to } => {
-                let new = world.namespaces[namespace].placement.at[usize::from(to)];
+                let new = world.namespaces[namespace].placement.at[to];
                 let way = [exchange.coordinator, location, new];
                 exchange.coordinator = new;
                 let stream = Purpose::Rerouted.of(stream);
@@ -248,7 +250,7 @@ impl Observers {
     }
 
     /// Notifies the replica as soon as it has the version that the read needs.
-    fn await_version(&mut self, world: &World, id: ReadId, replica: u16, version: Version) {
+    fn await_version(&mut self, world: &World, id: ReadId, replica: ReplicaIx, version: Version) {
         let Some(read) = self.reads.get(id) else {
             return;
         };
@@ -260,7 +262,7 @@ impl Observers {
             true => self.at(
                 world.context.now(),
                 id,
-                ReadStep::AtMember(Node::Replica(replica), Message::CaughtUp),
+                ReadStep::AtMember(Participant::Replica(replica), Message::CaughtUp),
             ),
             false => self.version_waiters[read.namespace].insert(
                 read.key,
@@ -280,7 +282,7 @@ impl Observers {
             self.at(
                 world.context.now(),
                 id,
-                ReadStep::AtMember(Node::Replica(applied.replica), Message::CaughtUp),
+                ReadStep::AtMember(Participant::Replica(applied.replica), Message::CaughtUp),
             );
         }
     }

@@ -11,7 +11,7 @@ use crate::replica::exchange::RunningExchange;
 use crate::trial::Part;
 use crate::trial::streams::Purpose;
 use crate::write_log::ScheduledEvent;
-use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Time, Version};
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time, Version};
 use edgelag_core::model::replication::{Applied, Exchange};
 
 impl Observers {
@@ -202,7 +202,7 @@ impl Observers {
     pub(crate) fn faults_change(&mut self, world: &World, namespace: NamespaceIx) {
         let (now, replicas) = (world.context.now(), &world.namespaces[namespace].replicas);
         for (_, followed) in &mut self.followed_writes[namespace].writes {
-            for replica in 0..followed.applied.len() as u16 {
+            for replica in (0..followed.applied.len()).map(ReplicaIx::from_position) {
                 followed.update(
                     replica,
                     replicas.version_at(replica, followed.write.key, now),

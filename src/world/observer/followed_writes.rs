@@ -4,7 +4,7 @@
 use rustc_hash::FxHashMap;
 use slab::Slab;
 
-use edgelag_core::base::{KeyId, LocationIx, RngStream, Time, Version};
+use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
 use edgelag_core::case::Visibility;
 use edgelag_core::model::replication::Replicas;
 
@@ -82,13 +82,13 @@ impl FollowedWrite {
     /// write.
     pub(super) fn update(
         &mut self,
-        replica: u16,
+        replica: ReplicaIx,
         held: Version,
         replicas: &Replicas,
         now: Time,
     ) -> bool {
         let (since, has_it) = (
-            &mut self.applied[usize::from(replica)],
+            &mut self.applied[replica],
             replicas.covers(held, self.write.version),
         );
         let has_changed = has_it == (*since == Time::NEVER);

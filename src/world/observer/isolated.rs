@@ -11,7 +11,7 @@ use super::round_trips::DrawnRoundTrips;
 use super::threshold::threshold;
 use crate::trial::streams::Purpose;
 use crate::trial::{OnProgress, Trial};
-use edgelag_core::base::{KeyId, LocationIx, RngStream, Span};
+use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, RngStream, Span};
 use edgelag_core::case::{Case, Namespace, Population};
 use edgelag_core::model::network::{Leg, LinkDelay};
 use edgelag_core::model::replication::{Exchange, ExchangeKind, IsolatedWrite};
@@ -67,14 +67,14 @@ pub(crate) fn draw(
 }
 
 /// A coordinator of writes or reads, with the round trips to each replica.
-struct Coordinator<'a> {
+struct DrawnCoordinator<'a> {
     at: LocationIx,
     replicas: Vec<DrawnRoundTrips<'a>>,
 }
 
 /// A location that reads.
 struct Reader<'a> {
-    coordinator: Coordinator<'a>,
+    coordinator: DrawnCoordinator<'a>,
     /// Delay to the coordinator; `None` if it is at the same location.
     hop: Option<LinkDelay<'a>>,
 }
@@ -82,7 +82,7 @@ struct Reader<'a> {
 /// The writers and readers from which the pairs of a namespace are drawn.
 struct Pairing<'a> {
     namespace: &'a Namespace,
-    writers: Vec<Coordinator<'a>>,
+    writers: Vec<DrawnCoordinator<'a>>,
     /// Chooses a writer by its rate; `None` if there is only one.
     writer_choice: Option<WeightedAliasIndex<f64>>,
     readers: Vec<Reader<'a>>,
@@ -121,7 +121,7 @@ impl<'a> Pairing<'a> {
                 .map(|(&to, replica)| {
                     DrawnRoundTrips::new(trial, legs, [at, to], rng_stream.substream(replica))
                 });
-            Coordinator {
+            DrawnCoordinator {
                 at,
                 replicas: replicas.collect(),
             }
@@ -194,7 +194,7 @@ impl<'a> Pairing<'a> {
             );
             let at_coordinator =
                 write.committed + hop.map_or(Span::ZERO, |hop| hop.delay(&mut rng));
-            let round_trip = |replica| coordinator.replicas[usize::from(replica)].next();
+            let round_trip = |replica: ReplicaIx| coordinator.replicas[replica].next();
             let threshold = threshold(
                 self.namespace,
                 &read,
@@ -212,7 +212,7 @@ impl<'a> Pairing<'a> {
 /// Draws a write that meets no other operation.
 fn draw_write(
     namespace: &Namespace,
-    coordinator: &mut Coordinator,
+    coordinator: &mut DrawnCoordinator,
     rng_stream: RngStream,
     write: &mut IsolatedWrite,
 ) {
@@ -221,7 +221,7 @@ fn draw_write(
         coordinator.at,
         Purpose::Policy.of(rng_stream),
     );
-    let round_trip = |replica| coordinator.replicas[usize::from(replica)].next();
+    let round_trip = |replica: ReplicaIx| coordinator.replicas[replica].next();
     namespace
         .policy
         .isolated_write(&exchange, &namespace.placement, write, round_trip);

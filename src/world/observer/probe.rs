@@ -9,7 +9,7 @@ use crate::trial::Part;
 use crate::trial::streams::Purpose;
 use crate::write_log::ScheduledEvent;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Time, Version};
-use edgelag_core::model::replication::Joins;
+use edgelag_core::model::replication::ReadJoins;
 
 /// A committed write that is probed.
 #[derive(Clone, Copy, Debug)]
@@ -116,7 +116,7 @@ impl Observers {
         world: &World,
         (id, delay): (ProbedWriteId, u16),
         location: LocationIx,
-        (answer, joins): (Version, &Joins),
+        (answer, joins): (Version, &ReadJoins),
     ) {
         let ProbedWrite {
             namespace,

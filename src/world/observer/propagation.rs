@@ -9,7 +9,7 @@ use crate::trial::streams::Purpose;
 use edgelag_core::base::{Span, Time};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{Exchange, ExchangeKind, ReadPath, RoundTrip};
+use edgelag_core::model::replication::{Exchange, ExchangeKind, ReadPath, ReplicaRoundTrip};
 use edgelag_core::observe::{NamespaceTally, SpreadWrite, Thresholds};
 
 impl Trial<'_> {
@@ -90,7 +90,7 @@ impl Trial<'_> {
                     let out = self.delay_out(spec, Leg::ReadRequest, coordinator, replica, stream);
                     let back =
                         self.delay_back(spec, Leg::ReadResponse, replica, coordinator, stream);
-                    RoundTrip {
+                    ReplicaRoundTrip {
                         out,
                         total: out + back,
                     }

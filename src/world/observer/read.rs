@@ -15,7 +15,7 @@ use crate::trial::streams::Purpose;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Span, Time, Version};
 use edgelag_core::model::cache::{Cache, TierSpec};
 use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{Joins, Message, Node};
+use edgelag_core::model::replication::{Message, Participant, ReadJoins};
 
 /// The next step of a read.
 #[derive(Clone, Copy, Debug)]
@@ -27,7 +27,7 @@ pub(super) enum ReadStep {
     /// The read reaches the coordinator of the replicas.
     AtCoordinator,
     /// A message of the exchange reaches a participant.
-    AtMember(Node, Message),
+    AtMember(Participant, Message),
     /// The replicas' answer reaches the tier that asked them.
     FromCoordinator(Version),
     /// The timeout of the exchange expires.
@@ -141,7 +141,7 @@ impl Observers {
         stream: RngStream,
     ) -> ReadId {
         let (begun, tier, exchange, joins) =
-            (world.context.now(), Tier::Edge, None, Joins::default());
+            (world.context.now(), Tier::Edge, None, ReadJoins::default());
         self.reads.insert(ObserverRead {
             kind,
             namespace,

@@ -8,7 +8,7 @@ use slab::Slab;
 use crate::event::ProbedWriteId;
 use crate::trace::Tier;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Time};
-use edgelag_core::model::replication::{Exchange, Joins};
+use edgelag_core::model::replication::{Exchange, ReadJoins};
 
 /// The purpose of a read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -31,7 +31,7 @@ pub(super) struct ObserverRead {
     pub(super) tier: Tier,
     /// The exchange with the replicas, until they answer or the timeout expires.
     pub(super) exchange: Option<Exchange>,
-    pub(super) joins: Joins,
+    pub(super) joins: ReadJoins,
 }
 
 /// The id of a read: its slot in the slab, and its sequence number.

@@ -4,7 +4,7 @@
 use crate::trial::Trial;
 use edgelag_core::base::{LocationIx, Rng, RngStream, Span};
 use edgelag_core::model::network::{Leg, LinkDelay};
-use edgelag_core::model::replication::RoundTrip;
+use edgelag_core::model::replication::ReplicaRoundTrip;
 
 /// Number of round trips in a block.
 const BLOCK: usize = 64;
@@ -45,14 +45,14 @@ impl<'a> DrawnRoundTrips<'a> {
 
     /// The next round trip.
     #[inline]
-    pub(super) fn next(&mut self) -> RoundTrip {
+    pub(super) fn next(&mut self) -> ReplicaRoundTrip {
         if self.used == BLOCK {
             self.draw();
             self.used = 0;
         }
         let [out, back] = [self.out[self.used], self.back[self.used]].map(Span::from_nanos_f64);
         self.used += 1;
-        RoundTrip {
+        ReplicaRoundTrip {
             out,
             total: out + back,
         }

@@ -4,7 +4,7 @@
 use crate::event::FetchId;
 use crate::namespace::NamespaceState;
 use crate::namespace::caches::LocalValue;
-use edgelag_core::base::{KeyId, LocationIx, RngStream, Time, Version};
+use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
 use edgelag_core::model::cache::{Cache, LocalCache, TierSpec};
 use edgelag_core::model::replication::{Exchange, ExchangeKind};
 
@@ -112,7 +112,7 @@ impl NamespaceState<'_> {
         &self,
         (location, key): (LocationIx, KeyId),
         stream: RngStream,
-        is_fresh: impl Fn(u16) -> bool,
+        is_fresh: impl Fn(ReplicaIx) -> bool,
     ) -> bool {
         let placement = &*self.placement;
         let at = match &self.spec.upper {
@@ -132,8 +132,7 @@ impl NamespaceState<'_> {
         let nearest = || {
             self.spec
                 .policy
-                .read_plan(&exchange, placement)
-                .0
+                .asked_by_preference(&exchange, placement)
                 .into_iter()
                 .take(usize::from(r))
         };

@@ -1,9 +1,9 @@
 //! The threshold of a randomly drawn read: the time after a commit from which the read is fresh.
 //! One draw thus contributes to the whole t-visibility curve.
 
-use edgelag_core::base::{Span, Time};
+use edgelag_core::base::{ReplicaIx, Span, Time};
 use edgelag_core::case::Namespace;
-use edgelag_core::model::replication::{Exchange, ReadPath, RoundTrip};
+use edgelag_core::model::replication::{Exchange, ReadPath, ReplicaRoundTrip};
 
 /// A replica's answer to a drawn read. Answers are ordered by their arrival at the coordinator.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -12,7 +12,7 @@ pub(super) struct Answer {
     answered: Span,
     /// Time from the start at the coordinator until the replica is asked.
     asked: Span,
-    replica: u16,
+    replica: ReplicaIx,
 }
 
 /// The shortest time after a commit from which a read that goes straight to the replicas is fresh.
@@ -29,15 +29,15 @@ pub(super) fn threshold(
     at_coordinator: Time,
     applied: &[Time],
     answers: &mut Vec<Answer>,
-    mut round_trip: impl FnMut(u16) -> RoundTrip,
+    mut round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
 ) -> Span {
     let is_local = namespace.capabilities.reads == ReadPath::Local;
     answers.clear();
     let awaited = namespace
         .policy
         .asked(read, &namespace.placement, |replica| {
-            let RoundTrip { out, total } = match is_local {
-                true => RoundTrip {
+            let ReplicaRoundTrip { out, total } = match is_local {
+                true => ReplicaRoundTrip {
                     out: Span::ZERO,
                     total: Span::ZERO,
                 },
@@ -49,8 +49,7 @@ pub(super) fn threshold(
                 replica,
             });
         });
-    let fresh_from =
-        |answer: &Answer| applied[usize::from(answer.replica)].since(at_coordinator + answer.asked);
+    let fresh_from = |answer: &Answer| applied[answer.replica].since(at_coordinator + answer.asked);
     let threshold = match usize::from(awaited) {
         1 => answers.iter().min().map(fresh_from),
         all if all >= answers.len() => answers.iter().map(fresh_from).min(),

@@ -10,7 +10,7 @@ use crate::trial::streams::Purpose;
 use crate::{World, priority};
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Time, Version};
 use edgelag_core::case::Case;
-use edgelag_core::model::replication::Joins;
+use edgelag_core::model::replication::ReadJoins;
 use edgelag_core::truth::Verdict;
 
 /// Asks what a read of a key would return at each of several locations.
@@ -102,7 +102,7 @@ impl Observers {
         world: &World,
         (namespace, location, key): (NamespaceIx, LocationIx, KeyId),
         begun: Time,
-        answer: Option<(Version, &Joins)>,
+        answer: Option<(Version, &ReadJoins)>,
     ) {
         let state = &world.namespaces[namespace];
         let result = answer.map(|(version, joins)| {
@@ -120,7 +120,7 @@ impl Observers {
 fn verdict(
     state: &NamespaceState,
     key: KeyId,
-    (version, joins): (Version, &Joins),
+    (version, joins): (Version, &ReadJoins),
     (begun, now): (Time, Time),
 ) -> Verdict {
     match &state.truth {

@@ -10,10 +10,10 @@ use crate::trace::{Payload, StepKind};
 use crate::trial::streams::Purpose;
 use crate::trial::{MemberMessage, Part};
 use crate::{World, priority};
-use edgelag_core::base::{NamespaceIx, Span, Version};
+use edgelag_core::base::{NamespaceIx, ReplicaIx, Span, Version};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::{
-    Access, Applied, Delivery, Effect, Exchange, Message, Node, Policy, PolicyContext,
+    Applied, Delivery, Effect, Exchange, Message, Participant, Policy, PolicyContext, ReplicaAccess,
 };
 
 impl World<'_> {
@@ -37,7 +37,7 @@ impl World<'_> {
             ..
         } = &mut self.namespaces[running.namespace];
         let (placement, rng_stream, buffer) = (&**placement, *rng_stream, &mut effects);
-        let replicas = Access::ReadWrite(replicas);
+        let replicas = ReplicaAccess::ReadWrite(replicas);
         let mut context = PolicyContext {
             placement,
             replicas,
@@ -192,10 +192,10 @@ impl World<'_> {
         match (message, delivery, from) {
             // The direct execution schedules these earlier, so their order must not depend on when
             // they are scheduled.
-            (Message::LeaderConfirmed, Delivery::Independent, Node::Replica(voter)) => {
+            (Message::LeaderConfirmed, Delivery::Independent, Participant::Replica(voter)) => {
                 self.context
                     .pending
-                    .at_ranked(at, turn, (running.rank, 1 + voter as u8), event);
+                    .at_ranked(at, turn, (running.rank, 1 + voter.0 as u8), event);
             }
             _ => self.context.at(at, turn, event),
         }
@@ -207,7 +207,7 @@ impl World<'_> {
     }
 
     /// Delivers [`Message::CaughtUp`] to a replica as soon as it has `version` or a newer one.
-    pub(crate) fn wait(&mut self, id: ExchangeId, replica: u16, version: Version) {
+    pub(crate) fn wait(&mut self, id: ExchangeId, replica: ReplicaIx, version: Version) {
         let now = self.context.now();
         let running = &mut self.exchanges[id];
         running.pending += 1;
@@ -230,9 +230,9 @@ impl World<'_> {
     }
 
     /// Notifies a replica that the awaited version has arrived.
-    fn wake(&mut self, id: ExchangeId, replica: u16) {
+    fn wake(&mut self, id: ExchangeId, replica: ReplicaIx) {
         let priority = priority::of(self.exchanges[id].exchange.kind);
-        let event = Event::MessageAtMember(id, Node::Replica(replica), Message::CaughtUp);
+        let event = Event::MessageAtMember(id, Participant::Replica(replica), Message::CaughtUp);
         self.context.after(Span::ZERO, priority, event);
     }
 
@@ -247,7 +247,7 @@ impl World<'_> {
         }
         let state = &mut self.namespaces[namespace];
         if let Some(clocks) = &mut state.clocks {
-            let at = state.placement.at[usize::from(applied.replica)];
+            let at = state.placement.at[applied.replica];
             clocks.observe(at, applied.held.number());
         }
         if let Some(membership) = &mut state.membership {
@@ -279,7 +279,7 @@ impl World<'_> {
         let base = running.put.base;
         let is_measured = now >= self.context.trial.case.warmup;
         let state = &mut self.namespaces[namespace];
-        let conflict = match state.replicas.merge() {
+        let conflict = match state.replicas.merges() {
             true => Some(state.commit_merged(key, version, coordinator, base, now)),
             false if let Some(received) = &mut state.received => {
                 received.add(key, version, now);

@@ -12,7 +12,7 @@ use crate::{World, priority};
 use edgelag_core::base::{Failure, LocationIx, NamespaceIx, PopulationIx, RngStream};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Node};
+use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Participant};
 use edgelag_core::model::workload::OpKind;
 
 /// An exchange in progress.
@@ -74,7 +74,7 @@ impl RunningExchange {
     }
 
     /// Records that a message to a participant is no longer in flight.
-    pub(crate) fn arrives(&mut self, at: Node, message: Message) {
+    pub(crate) fn arrives(&mut self, at: Participant, message: Message) {
         self.pending -= 1;
         self.exchange.delivered(at, message);
     }
@@ -227,7 +227,7 @@ impl World<'_> {
             return self.end_exchange(id);
         }
         let state = &mut self.namespaces[namespace];
-        if !state.is_up(Node::Coordinator, running.exchange.coordinator) {
+        if !state.is_up(Participant::Coordinator, running.exchange.coordinator) {
             return self.park(namespace, id);
         }
         if state.lease_expired(&running.exchange, now) {
@@ -342,7 +342,7 @@ impl World<'_> {
 
     /// Delivers a message to a participant of an exchange. A participant that is down does not
     /// respond.
-    pub(crate) fn deliver(&mut self, id: ExchangeId, at: Node, message: Message) {
+    pub(crate) fn deliver(&mut self, id: ExchangeId, at: Participant, message: Message) {
         let running = &mut self.exchanges[id];
         if self.namespaces[running.namespace].hold_back(id, at, message) {
             return;

@@ -3,20 +3,25 @@
 use crate::event::{Event, ExchangeId};
 use crate::trace::Payload;
 use crate::{World, priority};
-use edgelag_core::base::RngStream;
+use edgelag_core::base::{ReplicaIx, RngStream};
 use edgelag_core::model::replication::ExchangeKind;
 
 impl World<'_> {
     /// Sends a read from its coordinator back to its requester, and from there to the location of
     /// another replica.
-    pub(crate) fn ask_other_replica(&mut self, id: ExchangeId, replica: u16, stream: RngStream) {
+    pub(crate) fn ask_other_replica(
+        &mut self,
+        id: ExchangeId,
+        replica: ReplicaIx,
+        stream: RngStream,
+    ) {
         let running = &mut self.exchanges[id];
         let (subject, from, old) = (
             running.subject(),
             running.from,
             running.exchange.coordinator,
         );
-        let new = self.namespaces[running.namespace].placement.at[usize::from(replica)];
+        let new = self.namespaces[running.namespace].placement.at[replica];
         running.exchange.coordinator = new;
         let Ok(delay) = self
             .context

@@ -6,6 +6,7 @@ use crate::replica::exchange::RunningExchange;
 use crate::session::tokens::TokenRequirement;
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
+use edgelag_core::base::ReplicaIx;
 use edgelag_core::case::WhenBehind;
 use edgelag_core::model::replication::{Exchange, ExchangeKind};
 
@@ -54,8 +55,8 @@ impl World<'_> {
             WhenBehind::OtherReplica => {
                 let nearest = state.placement.nearest[from].iter().copied();
                 // Excludes witnesses, which serve no reads.
-                let serves_reads = |other: &u16| {
-                    let coordinator = state.placement.at[usize::from(*other)];
+                let serves_reads = |other: &ReplicaIx| {
+                    let coordinator = state.placement.at[*other];
                     let mut is_asked = false;
                     let moved = Exchange {
                         coordinator,

@@ -48,7 +48,7 @@ impl NamespaceState<'_> {
         let Exchange {
             key, coordinator, ..
         } = running.exchange;
-        if self.replicas.merge() {
+        if self.replicas.merges() {
             running.exchange.version = self.write_merged(key, coordinator, put);
             return;
         }
@@ -112,7 +112,7 @@ impl World<'_> {
             at,
             version,
         });
-        if self.namespaces[namespace].replicas.merge() {
+        if self.namespaces[namespace].replicas.merges() {
             self.apply_merged(namespace, id);
         }
     }

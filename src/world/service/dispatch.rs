@@ -8,11 +8,11 @@ use crate::requests::{Fetch, Operation};
 use crate::service::station::{Job, Submission, Task};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
-use edgelag_core::base::{Failure, LocationIx, Span};
+use edgelag_core::base::{Failure, LocationIx, ReplicaIx, Span};
 use edgelag_core::case::Namespace;
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::network::Leg;
-use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Node, ReadPath};
+use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Participant, ReadPath};
 use edgelag_core::model::site::ServiceKind;
 
 /// Minimum time until a rejected write is sent again: the minimum retransmission timeout of TCP on
@@ -155,7 +155,7 @@ impl World<'_> {
         let state = &self.namespaces[running.namespace];
         let at = running.exchange.coordinator;
         let needs_server = state.spec.policy.coordinator_stores()
-            && state.is_up(Node::Coordinator, at)
+            && state.is_up(Participant::Coordinator, at)
             && state.forwards_to(running).is_none();
         let work = match running.exchange.kind {
             ExchangeKind::Read => ServiceKind::ReplicaRead,
@@ -166,7 +166,7 @@ impl World<'_> {
 
     /// A message reaches a member of an exchange. This takes service time if a replica reads or
     /// stores.
-    pub(crate) fn reach_member(&mut self, id: ExchangeId, node: Node, message: Message) {
+    pub(crate) fn reach_member(&mut self, id: ExchangeId, node: Participant, message: Message) {
         if let Some((at, replica, work)) = self.work_of_member(id, node, message) {
             let RunningExchange {
                 rng_stream,
@@ -174,7 +174,7 @@ impl World<'_> {
                 ..
             } = self.exchanges[id];
             let rng_stream = Purpose::Service
-                .nth(rng_stream, replica)
+                .nth(rng_stream, replica.0)
                 .substream(work as u64);
             let job = Job::Member(id, node, message);
             let task = Task {
@@ -196,13 +196,13 @@ impl World<'_> {
     fn work_of_member(
         &self,
         id: ExchangeId,
-        node: Node,
+        node: Participant,
         message: Message,
-    ) -> Option<(LocationIx, u16, ServiceKind)> {
+    ) -> Option<(LocationIx, ReplicaIx, ServiceKind)> {
         if !self.stations.are_any() {
             return None;
         }
-        let Node::Replica(replica) = node else {
+        let Participant::Replica(replica) = node else {
             return None;
         };
         let work = match message {
@@ -214,13 +214,13 @@ impl World<'_> {
         let running = &self.exchanges[id];
         let state = &self.namespaces[running.namespace];
         let is_up = state.is_up(node, running.exchange.coordinator);
-        is_up.then(|| (state.placement.at[usize::from(replica)], replica, work))
+        is_up.then(|| (state.placement.at[replica], replica, work))
     }
 
     /// The queue of a replica is full. The replica ignores the message, as if it were down, with
     /// two exceptions: writes to followers are sent again later, and a read that asks no other
     /// replica receives a rejection.
-    fn refuse_at_replica(&mut self, id: ExchangeId, replica: u16, message: Message) {
+    fn refuse_at_replica(&mut self, id: ExchangeId, replica: ReplicaIx, message: Message) {
         let now = self.context.now();
         let running = &mut self.exchanges[id];
         let policy = &self.namespaces[running.namespace].spec.policy;
@@ -228,12 +228,12 @@ impl World<'_> {
             let delay = now
                 .since(running.exchange.begun)
                 .max(MIN_RETRANSMISSION_TIMEOUT);
-            let event = Event::MessageAtMember(id, Node::Replica(replica), message);
+            let event = Event::MessageAtMember(id, Participant::Replica(replica), message);
             return self
                 .context
                 .after(delay, priority::of(ExchangeKind::Write), event);
         }
-        running.arrives(Node::Replica(replica), message);
+        running.arrives(Participant::Replica(replica), message);
         let RunningExchange {
             exchange,
             from,
@@ -248,7 +248,7 @@ impl World<'_> {
         }
         running.snapshot = Snapshot::failed(Failure::Overloaded, now);
         let of = running.subject();
-        let at = self.namespaces[of.0].placement.at[usize::from(replica)];
+        let at = self.namespaces[of.0].placement.at[replica];
         let coordinator = exchange.coordinator;
         let mut to_coordinator = self.context.trial.delay_back(
             spec,
@@ -258,7 +258,7 @@ impl World<'_> {
             rng_stream,
         );
         if let Some(faults) = &self.context.faults {
-            let rng_stream = Purpose::Service.nth(rng_stream, replica);
+            let rng_stream = Purpose::Service.nth(rng_stream, replica.0);
             let sent = Transmission {
                 from: at,
                 to: coordinator,

@@ -13,7 +13,7 @@ use edgelag_core::base::{LocationIx, RngStream, Span, Time};
 use edgelag_core::case::Site;
 use edgelag_core::engine::Priority;
 use edgelag_core::model::cache::Snapshot;
-use edgelag_core::model::replication::{Message, Node};
+use edgelag_core::model::replication::{Message, Participant};
 use edgelag_core::model::site::ServiceKind;
 use edgelag_core::observe::SiteTally;
 
@@ -61,7 +61,7 @@ pub(crate) enum Job {
     /// A replica carries out a request that it coordinates.
     Coordinate(ExchangeId),
     /// A member of an exchange handles a message.
-    Member(ExchangeId, Node, Message),
+    Member(ExchangeId, Participant, Message),
 }
 
 /// A task for a server.

@@ -19,7 +19,7 @@ use edgelag_core::model::cache::PurgeSpec;
 use edgelag_core::model::network::Leg;
 
 /// A purge message that is about to be sent.
-struct Message<'a> {
+struct PurgeMessage<'a> {
     to: LocationIx,
     rules: &'a PurgeSpec,
     write: CommittedWrite,
@@ -27,13 +27,13 @@ struct Message<'a> {
     tier: u16,
 }
 
-impl<'a> Message<'a> {
+impl<'a> PurgeMessage<'a> {
     /// The messages of a write to some caches: one, or two if it is repeated.
     fn all(
         namespace: &'a Namespace,
         caches: CacheGroup,
         write: CommittedWrite,
-    ) -> impl Iterator<Item = Message<'a>> {
+    ) -> impl Iterator<Item = PurgeMessage<'a>> {
         let tier = match caches {
             CacheGroup::Edge(_) => 0,
             CacheGroup::Upper(_) => 1,
@@ -49,7 +49,7 @@ impl<'a> Message<'a> {
                     ..write
                 });
                 let writes = std::iter::once(write).chain(repeated);
-                writes.map(move |write| Message {
+                writes.map(move |write| PurgeMessage {
                     to,
                     rules,
                     write,
@@ -181,7 +181,7 @@ impl NamespaceState<'_> {
         let namespace = self.index;
         let is_measured = write.at >= trial.case.warmup;
         let messages = |&caches: &CacheGroup| {
-            Message::all(self.spec, caches, write).map(move |message| (caches, message))
+            PurgeMessage::all(self.spec, caches, write).map(move |message| (caches, message))
         };
         for (caches, message) in self.purged_caches.iter().flat_map(messages) {
             self.tally.purges[usize::from(message.tier)] += u64::from(is_measured);
@@ -259,9 +259,9 @@ impl NamespaceState<'_> {
             .copied()
             .collect();
         for &write in writes {
-            let messages = purged
-                .iter()
-                .flat_map(|&caches| Message::all(spec, caches, write).map(move |it| (caches, it)));
+            let messages = purged.iter().flat_map(|&caches| {
+                PurgeMessage::all(spec, caches, write).map(move |it| (caches, it))
+            });
             for (caches, message) in messages.filter(|(_, message)| !message.is_lost(trial)) {
                 let key = write.key;
                 let event = Event::PurgeAtCaches(Purge {

@@ -1,6 +1,8 @@
 //! The steps of a trace.
 
-use edgelag_core::base::{Failure, KeyId, LocationIx, NamespaceIx, RngStream, Time, Version};
+use edgelag_core::base::{
+    Failure, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time, Version,
+};
 use edgelag_core::case::CacheGroup;
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::Message;
@@ -237,14 +239,14 @@ pub enum StepKind {
     /// A replica receives a version. It may already store this version or a newer one.
     Applied {
         /// The replica.
-        replica: u16,
+        replica: ReplicaIx,
         /// The version that the replica stores afterwards.
         held: Version,
     },
     /// The state of a replica changes.
     Changed {
         /// The replica.
-        replica: u16,
+        replica: ReplicaIx,
         /// The change.
         change: ReplicaChange,
     },

@@ -8,10 +8,10 @@ pub(crate) mod streams;
 use crate::trial::initial_entries::ReadRates;
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::streams::{Purpose, Streams};
-use edgelag_core::base::{LocationIx, RngStream, Span};
+use edgelag_core::base::{LocationIx, ReplicaIx, RngStream, Span};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::network::{Leg, TrialNetwork};
-use edgelag_core::model::replication::{Message, Node};
+use edgelag_core::model::replication::{Message, Participant};
 
 /// One trial of a case.
 pub(crate) struct Trial<'a> {
@@ -105,15 +105,15 @@ impl<'a> Trial<'a> {
         namespace: &Namespace,
         leg: Leg,
         coordinator: LocationIx,
-        replica: u16,
+        replica: ReplicaIx,
         exchange: RngStream,
     ) -> Span {
-        let at = namespace.placement.at[usize::from(replica)];
+        let at = namespace.placement.at[replica];
         self.links.delay(
             leg,
             coordinator,
             at,
-            Purpose::ToReplica.nth(exchange, replica),
+            Purpose::ToReplica.nth(exchange, replica.0),
         )
     }
 
@@ -123,14 +123,14 @@ impl<'a> Trial<'a> {
         &self,
         namespace: &Namespace,
         leg: Leg,
-        replica: u16,
+        replica: ReplicaIx,
         coordinator: LocationIx,
         exchange: RngStream,
     ) -> Span {
-        let at = namespace.placement.at[usize::from(replica)];
+        let at = namespace.placement.at[replica];
         let purpose = self.way_back(Purpose::FromReplica, leg, (at, coordinator));
         self.links
-            .delay(leg, at, coordinator, purpose.nth(exchange, replica))
+            .delay(leg, at, coordinator, purpose.nth(exchange, replica.0))
     }
 
     /// The network delay of a message between two participants of an exchange.
@@ -144,18 +144,17 @@ impl<'a> Trial<'a> {
     ) -> Span {
         let (leg, rng_stream) = (message.leg(), message.delay_stream(exchange));
         match (message.from, message.to) {
-            (_, Node::Replica(replica)) if message.from == Node::Coordinator => {
+            (_, Participant::Replica(replica)) if message.from == Participant::Coordinator => {
                 self.delay_out(namespace, leg, coordinator, replica, rng_stream)
             }
-            (Node::Replica(replica), Node::Coordinator) => {
+            (Participant::Replica(replica), Participant::Coordinator) => {
                 self.delay_back(namespace, leg, replica, coordinator, rng_stream)
             }
-            (Node::Replica(from), Node::Replica(to)) => {
-                let [start, end] =
-                    [from, to].map(|replica| namespace.placement.at[usize::from(replica)]);
+            (Participant::Replica(from), Participant::Replica(to)) => {
+                let [start, end] = [from, to].map(|replica| namespace.placement.at[replica]);
                 let rng_stream = Purpose::Between
-                    .nth(rng_stream, from)
-                    .substream(u64::from(to));
+                    .nth(rng_stream, from.0)
+                    .substream(u64::from(to.0));
                 self.links.delay(leg, start, end, rng_stream)
             }
             _ => unreachable!("a coordinator does not write to itself"),
@@ -166,8 +165,8 @@ impl<'a> Trial<'a> {
 /// A message between two participants of an exchange.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct MemberMessage {
-    pub(crate) from: Node,
-    pub(crate) to: Node,
+    pub(crate) from: Participant,
+    pub(crate) to: Participant,
     pub(crate) message: Message,
 }
 
@@ -196,8 +195,8 @@ impl MemberMessage {
     /// The random stream that decides whether the message is lost.
     pub(crate) fn draws(self, exchange: RngStream) -> RngStream {
         let label = |node| match node {
-            Node::Coordinator => 0,
-            Node::Replica(replica) => 1 + u64::from(replica),
+            Participant::Coordinator => 0,
+            Participant::Replica(replica) => 1 + u64::from(replica.0),
         };
         self.delay_stream(exchange)
             .substream(self.leg() as u64)

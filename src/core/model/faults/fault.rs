@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::{LocationIx, NamespaceIx, Probability, Rate, Span, Time};
+use crate::base::{LocationIx, NamespaceIx, Probability, Rate, ReplicaIx, Span, Time};
 use crate::dist::Dist;
 
 /// A fault that occurs once or repeatedly.
@@ -101,7 +101,7 @@ pub enum FaultEffect {
         /// The namespace to which the replicas belong.
         namespace: NamespaceIx,
         /// The positions of the replicas in the namespace's list.
-        replicas: Vec<u16>,
+        replicas: Vec<ReplicaIx>,
         /// Whether the replicas keep their data.
         disk: Disk,
     },
@@ -145,7 +145,7 @@ impl FaultEffect {
                 replicas: down,
                 disk,
             } => {
-                let is_here = |&replica: &u16| replicas[usize::from(replica)] == at;
+                let is_here = |&replica: &ReplicaIx| replicas[replica] == at;
                 (*affected == namespace && down.iter().any(is_here)).then_some(*disk)
             }
             _ => None,

@@ -1,29 +1,29 @@
-//! Access of a policy to the replicas of its namespace: read-write for clients, read-only for
+//! ReplicaAccess of a policy to the replicas of its namespace: read-write for clients, read-only for
 //! observers. The policy behaves the same in both cases; writes of an observer have no effect.
 
-use super::read_joins::Joins;
+use super::read_joins::ReadJoins;
 use super::replicas::{CurrentVersions, Replicas};
-use crate::base::{KeyId, Time, Version};
+use crate::base::{KeyId, ReplicaIx, Time, Version};
 
 /// Access to the versions of the replicas.
 #[derive(Debug)]
-pub enum Access<'a> {
+pub enum ReplicaAccess<'a> {
     /// For a client's operation.
     ReadWrite(&'a mut Replicas),
     /// For an observer's read, with the joins it has computed.
-    ReadOnly(&'a Replicas, &'a mut Joins),
+    ReadOnly(&'a Replicas, &'a mut ReadJoins),
 }
 
-impl Access<'_> {
+impl ReplicaAccess<'_> {
     fn replicas(&self) -> &Replicas {
         match self {
-            Access::ReadWrite(replicas) => replicas,
-            Access::ReadOnly(replicas, _) => replicas,
+            ReplicaAccess::ReadWrite(replicas) => replicas,
+            ReplicaAccess::ReadOnly(replicas, _) => replicas,
         }
     }
 
     /// The version that a replica returns to a read of a key at `now`.
-    pub(super) fn version_at(&self, replica: u16, key: KeyId, now: Time) -> Version {
+    pub(super) fn version_at(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
         self.replicas().read(replica, key, now)
     }
 
@@ -35,7 +35,7 @@ impl Access<'_> {
     /// Whether a replica that holds `held` ignores `version` of the same key.
     pub(super) fn covers(&self, key: KeyId, held: Version, version: Version) -> bool {
         match self {
-            Access::ReadOnly(replicas, joins) if replicas.merge() => {
+            ReplicaAccess::ReadOnly(replicas, joins) if replicas.merges() => {
                 joins.covers(replicas, held, version)
             }
             _ => self.replicas().ignores(key, held, version),
@@ -45,8 +45,8 @@ impl Access<'_> {
     /// The join of two versions of a key.
     pub(super) fn join(&mut self, key: KeyId, a: Version, b: Version) -> Version {
         match self {
-            Access::ReadWrite(replicas) => replicas.join(key, a, b),
-            Access::ReadOnly(replicas, joins) => joins.join(replicas, key, a, b),
+            ReplicaAccess::ReadWrite(replicas) => replicas.join(key, a, b),
+            ReplicaAccess::ReadOnly(replicas, joins) => joins.join(replicas, key, a, b),
         }
     }
 
@@ -54,21 +54,21 @@ impl Access<'_> {
     /// then has.
     pub(super) fn store(
         &mut self,
-        replica: u16,
+        replica: ReplicaIx,
         key: KeyId,
         version: Version,
         now: Time,
     ) -> Version {
         match self {
-            Access::ReadWrite(replicas) => replicas.store(replica, key, version, now),
-            Access::ReadOnly(replicas, _) => replicas.version_at(replica, key, now),
+            ReplicaAccess::ReadWrite(replicas) => replicas.store(replica, key, version, now),
+            ReplicaAccess::ReadOnly(replicas, _) => replicas.version_at(replica, key, now),
         }
     }
 
     /// Returns a replica to an older version if access is read-write and replicas do not merge.
-    pub(super) fn revert(&mut self, replica: u16, key: KeyId, version: Version, now: Time) {
-        if let Access::ReadWrite(replicas) = self
-            && !replicas.merge()
+    pub(super) fn revert(&mut self, replica: ReplicaIx, key: KeyId, version: Version, now: Time) {
+        if let ReplicaAccess::ReadWrite(replicas) = self
+            && !replicas.merges()
         {
             let before = replicas.replace(replica, key, version);
             replicas

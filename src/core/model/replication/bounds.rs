@@ -6,7 +6,7 @@ use serde::Deserialize;
 use super::context::PolicyContext;
 use super::effect::Effect;
 use super::exchange::Exchange;
-use crate::base::{KeyId, Span, Version};
+use crate::base::{KeyId, ReplicaIx, Span, Version};
 
 /// Maximum staleness of reads at followers, relative to the leader or primary and for each key. Set
 /// at least one of `versions` and `age`.
@@ -64,8 +64,8 @@ impl Bounds {
     /// within the bounds.
     fn missing_version(
         self,
-        replica: u16,
-        primary: u16,
+        replica: ReplicaIx,
+        primary: ReplicaIx,
         key: KeyId,
         context: &PolicyContext,
     ) -> Option<Version> {
@@ -79,7 +79,7 @@ impl Bounds {
     pub(super) fn missing_version_before(
         self,
         next: Version,
-        replica: u16,
+        replica: ReplicaIx,
         key: KeyId,
         context: &PolicyContext,
     ) -> Option<Version> {
@@ -104,7 +104,7 @@ impl Bounds {
 /// answers, or the read waits.
 pub(super) fn read(
     bounds: Option<Bounds>,
-    (replica, leader): (u16, u16),
+    (replica, leader): (ReplicaIx, ReplicaIx),
     exchange: &Exchange,
     context: &mut PolicyContext,
 ) {
@@ -116,9 +116,7 @@ pub(super) fn read(
     });
     match missing {
         None => context.reply_stored(replica, exchange.key),
-        Some((WhoWaits::Nobody, _))
-            if exchange.coordinator != context.placement.at[usize::from(leader)] =>
-        {
+        Some((WhoWaits::Nobody, _)) if exchange.coordinator != context.placement.at[leader] => {
             context.effects.push(Effect::Redirect { to: leader });
         }
         Some((_, version)) => context

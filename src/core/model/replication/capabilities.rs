@@ -2,7 +2,8 @@
 
 use thiserror::Error;
 
-use crate::base::Span;
+use super::replica_set::ReplicaSet;
+use crate::base::{ReplicaIx, Span};
 
 /// The properties of a replication policy.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -30,7 +31,7 @@ pub struct Capabilities {
     /// Whether the policy counts how many versions a replica is behind.
     pub counts_versions: bool,
     /// The initial leader, through which all writes pass, if any.
-    pub leader: Option<u16>,
+    pub leader: Option<ReplicaIx>,
     /// Whether a replica that was down receives its missed writes when it returns: from the leader,
     /// if there is one.
     pub resends_missed: bool,
@@ -84,9 +85,9 @@ pub struct Election {
     pub timeout: Span,
     /// Bit set of the replicas that vote; 0 if a service outside promotes one of them, without
     /// votes.
-    pub voters: u64,
+    pub voters: ReplicaSet,
     /// Bit set of the replicas that can lead.
-    pub electable: u64,
+    pub electable: ReplicaSet,
     /// How long a leader without contact to a majority continues to answer reads alone; `None` if
     /// it never does.
     pub lease: Option<Span>,
@@ -95,7 +96,7 @@ pub struct Election {
 impl Election {
     /// Whether a service outside promotes a replica, which need not have all committed writes.
     pub const fn is_promotion(self) -> bool {
-        self.voters == 0
+        self.voters.is_empty()
     }
 }
 

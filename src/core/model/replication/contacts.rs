@@ -9,7 +9,7 @@ use serde::Deserialize;
 use super::exchange::Exchange;
 use super::homes::Homes;
 use super::replicas::ConfigError;
-use crate::base::{Rng, RngStream, Span, Time, defaults};
+use crate::base::{ReplicaIx, Rng, RngStream, Span, Time, defaults};
 use crate::dist::poisson;
 
 /// Periodic contacts between replicas.
@@ -65,9 +65,9 @@ pub(super) struct Contact {
     /// The time.
     pub(super) at: Time,
     /// The initiator.
-    pub(super) from: u16,
+    pub(super) from: ReplicaIx,
     /// The other replica.
-    pub(super) to: u16,
+    pub(super) to: ReplicaIx,
 }
 
 /// The contacts of the last two periods that were requested.
@@ -175,8 +175,12 @@ impl Contacts {
                     Timing::Poisson => rng.random_range(0..every),
                 };
                 let at = Time::of_period(period, spec.every) + Span::from_nanos(offset);
-                choose_others(from, replicas, spec.fan_out, &mut rng, |to| {
-                    self.contacts.push(Contact { at, from, to });
+                choose_others(ReplicaIx(from), replicas, spec.fan_out, &mut rng, |to| {
+                    self.contacts.push(Contact {
+                        at,
+                        from: ReplicaIx(from),
+                        to,
+                    });
                 });
             }
         }
@@ -187,15 +191,15 @@ impl Contacts {
 /// Chooses `needed` of the other replicas at random, all subsets equally likely (selection
 /// sampling; Knuth, TAOCP 2, algorithm 3.4.2 S).
 fn choose_others(
-    from: u16,
+    from: ReplicaIx,
     replicas: u16,
     needed: u16,
     rng: &mut Rng,
-    mut choose: impl FnMut(u16),
+    mut choose: impl FnMut(ReplicaIx),
 ) {
     let mut needed = needed;
     let mut remaining = replicas - 1;
-    for other in (0..replicas).filter(|&other| other != from) {
+    for other in (0..replicas).map(ReplicaIx).filter(|&other| other != from) {
         if rng.random_range(0..remaining) < needed {
             choose(other);
             needed -= 1;

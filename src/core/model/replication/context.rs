@@ -1,11 +1,11 @@
 //! The context in which a policy handles a message.
 
-use super::access::Access;
+use super::access::ReplicaAccess;
 use super::contacts::Contacts;
-use super::effect::{Effect, Effects, Message, Node};
+use super::effect::{Effect, Effects, Message, Participant};
 use super::exchange::Exchange;
 use super::replicas::Placement;
-use crate::base::{KeyId, LocationIx, RngStream, Time, Version};
+use crate::base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
 use crate::stats::LatencyQuantiles;
 
 /// The state of a namespace's replicas at an instant, and the buffer for the effects of the policy.
@@ -14,7 +14,7 @@ pub struct PolicyContext<'a> {
     /// The locations of the replicas.
     pub placement: &'a Placement,
     /// The versions of the replicas.
-    pub replicas: Access<'a>,
+    pub replicas: ReplicaAccess<'a>,
     /// The current time.
     pub now: Time,
     /// Whether no other message or timer of the exchange could still deliver the version; pull
@@ -32,13 +32,13 @@ pub struct PolicyContext<'a> {
 
 impl PolicyContext<'_> {
     /// Whether a replica has the version of an exchange, or one that covers it.
-    pub(super) fn holds(&self, replica: u16, exchange: &Exchange) -> bool {
+    pub(super) fn holds(&self, replica: ReplicaIx, exchange: &Exchange) -> bool {
         let held = self.replicas.version_at(replica, exchange.key, self.now);
         self.replicas.covers(exchange.key, held, exchange.version)
     }
 
     /// Carries out a write at one replica alone: applies it, commits it and responds to the client.
-    pub(super) fn write_locally(&mut self, replica: u16, exchange: &Exchange) {
+    pub(super) fn write_locally(&mut self, replica: ReplicaIx, exchange: &Exchange) {
         self.apply(replica, exchange.key, exchange.version);
         self.effects.push(Effect::Commit);
         self.effects.push(Effect::Reply {
@@ -48,7 +48,7 @@ impl PolicyContext<'_> {
     }
 
     /// Responds with the current version of a replica.
-    pub(super) fn reply_stored(&mut self, replica: u16, key: KeyId) {
+    pub(super) fn reply_stored(&mut self, replica: ReplicaIx, key: KeyId) {
         let version = self.replicas.version_at(replica, key, self.now);
         self.effects.push(Effect::Reply {
             version,
@@ -57,7 +57,7 @@ impl PolicyContext<'_> {
     }
 
     /// Stores a version at a replica unless it has a newer one.
-    pub(super) fn apply(&mut self, replica: u16, key: KeyId, version: Version) {
+    pub(super) fn apply(&mut self, replica: ReplicaIx, key: KeyId, version: Version) {
         let held = self.replicas.store(replica, key, version, self.now);
         self.effects.push(Effect::Applied { replica, key, held });
     }
@@ -65,7 +65,7 @@ impl PolicyContext<'_> {
 
 /// The default response of a replica: it stores a write or returns its version.
 pub(super) fn answer(
-    replica: u16,
+    replica: ReplicaIx,
     message: Message,
     exchange: &Exchange,
     context: &mut PolicyContext,
@@ -83,8 +83,8 @@ pub(super) fn answer(
         }
     };
     context.effects.push(Effect::send(
-        Node::Replica(replica),
-        Node::Coordinator,
+        Participant::Replica(replica),
+        Participant::Coordinator,
         message,
     ));
 }

@@ -9,11 +9,11 @@ use serde::Deserialize;
 use super::capabilities::Capabilities;
 use super::context::{PolicyContext, answer, commit_if};
 use super::custom_trait::{Operation, ReplicationPolicy};
-use super::effect::{Delivery, Effect, Message, Node};
+use super::effect::{Delivery, Effect, Message, Participant};
 use super::exchange::{Exchange, ExchangeKind, bit};
-use super::names::Names;
+use super::names::KnownNames;
 use super::replicas::{ConfigError, Placement};
-use crate::base::{LocationIx, Span};
+use crate::base::{LocationIx, ReplicaIx, Span};
 
 /// The name under which a program has given its policy to the library.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -23,11 +23,23 @@ pub struct CustomSpec(pub String);
 #[derive(Clone, Debug)]
 pub struct Custom(Arc<dyn ReplicationPolicy>);
 
+/// The replicas as plain numbers, the nearest to the coordinator first.
+fn nearest_numbers(exchange: &Exchange, placement: &Placement) -> [u16; 64] {
+    let mut numbers = [0; 64];
+    for (number, replica) in numbers
+        .iter_mut()
+        .zip(&placement.nearest[exchange.coordinator])
+    {
+        *number = replica.0;
+    }
+    numbers
+}
+
 impl Custom {
     pub(super) fn new(
         spec: &CustomSpec,
         placement: &Placement,
-        names: &Names,
+        names: &KnownNames,
     ) -> Result<Custom, ConfigError> {
         let CustomSpec(name) = spec;
         let problem = match names.policies.get(name) {
@@ -55,8 +67,8 @@ impl Custom {
         }
         let needed = self.asked(exchange, context.placement, |replica| {
             context.effects.push(Effect::send(
-                Node::Coordinator,
-                Node::Replica(replica),
+                Participant::Coordinator,
+                Participant::Replica(replica),
                 Message::Read,
             ));
         });
@@ -67,16 +79,16 @@ impl Custom {
 
     pub(super) fn receive(
         &self,
-        at: Node,
+        at: Participant,
         message: Message,
         exchange: &mut Exchange,
         context: &mut PolicyContext,
     ) {
         match (at, message) {
-            (Node::Replica(replica), _) => {
+            (Participant::Replica(replica), _) => {
                 answer(replica, message, exchange, context);
                 if message == Message::Store {
-                    self.send(Some(replica), exchange, context);
+                    self.send(Some(replica.0), exchange, context);
                 }
             }
             _ if exchange.has_enough => {}
@@ -104,11 +116,13 @@ impl Custom {
                 exchange.responded |= bit(by);
                 let replicas = 0..context.placement.count();
                 let acknowledged: Vec<u16> = replicas
-                    .filter(|&it| exchange.responded & bit(it) != 0)
+                    .filter(|&it| exchange.responded & bit(ReplicaIx(it)) != 0)
                     .collect();
-                let commits = self
-                    .0
-                    .commits(&Operation::of(exchange, context.placement), &acknowledged);
+                let nearest = nearest_numbers(exchange, context.placement);
+                let commits = self.0.commits(
+                    &Operation::of(exchange, context.placement, &nearest),
+                    &acknowledged,
+                );
                 commit_if(commits, exchange, context);
             }
             _ => {}
@@ -117,8 +131,9 @@ impl Custom {
 
     /// Sends a write to the replicas that get it from `sender`.
     fn send(&self, sender: Option<u16>, exchange: &Exchange, context: &mut PolicyContext) {
+        let nearest = nearest_numbers(exchange, context.placement);
         let (write, replicas) = (
-            Operation::of(exchange, context.placement),
+            Operation::of(exchange, context.placement, &nearest),
             context.placement.count(),
         );
         for to in 0..replicas {
@@ -130,8 +145,10 @@ impl Custom {
             );
             if self.0.sender(&write, to) == sender {
                 context.effects.push(Effect::Send {
-                    from: sender.map_or(Node::Coordinator, Node::Replica),
-                    to: Node::Replica(to),
+                    from: sender
+                        .map(ReplicaIx)
+                        .map_or(Participant::Coordinator, Participant::Replica),
+                    to: Participant::Replica(ReplicaIx(to)),
                     message: Message::Store,
                     extra_delay: Span::from_nanos_f64(self.0.lag(&write, to).as_nanos() as f64),
                     delivery: Delivery::Independent,
@@ -151,9 +168,10 @@ impl Custom {
         &self,
         exchange: &Exchange,
         placement: &Placement,
-        ask: impl FnMut(u16),
+        ask: impl FnMut(ReplicaIx),
     ) -> u16 {
-        let (mut replicas, needed) = self.0.read(&Operation::of(exchange, placement));
+        let nearest = nearest_numbers(exchange, placement);
+        let (mut replicas, needed) = self.0.read(&Operation::of(exchange, placement, &nearest));
         replicas.sort_unstable();
         replicas.dedup();
         let exist = replicas
@@ -165,7 +183,7 @@ impl Custom {
             "{:?}: a read cannot wait for {needed} of the replicas {replicas:?}",
             self.0
         );
-        replicas.into_iter().for_each(ask);
+        replicas.into_iter().map(ReplicaIx).for_each(ask);
         needed
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::exchange::Exchange;
 use super::replicas::Placement;
-use crate::base::LocationIx;
+use crate::base::{LocationIx, ReplicaIx};
 
 /// A replication policy of your own: whom a read asks, on which way a write travels, and when it
 /// commits.
@@ -57,14 +57,18 @@ pub struct Operation<'a> {
 }
 
 impl<'a> Operation<'a> {
-    pub(super) fn of(exchange: &Exchange, placement: &'a Placement) -> Operation<'a> {
+    pub(super) fn of(
+        exchange: &Exchange,
+        placement: &'a Placement,
+        nearest: &'a [u16],
+    ) -> Operation<'a> {
         let Exchange {
             key,
             coordinator: location,
             rng_stream,
             ..
         } = *exchange;
-        let nearest = &placement.nearest[location];
+        let nearest = &nearest[..placement.at.len()];
         Operation {
             key: key.0,
             nearest,
@@ -76,6 +80,7 @@ impl<'a> Operation<'a> {
 
     /// Whether the client's location has noticed that a replica is down or unreachable.
     pub fn is_down(&self, replica: u16) -> bool {
-        self.placement.is_known_down(self.location, replica)
+        self.placement
+            .is_known_down(self.location, ReplicaIx(replica))
     }
 }

@@ -1,14 +1,14 @@
 //! Messages and effects of replication policies.
 
-use crate::base::{KeyId, Span, Time, Version};
+use crate::base::{KeyId, ReplicaIx, Span, Time, Version};
 
 /// A participant of an exchange.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Node {
+pub enum Participant {
     /// The node that runs the exchange for the client.
     Coordinator,
     /// A replica, by its position in the namespace's list.
-    Replica(u16),
+    Replica(ReplicaIx),
 }
 
 /// A message between participants of an exchange.
@@ -21,7 +21,7 @@ pub enum Message {
     /// Acknowledges [`Message::Store`].
     Stored {
         /// The replica that stored it.
-        by: u16,
+        by: ReplicaIx,
     },
     /// Store this version, which spreads between replicas. No acknowledgement is expected.
     Spread,
@@ -43,7 +43,7 @@ pub enum Message {
     /// Requests the version if the receiver has it and the sender does not.
     Pull {
         /// The requesting replica.
-        by: u16,
+        by: ReplicaIx,
     },
     /// Local notification: the awaited version has arrived.
     CaughtUp,
@@ -52,7 +52,7 @@ pub enum Message {
     /// Responds to [`Message::Read`] with the stored version.
     ReadReply {
         /// The replica.
-        by: u16,
+        by: ReplicaIx,
         /// The version.
         version: Version,
         /// When it was read.
@@ -68,7 +68,7 @@ pub enum Timer {
     /// Replicas that have not responded by now count as silent.
     AckTimeout,
     /// The next delivery attempt of a hint to this replica.
-    HandOff(u16),
+    HandOff(ReplicaIx),
     /// A hedged read to one more replica.
     Hedge,
     /// The end of a fixed waiting time.
@@ -94,9 +94,9 @@ pub enum Effect {
     /// Sends a message to another participant.
     Send {
         /// Sender.
-        from: Node,
+        from: Participant,
         /// Receiver.
-        to: Node,
+        to: Participant,
         /// The message.
         message: Message,
         /// Delay before sending, in addition to the network delay.
@@ -107,7 +107,7 @@ pub enum Effect {
     /// Starts a timer that delivers [`Message::Timer`] to the node itself.
     StartTimer {
         /// The node.
-        at: Node,
+        at: Participant,
         /// The duration.
         after: Span,
         /// The purpose.
@@ -117,20 +117,20 @@ pub enum Effect {
     /// key or a newer one.
     AwaitVersion {
         /// The replica.
-        replica: u16,
+        replica: ReplicaIx,
         /// The version.
         version: Version,
     },
     /// Sends a read back to its requester, who asks another replica.
     Redirect {
         /// The other replica.
-        to: u16,
+        to: ReplicaIx,
     },
     /// Reports that a replica has received the exchange's version of the key, or already had a
     /// newer one.
     Applied {
         /// The replica.
-        replica: u16,
+        replica: ReplicaIx,
         /// The key.
         key: KeyId,
         /// The version that the replica now has.
@@ -149,7 +149,7 @@ pub enum Effect {
 
 impl Effect {
     /// A message that is sent immediately and independently of others.
-    pub(super) const fn send(from: Node, to: Node, message: Message) -> Effect {
+    pub(super) const fn send(from: Participant, to: Participant, message: Message) -> Effect {
         Effect::Send {
             from,
             to,

@@ -3,10 +3,10 @@
 
 use super::contacts::{Contact, ContactsSpec, Direction};
 use super::context::PolicyContext;
-use super::effect::{Effect, Message, Node, Timer};
+use super::effect::{Effect, Message, Participant, Timer};
 use super::exchange::Exchange;
 use super::homes::Homes;
-use crate::base::{Time, Version};
+use crate::base::{ReplicaIx, Time, Version};
 
 /// Schedules the next contacts, unless all home replicas have the version or the simulated time has
 /// ended.
@@ -25,20 +25,24 @@ pub(super) fn schedule_contact(
 /// Handles the messages and the timer of contacts, and ignores all others.
 pub(super) fn receive(
     (spec, homes): (&ContactsSpec, Homes),
-    at: Node,
+    at: Participant,
     message: Message,
     exchange: &Exchange,
     context: &mut PolicyContext,
 ) {
     match (at, message) {
-        (Node::Replica(replica), Message::Spread) if !context.holds(replica, exchange) => {
+        (Participant::Replica(replica), Message::Spread) if !context.holds(replica, exchange) => {
             context.apply(replica, exchange.key, exchange.version);
         }
-        (Node::Replica(replica), Message::Revive(old)) => revive(replica, old, exchange, context),
-        (Node::Replica(replica), Message::Pull { by }) if context.holds(replica, exchange) => {
+        (Participant::Replica(replica), Message::Revive(old)) => {
+            revive(replica, old, exchange, context)
+        }
+        (Participant::Replica(replica), Message::Pull { by })
+            if context.holds(replica, exchange) =>
+        {
             context
                 .effects
-                .push(Effect::send(at, Node::Replica(by), Message::Spread));
+                .push(Effect::send(at, Participant::Replica(by), Message::Spread));
         }
         (_, Message::Timer(Timer::Contact)) => run_contacts(spec, homes, exchange, context),
         _ => {}
@@ -51,7 +55,7 @@ fn schedule_next(spec: &ContactsSpec, homes: Homes, context: &mut PolicyContext)
         .next(spec, homes, context.now, context.rng_stream);
     let after = next.since(context.now);
     context.effects.push(Effect::StartTimer {
-        at: Node::Coordinator,
+        at: Participant::Coordinator,
         after,
         timer: Timer::Contact,
     });
@@ -77,7 +81,7 @@ fn run_contacts(
         effects,
         ..
     } = context;
-    let holds = |replica: u16| {
+    let holds = |replica: ReplicaIx| {
         replicas.covers(
             exchange.key,
             replicas.version_at(replica, exchange.key, *now),
@@ -88,7 +92,7 @@ fn run_contacts(
         return;
     }
     for &Contact { from, to, .. } in contacts.at(spec, homes, *now, *rng_stream) {
-        let (from_node, to_node) = (Node::Replica(from), Node::Replica(to));
+        let (from_node, to_node) = (Participant::Replica(from), Participant::Replica(to));
         if holds(from) && spec.direction != Direction::Pull {
             effects.push(Effect::send(from_node, to_node, Message::Spread));
         }
@@ -129,8 +133,8 @@ fn revive_old_values(
         for (sender, receiver, sends) in [(from, to, pushes), (to, from, pulls)] {
             if sends && is_old(sender) && has_forgotten(receiver) {
                 let (from, to, message) = (
-                    Node::Replica(sender),
-                    Node::Replica(receiver),
+                    Participant::Replica(sender),
+                    Participant::Replica(receiver),
                     Message::Revive(held(sender)),
                 );
                 effects.push(Effect::send(from, to, message));
@@ -141,7 +145,7 @@ fn revive_old_values(
 }
 
 /// Stores an old value again at a replica that has forgotten the delete.
-fn revive(replica: u16, old: Version, exchange: &Exchange, context: &mut PolicyContext) {
+fn revive(replica: ReplicaIx, old: Version, exchange: &Exchange, context: &mut PolicyContext) {
     if context
         .replicas
         .version_at(replica, exchange.key, context.now)

@@ -1,8 +1,8 @@
 //! One read or write from the point of view of its coordinator.
 
-use super::access::Access;
-use super::effect::{Message, Node};
-use crate::base::{KeyId, LocationIx, RngStream, Time, Version};
+use super::access::ReplicaAccess;
+use super::effect::{Message, Participant};
+use crate::base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
 
 /// The type of an exchange.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -69,10 +69,10 @@ impl Exchange {
     }
 
     /// Records that a message to a participant was sent.
-    pub fn sent(&mut self, to: Node, message: Message) {
+    pub fn sent(&mut self, to: Participant, message: Message) {
         match (to, message) {
             (_, Message::Pull { .. }) => self.pulls += 1,
-            (Node::Replica(replica), Message::Store | Message::Relay)
+            (Participant::Replica(replica), Message::Store | Message::Relay)
                 if self.kind == ExchangeKind::Write =>
             {
                 self.up_to_date |= bit(replica);
@@ -82,10 +82,10 @@ impl Exchange {
     }
 
     /// Records that a message was processed or lost.
-    pub fn delivered(&mut self, to: Node, message: Message) {
+    pub fn delivered(&mut self, to: Participant, message: Message) {
         match (to, message) {
             (_, Message::Pull { .. }) => self.pulls -= 1,
-            (Node::Replica(replica), Message::Store | Message::Relay)
+            (Participant::Replica(replica), Message::Store | Message::Relay)
                 if self.kind == ExchangeKind::Write =>
             {
                 self.up_to_date &= !bit(replica);
@@ -97,10 +97,10 @@ impl Exchange {
     /// Adds a response: the newest version wins, or versions are merged.
     pub fn add_response(
         &mut self,
-        by: u16,
+        by: ReplicaIx,
         version: Version,
         read_at: Time,
-        replicas: &mut Access,
+        replicas: &mut ReplicaAccess,
     ) {
         let joined = match self.responses {
             0 => version,
@@ -120,6 +120,6 @@ impl Exchange {
 }
 
 /// The bit of a replica; 0 for replicas after the 64th, for which policies do not use bit sets.
-pub(super) const fn bit(replica: u16) -> u64 {
-    if replica < 64 { 1 << replica } else { 0 }
+pub(super) const fn bit(replica: ReplicaIx) -> u64 {
+    if replica.0 < 64 { 1 << replica.0 } else { 0 }
 }

@@ -5,10 +5,10 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::context::PolicyContext;
-use super::effect::{Delivery, Effect, Message, Node};
+use super::effect::{Delivery, Effect, Message, Participant};
 use super::exchange::Exchange;
 use super::replicas::{ConfigError, Placement};
-use crate::base::Span;
+use crate::base::{ReplicaIx, Span};
 use crate::dist::Dist;
 
 /// How writes reach the followers.
@@ -65,7 +65,7 @@ impl FanOut {
     /// Sends the exchange's version from the coordinator's replica to its followers.
     pub(super) fn send(
         self,
-        from: u16,
+        from: ReplicaIx,
         lag: Option<&Dist<Span>>,
         exchange: &Exchange,
         context: &mut PolicyContext,
@@ -81,14 +81,14 @@ impl FanOut {
         let send = |to, extra_delay, delivery| {
             let message = Message::Store;
             Effect::Send {
-                from: Node::Coordinator,
-                to: Node::Replica(to),
+                from: Participant::Coordinator,
+                to: Participant::Replica(to),
                 message,
                 extra_delay,
                 delivery,
             }
         };
-        let others = (0..placement.count()).filter(|&replica| replica != from);
+        let others = placement.replicas().filter(|&replica| replica != from);
         match self {
             FanOut::PerKey => {
                 effects.extend(others.map(|to| send(to, lag(to), Delivery::Independent)));
@@ -102,7 +102,7 @@ impl FanOut {
             FanOut::Pull(every) => effects.extend(others.map(|to| {
                 let phase = rng_stream
                     .named("pull")
-                    .substream(u64::from(to))
+                    .substream(u64::from(to.0))
                     .rng()
                     .random_range(0..every.as_nanos());
                 let (tick, extra_delay) = now.before(Span::from_nanos(phase)).next_period(every);
@@ -120,16 +120,16 @@ impl FanOut {
     /// Forwards a received version to the replicas below this one in the tree.
     pub(super) fn forward(
         self,
-        root: u16,
-        replica: u16,
+        root: ReplicaIx,
+        replica: ReplicaIx,
         lag: Option<&Dist<Span>>,
         exchange: &Exchange,
         context: &mut PolicyContext,
     ) {
         let FanOut::Tree(_) = self else { return };
         let send = |to| Effect::Send {
-            from: Node::Replica(replica),
-            to: Node::Replica(to),
+            from: Participant::Replica(replica),
+            to: Participant::Replica(to),
             message: Message::Store,
             extra_delay: self::lag(lag, exchange, to),
             delivery: Delivery::InOrder,
@@ -141,10 +141,15 @@ impl FanOut {
 
     /// The children of a replica in the tree. The replicas are sorted by distance from the root;
     /// the children of the k-th are the (k f + 1)-th to the (k f + f)-th.
-    fn children(self, root: u16, replica: u16, placement: &Placement) -> impl Iterator<Item = u16> {
+    fn children(
+        self,
+        root: ReplicaIx,
+        replica: ReplicaIx,
+        placement: &Placement,
+    ) -> impl Iterator<Item = ReplicaIx> {
         let mut order = vec![root];
         if let FanOut::Tree(_) = self {
-            let nearest = &placement.nearest[placement.at[usize::from(root)].index()];
+            let nearest = &placement.nearest[placement.at[root].index()];
             order.extend(nearest.iter().copied().filter(|&other| other != root));
         }
         let width = if let FanOut::Tree(width) = self {
@@ -161,13 +166,13 @@ impl FanOut {
 }
 
 /// Draws the additional delay of a write to a replica.
-pub(super) fn lag(lag: Option<&Dist<Span>>, exchange: &Exchange, replica: u16) -> Span {
+pub(super) fn lag(lag: Option<&Dist<Span>>, exchange: &Exchange, replica: ReplicaIx) -> Span {
     lag.map_or(Span::ZERO, |lag| {
         lag.first_of(
             exchange
                 .rng_stream
                 .named("lag")
-                .substream(u64::from(replica)),
+                .substream(u64::from(replica.0)),
         )
     })
 }

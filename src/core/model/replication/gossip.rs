@@ -8,13 +8,13 @@ use serde::Deserialize;
 use super::capabilities::{Capabilities, ReadPath};
 use super::contacts::ContactsSpec;
 use super::context::PolicyContext;
-use super::effect::{Message, Node};
+use super::effect::{Message, Participant};
 use super::epidemic;
 use super::exchange::{Exchange, ExchangeKind};
 use super::homes::Homes;
-use super::names::Names;
+use super::names::KnownNames;
 use super::replicas::{ConfigError, Placement};
-use crate::base::LocationIx;
+use crate::base::{LocationIx, ReplicaIx};
 
 /// Gossip between replicas.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -29,7 +29,7 @@ impl Gossip {
     pub(super) fn new(
         spec: &GossipSpec,
         placement: &Placement,
-        _: &Names,
+        _: &KnownNames,
     ) -> Result<Gossip, ConfigError> {
         spec.0
             .problem(placement.count())
@@ -42,7 +42,7 @@ impl Gossip {
         location: LocationIx,
         placement: &Placement,
     ) -> LocationIx {
-        placement.at[usize::from(placement.nearest_to(location))]
+        placement.at[placement.nearest_to(location)]
     }
 
     pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
@@ -61,7 +61,7 @@ impl Gossip {
 
     pub(super) fn receive(
         &self,
-        at: Node,
+        at: Participant,
         message: Message,
         exchange: &mut Exchange,
         context: &mut PolicyContext,
@@ -92,7 +92,7 @@ impl Gossip {
         &self,
         exchange: &Exchange,
         placement: &Placement,
-        mut ask: impl FnMut(u16),
+        mut ask: impl FnMut(ReplicaIx),
     ) -> u16 {
         ask(placement.nearest_to(exchange.coordinator));
         1

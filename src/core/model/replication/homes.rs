@@ -1,6 +1,6 @@
 //! The replicas that store a key, if a namespace has more replicas than copies.
 
-use crate::base::KeyId;
+use crate::base::{KeyId, ReplicaIx};
 
 /// The home replicas of a key: successive ones on a ring.
 #[derive(Clone, Copy, Debug)]
@@ -43,8 +43,9 @@ impl Homes {
 
     /// Whether a replica stores the key.
     #[inline]
-    pub(super) const fn contains(self, replica: u16) -> bool {
+    pub(super) const fn contains(self, replica: ReplicaIx) -> bool {
         let Homes { first, count, ring } = self;
+        let replica = replica.0;
         let distance = if replica >= first {
             replica - first
         } else {
@@ -56,7 +57,9 @@ impl Homes {
     /// The home replicas in the order of their numbers, in which both executions count answers of
     /// the same instant.
     #[inline]
-    pub(super) fn iter(self) -> impl Iterator<Item = u16> + Clone {
-        (0..self.ring).filter(move |&replica| self.contains(replica))
+    pub(super) fn iter(self) -> impl Iterator<Item = ReplicaIx> + Clone {
+        (0..self.ring)
+            .map(ReplicaIx)
+            .filter(move |&replica| self.contains(replica))
     }
 }

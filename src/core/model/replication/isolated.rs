@@ -1,21 +1,21 @@
 //! Isolated writes: writes without concurrent operations. Their progress follows from message
 //! delays alone.
 
-use crate::base::{Span, Time};
+use crate::base::{ReplicaIx, Span, Time};
 
 /// The delays of a message to a replica and of its answer.
 #[derive(Clone, Copy, Debug)]
-pub struct RoundTrip {
+pub struct ReplicaRoundTrip {
     /// From the coordinator to the replica.
     pub out: Span,
     /// Both ways together.
     pub total: Span,
 }
 
-impl RoundTrip {
+impl ReplicaRoundTrip {
     /// The round trip of a message that leaves later.
-    pub(super) fn delayed(self, by: Span) -> RoundTrip {
-        RoundTrip {
+    pub(super) fn delayed(self, by: Span) -> ReplicaRoundTrip {
+        ReplicaRoundTrip {
             out: by + self.out,
             total: by + self.total,
         }
@@ -51,8 +51,12 @@ impl IsolatedWrite {
     }
 
     /// A replica receives and acknowledges the write.
-    pub(super) fn store(&mut self, replica: u16, RoundTrip { out, total }: RoundTrip) {
-        self.applied[usize::from(replica)] = Time::ZERO + out;
+    pub(super) fn store(
+        &mut self,
+        replica: ReplicaIx,
+        ReplicaRoundTrip { out, total }: ReplicaRoundTrip,
+    ) {
+        self.applied[replica] = Time::ZERO + out;
         self.acknowledged.push(Time::ZERO + total);
     }
 

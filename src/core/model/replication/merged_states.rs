@@ -24,6 +24,15 @@ pub enum ReplacedWrites {
     Held,
 }
 
+/// A write at replicas that merge.
+#[derive(Clone, Copy, Debug)]
+pub struct MergingWrite {
+    /// The values that it replaces; all others remain as its siblings.
+    pub replaces: ReplacedWrites,
+    /// Whether it writes "not found" instead of a value.
+    pub is_delete: bool,
+}
+
 /// All states of a namespace that any replica has had or any read has returned.
 #[derive(Clone, Debug)]
 pub(super) struct States {

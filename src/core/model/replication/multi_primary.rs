@@ -6,12 +6,12 @@ use serde::Deserialize;
 
 use super::capabilities::{Capabilities, ReadPath};
 use super::context::PolicyContext;
-use super::effect::{Message, Node};
+use super::effect::{Message, Participant};
 use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::FanOut;
-use super::names::Names;
+use super::names::KnownNames;
 use super::replicas::{ConfigError, Placement};
-use crate::base::{LocationIx, Span};
+use crate::base::{LocationIx, ReplicaIx, Span};
 use crate::dist::Dist;
 
 /// Multi-primary replication: every replica accepts writes.
@@ -33,7 +33,7 @@ impl MultiPrimary {
     pub(super) fn new(
         spec: &MultiPrimarySpec,
         _: &Placement,
-        _: &Names,
+        _: &KnownNames,
     ) -> Result<MultiPrimary, ConfigError> {
         if let FanOut::Tree(_) = spec.fan_out {
             let problem = "`fan_out.tree` needs a single source, but every replica accepts writes; use another `fan_out`";
@@ -48,7 +48,7 @@ impl MultiPrimary {
         location: LocationIx,
         placement: &Placement,
     ) -> LocationIx {
-        placement.at[usize::from(placement.nearest_to(location))]
+        placement.at[placement.nearest_to(location)]
     }
 
     pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
@@ -63,12 +63,12 @@ impl MultiPrimary {
 
     pub(super) fn receive(
         &self,
-        at: Node,
+        at: Participant,
         message: Message,
         exchange: &mut Exchange,
         context: &mut PolicyContext,
     ) {
-        if let (Node::Replica(replica), Message::Store) = (at, message) {
+        if let (Participant::Replica(replica), Message::Store) = (at, message) {
             context.apply(replica, exchange.key, exchange.version);
         }
     }
@@ -96,7 +96,7 @@ impl MultiPrimary {
         &self,
         exchange: &Exchange,
         placement: &Placement,
-        mut ask: impl FnMut(u16),
+        mut ask: impl FnMut(ReplicaIx),
     ) -> u16 {
         ask(placement.nearest_to(exchange.coordinator));
         1

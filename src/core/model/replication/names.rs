@@ -10,7 +10,7 @@ use crate::base::LocationIx;
 pub type CustomPolicies = BTreeMap<String, Arc<dyn ReplicationPolicy>>;
 
 /// Locations and policies by name.
-pub struct Names<'a> {
+pub struct KnownNames<'a> {
     /// Finds a location.
     pub location: &'a dyn Fn(&str) -> Option<LocationIx>,
     /// The policies that the program has added.

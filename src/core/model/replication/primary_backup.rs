@@ -8,13 +8,14 @@ use serde::Deserialize;
 use super::bounds::{self, Bounds};
 use super::capabilities::{Capabilities, Coupling, Election, ReadPath};
 use super::context::{PolicyContext, answer, commit_if};
-use super::effect::{Effect, Message, Node, Timer};
+use super::effect::{Effect, Message, Participant, Timer};
 use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::FanOut;
-use super::isolated::{IsolatedWrite, RoundTrip};
-use super::names::Names;
+use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
+use super::names::KnownNames;
+use super::replica_set::ReplicaSet;
 use super::replicas::{ConfigError, Placement};
-use crate::base::{LocationIx, Span, Time};
+use crate::base::{LocationIx, ReplicaIx, Span, Time};
 use crate::dist::Dist;
 
 /// Primary-backup replication.
@@ -79,7 +80,7 @@ pub enum ReadFrom {
 #[derive(Clone, Debug)]
 pub struct PrimaryBackup {
     /// The initial primary.
-    primary: u16,
+    primary: ReplicaIx,
     needed: Needed,
     read_from: ReadFrom,
     fan_out: FanOut,
@@ -103,7 +104,7 @@ impl PrimaryBackup {
     pub(super) fn new(
         spec: &PrimaryBackupSpec,
         placement: &Placement,
-        names: &Names,
+        names: &KnownNames,
     ) -> Result<PrimaryBackup, ConfigError> {
         let at = (names.location)(&spec.primary);
         let primary = placement
@@ -143,8 +144,11 @@ impl PrimaryBackup {
             return Err(ConfigError::new("bounds", problem));
         }
         let (read_from, fan_out, lag) = (spec.read_from, spec.fan_out, spec.lag.clone());
-        let (primary, lead_time, promote_after) =
-            (primary as u16, spec.lead_time, spec.promote_after);
+        let (primary, lead_time, promote_after) = (
+            ReplicaIx::from_position(primary),
+            spec.lead_time,
+            spec.promote_after,
+        );
         Ok(PrimaryBackup {
             primary,
             needed,
@@ -167,7 +171,7 @@ impl PrimaryBackup {
             (ExchangeKind::Read, ReadFrom::Nearest) => placement.nearest_to(location),
             _ => self.primary(placement),
         };
-        placement.at[usize::from(replica)]
+        placement.at[replica]
     }
 
     pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
@@ -220,7 +224,7 @@ impl PrimaryBackup {
         for after in waits_for_backups.into_iter().chain(waits_for_time) {
             let timer = Timer::WaitOver;
             context.effects.push(Effect::StartTimer {
-                at: Node::Coordinator,
+                at: Participant::Coordinator,
                 after,
                 timer,
             });
@@ -235,17 +239,19 @@ impl PrimaryBackup {
 
     pub(super) fn receive(
         &self,
-        at: Node,
+        at: Participant,
         message: Message,
         exchange: &mut Exchange,
         context: &mut PolicyContext,
     ) {
         match (at, message) {
-            (Node::Replica(_), Message::CaughtUp) if exchange.kind == ExchangeKind::Write => {
+            (Participant::Replica(_), Message::CaughtUp)
+                if exchange.kind == ExchangeKind::Write =>
+            {
                 self.write(exchange, context);
             }
-            (Node::Replica(_), Message::CaughtUp) => self.read(exchange, context),
-            (Node::Replica(replica), message) => {
+            (Participant::Replica(_), Message::CaughtUp) => self.read(exchange, context),
+            (Participant::Replica(replica), message) => {
                 answer(replica, message, exchange, context);
                 self.fan_out.forward(
                     self.primary(context.placement),
@@ -255,7 +261,7 @@ impl PrimaryBackup {
                     context,
                 );
             }
-            (Node::Coordinator, message) => {
+            (Participant::Coordinator, message) => {
                 exchange.responses += u16::from(!matches!(message, Message::Timer(_)));
                 let needed = match self.needed {
                     // Silent backups count as down.
@@ -271,7 +277,7 @@ impl PrimaryBackup {
 
     /// Whether fewer backups than the minimum are known to be available for a write.
     pub(super) fn is_known_unreachable(&self, exchange: &Exchange, placement: &Placement) -> bool {
-        let is_up = |backup: &u16| !placement.is_known_down(exchange.coordinator, *backup);
+        let is_up = |backup: &ReplicaIx| !placement.is_known_down(exchange.coordinator, *backup);
         let Needed::AllUp { at_least } = self.needed else {
             return false;
         };
@@ -284,7 +290,8 @@ impl PrimaryBackup {
         match self.needed {
             Needed::Exactly(needed) => needed,
             Needed::AllUp { at_least } => {
-                let is_down = |backup: &u16| placement.is_known_down(exchange.coordinator, *backup);
+                let is_down =
+                    |backup: &ReplicaIx| placement.is_known_down(exchange.coordinator, *backup);
                 let up = self
                     .backups(placement)
                     .filter(|backup| !is_down(backup))
@@ -332,8 +339,8 @@ impl PrimaryBackup {
             relays: matches!(self.fan_out, FanOut::Tree(_)),
             election: self.promote_after.map(|timeout| Election {
                 timeout,
-                voters: 0,
-                electable: u64::MAX,
+                voters: ReplicaSet::EMPTY,
+                electable: ReplicaSet::FULL,
                 lease: None,
             }),
             ..Capabilities::DEFAULT
@@ -345,7 +352,7 @@ impl PrimaryBackup {
         &self,
         exchange: &Exchange,
         placement: &Placement,
-        mut ask: impl FnMut(u16),
+        mut ask: impl FnMut(ReplicaIx),
     ) -> u16 {
         ask(self.reader(exchange, placement));
         1
@@ -364,10 +371,10 @@ impl PrimaryBackup {
         exchange: &Exchange,
         placement: &Placement,
         write: &mut IsolatedWrite,
-        mut round_trip: impl FnMut(u16) -> RoundTrip,
+        mut round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
     ) {
         write.begin();
-        write.applied[usize::from(self.primary)] = Time::ZERO;
+        write.applied[self.primary] = Time::ZERO;
         for backup in self.backups(placement) {
             let lag = super::fan_out::lag(self.lag.as_ref(), exchange, backup);
             write.store(backup, round_trip(backup).delayed(lag));
@@ -377,16 +384,18 @@ impl PrimaryBackup {
         }
     }
 
-    fn primary(&self, placement: &Placement) -> u16 {
+    fn primary(&self, placement: &Placement) -> ReplicaIx {
         placement.leader.unwrap_or(self.primary)
     }
 
-    fn backups(&self, placement: &Placement) -> impl Iterator<Item = u16> + use<> {
+    fn backups(&self, placement: &Placement) -> impl Iterator<Item = ReplicaIx> + use<> {
         let primary = self.primary(placement);
-        (0..placement.count()).filter(move |&replica| replica != primary)
+        placement
+            .replicas()
+            .filter(move |&replica| replica != primary)
     }
 
-    fn reader(&self, exchange: &Exchange, placement: &Placement) -> u16 {
+    fn reader(&self, exchange: &Exchange, placement: &Placement) -> ReplicaIx {
         match self.read_from {
             ReadFrom::Nearest => placement.nearest_to(exchange.coordinator),
             ReadFrom::Primary => self.primary(placement),

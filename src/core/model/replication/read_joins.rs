@@ -11,9 +11,9 @@ const FIRST_TEMPORARY: u32 = 1 << 30;
 
 /// The joins of one read; empty if replicas do not merge.
 #[derive(Debug, Default)]
-pub struct Joins(Vec<(Vec<u32>, bool)>);
+pub struct ReadJoins(Vec<(Vec<u32>, bool)>);
 
-impl Joins {
+impl ReadJoins {
     fn state<'a>(&'a self, states: &'a States, version: Version) -> State<'a> {
         match version.number().checked_sub(FIRST_TEMPORARY) {
             None => states.state(version),

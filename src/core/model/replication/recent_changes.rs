@@ -3,14 +3,14 @@
 
 use std::collections::VecDeque;
 
-use crate::base::{KeyId, Span, Time, Version};
+use crate::base::{KeyId, ReplicaIx, Span, Time, Version};
 
 /// A replica has stored another version.
 #[derive(Clone, Copy, Debug)]
 struct Change {
     at: Time,
     key: KeyId,
-    replica: u16,
+    replica: ReplicaIx,
     /// The version that the replica had until then.
     before: Version,
     /// Whether reads of the same instant may have come before.
@@ -32,7 +32,7 @@ impl RecentChanges {
     }
 
     #[inline]
-    pub(super) fn record(&mut self, at: Time, key: KeyId, replica: u16, before: Version) {
+    pub(super) fn record(&mut self, at: Time, key: KeyId, replica: ReplicaIx, before: Version) {
         if let Some(longest_read) = self.longest_read {
             while self
                 .changes
@@ -62,7 +62,7 @@ impl RecentChanges {
 
     /// Whether a replica has changed its version of a key at this instant, perhaps after reads.
     #[inline]
-    pub fn is_late(&self, replica: u16, key: KeyId, at: Time) -> bool {
+    pub fn is_late(&self, replica: ReplicaIx, key: KeyId, at: Time) -> bool {
         let mut changes = self
             .changes
             .iter()
@@ -75,7 +75,7 @@ impl RecentChanges {
 
     /// The version that a replica had at a moment; `None` if it has not changed since.
     #[inline]
-    pub(super) fn version_at(&self, replica: u16, key: KeyId, at: Time) -> Option<Version> {
+    pub(super) fn version_at(&self, replica: ReplicaIx, key: KeyId, at: Time) -> Option<Version> {
         let later = self
             .changes
             .iter()

@@ -5,15 +5,15 @@ use serde::Deserialize;
 
 use super::capabilities::Capabilities;
 use super::context::PolicyContext;
-use super::effect::{Message, Node};
+use super::effect::{Message, Participant};
 use super::exchange::{Exchange, ExchangeKind};
 use super::fan_out::FanOut;
-use super::isolated::{IsolatedWrite, RoundTrip};
-use super::names::Names;
+use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
+use super::names::KnownNames;
 use super::quorum::Coordinator;
 use super::replicas::{ConfigError, Placement};
 use crate::base::math::log2;
-use crate::base::{KeyId, LocationIx, Span};
+use crate::base::{KeyId, LocationIx, ReplicaIx, Span};
 use crate::dist::Dist;
 use crate::stats::HedgeAfter;
 
@@ -43,7 +43,7 @@ macro_rules! registry {
             pub fn resolve(
                 &self,
                 placement: &Placement,
-                names: &Names,
+                names: &KnownNames,
             ) -> Result<Policy, ConfigError> {
                 Ok(match self {
                     $(ReplicationSpec::$policy(spec) => Policy::$policy($policy::new(spec, placement, names)?),)*
@@ -68,7 +68,7 @@ macro_rules! registry {
             }
 
             /// Handles a message that arrives at `at`.
-            pub fn receive(&self, at: Node, message: Message, exchange: &mut Exchange, context: &mut PolicyContext) {
+            pub fn receive(&self, at: Participant, message: Message, exchange: &mut Exchange, context: &mut PolicyContext) {
                 match self {
                     $(Policy::$policy(policy) => policy.receive(at, message, exchange, context),)*
                 }
@@ -84,7 +84,7 @@ macro_rules! registry {
             /// Calls `ask` for each replica that a read contacts. Returns the number of responses
             /// it waits for, 1 or more.
             #[inline]
-            pub fn asked(&self, exchange: &Exchange, placement: &Placement, ask: impl FnMut(u16)) -> u16 {
+            pub fn asked(&self, exchange: &Exchange, placement: &Placement, ask: impl FnMut(ReplicaIx)) -> u16 {
                 match self {
                     $(Policy::$policy(policy) => policy.asked(exchange, placement, ask),)*
                 }
@@ -110,7 +110,7 @@ macro_rules! registry {
                 exchange: &Exchange,
                 placement: &Placement,
                 write: &mut IsolatedWrite,
-                round_trip: impl FnMut(u16) -> RoundTrip,
+                round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
             ) {
                 match self {
                     $(Policy::$isolated(policy) => policy.isolated_write(exchange, placement, write, round_trip),)*
@@ -138,12 +138,12 @@ impl ReplicationSpec {
 
 impl Policy {
     /// The current leader, if any.
-    pub fn leader(&self, placement: &Placement) -> Option<u16> {
+    pub fn leader(&self, placement: &Placement) -> Option<ReplicaIx> {
         placement.leader.or(self.capabilities().leader)
     }
 
     /// Whether two replicas send each other writes while all are up.
-    pub fn exchange_writes(&self, a: u16, b: u16, placement: &Placement) -> bool {
+    pub fn exchange_writes(&self, a: ReplicaIx, b: ReplicaIx, placement: &Placement) -> bool {
         match self {
             Policy::Stores(_) => false,
             _ if self.capabilities().relays => true,
@@ -162,7 +162,7 @@ impl Policy {
     }
 
     /// The replicas that a leader asks to confirm its leadership; none without a leader.
-    pub fn confirming_voters(&self, placement: &Placement) -> impl Iterator<Item = u16> {
+    pub fn confirming_voters(&self, placement: &Placement) -> impl Iterator<Item = ReplicaIx> {
         let consensus = if let Policy::Consensus(consensus) = self {
             Some(consensus)
         } else {
@@ -244,7 +244,7 @@ impl Policy {
     }
 
     /// Whether a replica may store a key.
-    pub fn stores(&self, replica: u16, key: KeyId, placement: &Placement) -> bool {
+    pub fn stores(&self, replica: ReplicaIx, key: KeyId, placement: &Placement) -> bool {
         if let Policy::Quorum(quorum) = self {
             quorum.stores(replica, key, placement)
         } else {
@@ -254,8 +254,8 @@ impl Policy {
 
     /// The number of replicas that may store a key.
     pub fn copies(&self, placement: &Placement) -> u16 {
-        let stores_key = |&replica: &u16| self.stores(replica, KeyId(0), placement);
-        (0..placement.count()).filter(stores_key).count() as u16
+        let stores_key = |&replica: &ReplicaIx| self.stores(replica, KeyId(0), placement);
+        placement.replicas().filter(stores_key).count() as u16
     }
 
     /// Whether the latencies of earlier reads determine when a coordinator hedges a read.
@@ -269,14 +269,17 @@ impl Policy {
         matches!(self, Policy::Quorum(quorum) if quorum.hints.as_ref().is_some_and(|hints| hints.rate.is_some()))
     }
 
-    /// The replicas that a read contacts, in the coordinator's order of preference, and the number
-    /// of responses it waits for.
-    pub fn read_plan(&self, exchange: &Exchange, placement: &Placement) -> (Vec<u16>, u16) {
+    /// The replicas that a read contacts, in the coordinator's order of preference.
+    pub fn asked_by_preference(
+        &self,
+        exchange: &Exchange,
+        placement: &Placement,
+    ) -> Vec<ReplicaIx> {
         let mut replicas = Vec::new();
-        let awaited = self.asked(exchange, placement, |replica| replicas.push(replica));
+        self.asked(exchange, placement, |replica| replicas.push(replica));
         let preferred = &placement.nearest[exchange.coordinator];
         replicas.sort_by_key(|replica| preferred.iter().position(|p| p == replica));
-        (replicas, awaited)
+        replicas
     }
 }
 

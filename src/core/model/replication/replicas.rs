@@ -6,9 +6,9 @@ use rustc_hash::FxHashMap;
 
 use super::arrivals::Arrivals;
 use super::expirations::Expirations;
-use super::merged_states::{ReplacedWrites, States};
+use super::merged_states::{MergingWrite, States};
 use super::recent_changes::RecentChanges;
-use crate::base::{KeyId, KeySet, LocationIx, Time, Version};
+use crate::base::{KeyId, KeySet, LocationIx, ReplicaIx, Time, Version};
 
 /// Locations of a namespace's replicas, and the order in which each location prefers them.
 #[derive(Clone, Debug)]
@@ -16,18 +16,18 @@ pub struct Placement {
     /// The location of each replica.
     pub at: Vec<LocationIx>,
     /// For each location of the scenario: the replicas, nearest first.
-    pub nearest: Vec<Vec<u16>>,
+    pub nearest: Vec<Vec<ReplicaIx>>,
     /// For each location of the scenario and each replica: the time since which the location has
     /// known the replica to be down or unreachable; [`Time::NEVER`] if it is available. Empty while
     /// all replicas are up.
     pub down_since: Vec<Vec<Time>>,
     /// The current leader, if the policy has one and it is no longer the initial leader.
-    pub leader: Option<u16>,
+    pub leader: Option<ReplicaIx>,
 }
 
 impl Placement {
     /// All replicas are up, and the initial leader leads.
-    pub fn new(at: Vec<LocationIx>, nearest: Vec<Vec<u16>>) -> Placement {
+    pub fn new(at: Vec<LocationIx>, nearest: Vec<Vec<ReplicaIx>>) -> Placement {
         Placement {
             at,
             nearest,
@@ -41,21 +41,27 @@ impl Placement {
         self.at.len() as u16
     }
 
+    /// All replicas, in the order of the scenario.
+    #[inline]
+    pub fn replicas(&self) -> impl Iterator<Item = ReplicaIx> + Clone + use<> {
+        (0..self.count()).map(ReplicaIx)
+    }
+
     /// The replica nearest to a location.
-    pub fn nearest_to(&self, location: LocationIx) -> u16 {
+    pub fn nearest_to(&self, location: LocationIx) -> ReplicaIx {
         self.nearest[location][0]
     }
 
     /// The time since which a location has known a replica to be down or unreachable;
     /// [`Time::NEVER`] if it is available.
-    pub fn down_since(&self, location: LocationIx, replica: u16) -> Time {
+    pub fn down_since(&self, location: LocationIx, replica: ReplicaIx) -> Time {
         self.down_since
             .get(location.index())
-            .map_or(Time::NEVER, |since| since[usize::from(replica)])
+            .map_or(Time::NEVER, |since| since[replica])
     }
 
     /// Whether a location knows that a replica is down or unreachable.
-    pub fn is_known_down(&self, location: LocationIx, replica: u16) -> bool {
+    pub fn is_known_down(&self, location: LocationIx, replica: ReplicaIx) -> bool {
         self.down_since(location, replica) != Time::NEVER
     }
 }
@@ -63,8 +69,8 @@ impl Placement {
 /// An invalid parameter of a replication policy.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ConfigError {
-    /// The name of the parameter in the scenario.
-    pub field: &'static str,
+    /// The name of the parameter in the scenario; `None` if the policy as a whole is wrong.
+    pub field: Option<&'static str>,
     /// The problem and the valid values.
     pub problem: String,
 }
@@ -72,7 +78,7 @@ pub struct ConfigError {
 impl ConfigError {
     pub(super) fn new(field: &'static str, problem: impl Into<String>) -> ConfigError {
         ConfigError {
-            field,
+            field: Some(field).filter(|field| !field.is_empty()),
             problem: problem.into(),
         }
     }
@@ -111,7 +117,7 @@ pub struct Applied {
     /// The key.
     pub key: KeyId,
     /// The replica.
-    pub replica: u16,
+    pub replica: ReplicaIx,
     /// The version that the replica stores afterwards.
     pub held: Version,
     /// The time.
@@ -180,7 +186,7 @@ impl Replicas {
     }
 
     /// Whether replicas merge concurrent writes. Versions of a key are then only partially ordered.
-    pub fn merge(&self) -> bool {
+    pub fn merges(&self) -> bool {
         self.states().is_some()
     }
 
@@ -225,13 +231,7 @@ impl Replicas {
     ///
     /// # Panics
     /// Replicas do not merge.
-    pub fn write(
-        &mut self,
-        replica: u16,
-        key: KeyId,
-        context: ReplacedWrites,
-        absent: bool,
-    ) -> Version {
+    pub fn write(&mut self, replica: ReplicaIx, key: KeyId, write: MergingWrite) -> Version {
         let Replicas::Live(CurrentVersions {
             count,
             held,
@@ -241,8 +241,8 @@ impl Replicas {
         else {
             panic!("only merging replicas create versions")
         };
-        let held = &mut held[key.index() * *count + usize::from(replica)];
-        *held = states.write(*held, usize::from(replica), context, absent);
+        let held = &mut held[key.index() * *count + replica.index()];
+        *held = states.write(*held, replica.index(), write.replaces, write.is_delete);
         *held
     }
 
@@ -252,8 +252,8 @@ impl Replicas {
             Replicas::Live(live) => live.count as u16,
             Replicas::Past(past) => past.replicas.len() as u16,
         };
-        let first = self.version_at(0, key, Time::NEVER);
-        (1..count).fold(first, |all, replica| {
+        let first = self.version_at(ReplicaIx(0), key, Time::NEVER);
+        (1..count).map(ReplicaIx).fold(first, |all, replica| {
             let held = self.version_at(replica, key, Time::NEVER);
             self.join(key, all, held)
         })
@@ -293,7 +293,7 @@ impl Replicas {
     /// The version that a replica returns to a read at `now`: the stored version, or "not found"
     /// after its expiry.
     #[inline]
-    pub fn read(&self, replica: u16, key: KeyId, now: Time) -> Version {
+    pub fn read(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
         self.expirations()
             .found(key, self.version_at(replica, key, now), now)
     }
@@ -319,13 +319,13 @@ impl Replicas {
     }
 
     /// The version that a replica stores at `now`.
-    pub fn version_at(&self, replica: u16, key: KeyId, now: Time) -> Version {
+    pub fn version_at(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
         match self {
             Replicas::Live(live) => match live.recent.version_at(replica, key, now) {
-                None => live.held[key.index() * live.count + usize::from(replica)],
+                None => live.held[key.index() * live.count + replica.index()],
                 Some(earlier) => earlier,
             },
-            Replicas::Past(past) => past.version_at(usize::from(replica), key, now),
+            Replicas::Past(past) => past.version_at(replica.index(), key, now),
         }
     }
 
@@ -334,11 +334,17 @@ impl Replicas {
     ///
     /// # Panics
     /// The replicas are a recorded history.
-    pub fn store(&mut self, replica: u16, key: KeyId, version: Version, now: Time) -> Version {
+    pub fn store(
+        &mut self,
+        replica: ReplicaIx,
+        key: KeyId,
+        version: Version,
+        now: Time,
+    ) -> Version {
         let Replicas::Live(live) = self else {
             panic!("a recorded history is read-only")
         };
-        let held = &mut live.held[key.index() * live.count + usize::from(replica)];
+        let held = &mut live.held[key.index() * live.count + replica.index()];
         let before = *held;
         *held = match (&mut live.states, &live.arrivals) {
             (Some(states), _) => states.join(key, *held, version),
@@ -361,12 +367,12 @@ impl Replicas {
     ///
     /// # Panics
     /// The replicas are a recorded history.
-    pub fn replace(&mut self, replica: u16, key: KeyId, version: Version) -> Version {
+    pub fn replace(&mut self, replica: ReplicaIx, key: KeyId, version: Version) -> Version {
         let Replicas::Live(live) = self else {
             panic!("a recorded history is read-only")
         };
         std::mem::replace(
-            &mut live.held[key.index() * live.count + usize::from(replica)],
+            &mut live.held[key.index() * live.count + replica.index()],
             version,
         )
     }
@@ -393,13 +399,13 @@ impl Replicas {
 
     /// Loads the memory that a read of a key at a replica will need. The code has no branches that
     /// depend on loaded data, so the processor can overlap the loads for many keys.
-    pub fn prefetch(&self, replica: u16, key: KeyId) -> u64 {
+    pub fn prefetch(&self, replica: ReplicaIx, key: KeyId) -> u64 {
         match self {
-            Replicas::Live(live) => live.held[key.index() * live.count + usize::from(replica)]
+            Replicas::Live(live) => live.held[key.index() * live.count + replica.index()]
                 .number()
                 .into(),
             Replicas::Past(past) => {
-                let Steps { starts, steps } = &past.replicas[usize::from(replica)];
+                let Steps { starts, steps } = &past.replicas[replica];
                 let index = starts[past.written.rank_or_zero(key)] as usize;
                 steps.get(index).map_or(0, |(time, _)| time.ordinal())
             }
@@ -419,6 +425,7 @@ impl VersionHistory {
     ) -> VersionHistory {
         let steps_of = |replica| applied.iter().filter(move |step| step.replica == replica);
         let replicas = (0..count)
+            .map(ReplicaIx)
             .map(|replica| Steps::new(&written, steps_of(replica)))
             .collect();
         let is_absent = |key: KeyId| initial[key].is_absent();

@@ -6,11 +6,11 @@ use serde::Deserialize;
 
 use super::capabilities::{Capabilities, ReadPath};
 use super::context::PolicyContext;
-use super::effect::{Message, Node};
+use super::effect::{Message, Participant};
 use super::exchange::{Exchange, ExchangeKind};
-use super::names::Names;
+use super::names::KnownNames;
 use super::replicas::{ConfigError, Placement};
-use crate::base::LocationIx;
+use crate::base::{LocationIx, ReplicaIx};
 
 /// A single replica; the namespace must list exactly one location.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -25,7 +25,7 @@ impl Single {
     pub(super) fn new(
         _: &SingleSpec,
         placement: &Placement,
-        _: &Names,
+        _: &KnownNames,
     ) -> Result<Single, ConfigError> {
         match placement.count() {
             1 => Ok(Single),
@@ -48,12 +48,19 @@ impl Single {
 
     pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
         if exchange.kind == ExchangeKind::Read {
-            return context.reply_stored(0, exchange.key);
+            return context.reply_stored(ReplicaIx(0), exchange.key);
         }
-        context.write_locally(0, exchange);
+        context.write_locally(ReplicaIx(0), exchange);
     }
 
-    pub(super) fn receive(&self, _: Node, _: Message, _: &mut Exchange, _: &mut PolicyContext) {}
+    pub(super) fn receive(
+        &self,
+        _: Participant,
+        _: Message,
+        _: &mut Exchange,
+        _: &mut PolicyContext,
+    ) {
+    }
 
     pub(super) fn capabilities(&self) -> Capabilities {
         Capabilities {
@@ -65,8 +72,8 @@ impl Single {
     }
 
     #[inline]
-    pub(super) fn asked(&self, _: &Exchange, _: &Placement, mut ask: impl FnMut(u16)) -> u16 {
-        ask(0);
+    pub(super) fn asked(&self, _: &Exchange, _: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+        ask(ReplicaIx(0));
         1
     }
 }

@@ -8,12 +8,12 @@ use serde::Deserialize;
 
 use super::capabilities::{Capabilities, Coupling};
 use super::context::{PolicyContext, acknowledge, answer};
-use super::effect::{Delivery, Effect, Message, Node};
+use super::effect::{Delivery, Effect, Message, Participant};
 use super::exchange::{Exchange, ExchangeKind, bit};
-use super::isolated::{IsolatedWrite, RoundTrip};
-use super::names::Names;
+use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
+use super::names::KnownNames;
 use super::replicas::{ConfigError, Placement};
-use crate::base::{LocationIx, Probability, RngStream, Span, Time};
+use crate::base::{LocationIx, Probability, ReplicaIx, RngStream, Span, Time};
 use crate::dist::Dist;
 
 /// Central stores; the namespace's replicas are the stores.
@@ -81,7 +81,7 @@ impl Stores {
     pub(super) fn new(
         spec: &StoresSpec,
         placement: &Placement,
-        _: &Names,
+        _: &KnownNames,
     ) -> Result<Stores, ConfigError> {
         let n = placement.count();
         let needed = match spec.ack {
@@ -126,17 +126,17 @@ impl Stores {
             ExchangeKind::Read => {
                 let send_read = |store| {
                     effects.push(Effect::send(
-                        Node::Coordinator,
-                        Node::Replica(store),
+                        Participant::Coordinator,
+                        Participant::Replica(store),
                         Message::Read,
                     ));
                 };
                 self.asked(exchange, placement, send_read);
             }
             ExchangeKind::Write => {
-                effects.extend((0..placement.count()).map(|store| Effect::Send {
-                    from: Node::Coordinator,
-                    to: Node::Replica(store),
+                effects.extend(placement.replicas().map(|store| Effect::Send {
+                    from: Participant::Coordinator,
+                    to: Participant::Replica(store),
                     message: Message::Store,
                     extra_delay: self.repair_delay(exchange, store, now, rng_stream),
                     delivery: Delivery::Independent,
@@ -147,15 +147,15 @@ impl Stores {
 
     pub(super) fn receive(
         &self,
-        at: Node,
+        at: Participant,
         message: Message,
         exchange: &mut Exchange,
         context: &mut PolicyContext,
     ) {
         match (at, message) {
-            (Node::Replica(store), message) => answer(store, message, exchange, context),
+            (Participant::Replica(store), message) => answer(store, message, exchange, context),
             (
-                Node::Coordinator,
+                Participant::Coordinator,
                 Message::ReadReply {
                     by,
                     version,
@@ -169,8 +169,8 @@ impl Stores {
                     send_to_stale(exchange, context);
                 }
             }
-            (Node::Coordinator, _) if exchange.kind == ExchangeKind::Read => {}
-            (Node::Coordinator, _) => acknowledge(exchange, self.needed, context),
+            (Participant::Coordinator, _) if exchange.kind == ExchangeKind::Read => {}
+            (Participant::Coordinator, _) => acknowledge(exchange, self.needed, context),
         }
     }
 
@@ -196,10 +196,10 @@ impl Stores {
         &self,
         exchange: &Exchange,
         placement: &Placement,
-        mut ask: impl FnMut(u16),
+        mut ask: impl FnMut(ReplicaIx),
     ) -> u16 {
         match self.read {
-            StoreRead::Race => (0..placement.count()).for_each(ask),
+            StoreRead::Race => placement.replicas().for_each(ask),
             StoreRead::Nearest => ask(placement.nearest_to(exchange.coordinator)),
         }
         1
@@ -217,10 +217,10 @@ impl Stores {
         exchange: &Exchange,
         placement: &Placement,
         write: &mut IsolatedWrite,
-        mut round_trip: impl FnMut(u16) -> RoundTrip,
+        mut round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
     ) {
         write.begin();
-        for store in 0..placement.count() {
+        for store in placement.replicas() {
             let repair_delay = self.repair_delay(exchange, store, Time::ZERO, exchange.rng_stream);
             write.store(store, round_trip(store).delayed(repair_delay));
         }
@@ -231,14 +231,14 @@ impl Stores {
     fn repair_delay(
         &self,
         exchange: &Exchange,
-        store: u16,
+        store: ReplicaIx,
         now: Time,
         namespace: RngStream,
     ) -> Span {
         let Some(repair) = &self.repair else {
             return Span::ZERO;
         };
-        let rng_stream = exchange.rng_stream.substream(u64::from(store));
+        let rng_stream = exchange.rng_stream.substream(u64::from(store.0));
         if !repair.missed.occurs(rng_stream.bits()) {
             return Span::ZERO;
         }
@@ -276,8 +276,17 @@ fn check(repair: &Repair, read: StoreRead, stores: u16) -> Result<(), ConfigErro
 /// Sends the newest version found by a read to the stores that returned older ones.
 fn send_to_stale(exchange: &mut Exchange, context: &mut PolicyContext) {
     let stale = exchange.responded & !exchange.up_to_date;
-    let stale_stores = (0..context.placement.count()).filter(|&store| stale & bit(store) != 0);
-    let send = |store| Effect::send(Node::Coordinator, Node::Replica(store), Message::Store);
+    let stale_stores = context
+        .placement
+        .replicas()
+        .filter(|&store| stale & bit(store) != 0);
+    let send = |store| {
+        Effect::send(
+            Participant::Coordinator,
+            Participant::Replica(store),
+            Message::Store,
+        )
+    };
     context.effects.extend(stale_stores.map(send));
     exchange.up_to_date |= stale;
 }

@@ -316,7 +316,7 @@ pub(super) fn replicas_asked(namespace: &Namespace, from: LocationIx) -> Vec<Ask
         let stream = RngStream::of_trial(0, draw);
         let exchange = Exchange::new(KeyId(draw), ExchangeKind::Read, coordinator, stream);
         policy.asked(&exchange, placement, |replica| {
-            replicas[usize::from(replica)].requests_per_read += 1.0 / f64::from(REPLICA_DRAWS);
+            replicas[replica].requests_per_read += 1.0 / f64::from(REPLICA_DRAWS);
         });
     }
 

@@ -14,16 +14,23 @@ pub use spec::{ConsensusRead, ConsensusSpec};
 use super::bounds::{self, Bounds};
 use super::capabilities::{Capabilities, Coupling, Election, ReadPath};
 use super::context::PolicyContext;
-use super::effect::{Delivery, Effect, Message, Node, Timer};
+use super::effect::{Delivery, Effect, Message, Participant, Timer};
 use super::exchange::{Exchange, ExchangeKind, bit};
-use super::names::Names;
+use super::names::KnownNames;
 use super::replicas::{ConfigError, Placement};
-use crate::base::{LocationIx, Span};
+use crate::base::{LocationIx, ReplicaIx, Span};
+
+fn members(bits: u64) -> super::ReplicaSet {
+    (0..64)
+        .map(ReplicaIx)
+        .filter(|&replica| bits & bit(replica) != 0)
+        .collect()
+}
 
 /// A checked consensus policy.
 #[derive(Clone, Debug)]
 pub struct Consensus {
-    leader: u16,
+    leader: ReplicaIx,
     /// Bit sets of replicas.
     witnesses: u64,
     voters: u64,
@@ -34,7 +41,7 @@ impl Consensus {
     pub(super) fn new(
         spec: &ConsensusSpec,
         placement: &Placement,
-        names: &Names,
+        names: &KnownNames,
     ) -> Result<Consensus, ConfigError> {
         let count = placement.count();
         if count > 64 {
@@ -45,7 +52,7 @@ impl Consensus {
         let replica_at = |field, name: &String| {
             let at = (names.location)(name);
             let replica = placement.at.iter().position(|&replica| Some(replica) == at);
-            replica.map(|replica| replica as u16).ok_or_else(|| {
+            replica.map(ReplicaIx::from_position).ok_or_else(|| {
                 ConfigError::new(
                     field,
                     format!("`{name}` is not one of the namespace's replicas"),
@@ -130,7 +137,7 @@ impl Consensus {
             ) => self.nearest_reader(location, placement),
             _ => self.leader(placement),
         };
-        placement.at[usize::from(replica)]
+        placement.at[replica]
     }
 
     pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
@@ -160,23 +167,25 @@ impl Consensus {
                 self.count_confirmation(exchange, context);
             }
             ConsensusRead::Follower => {
-                let leader = Node::Replica(self.leader(context.placement));
-                context
-                    .effects
-                    .push(Effect::send(Node::Coordinator, leader, Message::ReadIndex));
+                let leader = Participant::Replica(self.leader(context.placement));
+                context.effects.push(Effect::send(
+                    Participant::Coordinator,
+                    leader,
+                    Message::ReadIndex,
+                ));
             }
         }
     }
 
     pub(super) fn receive(
         &self,
-        at: Node,
+        at: Participant,
         message: Message,
         exchange: &mut Exchange,
         context: &mut PolicyContext,
     ) {
         match (at, message) {
-            (Node::Replica(replica), message) => {
+            (Participant::Replica(replica), message) => {
                 self.at_replica(replica, message, exchange, context);
             }
             (_, Message::ReadIndexReply(version)) => {
@@ -197,15 +206,15 @@ impl Consensus {
 
     fn at_replica(
         &self,
-        replica: u16,
+        replica: ReplicaIx,
         message: Message,
         exchange: &mut Exchange,
         context: &mut PolicyContext,
     ) {
-        let from = Node::Replica(replica);
+        let from = Participant::Replica(replica);
         let reply = |message, delivery| Effect::Send {
             from,
-            to: Node::Coordinator,
+            to: Participant::Coordinator,
             message,
             extra_delay: Span::ZERO,
             delivery,
@@ -245,7 +254,13 @@ impl Consensus {
     }
 
     /// Answers with the version committed `age` ago, as soon as the replica has it.
-    fn read_past(&self, replica: u16, age: Span, exchange: &Exchange, context: &mut PolicyContext) {
+    fn read_past(
+        &self,
+        replica: ReplicaIx,
+        age: Span,
+        exchange: &Exchange,
+        context: &mut PolicyContext,
+    ) {
         let version = context
             .replicas
             .newest_at(exchange.key, context.now.before(age));
@@ -275,7 +290,7 @@ impl Consensus {
             Span::ZERO => self.commit(exchange, context),
             after => {
                 context.effects.push(Effect::StartTimer {
-                    at: Node::Coordinator,
+                    at: Participant::Coordinator,
                     after,
                     timer: Timer::WaitOver,
                 });
@@ -291,10 +306,13 @@ impl Consensus {
             version: exchange.version,
             read_at: context.now,
         });
-        let others = (0..context.placement.count()).filter(|&replica| replica != leader);
+        let others = context
+            .placement
+            .replicas()
+            .filter(|&replica| replica != leader);
         context.effects.extend(others.map(|replica| Effect::Send {
-            from: Node::Coordinator,
-            to: Node::Replica(replica),
+            from: Participant::Coordinator,
+            to: Participant::Replica(replica),
             message: Message::Apply,
             extra_delay: self.spec.commit_notice,
             delivery: Delivery::InOrder,
@@ -310,14 +328,21 @@ impl Consensus {
     }
 
     /// The voters except the leader.
-    pub(super) fn other_voters(&self, placement: &Placement) -> impl Iterator<Item = u16> + use<> {
+    pub(super) fn other_voters(
+        &self,
+        placement: &Placement,
+    ) -> impl Iterator<Item = ReplicaIx> + use<> {
         let (leader, voters) = (self.leader(placement), self.voters);
-        (0..placement.count()).filter(move |&voter| voter != leader && voters >> voter & 1 == 1)
+        placement
+            .replicas()
+            .filter(move |&voter| voter != leader && voters >> voter.0 & 1 == 1)
     }
 
     fn send_to_voters(&self, message: Message, delivery: Delivery, context: &mut PolicyContext) {
-        let (from, extra_delay) = (Node::Coordinator, Span::ZERO);
-        let others = self.other_voters(context.placement).map(Node::Replica);
+        let (from, extra_delay) = (Participant::Coordinator, Span::ZERO);
+        let others = self
+            .other_voters(context.placement)
+            .map(Participant::Replica);
         context.effects.extend(others.map(|to| Effect::Send {
             from,
             to,
@@ -331,17 +356,17 @@ impl Consensus {
         self.voters.count_ones() as u16 / 2 + 1
     }
 
-    fn leader(&self, placement: &Placement) -> u16 {
+    fn leader(&self, placement: &Placement) -> ReplicaIx {
         placement.leader.unwrap_or(self.leader)
     }
 
     fn is_led_by(&self, coordinator: LocationIx, placement: &Placement) -> bool {
-        placement.at[usize::from(self.leader(placement))] == coordinator
+        placement.at[self.leader(placement)] == coordinator
     }
 
-    fn nearest_reader(&self, location: LocationIx, placement: &Placement) -> u16 {
+    fn nearest_reader(&self, location: LocationIx, placement: &Placement) -> ReplicaIx {
         let nearest = placement.nearest[location].iter();
-        let can_read = |replica: &&u16| self.witnesses & bit(**replica) == 0;
+        let can_read = |replica: &&ReplicaIx| self.witnesses & bit(**replica) == 0;
         nearest
             .copied()
             .find(|replica| can_read(&replica))
@@ -349,7 +374,7 @@ impl Consensus {
     }
 
     /// The replica that answers a read at this coordinator.
-    fn reader(&self, exchange: &Exchange, placement: &Placement) -> u16 {
+    fn reader(&self, exchange: &Exchange, placement: &Placement) -> ReplicaIx {
         match self.spec.reads {
             ConsensusRead::Lease | ConsensusRead::ReadIndex | ConsensusRead::Log => {
                 self.leader(placement)
@@ -390,8 +415,8 @@ impl Consensus {
             resends_missed: true,
             election: Some(Election {
                 timeout: self.spec.election_timeout,
-                voters: self.voters,
-                electable: self.voters & !self.witnesses,
+                voters: members(self.voters),
+                electable: members(self.voters & !self.witnesses),
                 lease: match self.spec.reads {
                     ConsensusRead::Lease | ConsensusRead::Follower => {
                         Some(self.spec.lease.unwrap_or(self.spec.election_timeout))
@@ -408,7 +433,7 @@ impl Consensus {
         &self,
         exchange: &Exchange,
         placement: &Placement,
-        mut ask: impl FnMut(u16),
+        mut ask: impl FnMut(ReplicaIx),
     ) -> u16 {
         ask(self.reader(exchange, placement));
         1

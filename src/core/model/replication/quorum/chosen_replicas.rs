@@ -3,9 +3,9 @@
 use rand::RngExt;
 
 use super::{Quorum, ReadsTo, regions, send};
-use crate::base::{KeyId, LocationIx};
+use crate::base::{KeyId, LocationIx, ReplicaIx};
 use crate::model::replication::context::PolicyContext;
-use crate::model::replication::effect::{Message, Node};
+use crate::model::replication::effect::{Message, Participant};
 use crate::model::replication::exchange::{Exchange, bit};
 use crate::model::replication::homes::Homes;
 use crate::model::replication::replicas::Placement;
@@ -16,7 +16,7 @@ impl Quorum {
         &self,
         exchange: &Exchange,
         placement: &Placement,
-        ask: impl FnMut(u16),
+        ask: impl FnMut(ReplicaIx),
     ) -> u16 {
         match (
             self.reads_to,
@@ -48,7 +48,7 @@ impl Quorum {
         &self,
         exchange: &Exchange,
         placement: &Placement,
-    ) -> impl Iterator<Item = u16> + Clone {
+    ) -> impl Iterator<Item = ReplicaIx> + Clone {
         let homes = self.homes(exchange.key, placement);
         let region = self.region_of(exchange.coordinator, placement);
         let nearest = placement.nearest[exchange.coordinator].iter().copied();
@@ -70,7 +70,7 @@ impl Quorum {
     /// Whether a replica may store a key.
     pub(in crate::model::replication) fn stores(
         &self,
-        replica: u16,
+        replica: ReplicaIx,
         key: KeyId,
         placement: &Placement,
     ) -> bool {
@@ -90,10 +90,10 @@ impl Quorum {
     /// be down.
     pub(super) fn home_or_stand_in(
         &self,
-        home: u16,
+        home: ReplicaIx,
         exchange: &Exchange,
         placement: &Placement,
-    ) -> u16 {
+    ) -> ReplicaIx {
         if self.sloppy && placement.is_known_down(exchange.coordinator, home) {
             self.stand_in(home, placement)
         } else {
@@ -102,9 +102,9 @@ impl Quorum {
     }
 
     /// The stand-in for a home replica; home replicas are assigned to stand-ins in turn.
-    pub(super) fn stand_in(&self, home: u16, placement: &Placement) -> u16 {
+    pub(super) fn stand_in(&self, home: ReplicaIx, placement: &Placement) -> ReplicaIx {
         let others = (placement.count() - self.n).max(1);
-        self.n + home % others
+        ReplicaIx(self.n + home.0 % others)
     }
 
     /// Sends a hedged read to a replica not asked so far: the nearest one, or a random one if reads
@@ -132,7 +132,7 @@ impl Quorum {
         if let Some(next) = { others }.nth(skipped) {
             context
                 .effects
-                .push(send(Node::Coordinator, next, Message::Read));
+                .push(send(Participant::Coordinator, next, Message::Read));
         }
     }
 }
@@ -145,10 +145,10 @@ pub(super) fn choose_random(
     placement: &Placement,
     needed: u16,
     homes: Homes,
-    mut choose: impl FnMut(u16),
+    mut choose: impl FnMut(ReplicaIx),
 ) {
     let mut rng = exchange.rng_stream.rng();
-    let is_down = |replica: u16| placement.is_known_down(exchange.coordinator, replica);
+    let is_down = |replica: ReplicaIx| placement.is_known_down(exchange.coordinator, replica);
     let down = homes.iter().filter(|&replica| is_down(replica)).count() as u16;
     let up = homes.count() - down;
     // Index 0: replicas that are up; index 1: replicas that are down.

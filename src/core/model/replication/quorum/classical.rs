@@ -2,10 +2,21 @@
 
 use super::{CoordinatorPlace, Quorum, ReadRepair, ReadsTo, Scope, WritesTo};
 
+/// The three numbers that define a quorum.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct QuorumSizes {
+    /// The number of replicas that store a key.
+    pub n: u16,
+    /// The number of responses that a read waits for.
+    pub r: u16,
+    /// The number of acknowledgements that a write waits for.
+    pub w: u16,
+}
+
 impl Quorum {
     /// N, R and W, if each operation is coordinated where it enters, goes to all replicas, and has
     /// no other effects; `None` for all other quorums.
-    pub fn classical(&self) -> Option<[u16; 3]> {
+    pub fn classical(&self) -> Option<QuorumSizes> {
         let Quorum {
             coordinator,
             reads_to,
@@ -21,6 +32,10 @@ impl Quorum {
             && !sloppy
             && self.anti_entropy.is_none()
             && self.hedge.is_none();
-        is_classical.then_some([self.n, self.r, self.w])
+        is_classical.then_some(QuorumSizes {
+            n: self.n,
+            r: self.r,
+            w: self.w,
+        })
     }
 }

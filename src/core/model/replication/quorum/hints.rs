@@ -4,9 +4,9 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::{Rate, Span, Time, defaults};
+use crate::base::{Rate, ReplicaIx, Span, Time, defaults};
 use crate::model::replication::context::PolicyContext;
-use crate::model::replication::effect::{Delivery, Effect, Message, Node, Timer};
+use crate::model::replication::effect::{Delivery, Effect, Message, Participant, Timer};
 use crate::model::replication::exchange::{Exchange, bit};
 use crate::model::replication::replicas::Placement;
 
@@ -42,7 +42,12 @@ impl HintsSpec {
     }
 
     /// Whether to store hints for this replica.
-    pub(super) fn applies_to(&self, home: u16, exchange: &Exchange, placement: &Placement) -> bool {
+    pub(super) fn applies_to(
+        &self,
+        home: ReplicaIx,
+        exchange: &Exchange,
+        placement: &Placement,
+    ) -> bool {
         let down_for = exchange
             .begun
             .since(placement.down_since(exchange.coordinator, home));
@@ -50,7 +55,12 @@ impl HintsSpec {
     }
 
     /// Schedules the next delivery attempt of a hint.
-    pub(super) fn schedule_delivery(&self, holder: Node, home: u16, context: &mut PolicyContext) {
+    pub(super) fn schedule_delivery(
+        &self,
+        holder: Participant,
+        home: ReplicaIx,
+        context: &mut PolicyContext,
+    ) {
         context.effects.push(Effect::StartTimer {
             at: holder,
             after: self.retry,
@@ -62,8 +72,8 @@ impl HintsSpec {
     /// schedules the next check.
     pub(super) fn hand_off(
         &self,
-        holder: Node,
-        home: u16,
+        holder: Participant,
+        home: ReplicaIx,
         exchange: &Exchange,
         context: &mut PolicyContext,
     ) {
@@ -76,7 +86,7 @@ impl HintsSpec {
                 Some(rate) => Delivery::Paced(Span::from_nanos_f64(1e9 / rate.as_per_second())),
                 None => Delivery::Independent,
             };
-            let (from, to, message) = (holder, Node::Replica(home), Message::Store);
+            let (from, to, message) = (holder, Participant::Replica(home), Message::Store);
             context.effects.push(Effect::Send {
                 from,
                 to,

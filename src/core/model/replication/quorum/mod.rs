@@ -10,19 +10,20 @@ mod hints;
 mod regions;
 mod spec;
 
+pub use classical::QuorumSizes;
 pub use hints::HintsSpec;
 pub use spec::{Coordinator, QuorumSpec, ReadRepair, ReadsTo, Scope, WritesTo};
 
 use super::capabilities::{Capabilities, Coupling, ReadPath};
 use super::contacts::ContactsSpec;
 use super::context::{PolicyContext, acknowledge, answer, commit_if};
-use super::effect::{Effect, Message, Node, Timer};
+use super::effect::{Effect, Message, Participant, Timer};
 use super::epidemic;
 use super::exchange::{Exchange, ExchangeKind, bit};
-use super::isolated::{IsolatedWrite, RoundTrip};
-use super::names::Names;
+use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
+use super::names::KnownNames;
 use super::replicas::{ConfigError, Placement};
-use crate::base::LocationIx;
+use crate::base::{LocationIx, ReplicaIx};
 use crate::stats::HedgeAfter;
 use check::{check, copies};
 use chosen_replicas::choose_random;
@@ -62,7 +63,7 @@ impl Quorum {
     pub(super) fn new(
         spec: &QuorumSpec,
         placement: &Placement,
-        names: &Names,
+        names: &KnownNames,
     ) -> Result<Quorum, ConfigError> {
         let n = copies(spec, placement)?;
         let regions = match spec.scope {
@@ -117,7 +118,7 @@ impl Quorum {
         placement: &Placement,
     ) -> LocationIx {
         match self.coordinator {
-            CoordinatorPlace::Nearest => placement.at[usize::from(placement.nearest_to(location))],
+            CoordinatorPlace::Nearest => placement.at[placement.nearest_to(location)],
             CoordinatorPlace::Local => location,
             CoordinatorPlace::At(location) => location,
         }
@@ -136,7 +137,7 @@ impl Quorum {
             let replica = self.home_or_stand_in(replica, exchange, placement);
             context
                 .effects
-                .push(send(Node::Coordinator, replica, Message::Read));
+                .push(send(Participant::Coordinator, replica, Message::Read));
         });
         let latencies = context.read_latencies;
         if let Some(after) = self
@@ -144,7 +145,7 @@ impl Quorum {
             .and_then(|after| latencies.hedge_delay(exchange.coordinator, after))
         {
             context.effects.push(Effect::StartTimer {
-                at: Node::Coordinator,
+                at: Participant::Coordinator,
                 after,
                 timer: Timer::Hedge,
             });
@@ -157,7 +158,7 @@ impl Quorum {
             choose_random(exchange, context.placement, self.w, homes, |replica| {
                 context
                     .effects
-                    .push(send(Node::Coordinator, replica, Message::Store));
+                    .push(send(Participant::Coordinator, replica, Message::Store));
             });
         } else if let Some(regions) = &self.regions {
             regions.send(exchange, context);
@@ -166,11 +167,11 @@ impl Quorum {
                 let replica = self.home_or_stand_in(home, exchange, context.placement);
                 context
                     .effects
-                    .push(send(Node::Coordinator, replica, Message::Store));
+                    .push(send(Participant::Coordinator, replica, Message::Store));
             }
         }
         if let Some(hints) = &self.hints {
-            let (at, after, timer) = (Node::Coordinator, hints.after, Timer::AckTimeout);
+            let (at, after, timer) = (Participant::Coordinator, hints.after, Timer::AckTimeout);
             context
                 .effects
                 .push(Effect::StartTimer { at, after, timer });
@@ -182,7 +183,7 @@ impl Quorum {
 
     pub(super) fn receive(
         &self,
-        at: Node,
+        at: Participant,
         message: Message,
         exchange: &mut Exchange,
         context: &mut PolicyContext,
@@ -209,33 +210,37 @@ impl Quorum {
                     hints.hand_off(holder, home, exchange, context);
                 }
             }
-            (Node::Coordinator, Message::Timer(Timer::AckTimeout)) => {
+            (Participant::Coordinator, Message::Timer(Timer::AckTimeout)) => {
                 self.store_hints(exchange, context);
             }
-            (Node::Coordinator, Message::Timer(Timer::Hedge)) => {
+            (Participant::Coordinator, Message::Timer(Timer::Hedge)) => {
                 self.send_hedged_read(exchange, context);
             }
-            (Node::Replica(replica), Message::Relay) => {
+            (Participant::Replica(replica), Message::Relay) => {
                 answer(replica, Message::Store, exchange, context);
                 self.regions
                     .iter()
                     .for_each(|regions| regions.forward(replica, context));
             }
-            (Node::Replica(replica), message) => answer(replica, message, exchange, context),
-            (Node::Coordinator, Message::ReadReply { .. }) => {
+            (Participant::Replica(replica), message) => answer(replica, message, exchange, context),
+            (Participant::Coordinator, Message::ReadReply { .. }) => {
                 self.receive_read_reply(message, exchange, context);
             }
-            (Node::Coordinator, Message::Stored { by }) if exchange.kind == ExchangeKind::Read => {
+            (Participant::Coordinator, Message::Stored { by })
+                if exchange.kind == ExchangeKind::Read =>
+            {
                 self.receive_repair_ack(by, exchange, context);
             }
-            (Node::Coordinator, Message::Stored { by }) => self.receive_ack(by, exchange, context),
-            (Node::Coordinator, _) => {}
+            (Participant::Coordinator, Message::Stored { by }) => {
+                self.receive_ack(by, exchange, context)
+            }
+            (Participant::Coordinator, _) => {}
         }
     }
 
     /// Handles the acknowledgement of a write. A replica that received the write twice, once as a
     /// hint, acknowledges twice but counts once.
-    fn receive_ack(&self, by: u16, exchange: &mut Exchange, context: &mut PolicyContext) {
+    fn receive_ack(&self, by: ReplicaIx, exchange: &mut Exchange, context: &mut PolicyContext) {
         if exchange.responded & bit(by) != 0 {
             return;
         }
@@ -277,11 +282,13 @@ impl Quorum {
         }
         let stale = exchange.responded & !exchange.up_to_date;
         if self.read_repair != ReadRepair::None && stale != 0 {
-            let stale_replicas =
-                (0..context.placement.count()).filter(|&replica| stale & bit(replica) != 0);
-            context
-                .effects
-                .extend(stale_replicas.map(|to| send(Node::Coordinator, to, Message::Store)));
+            let stale_replicas = context
+                .placement
+                .replicas()
+                .filter(|&replica| stale & bit(replica) != 0);
+            context.effects.extend(
+                stale_replicas.map(|to| send(Participant::Coordinator, to, Message::Store)),
+            );
         }
         match self.read_repair {
             ReadRepair::Blocking if stale != 0 => {}
@@ -297,7 +304,12 @@ impl Quorum {
     }
 
     /// Handles the acknowledgement of a read repair.
-    fn receive_repair_ack(&self, by: u16, exchange: &mut Exchange, context: &mut PolicyContext) {
+    fn receive_repair_ack(
+        &self,
+        by: ReplicaIx,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
         exchange.up_to_date |= bit(by);
         if self.read_repair == ReadRepair::Blocking
             && exchange.responded & !exchange.up_to_date == 0
@@ -310,7 +322,7 @@ impl Quorum {
     fn store_hints(&self, exchange: &Exchange, context: &mut PolicyContext) {
         let Some(hints) = &self.hints else { return };
         let placement = context.placement;
-        let needs_hint = |&home: &u16| {
+        let needs_hint = |&home: &ReplicaIx| {
             exchange.responded & bit(home) == 0 && hints.applies_to(home, exchange, placement)
         };
         for home in self
@@ -324,11 +336,11 @@ impl Quorum {
                 if exchange.responded & bit(stand_in) == 0 {
                     context
                         .effects
-                        .push(send(Node::Coordinator, stand_in, Message::Store));
+                        .push(send(Participant::Coordinator, stand_in, Message::Store));
                 }
-                Node::Replica(stand_in)
+                Participant::Replica(stand_in)
             } else {
-                Node::Coordinator
+                Participant::Coordinator
             };
             hints.schedule_delivery(holder, home, context);
         }
@@ -389,16 +401,18 @@ impl Quorum {
         _: &Exchange,
         placement: &Placement,
         write: &mut IsolatedWrite,
-        mut round_trip: impl FnMut(u16) -> RoundTrip,
+        mut round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
     ) {
         write.begin();
-        (0..placement.count()).for_each(|replica| write.store(replica, round_trip(replica)));
+        placement
+            .replicas()
+            .for_each(|replica| write.store(replica, round_trip(replica)));
         write.commit(self.w);
     }
 }
 
-const fn send(from: Node, to: u16, message: Message) -> Effect {
-    Effect::send(from, Node::Replica(to), message)
+const fn send(from: Participant, to: ReplicaIx, message: Message) -> Effect {
+    Effect::send(from, Participant::Replica(to), message)
 }
 
 fn reply(exchange: &Exchange, context: &mut PolicyContext) {

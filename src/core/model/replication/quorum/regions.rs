@@ -3,11 +3,11 @@
 use rand::RngExt;
 
 use super::spec::{QuorumSpec, Scope};
-use crate::base::LocationIx;
+use crate::base::{LocationIx, ReplicaIx};
 use crate::model::replication::context::PolicyContext;
-use crate::model::replication::effect::{Effect, Message, Node};
+use crate::model::replication::effect::{Effect, Message, Participant};
 use crate::model::replication::exchange::{Exchange, bit};
-use crate::model::replication::names::Names;
+use crate::model::replication::names::KnownNames;
 use crate::model::replication::replicas::{ConfigError, Placement};
 
 /// The replicas of each region as a bit set.
@@ -19,10 +19,11 @@ impl Regions {
     pub(super) fn new(
         spec: &QuorumSpec,
         placement: &Placement,
-        known: &Names,
+        known: &KnownNames,
     ) -> Result<Regions, ConfigError> {
         let replicas_at = |at: LocationIx| {
-            let replicas = (0..)
+            let replicas = placement
+                .replicas()
                 .zip(&placement.at)
                 .filter(|&(_, &replica)| replica == at);
             replicas.fold(0, |bits, (replica, _)| bits | bit(replica))
@@ -96,7 +97,7 @@ impl Regions {
     }
 
     /// The replicas in the same region as this one.
-    pub(super) fn of(&self, replica: u16) -> u64 {
+    pub(super) fn of(&self, replica: ReplicaIx) -> u64 {
         self.0
             .iter()
             .copied()
@@ -115,7 +116,11 @@ impl Regions {
         let mut rng = exchange.rng_stream.named("relay").rng();
         for &region in &self.0 {
             let mut send = |to, message| {
-                effects.push(Effect::send(Node::Coordinator, Node::Replica(to), message));
+                effects.push(Effect::send(
+                    Participant::Coordinator,
+                    Participant::Replica(to),
+                    message,
+                ));
             };
             if region == own {
                 members(region).for_each(|replica| send(replica, Message::Store));
@@ -133,9 +138,15 @@ impl Regions {
     }
 
     /// Forwards a write to the other replicas in the region of this one.
-    pub(super) fn forward(&self, replica: u16, context: &mut PolicyContext) {
+    pub(super) fn forward(&self, replica: ReplicaIx, context: &mut PolicyContext) {
         let others = members(self.of(replica)).filter(|&other| other != replica);
-        let send = |to| Effect::send(Node::Replica(replica), Node::Replica(to), Message::Store);
+        let send = |to| {
+            Effect::send(
+                Participant::Replica(replica),
+                Participant::Replica(to),
+                Message::Store,
+            )
+        };
         context.effects.extend(others.map(send));
     }
 
@@ -143,7 +154,7 @@ impl Regions {
     pub(super) fn has_enough(
         &self,
         scope: Scope,
-        coordinator: u16,
+        coordinator: ReplicaIx,
         needed: u16,
         acknowledged: u64,
     ) -> bool {
@@ -157,6 +168,8 @@ impl Regions {
 
 /// The replicas in a bit set, in the order in which both executions count answers of the same
 /// instant.
-pub(super) fn members(region: u64) -> impl Iterator<Item = u16> + Clone {
-    (0..64).filter(move |&replica| region & bit(replica) != 0)
+pub(super) fn members(region: u64) -> impl Iterator<Item = ReplicaIx> + Clone {
+    (0..64)
+        .map(ReplicaIx)
+        .filter(move |&replica| region & bit(replica) != 0)
 }
