@@ -21,6 +21,7 @@ from tables import TABLES
 
 ROOT = Path(__file__).resolve().parent.parent
 IMAGES = ROOT / "docs/src/images"
+PICTURE_SOURCES = [ROOT / "results/published", ROOT / "target/guide"]
 BLOCK = re.compile(r"^```sh\n(.*?)^```$|^(<!-- output: (.*?) -->\n\n?```text\n)(.*?)^```$", re.M | re.S)
 TABLE = re.compile(r"^(<!-- table: (\S+) -->\n\n)(?:\|.*\n)*", re.M)
 
@@ -79,7 +80,7 @@ def updated(page, binary):
 def main():
     arguments = argparse.ArgumentParser(description=__doc__.split("\n", 1)[0])
     arguments.add_argument("--check", action="store_true", help="write nothing; exit code 1 if a page is out of date")
-    arguments.add_argument("--edgelag", type=Path, default=ROOT / "target/release/edgelag", help="the program to run")
+    arguments.add_argument("--edgelag", type=Path, default=ROOT / "target/debug/edgelag", help="the program to run")
     options = arguments.parse_args()
     shutil.rmtree(ROOT / "target/guide", ignore_errors=True)
     old = []
@@ -92,10 +93,10 @@ def main():
             old.append(path)
             if not options.check:
                 path.write_text(new)
-    # A picture has the path of its source below results/ or target/guide/.
+    # A picture has the path of its source below results/published/ or target/guide/.
     for path in sorted(IMAGES.rglob("*.svg")):
         name = path.relative_to(IMAGES)
-        source = next(folder / name for folder in (ROOT / "results", ROOT / "target/guide") if (folder / name).exists())
+        source = next(folder / name for folder in PICTURE_SOURCES if (folder / name).exists())
         if source.read_bytes() != path.read_bytes():
             old.append(path)
             if not options.check:

@@ -1,20 +1,21 @@
 #!/usr/bin/env bash
-# The tests that .ci/run leaves out: long statistics, all published results, the engine for browsers, a Slurm cluster, Dask,
+# The tests that .ci/run leaves out: long statistics, the engine for browsers, a Slurm cluster, Dask,
 # Ray, MPI, Cloudflare's tools, and predictions beside real stores. Run them before a release, and when the model changes. They
-# take about an hour, and need root on a Debian machine, Node.js, actionlint and the target wasm32-unknown-unknown.
+# take about an hour, and need root on a Debian machine, actionlint and the target wasm32-unknown-unknown.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+. .ci/install
 actionlint
 tools/wasm/build.sh "$@"
 slurm=$(tools/slurm/one-machine.sh)
 trap 'kill $slurm 2>/dev/null || true' EXIT
-cargo test --profile dist --workspace --all-features -- --include-ignored
+cargo test --release --workspace --all-features -- --include-ignored
 target=${CARGO_TARGET_DIR:-target}
-tools/python/check.sh "$target/dist/edgelag" "$target/wheel-tools" --engines
+tools/python/check.sh "$target/release/edgelag" "$target/wheel-tools" --engines
 
 # This tests the versions for the Node.js in PATH. Repeat it with Node.js 20, or with 22 or later.
-tools/npm/test/integrations/run.sh "$target/dist/edgelag"
+tools/npm/test/integrations/run.sh "$target/release/edgelag"
 
 tools/validation/install.sh redis-server nginx-light postgresql
 python3 -m unittest discover -v -s tools/validation/tests -t tools/validation

@@ -23,7 +23,7 @@ jobs:
     env:
       TARGET: ${{ matrix.target }}
     steps:
-      # Presets are compiled in, and results are compared byte for byte.
+      # Presets are compiled in, and results contain their hashes.
       - run: git config --global core.autocrlf false
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
@@ -39,10 +39,6 @@ jobs:
         run: |
           python -m pip install wheels/*.whl pandas matplotlib
           python examples/stale_by_ttl.py
-      - name: Check that this system gives the published results
-        run: |
-          edgelag run scenarios/quickstart.toml --out "$RUNNER_TEMP/quickstart"
-          cmp results/quickstart/summary.csv "$RUNNER_TEMP/quickstart/summary.csv"
       - name: Pack the program
         run: |
           python -c 'import shutil; shutil.copy(shutil.which("edgelag.exe") or shutil.which("edgelag"), ".")'

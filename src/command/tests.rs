@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::PathBuf;
 
 use clap::Parser;
 use rustix::io::Errno;
@@ -41,14 +40,12 @@ struct Args {
 }
 
 /// A temporary folder with scenarios, results and shards.
-struct TestFolder(PathBuf);
+struct TestFolder(tempfile::TempDir);
 
 impl TestFolder {
     fn new(name: &str) -> TestFolder {
-        let path = std::env::temp_dir().join(format!("edgelag-disk-{}-{name}", std::process::id()));
-        fs::create_dir_all(&path).unwrap();
-        let folder = TestFolder(path);
-        let write = |name: &str, text: String| fs::write(folder.0.join(name), text).unwrap();
+        let folder = TestFolder(tempfile::TempDir::with_prefix(name).unwrap());
+        let write = |name: &str, text: String| fs::write(folder.0.path().join(name), text).unwrap();
         write("run.toml", SCENARIO.to_owned());
         write("sweep.toml", format!("{SCENARIO}{SWEEP}"));
         write("solve.toml", format!("{SCENARIO}{SWEEP}{SOLVE}"));
@@ -61,7 +58,7 @@ impl TestFolder {
 
     /// Runs a command in which `@` stands for the folder.
     fn run(&self, command: &str) -> Result<(), CliError> {
-        let command = command.replace('@', self.0.to_str().unwrap());
+        let command = command.replace('@', self.0.path().to_str().unwrap());
         let args =
             Args::try_parse_from(std::iter::once("edgelag").chain(command.split(' '))).unwrap();
         args.command.run().map(drop)
@@ -69,7 +66,7 @@ impl TestFolder {
 
     /// All result files, without the saved trials.
     fn results(&self) -> Files {
-        let entries = fs::read_dir(self.0.join("out"))
+        let entries = fs::read_dir(self.0.path().join("out"))
             .unwrap()
             .map(|entry| entry.unwrap());
         let files = entries.map(|entry| {
@@ -82,18 +79,12 @@ impl TestFolder {
     }
 
     fn put(&self, files: &Files) {
-        let out = self.0.join("out");
+        let out = self.0.path().join("out");
         let _ = fs::remove_dir_all(&out);
         fs::create_dir_all(&out).unwrap();
         files
             .iter()
             .for_each(|(name, bytes)| fs::write(out.join(name), bytes).unwrap());
-    }
-}
-
-impl Drop for TestFolder {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
     }
 }
 
@@ -104,7 +95,7 @@ fn assert_atomic(name: &str, before: &[&str], command: &str) {
     let folder = TestFolder::new(name);
     // Another test may have left its disk in this thread.
     FaultInjector::fail_at(usize::MAX, Errno::IO, false);
-    fs::create_dir_all(folder.0.join("out")).unwrap();
+    fs::create_dir_all(folder.0.path().join("out")).unwrap();
     before
         .iter()
         .for_each(|command| folder.run(command).unwrap());

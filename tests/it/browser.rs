@@ -55,8 +55,8 @@ struct Opened {
 }
 
 impl Opened {
-    fn new(scenario: &str, command: &str) -> Option<Opened> {
-        let browser = Browser::start()?;
+    fn new(scenario: &str, command: &str) -> Opened {
+        let browser = Browser::start();
         let folder = Folder::empty().file("world.toml", scenario);
         folder
             .edgelag(&format!("{command} world.toml -o out -q"))
@@ -64,7 +64,7 @@ impl Opened {
             .exits(0);
         let opened = Opened { folder, browser };
         opened.open(DESK);
-        Some(opened)
+        opened
     }
 
     fn open(&self, screen: Screen) {
@@ -118,15 +118,13 @@ impl Opened {
 /// as many CSS pixels). No element exceeds the width. Screenshots are saved to the folder in
 /// `EDGELAG_PICTURES`.
 #[test]
-#[ignore = "slow: 9 s"]
+#[ignore = "needs Chromium"]
 #[allow(
     clippy::disallowed_methods,
     reason = "who wants the pictures names their folder"
 )]
 fn the_page_fits_all_screens() {
-    let Some(page) = Opened::new(WORLD, "run") else {
-        return;
-    };
+    let page = Opened::new(WORLD, "run");
     for (width, is_dark) in [
         (1440, false),
         (1440, true),
@@ -159,11 +157,10 @@ fn the_page_fits_all_screens() {
 /// The pointer shows the text that the SVG has for a point. Each step of the zoom doubles the
 /// width.
 #[test]
+#[ignore = "needs Chromium"]
 fn charts_have_pointer_selection_and_zoom() {
     let variants = "[variant.short]\n[variant.long]\nnamespace.kv.cache.edge.ttl = '20s'\n";
-    let Some(page) = Opened::new(&format!("{WORLD}{variants}"), "compare") else {
-        return;
-    };
+    let page = Opened::new(&format!("{WORLD}{variants}"), "compare");
     let chart = "[data-file='staleness_cdf.svg']";
     let first = |selector: &str| format!("document.querySelector(\"{chart} {selector}\")");
     page.browser
@@ -216,6 +213,7 @@ const HOSTILE: [&str; 5] = [
 
 /// Names appear as text and are never executed.
 #[test]
+#[ignore = "needs Chromium"]
 fn hostile_names_do_no_harm() {
     let [script, formula, hebrew, fox, image] =
         HOSTILE.map(|name| serde_json::to_string(name).expect("text is JSON"));
@@ -229,9 +227,7 @@ fn hostile_names_do_no_harm() {
          [variant.{image}]\n[variant.{hebrew}.network]\nrtt.constant = \"90ms\"\n"
     );
     let scenario = format!("# Question: is {} harmless?\n{scenario}", HOSTILE[0]);
-    let Some(page) = Opened::new(&scenario, "compare") else {
-        return;
-    };
+    let page = Opened::new(&scenario, "compare");
     let scripts = page
         .browser
         .eval("return document.querySelectorAll('script:not([data-file])').length");

@@ -87,8 +87,8 @@ fn intervals_of_rates_contain_the_true_value() {
 /// latencies with means of 10 and 12 ms, whose medians differ by 2 ln 2 ms. Unpaired variants would
 /// have wider intervals.
 #[test]
-#[ignore = "release: 18 s"]
-fn intervals_of_differences_contain_the_true_value() {
+#[ignore = "slow: 18 s"]
+fn before_release_intervals_of_differences_contain_the_true_value() {
     let text = r#"
         trials = 10
         warmup = "600s"
@@ -177,8 +177,8 @@ fn intervals_of_differences_contain_the_true_value() {
 /// Latencies that are exponential with mean 10 ms: median 10 ln 2, 99th percentile 10 ln 100, in
 /// ms.
 #[test]
-#[ignore = "release: 9 s"]
-fn intervals_of_percentiles_contain_the_true_value() {
+#[ignore = "slow: 9 s"]
+fn before_release_intervals_of_percentiles_contain_the_true_value() {
     let text = scenario()
         .trials(10)
         .times("0s", "3000s")
@@ -249,8 +249,8 @@ fn percentiles_do_not_depend_on_the_luck_of_a_trials_network() {
 /// trials' own percentiles. Without the control variate, the squared width of intervals is at least
 /// 100 times as large.
 #[test]
-#[ignore = "release: 140 s"]
-fn intervals_of_percentiles_hold_over_many_networks() {
+#[ignore = "slow: 140 s"]
+fn before_release_intervals_of_percentiles_hold_over_many_networks() {
     let quickstart = include_str!("../../scenarios/quickstart.toml").to_owned();
     let quorum = scenario()
         .times("0s", "30s")
@@ -323,8 +323,8 @@ fn intervals_of_percentiles_hold_over_many_networks() {
 /// until its interval is narrow enough. Whoever looks repeatedly and stops at a narrow interval
 /// stops too often at a wrong one, so 95 % intervals would hold the truth less often.
 #[test]
-#[ignore = "release: 60 s"]
-fn intervals_contain_the_true_value_if_their_width_ends_the_run() {
+#[ignore = "slow: 60 s"]
+fn before_release_intervals_contain_the_true_value_if_their_width_ends_the_run() {
     let (mut held, mut trials) = (0, 0);
     for seed in 1..=MANY_SEEDS {
         let text = behind_a_ttl("3600s", "0.05/s").trials(4).text();

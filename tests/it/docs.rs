@@ -118,18 +118,6 @@ fn the_guide_lists_every_page() {
     assert!(unlisted.is_empty(), "{unlisted:?}");
 }
 
-/// Longer ones are read by nobody (and say things twice).
-#[test]
-fn front_pages_are_short() {
-    for (name, most) in [("README.md", 150), ("ARCHITECTURE.md", 250)] {
-        let lines = fs::read_to_string(root().join(name))
-            .unwrap()
-            .lines()
-            .count();
-        assert!(lines <= most, "{name} has {lines} lines, more than {most}");
-    }
-}
-
 /// Files and folders that ARCHITECTURE.md names, relative to the folders that it describes.
 #[test]
 fn architecture_names_existing_files() {

@@ -4,9 +4,10 @@ use std::fs;
 use std::io::Write;
 use std::path::PathBuf;
 use std::process::{Child, Command, Output, Stdio};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
+
+use tempfile::TempDir;
 
 /// The default limit of [`Edgelag::cpu_limit`]. The longest command of a test takes half a minute.
 const CPU_SECONDS: u32 = 600;
@@ -37,18 +38,19 @@ mix = { read = 0.9, write = 0.1 }
 /// A temporary folder, removed at the end of the test. `EDGELAG_KEEP=1` keeps it for inspection.
 #[derive(Debug)]
 pub(crate) struct Folder {
-    path: PathBuf,
+    directory: TempDir,
 }
 
 impl Folder {
     /// An empty folder.
+    #[expect(clippy::disallowed_methods, reason = "the user decides")]
     pub(crate) fn empty() -> Folder {
-        static COUNT: AtomicU32 = AtomicU32::new(0);
-        let count = COUNT.fetch_add(1, Ordering::Relaxed);
-        let name = format!("edgelag-test-{}-{count}", std::process::id());
-        let path = std::env::temp_dir().join(name);
-        fs::create_dir_all(&path).expect("the temporary folder can be written");
-        Folder { path }
+        let directory = tempfile::Builder::new()
+            .prefix("edgelag-test-")
+            .disable_cleanup(std::env::var_os("EDGELAG_KEEP").is_some())
+            .tempdir()
+            .expect("the temporary folder can be written");
+        Folder { directory }
     }
 
     /// A folder with `small.toml`.
@@ -58,13 +60,13 @@ impl Folder {
 
     /// Adds a file.
     pub(crate) fn file(self, name: &str, text: impl AsRef<[u8]>) -> Folder {
-        fs::write(self.path.join(name), text).expect("the temporary folder can be written");
+        fs::write(self.at(name), text).expect("the temporary folder can be written");
         self
     }
 
     /// The path of a file in the folder.
     pub(crate) fn at(&self, name: &str) -> PathBuf {
-        self.path.join(name)
+        self.directory.path().join(name)
     }
 
     /// The text of a file in the folder.
@@ -106,7 +108,7 @@ impl Folder {
         command
             .args(["-c", limited, env!("CARGO_BIN_EXE_edgelag")])
             .args(args.split_whitespace());
-        command.current_dir(&self.path);
+        command.current_dir(&self.directory);
         for name in ["CI", "NO_COLOR", "CLICOLOR", "CLICOLOR_FORCE", "COLUMNS"] {
             command.env_remove(name);
         }
@@ -119,15 +121,6 @@ impl Folder {
             stdin: Vec::new(),
         }
         .cpu_limit(CPU_SECONDS)
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        #[allow(clippy::disallowed_methods, reason = "the user decides")]
-        if std::env::var_os("EDGELAG_KEEP").is_none() {
-            let _ = fs::remove_dir_all(&self.path);
-        }
     }
 }
 

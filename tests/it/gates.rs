@@ -269,11 +269,8 @@ fn gates_on_quantities_without_results() {
 #[test]
 fn gates_can_name_every_row_of_a_summary() {
     let mut wrong = BTreeSet::new();
-    for folder in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/results")).unwrap() {
+    for folder in std::fs::read_dir(crate::repository::root().join("results/published")).unwrap() {
         let summary = folder.unwrap().path().join("summary.csv");
-        if !summary.exists() {
-            continue;
-        }
         let mut table = csv::Reader::from_path(summary).unwrap();
         let column =
             |header: &csv::StringRecord, name| header.iter().position(|cell| cell == name).unwrap();

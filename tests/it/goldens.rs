@@ -1,215 +1,242 @@
-//! The files in `results/` are golden files: the program must reproduce them exactly. To change
-//! them, run the scenarios again, commit the results separately, and state the cause in the
-//! CHANGELOG.
+//! The published results. The program must reproduce them exactly.
+//!
+//! `results/published/` has what people read: the answer, `summary.csv`, and the charts that the
+//! guide shows. `goldens/` beside this file has a fingerprint of every other file of each run.
+//!
+//! To move them, run `SNAPSHOTS=overwrite cargo test --test it goldens:: -- --include-ignored` and
+//! `docs/update.py`, commit that alone, and state the cause in the CHANGELOG.
 
 use std::fs;
-use std::path::Path;
 
 use serde_json::Value;
+use sha2::{Digest, Sha256};
 
-use super::edgelag::Folder;
+use crate::edgelag::{Folder, Ran};
+use crate::pictures;
+use crate::repository::{assert_generated, root};
 
-/// Runs a published scenario and compares every file, byte for byte. Terminal and page must have
-/// the published answer.
-fn holds(scenario: &str) {
-    holds_by("run", scenario);
+/// Runs a scenario of `scenarios/`, and writes its results to `out` in the folder.
+#[track_caller]
+fn run(command: &str, scenario: &str, folder: &Folder) -> Ran {
+    folder
+        .edgelag(&format!("{command} scenarios/{scenario}.toml --out"))
+        .arg(folder.at("out"))
+        .within(root())
+        .run()
+        .exits(0)
 }
 
-fn holds_by(command: &str, scenario: &str) {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+/// Runs a published scenario, and compares each of its files with the published file or its
+/// fingerprint.
+#[track_caller]
+fn assert_reproduced(command: &str, scenario: &str) {
     let folder = Folder::empty();
-    let run = folder
-        .edgelag(&format!("{command} scenarios/{scenario}.toml --out"))
-        .within(root);
-    let terminal = run.arg(folder.at("out")).run().exits(0).sentences();
-    let published = root.join("results").join(scenario);
-    let mut names: Vec<String> = fs::read_dir(&published)
-        .unwrap_or_else(|error| panic!("{}: {error}", published.display()))
-        .map(|entry| entry.unwrap().file_name().to_string_lossy().into_owned())
-        .collect();
-    // The page and the largest tables are not kept.
-    let ignored = fs::read_to_string(root.join(".gitignore")).unwrap();
-    let is_kept = |name: &String| {
-        name != "report.html" && !ignored.contains(&format!("/{scenario}/{name}\n"))
-    };
-    names.retain(is_kept);
-    names.sort();
-    let written: Vec<String> = folder.names("out").into_iter().filter(is_kept).collect();
-    assert_eq!(written, names, "{scenario}");
-    for name in names {
-        let (now, then) = (
-            folder.bytes(&format!("out/{name}")),
-            fs::read(published.join(&name)).unwrap(),
-        );
-        assert!(
-            now == then,
-            "results/{scenario}/{name} is not what the scenario gives today"
-        );
+    let ran = run(command, scenario, &folder);
+    let published = format!("results/published/{scenario}");
+
+    let out = folder.at("out").display().to_string();
+    let printed = ran.stdout().replace(&out, &format!("results/{scenario}"));
+    assert_generated(&format!("{published}/answer.txt"), &printed);
+
+    let mut fingerprints = String::new();
+    for name in folder.names("out") {
+        // The page contains its script and style, which change without any result.
+        if name == "report.html" {
+            continue;
+        }
+
+        let text = folder.text(&format!("out/{name}"));
+        if name.ends_with(".svg") {
+            pictures::assert_clear_chart(&format!("{scenario}/{name}"), &text);
+        }
+
+        let is_in_guide = root()
+            .join(format!("docs/src/images/{scenario}/{name}"))
+            .exists();
+        if name == "summary.csv" || is_in_guide {
+            assert_generated(&format!("{published}/{name}"), &text);
+        } else {
+            fingerprints += &format!("{}  {name}\n", fingerprint(&text));
+        }
     }
-    let answer = published_answer(scenario);
-    assert!(
-        terminal.starts_with(&(answer.join("\n") + "\n")),
-        "{terminal}\n{answer:#?}"
+    assert_generated(&format!("tests/it/goldens/{scenario}.txt"), &fingerprints);
+
+    assert_one_answer(&folder, &ran);
+}
+
+/// The first 16 digits of what `sha256sum` prints.
+fn fingerprint(text: &str) -> String {
+    let hash = Sha256::digest(text);
+    hash[..8].iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// The sentences of the answer in `run.json`.
+fn answer(folder: &Folder) -> Vec<String> {
+    let mut manifest: Value = serde_json::from_slice(&folder.bytes("out/run.json")).unwrap();
+    serde_json::from_value(manifest["parts"][0]["lines"].take())
+        .expect("the answer is the first part")
+}
+
+/// The terminal and the page have the sentences of `run.json`, in the same order.
+#[track_caller]
+fn assert_one_answer(folder: &Folder, ran: &Ran) {
+    let answer = answer(folder);
+
+    let terminal = ran.sentences();
+    assert_eq!(
+        terminal.lines().take(answer.len()).collect::<Vec<_>>(),
+        answer
     );
+
     let page = folder
         .text("out/report.html")
         .replace("<code>", "`")
         .replace("</code>", "`");
-    let places: Option<Vec<usize>> = answer
-        .iter()
-        .map(|line| page.find(&line.replace('<', "&lt;").replace('>', "&gt;")))
-        .collect();
-    assert!(
-        places.is_some_and(|places| places.is_sorted()),
-        "page of {scenario}: {answer:#?}"
+    let mut positions = Vec::new();
+    for sentence in &answer {
+        let escaped = sentence.replace('<', "&lt;").replace('>', "&gt;");
+        let Some(position) = page.find(&escaped) else {
+            panic!("the page lacks: {sentence}");
+        };
+        positions.push(position);
+    }
+    assert!(positions.is_sorted(), "the page reorders {answer:#?}");
+}
+
+/// JSON and Markdown have the published answer. A run prints one format, so each needs a run.
+#[track_caller]
+fn assert_formats_have_the_answer(command: &str, scenario: &str) {
+    let published = root().join(format!("results/published/{scenario}/answer.txt"));
+    let published = fs::read_to_string(published).unwrap().replace("\n  ", " ");
+
+    let folder = Folder::empty();
+    let json = run(&format!("{command} --format json"), scenario, &folder).stdout();
+    let answer = answer(&folder);
+    assert_eq!(
+        published.lines().take(answer.len()).collect::<Vec<_>>(),
+        answer
     );
+
+    let json: Value = serde_json::from_str(&json).unwrap();
+    assert_eq!(json["answer"], Value::from(answer.clone()));
+
+    let folder = Folder::empty();
+    let markdown = run(&format!("{command} --format markdown"), scenario, &folder).stdout();
+    // The gates are a second list.
+    let first_list: Vec<String> = markdown
+        .lines()
+        .skip_while(|line| !line.starts_with("- "))
+        .map_while(|line| line.strip_prefix("- "))
+        .filter(|item| !item.starts_with("**Warning"))
+        .map(|item| item.replace('\\', ""))
+        .collect();
+    assert_eq!(first_list, answer);
 }
 
-/// The sentences of the answer in the published `run.json`. They name the best systems.
-fn published_answer(scenario: &str) -> Vec<String> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("results/{scenario}/run.json"));
-    let mut run: Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
-    serde_json::from_value(run["parts"][0]["lines"].take()).expect("the answer is the first part")
-}
-
-/// A run prints one format, so each further format needs another run. These are the two shortest
-/// published comparisons.
+/// The two shortest published comparisons.
 #[test]
 fn json_and_markdown_have_the_published_answer() {
-    assert_published_formats(&[("compare", "partition"), ("run", "trace-replay")]);
+    assert_formats_have_the_answer("compare", "partition");
+    assert_formats_have_the_answer("run", "trace-replay");
 }
 
 /// All other published scenarios with several cases.
 #[test]
-#[ignore = "release: 170 s"]
-fn json_and_markdown_have_all_published_answers() {
-    assert_published_formats(&[
-        ("compare", "flash-crowd"),
-        ("compare", "policies-side-by-side"),
-        ("run", "cost-of-ttl"),
-        ("run", "edge-cache-ttl"),
-        ("run", "outage-and-refill"),
-        ("run", "quorum-n-r-w"),
-        ("solve", "capacity-plan"),
-        ("solve", "capacity-plan-cheapest"),
-    ]);
-}
-
-fn assert_published_formats(published: &[(&str, &str)]) {
-    for &(command, scenario) in published {
-        let [json, markdown] = ["json", "markdown"].map(|format| {
-            let folder = Folder::empty();
-            let run = folder.edgelag(&format!(
-                "{command} scenarios/{scenario}.toml --format {format} --out"
-            ));
-            run.within(Path::new(env!("CARGO_MANIFEST_DIR")))
-                .arg(folder.at("out"))
-                .run()
-                .exits(0)
-                .stdout()
-        });
-        let answer = published_answer(scenario);
-        assert_eq!(
-            serde_json::from_str::<Value>(&json).unwrap()["answer"],
-            Value::from(answer.clone())
-        );
-        // The gates are a second list.
-        let items = markdown
-            .lines()
-            .skip_while(|line| !line.starts_with("- "))
-            .map_while(|line| line.strip_prefix("- "))
-            .filter(|item| !item.starts_with("**Warning"));
-        assert_eq!(
-            items.map(|item| item.replace('\\', "")).collect::<Vec<_>>(),
-            answer
-        );
-    }
+#[ignore = "slow: 170 s"]
+fn before_release_json_and_markdown_have_all_published_answers() {
+    assert_formats_have_the_answer("compare", "flash-crowd");
+    assert_formats_have_the_answer("compare", "policies-side-by-side");
+    assert_formats_have_the_answer("run", "cost-of-ttl");
+    assert_formats_have_the_answer("run", "edge-cache-ttl");
+    assert_formats_have_the_answer("run", "outage-and-refill");
+    assert_formats_have_the_answer("run", "quorum-n-r-w");
+    assert_formats_have_the_answer("solve", "capacity-plan");
+    assert_formats_have_the_answer("solve", "capacity-plan-cheapest");
 }
 
 #[test]
 fn quickstart() {
-    holds("quickstart");
+    assert_reproduced("run", "quickstart");
 }
 
 #[test]
 fn user_preferences() {
-    holds("user-preferences");
+    assert_reproduced("run", "user-preferences");
+}
+
+#[test]
+fn two_namespaces() {
+    assert_reproduced("run", "two-namespaces");
+}
+
+#[test]
+fn partition() {
+    assert_reproduced("compare", "partition");
+}
+
+#[test]
+fn trace_replay() {
+    assert_reproduced("run", "trace-replay");
+}
+
+#[test]
+fn cost_of_ttl() {
+    assert_reproduced("run", "cost-of-ttl");
 }
 
 #[test]
 #[ignore = "slow: 3 s"]
 fn edge_cache_ttl() {
-    holds("edge-cache-ttl");
-}
-
-#[test]
-#[ignore = "release: 7 s"]
-fn quorum_n_r_w() {
-    holds("quorum-n-r-w");
-}
-
-#[test]
-#[ignore = "release: 17 s"]
-fn policies_side_by_side() {
-    holds_by("compare", "policies-side-by-side");
-}
-
-#[test]
-fn two_namespaces() {
-    holds("two-namespaces");
-}
-
-#[test]
-fn partition() {
-    holds_by("compare", "partition");
-}
-
-#[test]
-#[ignore = "release: 13 s"]
-fn outage_and_refill() {
-    holds("outage-and-refill");
+    assert_reproduced("run", "edge-cache-ttl");
 }
 
 #[test]
 #[ignore = "slow: 4 s"]
 fn flash_crowd() {
-    holds_by("compare", "flash-crowd");
+    assert_reproduced("compare", "flash-crowd");
 }
 
 #[test]
-fn trace_replay() {
-    holds("trace-replay");
+#[ignore = "slow: 7 s"]
+fn quorum_n_r_w() {
+    assert_reproduced("run", "quorum-n-r-w");
 }
 
 #[test]
-fn cost_of_ttl() {
-    holds("cost-of-ttl");
+#[ignore = "slow: 13 s"]
+fn outage_and_refill() {
+    assert_reproduced("run", "outage-and-refill");
 }
 
 #[test]
-#[ignore = "release: 32 s"]
+#[ignore = "slow: 17 s"]
+fn policies_side_by_side() {
+    assert_reproduced("compare", "policies-side-by-side");
+}
+
+#[test]
+#[ignore = "slow: 32 s"]
 fn capacity_plan() {
-    holds_by("solve", "capacity-plan");
+    assert_reproduced("solve", "capacity-plan");
 }
 
 #[test]
-#[ignore = "release: 27 s"]
+#[ignore = "slow: 27 s"]
 fn capacity_plan_cheapest() {
-    holds_by("solve", "capacity-plan-cheapest");
+    assert_reproduced("solve", "capacity-plan-cheapest");
 }
 
 /// The README shows the exact output of its first command.
 #[test]
 fn the_readme_shows_the_current_output() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let folder = Folder::empty();
-    let scenario = root.join("scenarios/quickstart.toml");
+    let scenario = root().join("scenarios/quickstart.toml");
     let ran = folder
         .edgelag("run --out results/quickstart")
         .arg(scenario)
         .run()
         .exits(0);
-    let readme = fs::read_to_string(root.join("README.md")).unwrap();
+    let readme = fs::read_to_string(root().join("README.md")).unwrap();
     assert!(
         readme.contains(ran.stdout().trim_end()),
         "the README should show:\n{}",
@@ -221,10 +248,9 @@ fn the_readme_shows_the_current_output() {
 #[test]
 #[ignore = "slow: 4 s"]
 fn the_guide_shows_the_current_verdicts() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let folder = Folder::empty();
-    let scenario = root.join("scenarios/quorum-or-cache.toml");
-    let told = folder
+    let scenario = root().join("scenarios/quorum-or-cache.toml");
+    let printed = folder
         .edgelag("compare --out out")
         .arg(scenario)
         .run()
@@ -232,20 +258,22 @@ fn the_guide_shows_the_current_verdicts() {
         .says_nothing()
         .stdout();
     // The title and the number of trials follow.
-    let end = told[..told.find("\nseed ").unwrap()].rfind("\n\n").unwrap();
-    let page = fs::read_to_string(root.join("docs/src/how-to/compare-policies.md")).unwrap();
+    let end = printed[..printed.find("\nseed ").unwrap()]
+        .rfind("\n\n")
+        .unwrap();
+    let page = fs::read_to_string(root().join("docs/src/how-to/compare-policies.md")).unwrap();
     assert!(
-        page.contains(&told[..end]),
+        page.contains(&printed[..end]),
         "compare-policies.md should show:\n{}",
-        &told[..end]
+        &printed[..end]
     );
 }
 
 /// The share of stale reads in the text of the README matches the published results.
 #[test]
 fn the_readme_states_the_current_share_of_stale_reads() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let summary = fs::read_to_string(root.join("results/quickstart/summary.csv")).unwrap();
+    let summary =
+        fs::read_to_string(root().join("results/published/quickstart/summary.csv")).unwrap();
     let row = summary
         .lines()
         .find(|row| row.contains(",preferences,*,read,stale_rate,rate,"));
@@ -256,7 +284,7 @@ fn the_readme_states_the_current_share_of_stale_reads() {
     let interval = format!(
         "({value:.1} % ± {half:.1} points at 95 % confidence, over ten independent trials)"
     );
-    let readme = fs::read_to_string(root.join("README.md")).unwrap();
+    let readme = fs::read_to_string(root().join("README.md")).unwrap();
     assert!(
         readme.contains(&interval),
         "the README should say: {interval}"

@@ -107,8 +107,8 @@ fn faults(draw: &mut Draw, namespace: &str) -> String {
 /// Session guarantees depend on the completion of operations, staleness on commits. The program's
 /// verdict on each operation matches the definitions exactly.
 #[test]
-#[ignore = "release: 15 s"]
-fn the_program_agrees_with_a_naive_checker_on_every_operation() {
+#[ignore = "slow: 15 s"]
+fn before_release_the_program_agrees_with_a_naive_checker_on_every_operation() {
     let (mut stale, mut unknown, mut of_each) = (0, 0, [0; 4]);
     for index in 0..SCENARIOS {
         let text = any_scenario(index);

@@ -1,4 +1,11 @@
 //! The integration tests: one binary with a module per topic.
+//!
+//! - `cargo test` runs the quick tests, which need only Rust.
+//! - A test that is slow, or needs another program, is `#[ignore]`d with that reason, and fails if
+//!   the program is missing. `.ci/run` installs the programs and runs these tests.
+//! - The longest tests begin with `before_release_`. Only `tools/before-release.sh` runs them.
+//!
+//! `SNAPSHOTS=overwrite` renews snapshots and generated files instead of comparing them.
 
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 
@@ -10,6 +17,9 @@ mod lab;
 
 /// Random choices for generated scenarios.
 mod random;
+
+/// Reads and generates files of the repository.
+mod repository;
 
 /// Builds scenario texts.
 mod scenario_text;

@@ -227,20 +227,20 @@ fn lnkd_ssd() {
 }
 
 #[test]
-#[ignore = "release: 24 s"]
-fn lnkd_disk() {
+#[ignore = "slow: 24 s"]
+fn before_release_lnkd_disk() {
     holds("\"lnkd-disk\"", LNKD_DISK, 2e6, &[]);
 }
 
 #[test]
-#[ignore = "release: 7 s"]
-fn ymmr() {
+#[ignore = "slow: 7 s"]
+fn before_release_ymmr() {
     holds("\"ymmr\"", YMMR, 1e6, &[]);
 }
 
 #[test]
-#[ignore = "release: 10 s"]
-fn wan() {
+#[ignore = "slow: 10 s"]
+fn before_release_wan() {
     holds("\"wan-1\",\"wan-2\",\"wan-3\"", WAN, 1e6, &[]);
 }
 

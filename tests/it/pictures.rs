@@ -6,7 +6,8 @@
 mod font_widths;
 
 use std::fs;
-use std::path::{Path, PathBuf};
+
+use crate::repository::root;
 
 use font_widths::{BOLD_WIDTHS, REGULAR_WIDTHS, position};
 
@@ -150,49 +151,47 @@ fn defects(svg: &str) -> Vec<String> {
     defects
 }
 
-/// The paths and contents of all published pictures.
-fn published() -> Vec<(PathBuf, String)> {
-    let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("results")];
-    let mut pictures = Vec::new();
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder).unwrap() {
-            let path = entry.unwrap().path();
-            if path.is_dir() {
-                folders.push(path);
-            } else if path.extension().is_some_and(|extension| extension == "svg") {
+/// Asserts that the texts of a picture have no [`defects`].
+#[track_caller]
+fn assert_clear_texts(name: &str, svg: &str) {
+    let defects = defects(svg);
+    assert!(defects.is_empty(), "{name}:\n{}", defects.join("\n"));
+}
+
+/// Asserts that a chart of a report has clear texts, and that its title is a finding. A finding has
+/// a number, or a subject and its value, as in `Main cause: replica behind`. The kind of a chart
+/// has neither.
+#[track_caller]
+pub(crate) fn assert_clear_chart(name: &str, svg: &str) {
+    assert_clear_texts(name, svg);
+
+    let title = attribute(svg, "aria-label").expect("a chart has a title");
+    let has_number = title.split(' ').any(|word| word.parse::<f64>().is_ok());
+    assert!(
+        has_number || title.contains(": "),
+        "{name}: `{title}` is no finding"
+    );
+}
+
+/// `goldens` checks the charts of the published scenarios when it draws them. Those of real systems
+/// cannot be drawn again without the systems.
+#[test]
+fn pictures_of_real_systems_have_clear_texts() {
+    let mut count = 0;
+    for system in fs::read_dir(root().join("results/validation")).unwrap() {
+        let folder = system.unwrap().path();
+        if !folder.is_dir() {
+            continue;
+        }
+
+        for file in fs::read_dir(folder).unwrap() {
+            let path = file.unwrap().path();
+            if path.extension().is_some_and(|extension| extension == "svg") {
                 let svg = fs::read_to_string(&path).unwrap();
-                pictures.push((path, svg));
+                assert_clear_texts(&path.display().to_string(), &svg);
+                count += 1;
             }
         }
     }
-    pictures
-}
-
-#[test]
-fn published_pictures_have_clear_texts() {
-    let (pictures, mut all) = (published(), Vec::new());
-    for (path, svg) in &pictures {
-        all.extend(
-            defects(svg)
-                .into_iter()
-                .map(|defect| format!("{}: {defect}", path.display())),
-        );
-    }
-    assert!(pictures.len() > 100, "{} pictures", pictures.len());
-    assert!(all.is_empty(), "{} defects:\n{}", all.len(), all.join("\n"));
-}
-
-/// A finding has a number, or a subject and its value, as in `Main cause: replica behind`. The kind
-/// of a chart has neither. The charts of `results/validation` are not those of a report.
-#[test]
-fn titles_of_published_charts_are_findings() {
-    let mut charts = published();
-    charts.retain(|(path, _)| path.with_file_name("summary.csv").exists());
-    assert!(charts.len() > 100, "{} charts", charts.len());
-    let kinds = charts.iter().filter_map(|(path, svg)| {
-        let title = attribute(svg, "aria-label").expect("a chart has a title");
-        let has_number = title.split(' ').any(|word| word.parse::<f64>().is_ok());
-        (!has_number && !title.contains(": ")).then(|| format!("{}: {title}", path.display()))
-    });
-    assert_eq!(kinds.collect::<Vec<_>>(), [""; 0]);
+    assert!(count >= 32, "only {count} pictures of 32 systems");
 }

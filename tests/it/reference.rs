@@ -5,19 +5,14 @@ mod pages;
 /// The page about scenario keys.
 mod scenario;
 
-use std::fs;
-use std::path::Path;
-
 use edgelag::Stat;
 use edgelag_core::case::METRICS;
 
-/// Holds the files in the repository to what the program says now, or writes them if
-/// `EDGELAG_UPDATE` is set.
+use crate::repository::assert_generated;
+
+/// `SNAPSHOTS=overwrite` writes the files. The page about scenarios is made from the committed
+/// schema, so it follows only in a second run.
 #[test]
-#[allow(
-    clippy::disallowed_methods,
-    reason = "the user decides whether to update"
-)]
 fn generated_files_are_up_to_date() {
     let files = [
         ("docs/src/reference/scenario.md", scenario::page()),
@@ -33,24 +28,9 @@ fn generated_files_are_up_to_date() {
             json(&edgelag_api::results_schema()),
         ),
     ];
-    let is_update = std::env::var_os("EDGELAG_UPDATE").is_some();
-    let mut outdated = Vec::new();
-    for (name, text) in files {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(name);
-        if fs::read_to_string(&path).is_ok_and(|committed| committed == text) {
-            continue;
-        }
-        outdated.push(name);
-        if is_update {
-            fs::create_dir_all(path.parent().unwrap()).unwrap();
-            fs::write(&path, text).unwrap();
-        }
+    for (path, text) in files {
+        assert_generated(path, &text);
     }
-    assert!(
-        outdated.is_empty() || is_update,
-        "outdated: {}\nregenerate: EDGELAG_UPDATE=1 cargo test --test it reference::",
-        outdated.join(", ")
-    );
 }
 
 fn json(schema: &serde_json::Value) -> String {

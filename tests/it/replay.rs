@@ -529,18 +529,13 @@ fn traces_of_a_namespace_share_its_keys() {
 
 /// The committed trace equals the output of its script.
 #[test]
+#[ignore = "needs Python 3"]
 fn the_script_reproduces_the_committed_trace() {
     let root = env!("CARGO_MANIFEST_DIR");
-    let made = match Command::new("python3")
+    let made = Command::new("python3")
         .arg(format!("{root}/tools/trace.py"))
         .output()
-    {
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-            eprintln!("there is no python3 here: the trace was not made again");
-            return;
-        }
-        made => made.expect("it starts"),
-    };
+        .expect("this test needs Python 3");
     let committed =
         std::fs::read(format!("{root}/scenarios/trace-replay.csv")).expect("it is there");
     assert!(

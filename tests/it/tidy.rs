@@ -1,13 +1,10 @@
-//! Rules for the source tree, enforced by tests.
+//! Rules for the source tree that no lint can check.
 
 mod order;
 
 use std::fs;
-use std::path::PathBuf;
 
-fn root() -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR"))
-}
+use crate::repository::root;
 
 /// All files below a folder with these extensions, sorted, as relative paths with their texts.
 fn files(folder: &str, extensions: &[&str]) -> Vec<(String, String)> {
@@ -134,63 +131,6 @@ fn every_file_has_a_module_comment() {
         all.filter(|(_, text)| !text.starts_with("//! "))
             .map(|(name, _)| name),
     );
-}
-
-/// Use `expect` with the reason why it cannot fail instead of `unwrap`. Unfinished work and
-/// debugging code are forbidden.
-#[test]
-fn there_are_no_unwraps_or_unfinished_parts() {
-    let mut wrong = Vec::new();
-    for (name, text) in files("src", &["rs"]) {
-        if name.contains("/tests") {
-            continue;
-        }
-        for (number, line) in code(without_tests(&text)) {
-            let left = [".unwrap()", "dbg!", "todo!", "unimplemented!"];
-            wrong.extend(
-                left.iter()
-                    .filter(|word| line.contains(*word))
-                    .map(|w| format!("{name}:{number}: {w}")),
-            );
-        }
-        let recording = ["TODO", "FIXME", "XXX"];
-        wrong.extend(
-            recording
-                .iter()
-                .filter(|word| text.contains(*word))
-                .map(|word| format!("{name}: {word}")),
-        );
-    }
-    assert_none(wrong);
-}
-
-/// Results must be the same on every platform, so mathematical functions come from `base::math`.
-/// The methods of the standard library call those of the platform.
-#[test]
-fn functions_of_the_platform_are_not_used() {
-    let functions = [
-        "exp", "exp2", "exp_m1", "ln", "ln_1p", "log", "log2", "log10", "powf", "powi", "sin",
-        "cos", "tan", "sin_cos", "asin", "acos", "atan", "atan2", "sinh", "cosh", "tanh", "asinh",
-        "acosh", "atanh", "cbrt", "hypot",
-    ];
-    let calls = functions.map(|name| {
-        [
-            format!(".{name}("),
-            format!("f64::{name}"),
-            format!("f32::{name}"),
-        ]
-    });
-    let mut wrong = Vec::new();
-    for (name, text) in files("src", &["rs"])
-        .into_iter()
-        .filter(|(name, _)| !name.contains("/tests"))
-    {
-        for (number, line) in code(without_tests(&text)) {
-            let found = calls.iter().flatten().filter(|call| line.contains(*call));
-            wrong.extend(found.map(|call| format!("{name}:{number}: `{call}`: use `base::math`")));
-        }
-    }
-    assert_none(wrong);
 }
 
 /// Files must not contain absolute paths of one machine.

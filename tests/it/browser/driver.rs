@@ -1,15 +1,14 @@
 //! A headless Chromium, driven over the WebDriver protocol (W3C) by ChromeDriver.
 
-#![allow(clippy::disallowed_methods)] // Programs are found in the environment.
-
 use std::fmt::Debug;
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD as BASE64;
 use serde_json::{Value, json};
+use tempfile::TempDir;
 
 use crate::edgelag::until;
 
@@ -19,7 +18,8 @@ pub(crate) struct Browser {
     /// URL of the session.
     session: String,
     driver: Child,
-    profile: PathBuf,
+    /// Removed after the browser has ended.
+    _profile: TempDir,
 }
 
 /// Size of the viewport in CSS pixels.
@@ -45,29 +45,21 @@ const CHROMIUM: [&str; 9] = [
 ];
 
 impl Browser {
-    /// Starts a browser. Prints a note and returns `None` if none is installed.
-    pub(crate) fn start() -> Option<Browser> {
-        let installed = |names: &[&str]| names.iter().find_map(|name| in_path(name));
-        let chromium = installed(&["chromium", "chromium-browser", "google-chrome"]);
-        let (Some(chromium), Some(chromedriver)) = (chromium, installed(&["chromedriver"])) else {
-            // Bypasses the capture of test output, so that a skipped test is visible.
-            let _ = writeln!(
-                std::io::stderr(),
-                "no Chromium and ChromeDriver here: the page is not opened"
-            );
-            return None;
-        };
-        let profile = std::env::temp_dir().join(format!(
-            "edgelag-browser-{}-{}",
-            std::process::id(),
-            count()
-        ));
+    /// Starts a browser. Panics if Chromium or ChromeDriver is not in `PATH`.
+    pub(crate) fn start() -> Browser {
+        let chromium = ["chromium", "chromium-browser", "google-chrome"]
+            .into_iter()
+            .find_map(in_path)
+            .expect("this test needs Chromium in PATH");
+        let chromedriver = in_path("chromedriver").expect("this test needs ChromeDriver in PATH");
+        let profile = TempDir::with_prefix("edgelag-browser-").unwrap();
+
         // It chooses a free port for one version of IP, and ends if that is taken in the other.
         let (driver, port) = (0..5)
             .find_map(|_| start_driver(&chromedriver))
             .expect("ChromeDriver says its port");
         let mut args: Vec<String> = CHROMIUM.iter().map(|&arg| arg.to_owned()).collect();
-        args.push(format!("--user-data-dir={}", profile.display()));
+        args.push(format!("--user-data-dir={}", profile.path().display()));
         // Allows multiple downloads without a prompt.
         let prefs = json!({ "profile.default_content_setting_values.automatic_downloads": 1 });
         let wanted = json!({ "capabilities": { "alwaysMatch": {
@@ -77,7 +69,7 @@ impl Browser {
         let mut browser = Browser {
             session: format!("http://127.0.0.1:{port}/session"),
             driver,
-            profile,
+            _profile: profile,
         };
         let created = browser.post("", &wanted);
         let id = created["sessionId"]
@@ -85,7 +77,7 @@ impl Browser {
             .unwrap_or_else(|| panic!("no session: {created}"))
             .to_owned();
         browser.session = format!("{}/{id}", browser.session);
-        Some(browser)
+        browser
     }
 
     /// Opens a file in a viewport of this size.
@@ -264,16 +256,10 @@ impl Drop for Browser {
         let _ = minreq::delete(&self.session).with_timeout(10).send();
         let _ = self.driver.kill();
         let _ = self.driver.wait();
-        let _ = std::fs::remove_dir_all(&self.profile);
     }
 }
 
-fn count() -> u32 {
-    use std::sync::atomic::{AtomicU32, Ordering};
-    static COUNT: AtomicU32 = AtomicU32::new(0);
-    COUNT.fetch_add(1, Ordering::Relaxed)
-}
-
+#[expect(clippy::disallowed_methods, reason = "programs are found in PATH")]
 fn in_path(name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH")?;
     std::env::split_paths(&path)

@@ -33,11 +33,9 @@ fn text(browser: &Browser, selector: &str) -> String {
 
 /// The map shows the event that the lesson describes, and the explanation names the same cities.
 #[test]
-#[ignore = "slow: 8 s"]
+#[ignore = "needs Chromium"]
 fn the_map_shows_the_event_of_the_lesson() {
-    let Some(browser) = Browser::start() else {
-        return;
-    };
+    let browser = Browser::start();
     let served = Served::start(Folder::empty().edgelag("play --address 127.0.0.1:0"));
     for (lesson, number, event) in [
         (
@@ -74,11 +72,9 @@ fn the_map_shows_the_event_of_the_lesson() {
 /// Lesson 6 simulates the predicted TTL: 0.26 % for 20 s, by the formula in its notes. No warning
 /// solves lesson 11.
 #[test]
-#[ignore = "slow: 8 s"]
+#[ignore = "needs Chromium"]
 fn answers_are_simulated_and_not_given_away() {
-    let Some(browser) = Browser::start() else {
-        return;
-    };
+    let browser = Browser::start();
     let served = Served::start(Folder::empty().edgelag("play --address 127.0.0.1:0"));
     predict(&browser, &served, "06-which-ttl", "20");
     let formula = text(&browser, ".own .theory");

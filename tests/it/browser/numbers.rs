@@ -6,10 +6,9 @@ use super::driver::Browser;
 
 /// The same samples as in the unit test of `src/report/format.rs`.
 #[test]
+#[ignore = "needs Chromium"]
 fn the_script_formats_numbers_like_the_command_line() {
-    let Some(browser) = Browser::start() else {
-        return;
-    };
+    let browser = Browser::start();
     let samples: Vec<Vec<&str>> = include_str!("../../../src/report/samples.csv")
         .lines()
         .skip(1)

@@ -50,18 +50,18 @@ pub(super) const FINISHED: &str =
     "/^\\d+ trials,/.test(document.getElementById('state').textContent)";
 
 impl Playground {
-    fn open(scenario: &str) -> Option<Playground> {
-        let browser = Browser::start()?;
+    fn open(scenario: &str) -> Playground {
+        let browser = Browser::start();
         let folder = Folder::empty();
         let scenario = format!("{}/scenarios/{scenario}.toml", env!("CARGO_MANIFEST_DIR"));
         let served = Served::start(folder.edgelag("play --address 127.0.0.1:0").arg(&scenario));
         browser.open_address(&served.address, DESK);
         browser.wait_for(FINISHED);
-        Some(Playground {
+        Playground {
             folder,
             browser,
             served,
-        })
+        }
     }
 
     fn eval(&self, expression: &str) -> Value {
@@ -107,18 +107,16 @@ impl Playground {
 
 /// The published bytes of `summary.csv`, the report, and no request to the network.
 #[test]
-#[ignore = "slow: 6 s"]
+#[ignore = "needs Chromium"]
 fn the_playground_gives_the_published_results() {
-    let Some(page) = Playground::open("quickstart") else {
-        return;
-    };
+    let page = Playground::open("quickstart");
     page.browser.download_into(&page.folder.at(""));
     page.browser.click("#csv");
     page.browser
         .until("summary.csv", || page.folder.at("summary.csv").exists());
     let published = concat!(
         env!("CARGO_MANIFEST_DIR"),
-        "/results/quickstart/summary.csv"
+        "/results/published/quickstart/summary.csv"
     );
     assert!(
         page.folder.bytes("summary.csv") == std::fs::read(published).unwrap(),
@@ -133,11 +131,9 @@ fn the_playground_gives_the_published_results() {
 /// A slider changes the figures. Its link shows the same results, and Back returns to the earlier
 /// ones.
 #[test]
-#[ignore = "slow: 15 s"]
+#[ignore = "needs Chromium"]
 fn a_slider_changes_the_figures() {
-    let Some(page) = Playground::open("user-preferences") else {
-        return;
-    };
+    let page = Playground::open("user-preferences");
     let before = page.figure("Stale reads");
     page.slide("namespace.kv.cache.edge.ttl", 2);
     let value = "document.querySelector('[data-figure=\"Stale reads\"]').dataset.value";
@@ -153,7 +149,7 @@ fn a_slider_changes_the_figures() {
     page.browser.eval("history.back()");
     page.browser
         .wait_for(&format!("{FINISHED} && Number({value}) === {before}"));
-    let other = Browser::start().expect("there is a browser");
+    let other = Browser::start();
     other.open_address(link.as_str().expect("it is text"), DESK);
     other.wait_for(FINISHED);
     assert_eq!(other.eval(&format!("return Number({value})")), after);
@@ -164,11 +160,9 @@ fn a_slider_changes_the_figures() {
 /// trials in all points: the TTL cannot change the time of writes, so their curve is flat, although
 /// the first setting has run more trials.
 #[test]
-#[ignore = "slow: 8 s"]
+#[ignore = "needs Chromium"]
 fn figures_belong_to_their_setting() {
-    let Some(page) = Playground::open("quickstart") else {
-        return;
-    };
+    let page = Playground::open("quickstart");
     let notes = page.browser.eval(
         "const slider = document.querySelector('[data-path$=ttl]');
          slider.value -= 1;
@@ -200,11 +194,9 @@ fn figures_belong_to_their_setting() {
 
 /// An error appears below the editor, with its line, and disappears with its cause.
 #[test]
-#[ignore = "slow: 7 s"]
+#[ignore = "needs Chromium"]
 fn errors_appear_while_typing() {
-    let Some(page) = Playground::open("quickstart") else {
-        return;
-    };
+    let page = Playground::open("quickstart");
     let edit = |from: &str, to: &str| {
         page.browser.eval(&format!(
             "const editor = document.getElementById('editor');
@@ -228,11 +220,9 @@ fn errors_appear_while_typing() {
 
 /// The page contains the files that its scenario names.
 #[test]
-#[ignore = "slow: 4 s"]
+#[ignore = "needs Chromium"]
 fn scenarios_can_name_files() {
-    let Some(browser) = Browser::start() else {
-        return;
-    };
+    let browser = Browser::start();
     let folder = Folder::empty()
         .file("base.toml", SMALL)
         .file("mine.toml", "extends = \"base.toml\"\ntrials = 3\n");

@@ -23,11 +23,9 @@ fn visible(browser: &Browser) -> Value {
 
 /// Each step shows its parts. The prediction of the class stands beside the result and the formula.
 #[test]
-#[ignore = "slow: 6 s"]
+#[ignore = "needs Chromium"]
 fn a_lesson_is_presented_step_by_step() {
-    let Some(browser) = Browser::start() else {
-        return;
-    };
+    let browser = Browser::start();
     let served = Served::start(Folder::empty().edgelag("play --address 127.0.0.1:0"));
     browser.open_address(
         &format!("{}#05-what-a-ttl-costs&present", served.address),

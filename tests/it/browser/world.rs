@@ -12,8 +12,8 @@ use crate::lab::load;
 
 /// The recording of the quickstart in a page that keeps the world and its selected read as
 /// variables.
-fn open(screen: Screen) -> Option<(Folder, Browser)> {
-    let browser = Browser::start()?;
+fn open(screen: Screen) -> (Folder, Browser) {
+    let browser = Browser::start();
     let scenario = load(include_str!("../../../scenarios/quickstart.toml"));
     let recording =
         record(&scenario.cases[0], 0, &RecordingSelector::default()).expect("it has writes");
@@ -29,16 +29,15 @@ fn open(screen: Screen) -> Option<(Folder, Browser)> {
     let folder = Folder::empty().file("world.html", page);
     browser.open(&folder.at("world.html"), screen);
     browser.wait_for("window.world !== undefined");
-    Some((folder, browser))
+    (folder, browser)
 }
 
 /// In the middle of each message's way, exactly the messages are drawn that the recording has under
 /// way then.
 #[test]
+#[ignore = "needs Chromium"]
 fn the_map_draws_the_recorded_messages() {
-    let Some((_folder, browser)) = open(DESK) else {
-        return;
-    };
+    let (_folder, browser) = open(DESK);
     let differences = browser.eval(
         "const { messages } = recording;
          const wrong = [];
@@ -63,10 +62,9 @@ fn the_map_draws_the_recorded_messages() {
 /// Each stale read has a mark and a step of its own. The steps back show the same pictures again.
 /// The selected read can be explained.
 #[test]
+#[ignore = "needs Chromium"]
 fn playback_steps_to_stale_reads_and_back() {
-    let Some((_folder, browser)) = open(DESK) else {
-        return;
-    };
+    let (_folder, browser) = open(DESK);
     let stale = browser
         .eval("return recording.operations.filter((one) => one.behind > 0 && one.ended_ns !== null).length");
     assert_eq!(
@@ -106,10 +104,9 @@ fn playback_steps_to_stale_reads_and_back() {
 /// The last instant shows what the stores held just before. The write that the featured read misses
 /// comes within two seconds, also after a change of size.
 #[test]
+#[ignore = "needs Chromium"]
 fn playback_starts_before_the_write_and_ends_with_full_stores() {
-    let Some((_folder, browser)) = open(DESK) else {
-        return;
-    };
+    let (_folder, browser) = open(DESK);
     browser.eval("world.map.draw()");
     assert_eq!(
         browser.eval("return world.playback().atEnd()"),
@@ -131,10 +128,9 @@ fn playback_starts_before_the_write_and_ends_with_full_stores() {
 
 /// An explanation never stays below another stale read.
 #[test]
+#[ignore = "needs Chromium"]
 fn the_selection_follows_the_shown_read() {
-    let Some((_folder, browser)) = open(DESK) else {
-        return;
-    };
+    let (_folder, browser) = open(DESK);
     let selected = browser.eval(
         "const { stale } = world.replay;
          world.select(stale[0]);
@@ -147,15 +143,13 @@ fn the_selection_follows_the_shown_read() {
 
 /// On a phone nothing is cut off, and messages travel when it plays.
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "needs Chromium"]
 fn the_world_plays_on_a_phone() {
-    let Some((_folder, browser)) = open(Screen {
+    let (_folder, browser) = open(Screen {
         width: 390,
         height: 844,
         is_dark: true,
-    }) else {
-        return;
-    };
+    });
     browser.click(".play");
     browser.wait_for("document.querySelector('.flight') !== null");
     let fits =

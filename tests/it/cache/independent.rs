@@ -35,11 +35,10 @@ fn is_installed() -> bool {
 }
 
 #[test]
+#[ignore = "needs libcachesim"]
 fn hits_are_those_of_an_independent_program() {
-    if !is_installed() {
-        println!("no Python with libcachesim here: eviction policies are not held against it");
-        return;
-    }
+    assert!(is_installed(), "this test needs Python 3 with libcachesim");
+
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/cache/libcachesim_hits.py");
     let mut child = Command::new("python3")
         .arg(script)

@@ -40,8 +40,8 @@ fn concurrent_updates_are_lost_in_an_open_loop() {
 /// As before, but D = 0.3 is the time in which the clients think between get and put. It is no part
 /// of the latency, and timeouts of the get and of the put do not include it.
 #[test]
-#[ignore = "release: 6 s"]
-fn updates_are_lost_while_clients_think() {
+#[ignore = "slow: 6 s"]
+fn before_release_updates_are_lost_while_clients_think() {
     let found = run(r#"
         seed = 8
         trials = 20

@@ -149,8 +149,8 @@ fn additions_win_over_concurrent_removals() {
 /// 1 s. It misses its write with probability 1 − exp(−δ/1 s). With a million keys, hardly any key
 /// is read twice, so monotonic reads hold.
 #[test]
-#[ignore = "release: 11 s"]
-fn users_miss_their_writes_at_another_replica() {
+#[ignore = "slow: 11 s"]
+fn before_release_users_miss_their_writes_at_another_replica() {
     let mix = "{ write = 1 }, sessions = { users = 100, read_back = { at = 'right', after.exponential.mean = '1s' } }";
     let text = two("counter", mix, "{ read = 1 }")
         .keys("count = 1_000_000")

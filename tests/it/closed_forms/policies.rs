@@ -9,8 +9,8 @@ use edgelag_world::Execution;
 /// is stale with probability 1 − (1 − exp(−μT))/(μT), and μT/2 versions behind on average (entry
 /// B8).
 #[test]
-#[ignore = "release: 6 s"]
-fn a_pulling_backup_is_stale_for_half_its_period() {
+#[ignore = "slow: 6 s"]
+fn before_release_a_pulling_backup_is_stale_for_half_its_period() {
     for fan_out in [r#"{ pull = "30s" }"#, r#"{ snapshot = "30s" }"#] {
         let text = scenario()
             .seed(3)
@@ -71,8 +71,8 @@ fn later(estimate: Estimate, by: f64) -> Estimate {
 /// Rounds until all n nodes have a write, by the exact Markov chain (entry G1). Each informed node
 /// pushes to one other node, or each node exchanges with one other.
 #[test]
-#[ignore = "release: 25 s"]
-fn gossip_in_rounds_matches_its_markov_chain() {
+#[ignore = "slow: 25 s"]
+fn before_release_gossip_in_rounds_matches_its_markov_chain() {
     for (n, direction, rounds) in [
         (16, "push", 7.413_810_082_576_357),
         (64, "push", 11.158_119_112_619_346),
@@ -89,8 +89,8 @@ fn gossip_in_rounds_matches_its_markov_chain() {
 
 /// Nodes push independently, each once a second on average: 2(n − 1)H(n − 1)/n seconds (entry G1).
 #[test]
-#[ignore = "release: 22 s"]
-fn independent_gossip_takes_harmonic_time() {
+#[ignore = "slow: 22 s"]
+fn before_release_independent_gossip_takes_harmonic_time() {
     for (n, seconds) in [(16, 6.221_679_362_304_363), (64, 9.308_773_497_920_729)] {
         let found = gossip(
             n,

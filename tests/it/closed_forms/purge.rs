@@ -38,8 +38,8 @@ fn by_key(more: &str) -> Finding {
 
 /// p = 0. Each write sends one message, to the only location with readers.
 #[test]
-#[ignore = "release: 15 s"]
-fn reads_are_stale_until_a_purge_by_key_arrives() {
+#[ignore = "slow: 15 s"]
+fn before_release_reads_are_stale_until_a_purge_by_key_arrives() {
     for lease in ["", ", lease = true"] {
         let found = by_key(lease);
         agrees(
@@ -65,8 +65,8 @@ fn reads_are_stale_until_a_purge_by_key_arrives() {
 /// p = 0.1 and p = 1. With p = 1 all reads after the first write are stale, except in trials with a
 /// late first write.
 #[test]
-#[ignore = "release: 12 s"]
-fn lost_purges_leave_stale_entries() {
+#[ignore = "slow: 12 s"]
+fn before_release_lost_purges_leave_stale_entries() {
     let found = by_key(", loss = '10%'");
     agrees(
         "stale",
@@ -87,8 +87,8 @@ fn lost_purges_leave_stale_entries() {
 /// entry with rate τ = 2μ; its own writes make it stale: λ/(λ + τ) · μ/(μ + τ) · (1 − exp(−(μ +
 /// τ)δ)).
 #[test]
-#[ignore = "release: 12 s"]
-fn a_purge_by_tag_drops_keys_that_were_not_written() {
+#[ignore = "slow: 12 s"]
+fn before_release_a_purge_by_tag_drops_keys_that_were_not_written() {
     let text = purged(
         "40000s",
         "by.tags = 3, delay.constant = '750ms'",

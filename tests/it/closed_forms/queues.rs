@@ -104,8 +104,8 @@ fn servers_without_a_queue_match_erlang_b() {
 /// M/G/1 with load 0.7: the mean wait follows the Pollaczek-Khinchine formula for any distribution
 /// (entry D3).
 #[test]
-#[ignore = "release: 10 s"]
-fn mean_waits_match_pollaczek_khinchine() {
+#[ignore = "slow: 10 s"]
+fn before_release_mean_waits_match_pollaczek_khinchine() {
     // Two exponentials, each with half of the load; the squared coefficient of variation is 4.
     let p = 0.5 * (1.0 + 0.6f64.sqrt());
     let two = format!(

@@ -51,8 +51,8 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
 /// (C(N−W, R)/C(N, R))^(1+g) (PBS, k-staleness of non-expanding quorums, k = 1 + g). Other clients
 /// write once a second, the user once a minute.
 #[test]
-#[ignore = "release: 8 s"]
-fn a_user_misses_its_own_write_at_random_quorums() {
+#[ignore = "slow: 8 s"]
+fn before_release_a_user_misses_its_own_write_at_random_quorums() {
     for (n, r, w, further, expected) in [(3, 1, 1, 2, 0.2962962962962963), (5, 2, 2, 0, 0.3)] {
         let sessions =
             format!("users = 1, read_back = {{ at = 'hub', after.constant = '{further}s' }}");
@@ -74,8 +74,8 @@ fn a_user_misses_its_own_write_at_random_quorums() {
 /// older version with probability (C(N−W, R)/C(N, R))^(1+g) (PBS, monotonic reads, where g is the
 /// ratio of write and read rates).
 #[test]
-#[ignore = "release: 7 s"]
-fn monotonic_reads_fail_at_random_quorums() {
+#[ignore = "slow: 7 s"]
+fn before_release_monotonic_reads_fail_at_random_quorums() {
     let text = random_quorums(3, 1, 1)
         .times("0s", "120000s")
         .clients(

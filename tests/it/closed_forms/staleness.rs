@@ -96,8 +96,8 @@ fn lag(found: &Finding, known: &[f64]) {
 /// λI(T)/(1 + λT); P(lag = k | hit) = P(Gamma(k + 1) ≤ μT)/(μT); P(overdue > s | hit) = I(T − s)/T;
 /// with λ = 0.5, μ = 0.05, T = 60.
 #[test]
-#[ignore = "release: 24 s"]
-fn a_long_ttl_makes_two_thirds_of_the_reads_stale() {
+#[ignore = "slow: 24 s"]
+fn before_release_a_long_ttl_makes_two_thirds_of_the_reads_stale() {
     instant_fetch(
         "8000000s",
         "60s",
@@ -129,8 +129,8 @@ fn a_long_ttl_makes_two_thirds_of_the_reads_stale() {
 
 /// λ = 10, μ = 1, T = 1.
 #[test]
-#[ignore = "release: 13 s"]
-fn a_short_ttl_makes_one_third_of_the_reads_stale() {
+#[ignore = "slow: 13 s"]
+fn before_release_a_short_ttl_makes_one_third_of_the_reads_stale() {
     instant_fetch(
         "60000s",
         "1s",
@@ -247,8 +247,8 @@ fn stale_reads_of_zipf_keys_add_up() {
 /// A backup receives each write δ = 2 after its commit at the primary, μ = 0.1. Reads there miss a
 /// Poisson number of versions with mean μδ and are stale with probability 1 − exp(−μδ).
 #[test]
-#[ignore = "release: 9 s"]
-fn a_backup_lacks_the_writes_of_its_delay() {
+#[ignore = "slow: 9 s"]
+fn before_release_a_backup_lacks_the_writes_of_its_delay() {
     let text = scenario()
         .seed(20)
         .times("100s", "2700000s")

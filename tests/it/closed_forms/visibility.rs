@@ -20,8 +20,8 @@ fn reads_and_writes(n: usize, r: usize, w: usize) -> Finding {
 /// A read misses the last k writes with (C(N − W, R)/C(N, R))^k (Bailis et al., Probabilistically
 /// Bounded Staleness, PVLDB 5(8), 2012, §3.1): N = 3, R = W = 1.
 #[test]
-#[ignore = "release: 12 s"]
-fn random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
+#[ignore = "slow: 12 s"]
+fn before_release_random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
     let found = reads_and_writes(3, 1, 1);
     agrees(
         "stale",
@@ -42,8 +42,8 @@ fn random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
 
 /// N = 5, R = W = 2.
 #[test]
-#[ignore = "release: 16 s"]
-fn random_quorums_of_two_in_five_miss_three_tenths_of_writes() {
+#[ignore = "slow: 16 s"]
+fn before_release_random_quorums_of_two_in_five_miss_three_tenths_of_writes() {
     let found = reads_and_writes(5, 2, 2);
     agrees("stale", found.read("stale_rate", "rate"), 0.3);
     let known = [
@@ -129,8 +129,8 @@ fn holds(found: &Finding, decay_per_milli: f64, known: &Stale, t_of_999_permille
 }
 
 #[test]
-#[ignore = "release: 10 s"]
-fn slow_writes_to_one_of_three() {
+#[ignore = "slow: 10 s"]
+fn before_release_slow_writes_to_one_of_three() {
     let known = [
         (0.0, 0.5804409559831594),
         (1.0, 0.525204695934126),
@@ -144,8 +144,8 @@ fn slow_writes_to_one_of_three() {
 }
 
 #[test]
-#[ignore = "release: 9 s"]
-fn fast_writes_to_one_of_three() {
+#[ignore = "slow: 9 s"]
+fn before_release_fast_writes_to_one_of_three() {
     let known = [
         (0.0, 0.05705327398449093),
         (1.0, 0.0010449671637199481),
@@ -159,8 +159,8 @@ fn fast_writes_to_one_of_three() {
 }
 
 #[test]
-#[ignore = "release: 12 s"]
-fn reads_of_two_of_three() {
+#[ignore = "slow: 12 s"]
+fn before_release_reads_of_two_of_three() {
     let known = [
         (0.0, 0.2426975602936283),
         (1.0, 0.1987039563093912),
@@ -174,8 +174,8 @@ fn reads_of_two_of_three() {
 }
 
 #[test]
-#[ignore = "release: 6 s"]
-fn writes_to_two_of_three() {
+#[ignore = "slow: 6 s"]
+fn before_release_writes_to_two_of_three() {
     let known = [
         (0.0, 0.28677912845017756),
         (1.0, 0.2594884861334614),
@@ -190,8 +190,8 @@ fn writes_to_two_of_three() {
 
 /// The first setting with probes, which send real reads.
 #[test]
-#[ignore = "release: 9 s"]
-fn probes_agree_with_thresholds() {
+#[ignore = "slow: 9 s"]
+fn before_release_probes_agree_with_thresholds() {
     let found = wars(1, 1, "10ms", 1_000_000, r#"delays = ["0ms", "1ms", "5ms"]"#);
     for (seconds, share) in [
         (0.0, 0.5804409559831594),
@@ -224,8 +224,8 @@ fn a_remote_cache_hides_a_new_write() {
 /// 1.160882 ms. The median of 2,000,000 random reads has a standard error of √(1/4/2e6) divided by
 /// the density of 0.05 per ms, 0.00707.
 #[test]
-#[ignore = "release: 9 s"]
-fn intervals_of_t_visibility_have_the_expected_width() {
+#[ignore = "slow: 9 s"]
+fn before_release_intervals_of_t_visibility_have_the_expected_width() {
     let found = wars(1, 1, "10ms", 2_000_000, "delays = []");
     let median = millis(found.read("t_visibility", "p50"));
     agrees_in_resolution("t at 50 %", median, 1.491801);
@@ -242,8 +242,8 @@ fn intervals_of_t_visibility_have_the_expected_width() {
 /// them have it after Σ 20/i over i = 6..10 on average, all of them after Σ 20/i over i = 1..10.
 /// The 99th percentile of the latter is −20 ln(1 − 0.99^(1/10)).
 #[test]
-#[ignore = "release: 14 s"]
-fn a_broadcast_ends_at_the_slowest_of_ten_backups() {
+#[ignore = "slow: 14 s"]
+fn before_release_a_broadcast_ends_at_the_slowest_of_ten_backups() {
     let backups = names("b", 10);
     let text = scenario()
         .seed(20)

@@ -33,8 +33,8 @@ fn availability<const N: usize>(
 /// (d + 1 / r) of the time. Ten trials of 1,000 s see a failure in one of two cases, two failures,
 /// or seven on average.
 #[test]
-#[ignore = "release: 6 s"]
-fn intervals_of_availability_with_random_faults() {
+#[ignore = "slow: 6 s"]
+fn before_release_intervals_of_availability_with_random_faults() {
     const MEAN: f64 = 20.0;
     let stores = [("rare", 20_000.0), ("some", 5_000.0), ("often", 1_500.0)];
     let mut text = r#"

@@ -276,8 +276,8 @@ fn executions_agree_on_all_settings() {
 
 /// More of the same. Differences have been as rare as one in 8,000 scenarios.
 #[test]
-#[ignore = "release: 500 s"]
-fn executions_agree_on_rare_combinations() {
+#[ignore = "slow: 500 s"]
+fn before_release_executions_agree_on_rare_combinations() {
     assert_agreement(ALWAYS.end..21_000);
 }
 

@@ -338,8 +338,8 @@ fn trials_of_all_policies_with_faults_get_the_verdicts_of_the_naive_checker() {
 }
 
 #[test]
-#[ignore = "release: 18 s"]
-fn five_hundred_trials_get_the_verdicts_of_the_naive_checker() {
+#[ignore = "slow: 18 s"]
+fn before_release_five_hundred_trials_get_the_verdicts_of_the_naive_checker() {
     (1..5).for_each(|part| assert_naive_verdicts(112 * part..112 * (part + 1)));
 }
 

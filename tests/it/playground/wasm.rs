@@ -53,8 +53,8 @@ fn ask_wasm(requests: &[Value]) -> Vec<Value> {
 /// All tables of scenarios with quorums, caches, faults, variants and different clients. The
 /// mathematics is the same on every platform, so the bytes are, too.
 #[test]
-#[ignore = "release: tools/wasm/build.sh builds the engine first"]
-fn the_engine_for_browsers_gives_the_same_results() {
+#[ignore = "needs Node.js and the engine of tools/wasm/build.sh"]
+fn before_release_the_engine_for_browsers_gives_the_same_results() {
     let run = |name: &str, text: &str, trials: u32| {
         let files = ["summary.csv", "latency_cdf.csv", "report.html"];
         json!({ "request": "run", "name": name, "text": text, "trials": trials, "files": files })

@@ -178,8 +178,8 @@ fn a_killed_server_leaves_its_log_and_its_recording() {
 /// Two cities read 2,000 times a second for 1,500 s: six million operations, more than the server
 /// keeps in memory.
 #[test]
-#[ignore = "release: 15 s"]
-fn a_long_session_is_recorded_completely() {
+#[ignore = "slow: 15 s"]
+fn before_release_a_long_session_is_recorded_completely() {
     let scenario = SCENARIO
         .replace("\"1/s\"", "\"2000/s\"")
         .replace("count = 100", "count = 1");

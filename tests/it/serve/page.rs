@@ -16,11 +16,9 @@ const PHONE: Screen = Screen {
 };
 
 #[test]
-#[ignore = "slow: 3 s"]
+#[ignore = "needs Chromium"]
 fn the_page_controls_time_and_explains_reads() {
-    let Some(browser) = Browser::start() else {
-        return;
-    };
+    let browser = Browser::start();
     let server = session_with_a_stale_read("--no-traffic");
     server.put("NRT", "other", "1");
     let url = format!("{}/edgelag/", server.address);
@@ -73,11 +71,9 @@ fn the_page_controls_time_and_explains_reads() {
 /// The page asks for new operations every second and after each click. Here, each answer takes
 /// 0.3 s, so that several are awaited at once.
 #[test]
-#[ignore = "slow: 12 s"]
+#[ignore = "needs Chromium"]
 fn slow_answers_are_shown_once() {
-    let Some(browser) = Browser::start() else {
-        return;
-    };
+    let browser = Browser::start();
     let server = session_with_a_stale_read("--no-traffic");
     browser.open_address(&format!("{}/edgelag/", server.address), DESK);
     browser.wait_for("document.querySelectorAll('#log tr').length === 4");

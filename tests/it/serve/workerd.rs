@@ -1,5 +1,4 @@
-//! Real Workers on the simulated store. `.ci/run` installs workerd; without it, this test reports
-//! that and passes.
+//! Real Workers on the simulated store, in Cloudflare's runtime workerd.
 
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
@@ -54,7 +53,7 @@ impl Workers {
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .spawn()
-            .expect("it is installed");
+            .expect("this test needs workerd in PATH");
         // For each socket: {"event":"listen","socket":"s0","port":40123}
         let mut ports = [0; 2];
         let messages = BufReader::new(child.stdout.take().expect("it is a pipe")).lines();
@@ -83,16 +82,9 @@ impl Workers {
 /// A user changes the theme in Paris. In Tokyo, the Worker reads the old one until the entry of its
 /// cache ends.
 #[test]
+#[ignore = "needs workerd"]
 fn workers_read_old_preferences_elsewhere() {
     let tools = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
-    if Command::new("workerd")
-        .arg("--version")
-        .stdout(Stdio::null())
-        .status()
-        .is_err()
-    {
-        return println!("workerd is not installed: no Worker runs on the simulated store");
-    }
     for (file, embed) in [
         (
             "worker.js",

@@ -1,6 +1,5 @@
 //! The example of a Slurm job array, tested if Slurm is installed.
 
-use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -79,18 +78,15 @@ fn wait_for_trials(folder: &Folder, shard: &str) {
 /// Slurm ends tasks of the array by SIGKILL. Submitting the example again resumes them and merges
 /// the shards.
 #[test]
-fn an_interrupted_job_array_gives_the_same_results() {
+#[ignore = "needs Slurm"]
+fn before_release_an_interrupted_job_array_gives_the_same_results() {
     let folder = Folder::empty().file("s.toml", HUNDRED);
-    if !output(&folder, "sinfo", &["--noheader", "--format=%t"])
-        .is_some_and(|state| state.contains("idle"))
-    {
-        // Bypasses the capture of test output, so that a skipped test is visible.
-        let _ = writeln!(
-            std::io::stderr(),
-            "no idle Slurm here: the job array is not tried"
-        );
-        return;
-    }
+    let state = output(&folder, "sinfo", &["--noheader", "--format=%t"]);
+    assert!(
+        state.is_some_and(|state| state.contains("idle")),
+        "this test needs an idle Slurm cluster, such as that of tools/slurm/one-machine.sh"
+    );
+
     let expected = undisturbed(HUNDRED);
     let array = format!("--array=1-{TASKS}");
     let sbatch = example("sweep.sbatch").display().to_string();

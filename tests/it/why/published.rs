@@ -391,8 +391,8 @@ fn assert_explanations_hold(
 }
 
 #[test]
-#[ignore = "release: 8 s"]
-fn user_preferences() {
+#[ignore = "slow: 8 s"]
+fn before_release_user_preferences() {
     // Without the limits of the service, all changes are tested.
     let settings = ["horizon=9min", "namespace.kv.limits=off"];
     assert_explanations_hold(&text("user-preferences"), &settings, 1, &|_| true);
@@ -409,8 +409,8 @@ fn quorum_n_r_w() {
 /// From a minute before the outage to its end, for all seventeen policies. The six strongly
 /// consistent ones have no stale reads, nor has `etcd-serializable` in this trial.
 #[test]
-#[ignore = "release: 31 s"]
-fn policies_side_by_side() {
+#[ignore = "slow: 31 s"]
+fn before_release_policies_side_by_side() {
     let some = [
         "alibaba-esa",
         "tao",

@@ -6,7 +6,7 @@
 set -euo pipefail
 program=$(realpath "$1")
 cd "$(dirname "$0")/.."
-command -v npm >/dev/null || { echo "npm is not installed: the npm package is not tested"; exit; }
+command -v npm >/dev/null || { echo "these tests need npm" >&2; exit 1; }
 EDGELAG_BINARY=$program node --test test/*.test.js
 
 folder=$(mktemp -d)

@@ -11,10 +11,9 @@ const PAGE_DOWN: &str = "\u{E00F}";
 /// Expected by hand: the codes are level lines at 0/63, 1/63, …, so the median of the first sixty
 /// is 29.5/63.
 #[test]
+#[ignore = "needs Chromium"]
 fn sixty_links_make_one_picture() {
-    let Some(page) = Page::open("?present#draw", DESK) else {
-        return;
-    };
+    let page = Page::open("?present#draw", DESK);
     page.browser.press(PAGE_DOWN);
     page.says("your class");
     let link = "`Ann: https://example.org/#change/${digit.repeat(31)}, thanks`";
@@ -51,10 +50,9 @@ fn sixty_links_make_one_picture() {
 
 /// Expected: the list of lessons.
 #[test]
+#[ignore = "needs Chromium"]
 fn scenes_lead_to_all_lessons_and_old_links_to_the_playground() {
-    let Some(page) = Page::open("", DESK) else {
-        return;
-    };
+    let page = Page::open("", DESK);
     let served = Served::start(page.folder.edgelag("play --address 127.0.0.1:0"));
     page.browser.open_still(&served.address, DESK);
     page.says("This is you");

@@ -20,15 +20,15 @@ struct Page {
 
 impl Page {
     /// `ending` follows the name of the file in the address.
-    fn open(ending: &str, screen: Screen) -> Option<Page> {
+    fn open(ending: &str, screen: Screen) -> Page {
         let page = Page {
-            browser: Browser::start()?,
+            browser: Browser::start(),
             folder: Folder::empty(),
             screen,
         };
         page.folder.edgelag("play -o catch.html").run().exits(0);
         page.load(ending);
-        Some(page)
+        page
     }
 
     /// Loads the page anew, also if only the part after `#` differs.

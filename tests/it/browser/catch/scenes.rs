@@ -108,9 +108,7 @@ fn along(id: &str, part: f64) -> String {
 }
 
 fn play_with(input: &'static str, screen: Screen) {
-    let Some(page) = Page::open("", screen) else {
-        return;
-    };
+    let page = Page::open("", screen);
     let player = Player { page, input };
     let page = &player.page;
     let pictures = |cities: &str| {
@@ -163,25 +161,27 @@ fn play_with(input: &'static str, screen: Screen) {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn a_mouse_plays_all_scenes() {
     play_with("mouse", DESK);
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn a_finger_plays_all_scenes() {
     play_with("touch", PHONE);
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn a_keyboard_plays_all_scenes() {
     play_with("keys", DESK);
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn each_scene_has_an_address() {
-    let Some(page) = Page::open("#constructor/damaged", DESK) else {
-        return;
-    };
+    let page = Page::open("#constructor/damaged", DESK);
     page.says("This is you");
     let scenes = [
         ("ask", "What does Tokyo see?"),

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
 
 use serde_json::{Value, json};
 
 use crate::edgelag::Folder;
+use crate::repository::{assert_generated, root};
 
 pub(super) const CITIES: &str = include_str!("cities.toml");
 
@@ -104,17 +104,14 @@ fn yours(published: &str) -> Vec<Value> {
 
 /// Expected: the engine, and for real systems the published results.
 #[test]
-#[allow(
-    clippy::disallowed_methods,
-    reason = "the user decides whether to update"
-)]
 fn the_page_contains_what_the_engine_gives() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let text = |name: &str| fs::read_to_string(root.join(name)).unwrap();
+    let text = |name: &str| fs::read_to_string(root().join(name)).unwrap();
     let times =
         |(city, reads): (String, Vec<(i64, _)>)| (city, reads.iter().map(|read| read.0).collect());
     let reads: BTreeMap<String, Value> = reads(CITIES, "").into_iter().map(times).collect();
-    let systems = BTreeMap::from_iter(costs(&text("results/policies-side-by-side/summary.csv")));
+    let systems = BTreeMap::from_iter(costs(&text(
+        "results/published/policies-side-by-side/summary.csv",
+    )));
     let yours = yours(&text("scenarios/policies-side-by-side.toml"));
     let now = format!(
         "{{\n\"reads\": {},\n\"systems\": {},\n\"yours\": {}\n}}\n",
@@ -122,12 +119,5 @@ fn the_page_contains_what_the_engine_gives() {
         json!(systems),
         json!(yours)
     );
-    let name = "src/classroom/catch/stored.json";
-    if std::env::var_os("EDGELAG_UPDATE").is_some() {
-        fs::write(root.join(name), &now).unwrap();
-    }
-    assert!(
-        text(name) == now,
-        "{name} is outdated: run this test with EDGELAG_UPDATE=1"
-    );
+    assert_generated("src/classroom/catch/stored.json", &now);
 }

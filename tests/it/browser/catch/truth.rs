@@ -10,10 +10,9 @@ use crate::edgelag::Folder;
 /// Expected: the history of the engine, read by read; without a cut, and with each cable cut under
 /// each policy.
 #[test]
+#[ignore = "needs Chromium"]
 fn every_answer_on_the_maps_is_that_of_the_engine() {
-    let Some(page) = Page::open("", DESK) else {
-        return;
-    };
+    let page = Page::open("", DESK);
     // `stale_if_error` lengthens the warm-up of caches, which gives other ages. A trace keeps the
     // reads the same.
     let mut trace = Vec::new();
@@ -75,10 +74,9 @@ fn every_answer_on_the_maps_is_that_of_the_engine() {
 /// a standard deviation of at most 16, and of 3.95 and 11.8 for the 1/61 and 1/6 who wait. The
 /// tolerance is four of them.
 #[test]
+#[ignore = "needs Chromium"]
 fn the_engine_answers_the_readers() {
-    let Some(page) = Page::open("", DESK) else {
-        return;
-    };
+    let page = Page::open("", DESK);
     let served = Served::start(page.folder.edgelag("play --address 127.0.0.1:0"));
     page.browser
         .open_still(&format!("{}#keep", served.address), DESK);
@@ -147,10 +145,9 @@ mix = { write = 1 }
 /// 10,000 readers: the standard error of each share is at most 0.0053, and the tolerance is four of
 /// them.
 #[test]
+#[ignore = "needs Chromium"]
 fn lines_and_readers_agree_with_the_engine() {
-    let Some(page) = Page::open("", DESK) else {
-        return;
-    };
+    let page = Page::open("", DESK);
     let number = |expression: String| page.value(&expression).as_f64().unwrap();
     let readers = |time: &str, ttl: u32, holds: &str| {
         let all = format!(

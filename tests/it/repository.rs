@@ -1,0 +1,19 @@
+//! Files of the repository that tests read or generate.
+
+use std::path::Path;
+
+use snapbox::data::DataFormat;
+use snapbox::{Data, assert_data_eq};
+
+/// The top folder of the repository.
+pub(crate) fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+/// Asserts that a file below [`root`] has exactly this text, and shows the difference if not.
+/// With `SNAPSHOTS=overwrite`, writes the file instead.
+#[track_caller]
+pub(crate) fn assert_generated(path: &str, text: &str) {
+    let committed = Data::read_from(&root().join(path), Some(DataFormat::Text));
+    assert_data_eq!(text, committed.raw());
+}
