@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use anstream::ColorChoice;
 use clap::{CommandFactory, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
-use edgelag_classroom::{LearnArgs, PlayArgs};
+use edgelag_classroom::PlayArgs;
 use edgelag_command::{CliError, handle_limits, print_bytes, write_message};
 use edgelag_serve::ServeArgs;
 
@@ -58,16 +58,9 @@ enum Command {
     ///
     /// The playground gives the same results as `edgelag run`, without a network connection. Its
     /// address contains the scenario, so a link shows the same results wherever the playground
-    /// runs.
+    /// runs. Its list of scenarios starts with twelve lessons.
     #[command(after_help = PlayArgs::EXAMPLES)]
     Play(PlayArgs),
-    /// Learn how stale reads come about, in twelve lessons
-    ///
-    /// Each lesson has a story, a question to predict, the simulation that answers it, and a
-    /// setting to improve. Your answers and scenarios are kept in the folder `learn`, in the
-    /// current one.
-    #[command(after_help = LearnArgs::EXAMPLES)]
-    Learn(LearnArgs),
     /// Print a shell completion script
     Completions {
         /// The shell
@@ -137,7 +130,6 @@ fn run(command: &Command) -> Result<ExitCode, CliError> {
         Command::Simulate(command) => return command.run(),
         Command::Serve(args) => return edgelag_serve::serve(args),
         Command::Play(args) => return edgelag_classroom::play(args),
-        Command::Learn(args) => edgelag_classroom::learn(args)?,
         Command::Completions { shell } => {
             let mut script = Vec::new();
             clap_complete::generate(*shell, &mut Args::command(), "edgelag", &mut script);

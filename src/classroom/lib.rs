@@ -1,9 +1,7 @@
-//! Eventual consistency to try and to learn: `edgelag play` and `edgelag learn`.
+//! Eventual consistency to try and to learn: `edgelag play`.
 
 mod catch;
 mod engine;
-mod learn;
 mod play;
 
-pub use learn::{LearnArgs, learn};
 pub use play::{PlayArgs, play};

@@ -60,15 +60,6 @@ pub(super) fn wrap(text: &str, width: usize) -> String {
         .join("\n")
 }
 
-/// Joins the lines of a paragraph and breaks it again at this width.
-pub fn fill(paragraph: &str, width: usize) -> String {
-    break_line(
-        &paragraph.split_whitespace().collect::<Vec<_>>().join(" "),
-        width,
-        0,
-    )
-}
-
 fn wrap_line(line: &str, width: usize) -> String {
     if visible_width(line) <= width {
         return line.to_owned();

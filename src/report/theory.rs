@@ -10,7 +10,7 @@ use edgelag_core::case::name_in_tables;
 use edgelag_experiment::{EVERYWHERE, Formula, Row};
 
 /// How to read the deviations.
-pub const NOTE: &str = "Deviation: simulation minus formula, in standard errors. By chance, one in twenty is beyond ±2; \
+const NOTE: &str = "Deviation: simulation minus formula, in standard errors. By chance, one in twenty is beyond ±2; \
      with few trials, more are.";
 
 /// The table as CSV.

@@ -1,10 +1,8 @@
-//! The lessons of `edgelag learn`: texts, scenarios and questions.
+//! The lessons of the playground: texts, scenarios and questions.
 
 use std::sync::OnceLock;
 
 use serde::{Deserialize, Serialize};
-
-use edgelag_core::base::words::trimmed;
 
 /// A lesson. Texts consist of paragraphs, separated by empty lines; code is in backticks.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
@@ -36,8 +34,6 @@ pub struct Lesson {
     /// The setting whose value the learner predicts, if the question asks for one. The prediction
     /// is simulated, too.
     pub predicted_setting: Option<String>,
-    /// The chart for the slides, by its name among the result files.
-    pub chart: Option<String>,
     /// The task: a change with which all gates of the scenario pass.
     pub change: String,
     /// A hint for the task.
@@ -165,123 +161,3 @@ fn without_head(text: &'static str) -> &'static str {
         .map(|line| line.len() + 1);
     &text[head.sum::<usize>()..]
 }
-
-impl Prediction {
-    /// Reads an answer: the number of a choice, or a number in the unit of the question or in a
-    /// related one.
-    ///
-    /// # Errors
-    /// The answer cannot be read; the message says what to type.
-    pub fn read(&self, answer: &str) -> Result<f64, String> {
-        let answer = answer.trim();
-        match self {
-            Prediction::Choice { options, .. } => match answer.parse::<usize>() {
-                Ok(number) if (1..=options.len()).contains(&number) => Ok(number as f64),
-                _ => Err(format!("type a number from 1 to {}", options.len())),
-            },
-            Prediction::Number { unit, .. } => {
-                let end = answer.find(|c: char| !matches!(c, '0'..='9' | '.' | ',' | '+' | '-'));
-                let (number, typed_unit) = answer.split_at(end.unwrap_or(answer.len()));
-                let number = decimal(number)
-                    .parse::<f64>()
-                    .ok()
-                    .filter(|number| *number >= 0.0);
-                let factor = match typed_unit.trim() {
-                    "" => Some(1.0),
-                    typed => factor(typed)
-                        .zip(factor(unit))
-                        .map(|(typed, own)| typed / own),
-                };
-                let is_same_kind =
-                    typed_unit.trim().is_empty() || is_time(typed_unit.trim()) == is_time(unit);
-                let value = number
-                    .zip(factor.filter(|_| is_same_kind))
-                    .map(|(number, factor)| number * factor);
-                value.ok_or_else(|| match unit.as_str() {
-                    "" => "type a number, such as 20".to_owned(),
-                    unit => format!("type a number with its unit, such as 20 {unit}"),
-                })
-            }
-        }
-    }
-
-    /// Whether an answer from [`Prediction::read`] is right.
-    pub fn is_right(&self, answer: f64) -> bool {
-        match self {
-            Prediction::Choice { right, .. } => answer == *right as f64,
-            Prediction::Number {
-                accept: [from, to], ..
-            } => (*from..=*to).contains(&answer),
-        }
-    }
-
-    /// The right answer, as [`Prediction::read`] returns it.
-    pub fn right(&self) -> f64 {
-        match self {
-            Prediction::Choice { right, .. } => *right as f64,
-            Prediction::Number { right, .. } => *right,
-        }
-    }
-
-    /// An answer from [`Prediction::read`] for people: the option, or the number with its unit.
-    pub fn describe(&self, answer: f64) -> String {
-        match self {
-            Prediction::Choice { options, .. } => {
-                format!("{answer}. {}", options[answer as usize - 1])
-            }
-            Prediction::Number { unit, .. } => format!("{} {unit}", trimmed(answer, 6))
-                .trim_end()
-                .to_owned(),
-        }
-    }
-}
-
-/// A number with a decimal point, from one with a decimal comma or with commas between thousands.
-fn decimal(number: &str) -> String {
-    match number.split_once(',') {
-        Some((whole, thousands)) if thousands.len() == 3 && whole != "0" => {
-            format!("{whole}{thousands}")
-        }
-        _ => number.replace(',', "."),
-    }
-}
-
-/// The size of a unit: of times in seconds, of shares in percent.
-fn factor(unit: &str) -> Option<f64> {
-    let known = [
-        ("", 1.0),
-        ("%", 1.0),
-        ("µs", 1e-6),
-        ("us", 1e-6),
-        ("ms", 1e-3),
-        ("s", 1.0),
-        ("min", 60.0),
-        ("h", 3_600.0),
-    ];
-    known
-        .into_iter()
-        .find(|(name, _)| *name == unit)
-        .map(|(_, factor)| factor)
-}
-
-fn is_time(unit: &str) -> bool {
-    !matches!(unit, "" | "%")
-}
-
-impl Lesson {
-    /// The misunderstanding behind a wrong answer, if it is a common one.
-    pub fn misunderstanding(&self, answer: f64) -> Option<&str> {
-        let is_same = |wrong: &&WrongAnswer| {
-            self.prediction
-                .read(&wrong.answer)
-                .is_ok_and(|known| (answer - known).abs() <= known * NEAR)
-        };
-        self.wrong_answers
-            .iter()
-            .find(is_same)
-            .map(|wrong| wrong.because.as_str())
-    }
-}
-
-/// Answers that differ by less than this share count as the same.
-const NEAR: f64 = 0.1;

@@ -1,11 +1,9 @@
 //! The lessons: every number in their texts, and their tasks.
 
-mod terminal;
-
-use edgelag_experiment::{self as experiment, GateVerdict};
-use edgelag_report::lesson_figures;
+use edgelag_experiment::{self as experiment, GateVerdict, Row};
 use edgelag_scenario::{Lesson, Prediction, lessons, load};
 use edgelag_world::Execution;
+use serde_json::{Value, json};
 
 use crate::edgelag::Folder;
 
@@ -35,6 +33,12 @@ impl Lab {
     /// The estimate of the lesson's n-th figure.
     #[track_caller]
     fn figure(&self, lesson: &Lesson, index: usize) -> f64 {
+        self.row(lesson, index).estimate.value
+    }
+
+    /// The row of the summary with the lesson's n-th figure.
+    #[track_caller]
+    fn row(&self, lesson: &Lesson, index: usize) -> &Row {
         let figure = &lesson.figures[index];
         let mut rows = self.results.summary.rows.iter();
         let row = rows.find(|row| {
@@ -46,8 +50,6 @@ impl Lab {
                     .is_none_or(|namespace| *namespace == row.namespace)
         });
         row.unwrap_or_else(|| panic!("{}: no {}", lesson.name, figure.metric))
-            .estimate
-            .value
     }
 
     fn verdict(&self) -> Option<GateVerdict> {
@@ -266,10 +268,17 @@ fn lessons_agree_with_theory() {
     let with_theory = [1, 2, 3, 5, 6, 8, 9, 10];
     for (at, lesson) in lessons().iter().enumerate() {
         let lab = run(lesson, &[]);
-        let figures = lesson_figures(lesson, &lab.results.summary, &lab.results.theory);
-        assert_eq!(figures.len(), lesson.figures.len(), "{}", lesson.name);
+        let rows: Vec<&Row> = (0..lesson.figures.len())
+            .map(|index| lab.row(lesson, index))
+            .collect();
+        let first = rows[0];
+        let has_formula = lab.results.theory.iter().any(|known| {
+            let known = &known.simulated;
+            (&known.namespace, &known.location) == (&first.namespace, &first.location)
+                && [known.op, known.metric, known.stat] == [first.op, first.metric, first.stat]
+        });
         assert_eq!(
-            figures[0].theory.is_some(),
+            has_formula,
             with_theory.contains(&(at + 1)),
             "{}",
             lesson.name
@@ -289,47 +298,19 @@ fn lessons_agree_with_theory() {
     }
 }
 
-#[test]
-fn answers_are_read_with_their_units() {
-    let [milliseconds, percent] = [0, 4].map(|at| &lessons()[at].prediction);
-    for (text, value) in [
-        ("64", 64.0),
-        ("64ms", 64.0),
-        ("0.064 s", 64.0),
-        ("1,000 ms", 1_000.0),
-        ("0,5 s", 500.0),
-    ] {
-        let read = milliseconds.read(text).unwrap();
-        assert!((read - value).abs() < 1e-9, "{text}: {read}");
-    }
-    assert_eq!(percent.read(" 66 % "), Ok(66.0));
-    for wrong in ["", "soon", "-1", "5 %", "1 week"] {
-        assert!(milliseconds.read(wrong).is_err(), "{wrong}");
-    }
-    assert!(percent.read("3 s").is_err());
-    assert!(lessons()[3].prediction.read("4").is_err());
-}
-
-/// Results, theory and deviation fit beside the label on a terminal of 80 columns.
-#[test]
-fn labels_are_short() {
-    let figures = lessons().iter().flat_map(|lesson| &lesson.figures);
-    let long: Vec<&str> = figures
-        .map(|figure| figure.label.as_str())
-        .filter(|label| label.len() > 38)
-        .collect();
-    assert!(long.is_empty(), "{long:?}");
-}
-
-/// Common wrong answers are wrong, and each can be typed or is described in words.
+/// Common wrong answers are wrong. The page recognises them by the number with which they begin.
 #[test]
 fn wrong_answers_are_wrong() {
     for lesson in lessons() {
         for wrong in &lesson.wrong_answers {
-            let is_right = lesson
-                .prediction
-                .read(&wrong.answer)
-                .is_ok_and(|answer| lesson.prediction.is_right(answer));
+            let first_word = wrong.answer.split(' ').next().unwrap_or_default();
+            let Ok(answer) = first_word.parse::<f64>() else {
+                continue;
+            };
+            let is_right = match &lesson.prediction {
+                Prediction::Choice { right, .. } => answer == *right as f64,
+                Prediction::Number { accept, .. } => (accept[0]..=accept[1]).contains(&answer),
+            };
             assert!(!is_right, "{}: {}", lesson.name, wrong.answer);
         }
     }
@@ -448,6 +429,43 @@ fn explained_reads_are_as_described() {
             );
         }
     }
+}
+
+/// The playground draws the read that the moments of a lesson describe. Lessons 4, 9 and 12 have
+/// no stale read.
+#[test]
+#[ignore = "slow: 5 s"]
+fn the_playground_draws_the_read_of_each_lesson() {
+    for (number, lesson) in (1..).zip(lessons()) {
+        let diagram = diagram(lesson);
+        let has_stale_read = ![4, 9, 12].contains(&number);
+        assert_eq!(diagram.is_some(), has_stale_read, "{}", lesson.name);
+    }
+
+    let tiers = diagram(&lessons()[6]).unwrap();
+    assert!(tiers.contains("Marseille at 815.735 s"));
+}
+
+/// The space-time diagram of the read that the playground features; `None` if it is not stale.
+fn diagram(lesson: &Lesson) -> Option<String> {
+    // A recording names the case, the trial and the key of its reads.
+    let mut recording = ask_playground(lesson, "record", json!({}));
+    let featured = recording["featured"].as_u64()? as usize;
+    let read = recording["operations"][featured].clone();
+    let location = read["location"].as_u64()? as usize;
+    recording["location"] = recording["locations"][location]["name"].take();
+    recording["begun_ns"] = read["begun_ns"].clone();
+
+    let explanation = ask_playground(lesson, "explain", recording);
+    Some(explanation["svg"].as_str()?.to_owned())
+}
+
+fn ask_playground(lesson: &Lesson, kind: &str, mut request: Value) -> Value {
+    request["request"] = json!(kind);
+    request["name"] = json!(lesson.name);
+    request["text"] = json!(lesson.scenario);
+    let answer = edgelag_playground::answer(request.to_string().as_bytes(), || true);
+    serde_json::from_slice(&answer).expect("the answer is JSON")
 }
 
 /// The times with which the moments of a lesson begin.

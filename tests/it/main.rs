@@ -74,7 +74,7 @@ mod hostile;
 mod isolated;
 /// Invariants of every scenario.
 mod laws;
-/// The lessons of `edgelag learn`.
+/// The lessons of the playground.
 mod lessons;
 /// The public interface of the library.
 mod library;

@@ -4,6 +4,8 @@
 mod pages;
 /// The page about scenario keys.
 mod scenario;
+/// The answers to the lessons.
+mod teachers_key;
 
 use edgelag::Stat;
 use edgelag_core::case::METRICS;
@@ -19,6 +21,7 @@ fn generated_files_are_up_to_date() {
         ("docs/src/reference/metrics.md", pages::metrics()),
         ("docs/src/reference/files.md", pages::files()),
         ("docs/src/reference/exit-codes.md", pages::exit_codes()),
+        ("docs/src/reference/teachers-key.md", teachers_key::page()),
         (
             "scenarios/scenario.schema.json",
             json(&edgelag_scenario::schema()),
