@@ -1,25 +1,17 @@
-//! Analyses of a session by its replay: why a read was stale, and the results that `edgelag run`
-//! writes.
-
-use std::path::Path;
+//! Explains a stale read of a session by its replay.
 
 use serde_json::{Value, json};
 
 use super::log::LogEntry;
 use super::session::{OUTSIDE, ReplayScenario, find_file};
 use edgelag_command::failure::CliError;
-use edgelag_command::folder::ResultsFolder;
-use edgelag_command::rerun;
 use edgelag_command::{cores, on_threads};
-use edgelag_core::base::SourceFile;
-use edgelag_experiment as experiment;
 use edgelag_experiment::why;
 use edgelag_experiment::why::{
     ChangePlan, Explanation, ReadHistory, Reason, SelectedRead, TrialContext,
 };
 use edgelag_report::why::{LineKind, Why};
-use edgelag_report::{Bundle, InputContent, PAGE, ResultFile, ScenarioInput};
-use edgelag_world::{Execution, Record, record_trial};
+use edgelag_world::{Record, record_trial};
 
 /// The changes of a read are tested with about this many events, which takes a second.
 const MAX_EVENTS: u64 = 4_000_000;
@@ -101,57 +93,4 @@ pub(super) fn explain(replay: &ReplayScenario, read: &LogEntry) -> Result<Value,
         "advice": texts(LineKind::Advice),
         "diagram": diagram.map(|(_, svg)| String::from_utf8_lossy(&svg).into_owned()),
     }))
-}
-
-/// The files of a results folder.
-pub(super) struct SessionResults {
-    files: Vec<ResultFile>,
-    manifest: Vec<u8>,
-}
-
-impl SessionResults {
-    /// Simulates a session again to measure it. `folder` contains its scenario.
-    pub(super) fn of(replay: &ReplayScenario, folder: &Path) -> Result<SessionResults, CliError> {
-        let scenario = &replay.scenario;
-        let outcomes = experiment::run(&scenario.cases, cores(), Execution::Direct, &|_| true);
-        let outcomes = outcomes.map_err(CliError::from_run)?;
-        let results = experiment::Results::of(&outcomes);
-        let input = |(name, file): &(String, SourceFile)| {
-            let content = InputContent::of(&folder.join(name).display().to_string(), file);
-            Ok(ScenarioInput {
-                variant: None,
-                name: name.clone(),
-                content: content.map_err(CliError::user)?,
-            })
-        };
-        let inputs = replay
-            .files
-            .iter()
-            .map(input)
-            .collect::<Result<Vec<_>, CliError>>()?;
-        let command = format!(
-            "edgelag run {}",
-            rerun::quote(&folder.join("scenario.toml").display().to_string())
-        );
-        // The name is that of `edgelag run scenario.toml`, so that the tables are equal.
-        let bundle = Bundle {
-            name: "scenario",
-            command: &command,
-            inputs: &inputs,
-            ..Bundle::new(scenario, &results)
-        };
-        let (files, manifest) = bundle.files(false);
-        Ok(SessionResults { files, manifest })
-    }
-
-    /// The report page.
-    pub(super) fn page(self) -> Vec<u8> {
-        let page = self.files.into_iter().find(|(name, _)| name == PAGE);
-        page.map(|(_, page)| page).unwrap_or_default()
-    }
-
-    /// Writes all files, in place of earlier results.
-    pub(super) fn write(&self, folder: &Path) -> Result<(), CliError> {
-        ResultsFolder::open(folder, false)?.replace(&self.files, &self.manifest)
-    }
 }

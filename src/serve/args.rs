@@ -36,10 +36,6 @@ pub struct ServeArgs {
     /// Write each operation to a new file, as JSON lines
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) log: Option<PathBuf>,
-    /// Record the main session in a new folder: a scenario that `edgelag run` repeats, and its
-    /// results
-    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
-    pub(crate) record: Option<PathBuf>,
 }
 
 /// How simulated time passes.

@@ -180,7 +180,8 @@ async fn answer(
 ) -> Result<Answered, Rejection> {
     let path = request.uri().path();
     let header = |name: &str| request.headers().get(name).map(HeaderValue::as_bytes);
-    let allowed = server.hosts.check(header, path == "/edgelag/");
+    let is_page = false;
+    let allowed = server.hosts.check(header, is_page);
     allowed.map_err(|refusal| Rejection::new(StatusCode::FORBIDDEN, refusal))?;
     if path.starts_with("/edgelag/") {
         return control::answer(server, &request).await;

@@ -38,11 +38,10 @@ use std::time::Duration;
 pub use args::ServeArgs;
 use connections::{Connections, accept};
 use edgelag_command::failure::CliError;
-use edgelag_command::output::{display_path, print_document, print_message};
+use edgelag_command::output::{print_document, print_message};
 use edgelag_command::signals::Signals;
 use edgelag_core::base::LocationIx;
 use log::Log;
-use recording::{RESULTS, Recorder};
 use server::Server;
 use session::Session;
 use sessions::Sessions;
@@ -67,39 +66,15 @@ pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
     let entrances = entrances.map(|(offset, location)| Ok((bind(args, offset)?, location)));
     let entrances: Vec<Entrance> = entrances.collect::<Result<_, CliError>>()?;
     let address = entrances[0].0.local_addr().unwrap_or(args.address);
-    let log = Log::create(args.log.as_deref(), format!("http://{address}/edgelag/"))?;
-    let recorder = args
-        .record
-        .as_deref()
-        .map(|folder| Recorder::in_folder(folder, &session))
-        .transpose()?;
-    let sessions = Arc::new(Sessions::new(
-        Arc::clone(&session),
-        args.clock,
-        log,
-        recorder.unwrap_or_default(),
-    )?);
+    let log = Log::create(args.log.as_deref(), format!("http://{address}/edgelag/why"))?;
+    let sessions = Arc::new(Sessions::new(Arc::clone(&session), args.clock, log)?);
     announce(args, &session, &entrances)?;
     let server = Server::new(Arc::clone(&sessions), Arc::clone(&session), args);
     let served = run_server(entrances, server, || {
         sessions.has_failed() || signals.exit_code().is_some()
     });
-    let recording = sessions.finish()?.finish(&session)?;
+    sessions.finish()?;
     served.map_err(|error| CliError::io("starting the server", &error))?;
-    if let Some(folder) = &args.record {
-        let scenario = display_path(&folder.join("scenario.toml"));
-        print_message(&format!(
-            "the session is recorded; repeat it with: edgelag run {scenario}"
-        ));
-        // The results of a part would look like those of the whole.
-        if !recording.is_cut {
-            print_message(&format!(
-                "writing results to {}; Ctrl-C skips this",
-                display_path(&folder.join(RESULTS))
-            ));
-            recording.write_results(&session, folder)?;
-        }
-    }
     Ok(signals
         .exit_code()
         .map_or(ExitCode::SUCCESS, ExitCode::from))

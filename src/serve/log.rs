@@ -68,8 +68,8 @@ pub(super) struct Log {
     next_id: u64,
     /// Shared by all sessions.
     file: Option<Arc<File>>,
-    /// The address of the page that explains reads.
-    page: String,
+    /// The address at which the server explains reads.
+    why_url: String,
     /// The keys whose stale reads the terminal has named, with their namespaces.
     named: BTreeSet<(String, String)>,
 }
@@ -81,11 +81,11 @@ const NAMED: usize = 100;
 
 impl Log {
     /// Creates the log of the main session, and its file.
-    pub(super) fn create(path: Option<&Path>, page: String) -> Result<Log, CliError> {
+    pub(super) fn create(path: Option<&Path>, why_url: String) -> Result<Log, CliError> {
         let file = path.map(new_file).transpose()?.map(Arc::new);
         Ok(Log {
             file,
-            page,
+            why_url,
             ..Log::default()
         })
     }
@@ -130,7 +130,7 @@ impl Log {
             } else {
                 "&session="
             };
-            let link = format!("{}?why={id}{session}{}", self.page, encode(&self.session));
+            let link = format!("{}?id={id}{session}{}", self.why_url, encode(&self.session));
             print_message(&format!(
                 "stale read of {key:?} at {location} ({cause}): {link}"
             ));
@@ -159,7 +159,7 @@ impl Log {
 }
 
 /// Creates a file that does not exist yet.
-pub(super) fn new_file(path: &Path) -> Result<File, CliError> {
+fn new_file(path: &Path) -> Result<File, CliError> {
     let file = OpenOptions::new().append(true).create_new(true).open(path);
     file.map_err(|error| CliError::io(format!("creating {}", display_path(path)), &error))
 }

@@ -1,7 +1,6 @@
 //! What all connections share: the way to the simulation, limits for bodies, and the forms of
 //! answers.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -42,8 +41,6 @@ pub(super) struct Server {
     pub(super) sessions: Arc<Sessions>,
     pub(super) hosts: Hosts,
     pub(super) places: Places,
-    /// The folder of `--record`.
-    pub(super) folder: Option<PathBuf>,
     session: Arc<Session>,
     /// One for each of [`LARGE_BODIES`].
     large_bodies: [Semaphore; 2],
@@ -99,12 +96,10 @@ impl Server {
     pub(super) fn new(sessions: Arc<Sessions>, session: Arc<Session>, args: &ServeArgs) -> Server {
         let large_bodies = LARGE_BODIES.map(|(_, count)| Semaphore::new(count));
         let analyses = Arc::new(Semaphore::new(1));
-        let (hosts, folder) = (args.hosts.clone(), args.record.clone());
         Server {
             sessions,
-            hosts,
+            hosts: args.hosts.clone(),
             places: Places::of(&session.case),
-            folder,
             session,
             large_bodies,
             analyses,

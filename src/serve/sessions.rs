@@ -8,7 +8,6 @@ use hyper::StatusCode;
 use indexmap::IndexMap;
 
 use super::log::Log;
-use super::recording::Recorder;
 use super::rejection::{Rejection, check_name};
 use super::session::Session;
 use super::store::Store;
@@ -23,7 +22,7 @@ use edgelag_world::live;
 const MAX_SESSIONS: usize = 256;
 
 /// The way to a session, and its thread, which ends when all ways to it have been dropped.
-type Running = (StoreClient, JoinHandle<Result<Recorder, CliError>>);
+type Running = (StoreClient, JoinHandle<Result<(), CliError>>);
 
 /// All sessions. The main one has the empty name.
 pub(super) struct Sessions {
@@ -37,12 +36,7 @@ pub(super) struct Sessions {
 
 impl Sessions {
     /// Starts the main session.
-    pub(super) fn new(
-        scenario: Arc<Session>,
-        pace: Pace,
-        log: Log,
-        recorder: Recorder,
-    ) -> Result<Sessions, CliError> {
+    pub(super) fn new(scenario: Arc<Session>, pace: Pace, log: Log) -> Result<Sessions, CliError> {
         let sessions = Sessions {
             scenario,
             pace,
@@ -50,7 +44,7 @@ impl Sessions {
             running: Mutex::default(),
         };
         let main = sessions
-            .start("", recorder)
+            .start("")
             .map_err(|error| CliError::io("starting a thread", &error))?;
         sessions.lock().insert(String::new(), main);
         Ok(sessions)
@@ -60,7 +54,7 @@ impl Sessions {
         self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn start(&self, name: &str, recorder: Recorder) -> std::io::Result<Running> {
+    fn start(&self, name: &str) -> std::io::Result<Running> {
         let (client, requests) = StoreClient::new();
         let (scenario, pace, log) = (
             Arc::clone(&self.scenario),
@@ -69,7 +63,7 @@ impl Sessions {
         );
         let run = move || {
             live(&scenario.case, 0, |live| {
-                Store::new(live, &scenario, pace, log, recorder).run(&requests)
+                Store::new(live, &scenario, pace, log).run(&requests)
             })
         };
         Ok((
@@ -92,7 +86,7 @@ impl Sessions {
         };
         let session = running
             .shift_remove(name)
-            .map_or_else(|| self.start(name, Recorder::default()), Ok);
+            .map_or_else(|| self.start(name), Ok);
         let session = session.map_err(failed)?;
         let client = session.0.clone();
         running.insert(name.to_owned(), session);
@@ -121,10 +115,10 @@ impl Sessions {
             .is_some_and(|(_, thread)| thread.is_finished())
     }
 
-    /// Ends all sessions. Returns what happened in the main one.
-    pub(super) fn finish(&self) -> Result<Recorder, CliError> {
+    /// Ends all sessions. Returns the error that has ended the main one, if any.
+    pub(super) fn finish(&self) -> Result<(), CliError> {
         let Some((client, thread)) = std::mem::take(&mut *self.lock()).swap_remove("") else {
-            return Ok(Recorder::default());
+            return Ok(());
         };
         drop(client);
         thread

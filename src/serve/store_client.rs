@@ -27,8 +27,6 @@ pub(super) enum StoreRequest {
     SetPace(Pace, Reply<ClockState>),
     /// The operations from this number on.
     Log(u64, Reply<Vec<LogEntry>>),
-    /// Everything so far.
-    Recording(Reply<Recording>),
     /// Everything so far, to explain the stale read with this number.
     Read(u64, Reply<(LogEntry, Recording)>),
     /// What each location would return for a key.
@@ -115,8 +113,6 @@ pub(super) struct ListedKey<Metadata = String> {
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct MapEntry {
     pub(super) location: String,
-    pub(super) latitude: Option<f64>,
-    pub(super) longitude: Option<f64>,
     pub(super) version: u32,
     pub(super) stale: bool,
     /// What would answer: `edge cache`, `upper cache` or `replica`.

@@ -5,7 +5,6 @@ mod attacks;
 mod binding;
 mod isolation;
 mod limits;
-mod page;
 mod replay;
 mod rest_api;
 mod server;

@@ -13,7 +13,7 @@ use crate::mutate::damage_bytes;
 
 /// Valid requests with their bodies. `@` stands for a value, `#` for the path of a namespace in the
 /// REST API.
-const REQUESTS: [(&str, &str); 19] = [
+const REQUESTS: [(&str, &str); 18] = [
     ("GET /k@?cache_ttl=@", ""),
     ("GET /k", ""),
     ("PUT /k", "value"),
@@ -41,7 +41,6 @@ const REQUESTS: [(&str, &str); 19] = [
     ("GET /edgelag/log?since=@", ""),
     ("GET /edgelag/why?id=@", ""),
     ("GET /edgelag/map?key=@&namespace=@", ""),
-    ("GET /edgelag/report", ""),
 ];
 const VALUES: [&str; 14] = [
     "",

@@ -67,13 +67,7 @@ const STEPS: (u32, Span) = (100, Span::from_nanos(10_000_000));
 const POLL: Span = Span::from_nanos(100_000_000);
 
 impl<'s> Store<'s> {
-    pub(crate) fn new(
-        live: Live<'s>,
-        session: &'s Session,
-        pace: Pace,
-        log: Log,
-        recorder: Recorder,
-    ) -> Store<'s> {
+    pub(crate) fn new(live: Live<'s>, session: &'s Session, pace: Pace, log: Log) -> Store<'s> {
         let namespaces = &session.case.namespaces;
         Store {
             live,
@@ -82,7 +76,7 @@ impl<'s> Store<'s> {
             values: namespaces.iter().map(Values::new).collect(),
             lists: CachedLists::default(),
             log,
-            recorder,
+            recorder: Recorder::default(),
             in_progress: Vec::new(),
             advancing: Vec::new(),
             unnumbered: Vec::new(),
@@ -90,20 +84,18 @@ impl<'s> Store<'s> {
         }
     }
 
-    /// Answers requests until nobody can send more. Returns what happened.
-    pub(crate) fn run(mut self, requests: &Receiver<StoreRequest>) -> Result<Recorder, CliError> {
+    /// Answers requests until nobody can send more.
+    pub(crate) fn run(mut self, requests: &Receiver<StoreRequest>) -> Result<(), CliError> {
         loop {
             let request = requests.recv_timeout(self.wait());
             self.catch_up()?;
             match request {
                 Ok(request) => self.handle(request)?,
                 Err(RecvTimeoutError::Timeout) => {}
-                Err(RecvTimeoutError::Disconnected) => {
-                    return self.record().map(|()| self.recorder);
-                }
+                Err(RecvTimeoutError::Disconnected) => return Ok(()),
             }
-            // Before the answers, so that the files have everything that a client has seen.
-            self.record()?;
+            // Before the answers, so that a client can ask why it got one.
+            self.recorder.add(self.session, self.live.take_operations());
             self.answer_ended()?;
             self.release_unreachable();
         }
@@ -193,10 +185,6 @@ impl<'s> Store<'s> {
                 let _ = reply.send(Ok(self.clock_state()));
             }
             StoreRequest::Log(since, reply) => drop(reply.send(Ok(self.log.since(since)))),
-            StoreRequest::Recording(reply) => {
-                self.record()?;
-                drop(reply.send(Ok(self.recorder.recording.clone())));
-            }
             StoreRequest::Read(id, reply) => drop(reply.send(self.stale_read(id))),
             StoreRequest::Map(place, key, reply) => drop(reply.send(Ok(self.map(&place, &key)))),
         }
@@ -217,10 +205,6 @@ impl<'s> Store<'s> {
             now: self.live.now().as_secs_f64(),
             pace: self.clock.pace(),
         }
-    }
-
-    fn record(&mut self) -> Result<(), CliError> {
-        self.recorder.add(self.session, self.live.take_operations())
     }
 
     /// Frees the values and the numbers of keys that no read can meet any more.

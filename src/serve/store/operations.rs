@@ -40,7 +40,7 @@ impl Store<'_> {
                 self.live
                     .would_return(operation.place.namespace, operation.place.location, key);
             begun.push((
-                self.begin(&operation, key)?,
+                self.begin(&operation, key),
                 holder != Holder::Replica,
                 operation,
             ));
@@ -104,7 +104,7 @@ impl Store<'_> {
     }
 
     /// Begins an operation. Returns the number of its record.
-    fn begin(&mut self, operation: &Operation, key: KeyId) -> Result<usize, CliError> {
+    fn begin(&mut self, operation: &Operation, key: KeyId) -> usize {
         let Operation { place, action, .. } = operation;
         let at = place.namespace.index();
         let (kind, ttl, content) = match action {
@@ -124,12 +124,6 @@ impl Store<'_> {
             expires,
         });
         if let Some((content, _)) = content {
-            self.recorder.add_value(
-                self.session,
-                self.live.now(),
-                (place, &operation.key),
-                &content,
-            )?;
             let content = Arc::new(content);
             self.unnumbered.push(Unnumbered {
                 record,
@@ -144,7 +138,7 @@ impl Store<'_> {
             writes[key].truncate(COMPARED_WRITES - 1);
             writes[key].push_front(record);
         }
-        Ok(record)
+        record
     }
 
     /// Answers all groups whose operations have ended.

@@ -41,12 +41,6 @@ impl Store<'_> {
             let version = found.map_or(0, |(version, _)| version.number());
             MapEntry {
                 location: place.name.clone(),
-                latitude: place
-                    .coordinates
-                    .map(edgelag_core::base::geography::Coordinates::latitude_deg),
-                longitude: place
-                    .coordinates
-                    .map(edgelag_core::base::geography::Coordinates::longitude_deg),
                 version,
                 stale: version < newest,
                 from: match found {

@@ -1,4 +1,4 @@
-//! Explanations and results of a session in progress.
+//! Explanations of stale reads in a session in progress.
 
 use super::server::{Server, json};
 
@@ -38,33 +38,6 @@ fn a_stale_read_is_explained() {
         let fresh = server.request("GET", "/edgelag/why?id=1").send().unwrap();
         assert_eq!(fresh.status_code, 404);
     }
-}
-
-/// The table has one stale read among two, both from outside.
-#[test]
-fn results_are_written_on_request() {
-    let server = session_with_a_stale_read("--no-traffic --record session");
-    let answer = server.request("POST", "/edgelag/results").send().unwrap();
-    assert_eq!(json(&answer)["results"], "session/results");
-    assert!(
-        server
-            .folder
-            .text("session/results/summary.csv")
-            .contains(",*,read,stale_rate,rate,0.5,")
-    );
-    let page = server.request("GET", "/edgelag/report").send().unwrap();
-    assert!(page.as_str().unwrap().contains("</html>"));
-    server.put("CDG", "user123", "blue");
-    let folder = server.stop();
-    assert!(
-        folder.text("session/values.jsonl").contains("blue"),
-        "the end replaces the earlier recording"
-    );
-    let unrecorded = Server::start("--clock manual")
-        .request("POST", "/edgelag/results")
-        .send()
-        .unwrap();
-    assert_eq!(unrecorded.status_code, 400);
 }
 
 /// A customer can choose a TTL of 30 s or more, but neither purges nor replicas.

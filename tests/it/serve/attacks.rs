@@ -54,12 +54,12 @@ const HEADERS: [(&str, bool); 13] = [
 ];
 const LINK: &str = "Host: 127.0.0.1:9\r\nSec-Fetch-Site: cross-site\r\nSec-Fetch-Dest: document";
 
-/// Links of other sites may lead to the page, but to nothing else.
-fn assert_closed(address: &str, page: &str, others: &[&str]) {
+/// Links of other sites may lead to the page, if there is one, but to nothing else.
+fn assert_closed(address: &str, page: Option<&str>, others: &[&str]) {
     let is_refused =
         |request: &str, headers: &str| send(address, request, headers).starts_with("HTTP/1.1 403");
-    for request in others.iter().chain([&page]) {
-        for (headers, refused) in HEADERS.into_iter().chain([(LINK, *request != page)]) {
+    for request in others.iter().chain(&page) {
+        for (headers, refused) in HEADERS.into_iter().chain([(LINK, Some(*request) != page)]) {
             assert_eq!(
                 is_refused(request, headers),
                 refused,
@@ -67,7 +67,7 @@ fn assert_closed(address: &str, page: &str, others: &[&str]) {
             );
         }
     }
-    assert!(send(address, page, "Host: evil.example:9").contains("--allow-host evil.example"));
+    assert!(send(address, others[0], "Host: evil.example:9").contains("--allow-host evil.example"));
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn other_sites_cannot_use_the_store() {
         "GET /edgelag/log",
         "POST /edgelag/reset?session=a",
     ];
-    assert_closed(&server.address, "GET /edgelag/", &others);
+    assert_closed(&server.address, None, &others);
 }
 
 #[test]
@@ -96,7 +96,11 @@ fn other_sites_cannot_use_the_playground() {
         .unwrap()
         .unwrap();
     let checked = std::panic::catch_unwind(|| {
-        assert_closed(line.trim_start_matches("open "), "GET /", &["POST /answer"]);
+        assert_closed(
+            line.trim_start_matches("open "),
+            Some("GET /"),
+            &["POST /answer"],
+        );
     });
     play.kill().and_then(|()| play.wait()).unwrap();
     checked.unwrap();
@@ -148,49 +152,13 @@ fn a_long_advance_blocks_neither_requests_nor_the_end() {
 
 /// By hand: of two reads in Tokyo, the second is stale.
 #[test]
-fn a_killed_server_leaves_its_log_and_its_recording() {
-    let mut server =
-        super::analysis::session_with_a_stale_read("--no-traffic --record session --log log");
+fn a_killed_server_leaves_its_log() {
+    let mut server = super::analysis::session_with_a_stale_read("--no-traffic --log log");
     let messages = server.kill();
     let link = format!(
-        "stale read of \"user123\" at NRT (edge-cache): {}/edgelag/?why=3",
+        "stale read of \"user123\" at NRT (edge-cache): {}/edgelag/why?id=3",
         server.address
     );
     assert!(messages.contains(&link), "{messages}");
     assert_eq!(server.folder.text("log").lines().count(), 4);
-    assert_eq!(
-        server.folder.text("session/values.jsonl").lines().count(),
-        2
-    );
-    server
-        .folder
-        .edgelag("run session/scenario.toml -q -o again")
-        .run()
-        .exits(0);
-    assert!(
-        server
-            .folder
-            .text("again/summary.csv")
-            .contains(",*,read,stale_rate,rate,0.5,")
-    );
-}
-
-/// Two cities read 2,000 times a second for 1,500 s: six million operations, more than the server
-/// keeps in memory.
-#[test]
-#[ignore = "slow: 15 s"]
-fn before_release_a_long_session_is_recorded_completely() {
-    let scenario = SCENARIO
-        .replace("\"1/s\"", "\"2000/s\"")
-        .replace("count = 100", "count = 1");
-    let server = Server::of(&scenario, "--clock manual --record session");
-    server.put("CDG", "a-key-with-a-long-name", "value");
-    server.advance(1_500.0);
-    let rows = server
-        .stop()
-        .bytes("session/operations-0.csv")
-        .into_iter()
-        .filter(|&byte| byte == b'\n')
-        .count();
-    assert!((5_990_000..6_010_000).contains(&rows), "{rows}");
 }

@@ -5,11 +5,11 @@ use super::server::{Server, json};
 
 const MANUAL: &str = "--clock manual --no-traffic";
 
-/// The scenario has one namespace, which stands for all. The recording must keep their keys apart,
-/// too: its reads are those of the session, one of three stale.
+/// The scenario has one namespace, which stands for all. The replay must keep their keys apart,
+/// too: its last read misses the first version of its key.
 #[test]
 fn each_name_of_a_namespace_has_its_own_keys() {
-    let server = Server::start(&format!("{MANUAL} --record session"));
+    let server = Server::start(MANUAL);
     let send = |namespace: &str, method: &str, path: &str, body: &str| {
         let request = server
             .request(method, path)
@@ -32,12 +32,10 @@ fn each_name_of_a_namespace_has_its_own_keys() {
         send("SESSIONS", "GET", "/k", "").header("EL-Stale"),
         Some("negative-entry")
     );
-    assert!(
-        server
-            .stop()
-            .text("session/results/summary.csv")
-            .contains(",*,read,stale_rate,rate,0.333")
-    );
+
+    let why = json(&server.request("GET", "/edgelag/why?id=4").send().unwrap());
+    let heading = why["heading"].as_str().unwrap_or_default();
+    assert!(heading.contains("instead of version 1"), "{why}");
 }
 
 #[test]

@@ -1,27 +1,21 @@
-//! A recorded session is a scenario that gives the same answers.
+//! The replay of a session, which explains its stale reads, gives the same answers.
 
 use edgelag_core::case::Case;
-use edgelag_core::model::workload::OpKind;
 use edgelag_scenario as scenario;
-use edgelag_world::{Outcome, Record, record_trial};
+use edgelag_world::{Record, record_trial};
 use serde_json::Value;
 
 use super::SCENARIO;
-use super::server::Server;
-use crate::edgelag::Folder;
+use super::server::{Server, json};
 
 /// Many simulated clients, which read the keys that were put.
 fn busy_scenario() -> String {
     SCENARIO.replace("\"1/s\"", "\"200/s\"")
 }
 
-/// The log of a session and its recording. The puts and gets at two locations include stale reads
-/// and a `cacheTtl`.
-fn recorded_session(options: &str) -> (Vec<Value>, Folder) {
-    let server = Server::of(
-        &busy_scenario(),
-        &format!("--clock manual --log log.jsonl --record session {options}"),
-    );
+/// A session whose puts and gets at two locations include stale reads and a `cacheTtl`.
+fn busy_session(options: &str) -> Server {
+    let server = Server::of(&busy_scenario(), &format!("--clock manual {options}"));
     for round in 0..30 {
         server.put(
             if round % 3 == 0 { "CDG" } else { "NRT" },
@@ -39,24 +33,7 @@ fn recorded_session(options: &str) -> (Vec<Value>, Folder) {
         }
         server.advance(9.0);
     }
-    let folder = server.stop();
-    let log = folder.text("log.jsonl");
-    (
-        log.lines()
-            .map(|line| serde_json::from_str(line).unwrap())
-            .collect(),
-        folder,
-    )
-}
-
-fn load(folder: &Folder) -> Case {
-    let text = folder.bytes("session/scenario.toml");
-    let files = |name: &str| Ok(folder.bytes(&format!("session/{name}")).into());
-    let loaded = scenario::load("scenario.toml", &text, &[], &files);
-    loaded
-        .unwrap_or_else(|error| panic!("{error}"))
-        .cases
-        .remove(0)
+    server
 }
 
 /// The operations of one population in a trial.
@@ -81,72 +58,32 @@ fn simulated_clients_are_replayed_with_the_session() {
     assert_ne!(with, without, "the clients change what others read");
 }
 
-/// Compares the log of a session with its replay. Returns the version and the latency of each
-/// operation.
+/// Compares the last stale reads in the log of a session with their explanations, which come from
+/// the replay. Returns the version and the latency of each operation.
 fn assert_replay_is_equal(options: &str) -> Vec<(Value, Value)> {
-    let (log, folder) = recorded_session(options);
-    let replayed = operations(&load(&folder), "outside kv");
-    assert_eq!(replayed.len(), log.len());
-    let mut stale = 0;
-    for (logged, record) in log.iter().zip(&replayed) {
-        let kind = match logged["operation"].as_str().unwrap() {
-            "get" => OpKind::Read,
-            "put" => OpKind::Write,
-            _ => OpKind::Delete,
-        };
-        let latency_ms = record.ended.since(record.begun).as_nanos() as f64 / 1e6;
-        assert_eq!(
-            (kind, logged["at"].as_f64()),
-            (record.kind, Some(record.begun.as_secs_f64())),
-            "{logged}"
+    let server = busy_session(options);
+    let log = json(&server.request("GET", "/edgelag/log").send().unwrap());
+    let log = log.as_array().unwrap();
+
+    let old_values: Vec<&Value> = log
+        .iter()
+        .filter(|entry| entry["stale"] == true && entry["found"] == true)
+        .collect();
+    assert!(old_values.len() >= 3, "the session has stale reads");
+    for read in old_values.iter().rev().take(3) {
+        let path = format!("/edgelag/why?id={}", read["id"]);
+        let why = json(&server.request("GET", &path).send().unwrap());
+        let heading = why["heading"].as_str().unwrap_or_default();
+        let versions = format!(
+            "version {} instead of version {}",
+            read["version"], read["newest"]
         );
-        assert_eq!(logged["latency_ms"].as_f64(), Some(latency_ms), "{logged}");
-        assert_eq!(logged["version"], record.version.number(), "{logged}");
-        if let Outcome::Read { behind, .. } = record.outcome {
-            let cause = record.cause.map(|cause| cause.name().replace('_', "-"));
-            assert_eq!(
-                (&logged["behind"], logged["cause"].as_str()),
-                (&behind.into(), cause.as_deref())
-            );
-            stale += u32::from(behind > 0);
-        }
+        assert!(heading.contains(&versions), "{read}\n{why}");
     }
-    assert!(stale > 0, "the session has stale reads");
+
     log.iter()
         .map(|entry| (entry["version"].clone(), entry["latency_ms"].clone()))
         .collect()
-}
-
-/// The folder of a session has the results that its replay writes, on any number of threads, and
-/// the values.
-#[test]
-fn a_recording_has_results_and_values() {
-    let (log, folder) = recorded_session("");
-    let tables = |name: &str| -> Vec<(String, Vec<u8>)> {
-        folder
-            .results(name)
-            .into_iter()
-            .filter(|(file, _)| file.ends_with(".csv"))
-            .collect()
-    };
-    let written = tables("session/results");
-    assert!(written.len() > 3);
-    for threads in [1, 2] {
-        let again = format!("run session/scenario.toml -o again{threads} -q --threads {threads}");
-        folder.edgelag(&again).run().exits(0);
-        assert!(
-            tables(&format!("again{threads}")) == written,
-            "{threads} threads"
-        );
-    }
-    let values = folder.text("session/values.jsonl");
-    let puts = log.iter().filter(|entry| entry["operation"] == "put");
-    assert_eq!(values.lines().count(), puts.count());
-    let first: Value = serde_json::from_str(values.lines().next().unwrap()).unwrap();
-    assert_eq!(
-        (&first["key"], &first["value"], &first["location"]),
-        (&"k 0".into(), &"x".into(), &"CDG".into())
-    );
 }
 
 /// Simulated clients have their own random numbers. In Paris, where the replica is, reads from

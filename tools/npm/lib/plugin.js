@@ -14,7 +14,7 @@ function bindingsIn(worker) {
 async function serverUrl({ url, scenario, args = [] }) {
   if (process.env.EDGELAG_URL || url) return process.env.EDGELAG_URL || url;
   const onMessage = (line) => console.warn(`edgelag: ${line}`);
-  const onStart = ({ url }) => onMessage(`see all KV operations at ${url}/edgelag/`);
+  const onStart = ({ url }) => onMessage(`see all KV operations at ${url}/edgelag/log`);
   return (await sharedServer({ scenario, args: ["--no-traffic", ...args], onMessage }, onStart)).url;
 }
 
