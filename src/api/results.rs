@@ -118,6 +118,7 @@ impl Results {
     }
 
     /// The estimates for which a formula is known.
+    #[doc(hidden)]
     pub fn theory(&self) -> &[TheoryRow] {
         &self.results.theory
     }

@@ -9,8 +9,7 @@ use edgelag_core::base::Time;
 use edgelag_core::case::Case;
 use edgelag_experiment::CaseRun;
 use edgelag_report::{
-    Bundle, PAGE, details, every_difference, every_estimate, formulas, overview, reasons,
-    sentences, solution,
+    Bundle, PAGE, details, every_difference, every_estimate, overview, reasons, sentences, solution,
 };
 
 /// The results as text: the answer, a table, its reasons, and on request the details.
@@ -22,7 +21,6 @@ pub(super) fn to_text(args: &OutputArgs, bundle: &Bundle, out: &Path, files: usi
         None => overview(report, width),
     };
     let mut further = reasons(report);
-    further.extend(args.theory.then(|| formulas(report)));
     let mut parts = vec![sentences(report).join("\n"), table];
     further.extend(args.verbose.then(|| details(report)).into_iter().flatten());
     parts.extend(further.iter().map(|part| part.to_text(width)));

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::ScenarioText;
 use edgelag_api as api;
 use edgelag_api::{Estimate, Gate, Options};
-use edgelag_experiment::EVERYWHERE;
+use edgelag_experiment::{EVERYWHERE, TheoryRow};
 
 /// What to run.
 #[derive(Debug, Deserialize)]
@@ -27,6 +27,40 @@ pub(super) struct Answer {
     estimates: Vec<Estimate>,
     gates: Vec<Gate>,
     files: BTreeMap<String, String>,
+    /// Lessons show these beside their estimates.
+    formulas: Vec<FormulaValue>,
+}
+
+/// The value that a formula gives for a row of the summary.
+#[derive(Debug, Serialize)]
+struct FormulaValue {
+    namespace: String,
+    location: String,
+    op: &'static str,
+    metric: &'static str,
+    stat: &'static str,
+    unit: &'static str,
+    value: f64,
+    expression: &'static str,
+    /// The meaning of the symbols in the expression.
+    symbols: &'static str,
+}
+
+impl FormulaValue {
+    fn of(known: &TheoryRow) -> FormulaValue {
+        let row = &known.simulated;
+        FormulaValue {
+            namespace: row.namespace.clone(),
+            location: row.location.clone(),
+            op: row.op,
+            metric: row.metric,
+            stat: row.stat,
+            unit: row.unit,
+            value: known.theory,
+            expression: known.formula.expression,
+            symbols: known.formula.symbols,
+        }
+    }
 }
 
 pub(super) fn run(order: &Order, is_wanted: impl Fn() -> bool + Sync) -> Result<Answer, String> {
@@ -51,5 +85,6 @@ pub(super) fn run(order: &Order, is_wanted: impl Fn() -> bool + Sync) -> Result<
             .collect(),
         gates: results.gates().collect(),
         files,
+        formulas: results.theory().iter().map(FormulaValue::of).collect(),
     })
 }

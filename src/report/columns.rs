@@ -294,23 +294,6 @@ pub static TABLES: &[TableFile] = &[
         ],
     },
     TableFile {
-        name: "theory.csv",
-        about: "Estimates for which a formula is known. Written if there are any.",
-        groups: &[
-            PLACE,
-            OP,
-            FIGURE,
-            &column("theory", "Value of the formula"),
-            &column(
-                "deviation",
-                "`value` minus `theory` in standard errors; empty if the error is unknown",
-            ),
-            &column("formula", "The formula"),
-            &column("symbols", "Meaning of its symbols"),
-            &column("source", "Source of the formula"),
-        ],
-    },
-    TableFile {
         name: "comparison.csv",
         about: "Differences between variants. Written by `edgelag compare`.",
         groups: &[

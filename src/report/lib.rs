@@ -34,7 +34,6 @@ mod solve;
 mod split_median;
 mod sweep;
 mod tables;
-mod theory;
 mod validation;
 mod verdict;
 mod verification;
@@ -66,7 +65,7 @@ pub use page::{
     COMMON_SCRIPTS, GLOBE_SCRIPT, PAGE, PageContent, PageError, THEME, WORLD_STYLE, csp_hash,
     embedded, head, page_sources, world_script,
 };
-pub use parts::{Part, details, formulas, reasons, sentences};
+pub use parts::{Part, details, reasons, sentences};
 pub use scenario_input::{InputContent, ScenarioInput};
 pub use shell::{seed_and_trials, shell_quote};
 pub use solve::{point_reason, solution};

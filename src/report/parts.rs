@@ -15,7 +15,7 @@ use super::server_load::{SATURATED, server_load};
 use super::solve::{confidence_note, points_table, solution_sentences};
 use super::verdict::verdict;
 use super::visibility_note::visibility_note;
-use super::{Report, comparison, gates, theory};
+use super::{Report, comparison, gates};
 
 /// A part of a report.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
@@ -202,17 +202,6 @@ pub fn details(report: &Report) -> Vec<Part> {
     parts.into_iter().flatten().collect()
 }
 
-/// The formulas that are known for the scenario.
-pub fn formulas(report: &Report) -> Part {
-    let (lines, table) = (theory::lines(report), theory::grid(report));
-    Part {
-        title: "Formulas".to_owned(),
-        lines,
-        table,
-        ..Part::default()
-    }
-}
-
 /// With this width, tables of few cases have intervals.
 const PAGE_WIDTH: usize = 120;
 
@@ -234,12 +223,11 @@ pub(super) fn page_parts(report: &Report, mut charts: Vec<Part>) -> Vec<Part> {
         }
     }
     details.iter_mut().for_each(|detail| detail.picture = None);
-    let formulas = (!report.theory.is_empty()).then(|| formulas(report));
     let parts = [
         vec![answer(report, PAGE_WIDTH)],
         reasons(report),
         charts,
         details,
     ];
-    parts.into_iter().flatten().chain(formulas).collect()
+    parts.into_iter().flatten().collect()
 }

@@ -4,7 +4,7 @@ use super::comparison::verdict_cell;
 use super::csv_table::csv;
 use super::format::{csv_estimate, csv_interval, csv_number, csv_number_short, csv_text, instant};
 use super::gates::table as gates;
-use super::{Report, ResultFile, map, solve, sweep, theory};
+use super::{Report, ResultFile, map, solve, sweep};
 use edgelag_core::base::parallel;
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Comparison, Curves, EVERY_NAMESPACE, EVERYWHERE};
@@ -16,7 +16,6 @@ pub(super) fn tables(report: &Report) -> Vec<ResultFile> {
     let trials = (!report.summary.trials.is_empty()).then(|| trials(report));
     let gates = (!report.gates.is_empty()).then(|| gates(report));
     let sweep = (!report.axes.is_empty()).then(|| sweep::table(report));
-    let theory = (!report.theory.is_empty()).then(|| theory::table(report));
     let of_run = [
         summary,
         latency_cdf,
@@ -32,7 +31,6 @@ pub(super) fn tables(report: &Report) -> Vec<ResultFile> {
         .flatten();
     first
         .chain(parallel::map(&of_run, |table| table(report)))
-        .chain(theory)
         .chain(map::tables(report))
         .collect()
 }

@@ -86,7 +86,7 @@ class Lessons {
 
   /** Runs a text of the open lesson, and keeps the result as `first` or `own`. */
   async simulate(as, entry, text) {
-    const run = await this.ask({ request: "run", name: entry.name, text, files: [SUMMARY, THEORY] });
+    const run = await this.ask({ request: "run", name: entry.name, text, files: [SUMMARY] });
     if (this.entry !== entry) return;
     this[as] ??= run;
     if (!this.isPredicting) this.draw();
@@ -226,18 +226,17 @@ class Lessons {
 
   /** The estimates that answer the question, each beside the value of its formula if one is known. */
   figures({ figure, prediction, predicted_setting: isSetting }) {
-    const theory = ({ files }, wanted) => files[THEORY] && rowOf(files[THEORY], wanted);
     const item = (run) => (wanted) => {
       const { files } = run;
       const [value, interval] = estimateOf(rowOf(files[SUMMARY], wanted));
-      const known = theory(run, wanted);
+      const known = findRow(run.formulas, wanted);
       return h(
         "li",
         {},
         `${wanted.label}: `,
         h("b", {}, value),
         interval && h("span", { class: "fine" }, ` (${interval})`),
-        known && h("span", { class: "theory" }, `Formula: ${theoryOf(known)}`),
+        known && h("span", { class: "theory" }, `Formula: ${writerOf(known.unit, known.stat)(known.value)}`),
       );
     };
     const heading = (text) => h("p", { class: "setting" }, text);
@@ -255,9 +254,8 @@ class Lessons {
 
   /** The formula follows the explanation in words, and opens on request. */
   formula({ figure }) {
-    const table = this.first.files?.[THEORY];
-    const known = table && figure.map((wanted) => rowOf(table, wanted)).find(Boolean);
-    const text = known && h("p", { class: "fine formula" }, `${known.formula}; ${known.symbols}.`);
+    const known = figure.map((wanted) => findRow(this.first.formulas ?? [], wanted)).find(Boolean);
+    const text = known && h("p", { class: "fine formula" }, `${known.expression}; ${known.symbols}.`);
     return known && h("details", {}, h("summary", {}, "The formula"), text);
   }
 
@@ -279,12 +277,17 @@ function part(name, ...children) {
 }
 
 /** The row of a table for the estimate that a lesson asks for; undefined if there is none. */
-function rowOf(table, { metric, op, stat, location = EVERYWHERE, namespace }) {
+function rowOf(table, wanted) {
   const [header, ...rows] = parseCsv(table);
   const named = rows.map((cells) => Object.fromEntries(header.map((name, at) => [name, cells[at]])));
+  return findRow(named, wanted);
+}
+
+/** The same among rows with named cells. */
+function findRow(rows, { metric, op, stat, location = EVERYWHERE, namespace }) {
   const isOurs = (row) => (namespace ? row.namespace === namespace : row.namespace !== EVERYWHERE);
   const key = [metric, op, stat, location].join("\n");
-  return named.find((row) => isOurs(row) && [row.metric, row.op, row.stat, row.location].join("\n") === key);
+  return rows.find((row) => isOurs(row) && [row.metric, row.op, row.stat, row.location].join("\n") === key);
 }
 
 /** The value, and its interval if it has one. */
@@ -294,8 +297,4 @@ function estimateOf(row) {
   const write = writerOf(row.unit, row.stat);
   if (value === null) return ["beyond the horizon"];
   return [write(value), lo !== null && hi !== null && intervalText({ value, ci_lo: lo, ci_hi: hi }, write)];
-}
-
-function theoryOf({ theory, unit, stat }) {
-  return writerOf(unit, stat)(num(theory));
 }

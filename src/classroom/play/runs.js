@@ -8,8 +8,6 @@ const OPERATIONS_PER_SECOND = 5e5;
 const LONG_SECONDS = 10;
 const REPORT = "report.html";
 const SUMMARY = "summary.csv";
-/** Only some scenarios have it. */
-const THEORY = "theory.csv";
 
 class Runs {
   /** Calls `onRun` after each round, and `onFailure` with a message. */
@@ -45,7 +43,7 @@ class Runs {
       if (isQuick) await this.round(scenario, { trials: FIRST_TRIALS });
       if (this.wanted !== scenario) continue;
       this.isInterruptible = true;
-      await this.round(scenario, { files: [REPORT, SUMMARY, THEORY] });
+      await this.round(scenario, { files: [REPORT, SUMMARY] });
       this.isInterruptible = false;
       if (this.wanted === scenario) this.wanted = null;
     }

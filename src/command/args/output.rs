@@ -35,9 +35,6 @@ pub struct OutputArgs {
     /// Also print causes, visibility, costs, differences and all metrics
     #[arg(short, long, conflicts_with = "quiet")]
     pub(crate) verbose: bool,
-    /// Also print the values that follow from formulas, if formulas for this scenario are known
-    #[arg(long, conflicts_with = "quiet")]
-    pub(crate) theory: bool,
 }
 
 impl OutputArgs {
