@@ -20,7 +20,7 @@ use clap::{Args as ClapArgs, Subcommand, ValueEnum, ValueHint};
 
 pub use calibrate::CalibrateArgs;
 use edgelag_world::Execution;
-pub use export::{ExportCommand, HistoryArgs, HistoryFormat, TrialArgs, WriteEndArg};
+pub use export::{ExportCommand, HistoryArgs, TrialArgs, WriteEndArg};
 pub use output::{OutputArgs, ResultFormat, UntilArg};
 pub use planning::{MergeArgs, RunnerArgs, Shard, SolveArgs, SweepArgs};
 pub use probe::ProbeArgs;

@@ -1,9 +1,9 @@
 //! `edgelag export`.
 
-use std::io::{BufWriter, Write};
+use std::io::Write;
 use std::path::Path;
 
-use super::args::{HistoryArgs, HistoryFormat, TrialArgs, WriteEndArg};
+use super::args::{HistoryArgs, TrialArgs, WriteEndArg};
 use super::calibrate::contents;
 use super::failure::CliError;
 use super::folder::write_named;
@@ -12,35 +12,20 @@ use super::source::{self, Loaded};
 use edgelag_core::base::format_memory;
 use edgelag_core::case::Case;
 use edgelag_measurements::History;
-use edgelag_report::{Checker, WriteEnd, write_edn, write_history};
+use edgelag_report::{WriteEnd, write_history};
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::nearest;
 use edgelag_world::{History as Trial, record_trial};
 
 /// Runs one trial and writes all its operations.
 pub(super) fn history(args: &HistoryArgs) -> Result<(), CliError> {
-    if args.judged && args.format != HistoryFormat::Csv {
-        return Err(CliError::user(
-            "--judged adds columns, so it needs --format csv",
-        ));
-    }
     let Loaded { scenario, .. } = source::scenario(&args.scenario)?;
     let (case, trial) = record(&scenario, &args.trial)?;
     let write_end = match args.write_end {
         WriteEndArg::Return => WriteEnd::Return,
         WriteEndArg::Commit => WriteEnd::Commit,
     };
-    let events = match args.format {
-        HistoryFormat::Csv => None,
-        HistoryFormat::Porcupine => {
-            Some((as_history(case, &trial, write_end)?, Checker::Porcupine))
-        }
-        HistoryFormat::Elle => Some((as_history(case, &trial, write_end)?, Checker::Elle)),
-    };
-    let write = |out: &mut dyn Write| match &events {
-        None => write_history(out, case, &trial, write_end, args.judged),
-        Some((history, checker)) => write_edn(BufWriter::new(out), history, *checker),
-    };
+    let write = |out: &mut dyn Write| write_history(out, case, &trial, write_end, args.judged);
     match &args.out {
         Some(path) => write_named(path, write).map_err(CliError::on_path("writing", path)),
         None => printed(write(&mut std::io::stdout().lock())),

@@ -8,9 +8,9 @@ use super::ScenarioArgs;
 
 #[derive(Debug, Subcommand)]
 pub enum ExportCommand {
-    /// Write every operation of one trial, for a consistency checker
+    /// Write every operation of one trial as CSV, for a consistency checker
     ///
-    /// Columns of CSV: client; op (read, write, delete; an update appears as a read and a write of
+    /// Columns: client; op (read, write, delete; an update appears as a read and a write of
     /// the same client); key; value (empty for "not found" and for the initial value); start_ns;
     /// end_ns; ok (ok, fail, info); version (position in the key's write order). A client is
     /// population/location/user. Without sessions, each operation is a client of its own. Includes
@@ -24,9 +24,6 @@ pub struct HistoryArgs {
     pub(crate) scenario: ScenarioArgs,
     #[command(flatten)]
     pub(crate) trial: TrialArgs,
-    /// Output format
-    #[arg(long, value_enum, default_value_t = HistoryFormat::Csv)]
-    pub(crate) format: HistoryFormat,
     /// File to write [default: standard output]
     #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) out: Option<PathBuf>,
@@ -49,17 +46,6 @@ pub struct TrialArgs {
     /// Number of the trial; the first one is 0
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) trial: u32,
-}
-
-/// Formats of a history.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub enum HistoryFormat {
-    /// A row for each operation
-    Csv,
-    /// Events for the key-value model of Porcupine
-    Porcupine,
-    /// Events for the model rw-register of Elle
-    Elle,
 }
 
 /// Meaning of the end of a write.

@@ -1,5 +1,4 @@
-//! The command `edgelag verify`, and the formats of other checkers. Expected texts are written by
-//! hand.
+//! The command `edgelag verify`. Expected texts are written by hand.
 
 use serde_json::{Value, json};
 
@@ -162,46 +161,6 @@ fn invalid_input_is_refused() {
     assert!(!ran.stdout().contains('\u{1b}'));
 }
 
-/// B's reads overlap, so B needs a second process.
-#[test]
-fn events_for_other_checkers_are_in_order_of_time() {
-    use edgelag_report::{Checker, write_edn};
-    let csv = csv("A d x - 10 ? 1; B r x - 11 13 0; B r x - 12 14 1");
-    let written = |checker| {
-        let mut text = Vec::new();
-        write_edn(
-            &mut text,
-            &edgelag_measurements::History::read(&csv).unwrap(),
-            checker,
-        )
-        .unwrap();
-        String::from_utf8(text).unwrap()
-    };
-    let porcupine = r#"{:process 0, :type :invoke, :f :put, :key "x", :value ""}
-{:process 1, :type :invoke, :f :get, :key "x", :value nil}
-{:process 2, :type :invoke, :f :get, :key "x", :value nil}
-{:process 1, :type :ok, :f :get, :key "x", :value ""}
-{:process 2, :type :ok, :f :get, :key "x", :value ""}
-"#;
-    assert_eq!(written(Checker::Porcupine), porcupine);
-    let elle = r#"{:process 0, :type :invoke, :f :txn, :value [[:w "x" 1]], :time 0, :index 0}
-{:process 1, :type :invoke, :f :txn, :value [[:r "x" nil]], :time 1, :index 1}
-{:process 2, :type :invoke, :f :txn, :value [[:r "x" nil]], :time 2, :index 2}
-{:process 1, :type :ok, :f :txn, :value [[:r "x" nil]], :time 3, :index 3}
-{:process 2, :type :ok, :f :txn, :value [[:r "x" 1]], :time 4, :index 4}
-{:process 0, :type :info, :f :txn, :value [[:w "x" 1]], :time 4, :index 5}
-"#;
-    assert_eq!(written(Checker::Elle), elle);
-    let folder = Folder::with_small();
-    for (format, f) in [("porcupine", ":f :get"), ("elle", ":f :txn")] {
-        let ran = folder
-            .edgelag(&format!("export history small.toml --format {format}"))
-            .run()
-            .exits(0);
-        assert!(ran.stdout().contains(f));
-    }
-}
-
 const HEAD: &str = "client,op,key,value,start_ns,end_ns,ok,version";
 
 fn verify_rows(rows: &str, line_end: &str, args: &str) -> crate::edgelag::Ran {
@@ -300,18 +259,4 @@ fn the_time_axis_is_not_cut_within_a_usual_operation() {
         "in the bar and in the list: {svg}"
     );
     assert!(svg.contains("80 ns"), "{svg}");
-}
-
-#[test]
-fn only_csv_has_the_judged_columns() {
-    let folder = Folder::with_small();
-    folder
-        .edgelag("export history small.toml --format csv --judged")
-        .run()
-        .exits(0);
-    folder
-        .edgelag("export history small.toml --format elle --judged")
-        .run()
-        .exits(2)
-        .says("--format csv");
 }
