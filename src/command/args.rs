@@ -300,15 +300,6 @@ pub enum PresetsCommand {
         /// Name of the scenario
         name: String,
     },
-    /// Run a built-in scenario and compare the results with published figures
-    Card {
-        /// Name of the scenario
-        #[arg(required_unless_present = "all")]
-        name: Option<String>,
-        /// Run all built-in scenarios; takes a few minutes
-        #[arg(long, conflicts_with = "name")]
-        all: bool,
-    },
 }
 
 #[derive(Debug, ClapArgs)]

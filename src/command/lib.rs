@@ -3,7 +3,6 @@
 
 pub mod args;
 mod calibrate;
-mod card;
 mod check;
 mod escape;
 mod execution;
@@ -79,7 +78,6 @@ impl Command {
             Command::Presets(presets) => match &presets.command {
                 None => presets::list()?,
                 Some(PresetsCommand::Show { name }) => presets::show(name)?,
-                Some(PresetsCommand::Card { name, .. }) => card::cards(name.as_deref())?,
             },
             Command::Prices(prices) => match &prices.command {
                 None => prices::list()?,

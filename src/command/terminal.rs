@@ -53,7 +53,7 @@ pub fn write_message(text: &str) {
 }
 
 /// Breaks lines that are too wide at their spaces. Longer words, such as paths, stay whole.
-pub(super) fn wrap(text: &str, width: usize) -> String {
+pub fn wrap(text: &str, width: usize) -> String {
     text.split('\n')
         .map(|line| wrap_line(line, width))
         .collect::<Vec<_>>()

@@ -1,7 +1,6 @@
 //! Parses scenario text into [`Case`](edgelag_core::case::Case)s. A `Case` is always valid, so
 //! later stages need no checks.
 
-mod cards;
 mod check;
 mod lessons;
 mod load;
@@ -12,7 +11,6 @@ mod spec;
 mod start;
 pub mod text;
 
-pub use cards::{Card, CardWorkload, PublishedFigure, card};
 pub use check::missing_results::why_no_rows;
 pub use check::system_limits::{ExceededLimit, exceeded_limits};
 pub use lessons::{Figure, Lesson, Prediction, WrongAnswer, lessons};

@@ -24,11 +24,6 @@ macro_rules! presets {
 presets! {
     // Cloudflare Workers KV, by period.
     "workers-kv": "Cloudflare Workers KV, 2025-26: edge caches, a regional tier, reads race two stores",
-    "kv-2018": "Cloudflare Workers KV, 2018-22: edge caches in front of two third-party object stores",
-    "kv-2023-v2": "Cloudflare Workers KV v2, 2023: writes purge the regional tier, edges refresh",
-    "kv-2024": "Cloudflare Workers KV, 2024: edge caches, a regional tier, central stores",
-    "kv-early-2025": "Cloudflare Workers KV, early 2025: as in 2024, but with a single third-party store",
-    "kv-2025-hybrid": "workers-kv with the clients of kv-early-2025, to compare it with the single store before",
     "kv-outage-2025-06-12": "Workers KV in the outage of 2025-06-12: its only store is down for 148 min",
     "durable-objects": "Cloudflare Durable Objects: each object lives in one data centre, which answers all requests",
     // Edge stores and caches.

@@ -1,41 +1,54 @@
 //! Cards of presets: published figures next to those of edgelag.
 
+use edgelag_scenario::preset_named;
+
 use crate::edgelag::Folder;
 
-/// The change of storage in August 2025 reduced the latency of Workers KV in Europe, Asia, the
-/// Middle East and Africa: p95 from 150 to 50 ms, p99 from 350 to 250 ms
-/// (developers.cloudflare.com/changelog, 2025-08-22). Both presets have the same workload,
-/// otherwise `compare` would refuse them.
+/// The cards that `tools/cards` has written.
+fn published_cards() -> String {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/results/presets/cards.txt");
+    std::fs::read_to_string(path).unwrap()
+}
+
+/// Since its change of storage in August 2025, Workers KV has a p95 of 50 ms and a p99 of 250 ms in
+/// Europe, Asia, the Middle East and Africa (developers.cloudflare.com/changelog, 2025-08-22).
 ///
-/// p99 is within 20 % of these figures. p95 falls further, because it lies on the border between
-/// reads that a cache answers and reads that reach a store; the cards say so.
+/// p99 is within 20 % of this figure. p95 is lower, because it lies on the border between reads
+/// that a cache answers and reads that reach a store; the card says so.
 #[test]
-fn the_new_storage_of_workers_kv_reduces_latency_as_published() {
+fn workers_kv_has_its_published_latency() {
+    let cities = [
+        "LHR", "FRA", "MAD", "JNB", "DXB", "BOM", "SIN", "HKG", "NRT",
+    ];
     let folder = Folder::empty();
     folder
-        .edgelag("compare preset:kv-early-2025 preset:kv-2025-hybrid -q -o step")
+        .edgelag("run preset:workers-kv -q -o out")
+        .set(&format!("client.users.at={cities:?}"))
         .run()
         .exits(0);
-    let summary = folder.text("step/summary.csv");
-    let measured = |case: &str, stat: &str| -> f64 {
-        let row = format!(",{case},kv,*,read,latency,{stat},");
-        let value = summary
-            .lines()
-            .find_map(|line| line.split_once(&row))
-            .expect("the row exists")
-            .1;
-        1e3 * value.split(',').next().unwrap().parse::<f64>().unwrap()
-    };
-    for (case, stat, published, tolerance) in [
-        ("kv-early-2025", "p99", 350.0, 0.2),
-        ("kv-2025-hybrid", "p99", 250.0, 0.2),
-        ("kv-early-2025", "p95", 150.0, 0.3),
-        ("kv-2025-hybrid", "p95", 50.0, 0.3),
-    ] {
-        let found = measured(case, stat);
+
+    let summary = folder.text("out/summary.csv");
+    for (stat, published_ms, tolerance) in [("p99", 250.0, 0.2), ("p95", 50.0, 0.3)] {
+        let row = format!(",kv,*,read,latency,{stat},");
+        let (_, cells) = summary.split_once(&row).expect("the row exists");
+        let seconds: f64 = cells.split(',').next().unwrap().parse().unwrap();
         assert!(
-            (found / published - 1.0).abs() < tolerance,
-            "{case} {stat}: {found} of {published} ms"
+            (seconds * 1e3 / published_ms - 1.0).abs() < tolerance,
+            "{stat}: {seconds} s for {published_ms} ms"
+        );
+    }
+}
+
+/// The published cards are those of the present program.
+#[test]
+#[ignore = "slow: 4 s"]
+fn published_cards_are_current() {
+    let published = published_cards();
+    for name in ["workers-kv", "etcd", "mongodb-majority", "dynamodb-mrec"] {
+        let card = edgelag_cards::card(preset_named(name).unwrap()).unwrap();
+        assert!(
+            published.contains(&card),
+            "results/presets/cards.txt should contain:\n{card}"
         );
     }
 }
@@ -44,8 +57,7 @@ fn the_new_storage_of_workers_kv_reduces_latency_as_published() {
 /// after the semicolon.
 #[test]
 fn each_large_deviation_has_a_reason() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/results/presets/cards.txt");
-    let cards = std::fs::read_to_string(path).unwrap();
+    let cards = published_cards();
     let mut deviations = 0;
     // Names of metrics may continue in the next line; a rule ends each row. A table ends with its
     // notes, whose further lines are indented.

@@ -125,17 +125,7 @@ fn most_compute_their_reads_at_once() {
 
 /// The systems in the table of published configurations, and their presets.
 const SYSTEMS: &[(&str, &[&str])] = &[
-    (
-        "Workers KV",
-        &[
-            "kv-2018",
-            "kv-2023-v2",
-            "kv-2024",
-            "kv-early-2025",
-            "kv-2025-hybrid",
-            "kv-outage-2025-06-12",
-        ],
-    ),
+    ("Workers KV", &["kv-outage-2025-06-12"]),
     ("Workers KV 2025", &["workers-kv"]),
     ("Durable Objects", &["durable-objects"]),
     (
@@ -235,8 +225,6 @@ fn writes_are_visible_everywhere_within_published_limits() {
         ("netlify-blobs", 60.5),
         ("vercel-blob", 60.5),
         ("workers-kv", 61.0),
-        ("kv-2024", 61.0),
-        ("kv-early-2025", 61.0),
         // "Up to 10 seconds" (Vercel), "1 to 2 seconds" (Gcore), "less than 5 s" (Deno).
         ("vercel-edge-config", 10.0),
         ("gcore-fastedge", 2.0),
@@ -435,33 +423,6 @@ fn updates_with_compare_and_set_succeed() {
         let found = show(name, &["trials=2", "namespace.kv.keys.count=10"]);
         let taken = found.figure("update", "availability", "rate").value;
         assert!(taken > 0.5, "{name}: {taken}");
-    }
-}
-
-/// The published cards are those of the present program. `edgelag presets card --all` writes them.
-#[test]
-#[ignore = "slow: 4 s"]
-fn published_cards_are_current() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/results/presets/cards.txt");
-    let published = std::fs::read_to_string(path).unwrap();
-    for name in [
-        "workers-kv",
-        "kv-2018",
-        "etcd",
-        "mongodb-majority",
-        "dynamodb-mrec",
-    ] {
-        let folder = crate::edgelag::Folder::empty();
-        let card = folder
-            .edgelag(&format!("presets card {name}"))
-            .run()
-            .exits(0)
-            .stdout();
-        let lines: Vec<&str> = card.lines().map(str::trim_end).collect();
-        assert!(
-            published.contains(&lines.join("\n")),
-            "results/presets/cards.txt should contain:\n{card}"
-        );
     }
 }
 

@@ -10,11 +10,10 @@ use super::width;
 use crate::edgelag::{Folder, Ran, SMALL};
 
 /// Lists, errors, and results of the included scenarios. Runs are short: only their texts matter.
-const COMMANDS: [&str; 27] = [
+const COMMANDS: [&str; 26] = [
     "metrics",
     "presets",
     "presets show nothing-of-this-name",
-    "presets card cassandra-one",
     "places",
     "places london",
     "prices",

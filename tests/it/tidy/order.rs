@@ -15,8 +15,7 @@ const SUBSYSTEMS: &[(&str, &[&str])] = &[
     (
         "scenario",
         &[
-            "text", "spec", "check", "start", "resolve", "presets", "lessons", "cards", "load",
-            "schema",
+            "text", "spec", "check", "start", "resolve", "presets", "lessons", "load", "schema",
         ],
     ),
     (

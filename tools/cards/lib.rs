@@ -1,0 +1,184 @@
+//! The card of a preset: its results beside the figures that were published for the real system.
+
+mod published;
+
+use comfy_table::presets::UTF8_HORIZONTAL_ONLY;
+use comfy_table::{CellAlignment, ContentArrangement, Table};
+
+use edgelag_command::terminal::wrap;
+use edgelag_command::{CliError, cores};
+use edgelag_core::case::Case;
+use edgelag_core::model::topology;
+use edgelag_core::stats::Estimate;
+use edgelag_experiment::{self as experiment, GateResult, Results};
+use edgelag_report::with_unit;
+use edgelag_scenario::{Preset, Scenario};
+use edgelag_world::Execution;
+use published::{PublishedFigure, published_for};
+
+/// The width of a card, in columns.
+const WIDTH: u16 = 80;
+/// Larger relative deviations from a published figure are marked.
+const MAX_DEVIATION: f64 = 0.2;
+
+/// Runs a preset and returns its card, which ends with an empty line.
+///
+/// # Errors
+/// A figure or a workload in `cards.toml` does not fit the preset.
+pub fn card(preset: &Preset) -> Result<String, CliError> {
+    let published = published_for(preset.name);
+    let mut card = format!("{}: {}\n", preset.name, preset.about);
+
+    if published.figures.is_empty() {
+        card += &format!("No published figure: {}\n", published.reason);
+    } else {
+        card += &comparison(preset, &[], &published.figures)?;
+    }
+    for workload in &published.workloads {
+        card += &format!("\nWith {}:\n", workload.with);
+        card += &comparison(preset, &workload.settings, &workload.figures)?;
+    }
+
+    card.push('\n');
+    Ok(wrap(&card, usize::from(WIDTH)))
+}
+
+/// The table of the figures of one workload, with its notes.
+fn comparison(
+    preset: &Preset,
+    settings: &[String],
+    figures: &[PublishedFigure],
+) -> Result<String, CliError> {
+    let mut measured = Vec::new();
+    for of_region in figures.chunk_by(|a, b| a.region == b.region) {
+        measured.extend(measure(preset, settings, of_region)?);
+    }
+    Ok(table(figures, &measured))
+}
+
+/// Measures published figures of the same region in one run. The results are in their order.
+fn measure(
+    preset: &Preset,
+    settings: &[String],
+    figures: &[PublishedFigure],
+) -> Result<Vec<Option<GateResult>>, CliError> {
+    let mut settings = settings.to_vec();
+    let region = &figures[0].region;
+    if !region.is_empty() {
+        let everywhere = load(preset, &settings)?;
+        settings.push(clients_in(region, &everywhere.cases[0]));
+    }
+
+    // A gate selects the row of its metric, and converts the published value to the unit of that
+    // row.
+    let gates: Vec<String> = figures
+        .iter()
+        .map(|figure| format!("{} <= {}", figure.metric, figure.value))
+        .collect();
+    settings.push(format!("gates={}", serde_json::json!(gates)));
+
+    let scenario = load(preset, &settings)?;
+    let outcomes = experiment::run(&scenario.cases, cores(), Execution::Direct, &|_| true)
+        .map_err(CliError::from_run)?;
+    let gates = Results::of(&outcomes).gates;
+
+    let mut results = Vec::new();
+    for figure in figures {
+        let result = gates
+            .iter()
+            .find(|result| result.gate.text.starts_with(&figure.metric));
+        results.push(result.cloned());
+    }
+    Ok(results)
+}
+
+fn load(preset: &Preset, settings: &[String]) -> Result<Scenario, CliError> {
+    let settings: Vec<(String, String)> = settings
+        .iter()
+        .map(|setting| ("cards.toml".to_owned(), setting.clone()))
+        .collect();
+    let no_files = |_: &str| Err("presets have no files".to_owned());
+    edgelag_scenario::load(preset.name, preset.text.as_bytes(), &settings, &no_files)
+        .map_err(|errors| CliError::user(errors.render(false)))
+}
+
+/// The setting that leaves only the clients in a region.
+fn clients_in(region: &str, case: &Case) -> String {
+    let mut cities = Vec::new();
+    for &location in &case.populations[0].at {
+        let name = case.locations[location].name.as_str();
+        if topology::find(name).is_some_and(|city| city.region.name() == region) {
+            cities.push(name);
+        }
+    }
+    format!("client.users.at={}", serde_json::json!(cities))
+}
+
+fn table(figures: &[PublishedFigure], measured: &[Option<GateResult>]) -> String {
+    let mut table = Table::new();
+    table.load_style(UTF8_HORIZONTAL_ONLY);
+    table.set_content_arrangement(ContentArrangement::Dynamic);
+    table.set_width(WIDTH);
+    table.set_header(["metric", "published", "edgelag", "deviation"]);
+
+    let mut notes = Vec::new();
+    for (figure, result) in figures.iter().zip(measured) {
+        let number = note_number(&mut notes, figure.note());
+        let label = format!("{} [{number}]", figure.label());
+        table.add_row(cells(label, figure, result.as_ref()));
+    }
+    for column in table.column_iter_mut().skip(1) {
+        column.set_cell_alignment(CellAlignment::Right);
+    }
+
+    let mut text = table.trim_fmt() + "\n";
+    for (number, note) in (1..).zip(notes) {
+        text += &format!("[{number}] {note}\n");
+    }
+    text
+}
+
+/// The number of a note, from 1. Adds the note if it is new.
+fn note_number(notes: &mut Vec<String>, note: String) -> usize {
+    if let Some(position) = notes.iter().position(|known| *known == note) {
+        return position + 1;
+    }
+    notes.push(note);
+    notes.len()
+}
+
+fn cells(label: String, figure: &PublishedFigure, result: Option<&GateResult>) -> [String; 4] {
+    let Some(GateResult {
+        gate,
+        row: Some(row),
+        ..
+    }) = result
+    else {
+        let published = figure.value.clone();
+        return [label, published, "no data".to_owned(), String::new()];
+    };
+
+    let published = Estimate::without_interval(gate.bound, 1, 1);
+    [
+        label,
+        with_unit(&published, row.unit, row.stat),
+        with_unit(&row.estimate, row.unit, row.stat),
+        deviation(row.estimate.value, published.value),
+    ]
+}
+
+/// The relative difference, marked if it is large.
+fn deviation(measured: f64, published: f64) -> String {
+    if published == 0.0 {
+        let text = if measured == 0.0 { "0 %" } else { "! not 0" };
+        return text.to_owned();
+    }
+
+    let deviation = measured / published - 1.0;
+    let percent = (100.0 * deviation).round() as i64;
+    if deviation.abs() > MAX_DEVIATION {
+        format!("! {percent:+} %")
+    } else {
+        format!("{percent:+} %")
+    }
+}

@@ -1,0 +1,35 @@
+//! Prints the cards of the presets that the arguments name, or of all, which takes a few minutes:
+//!
+//! ```sh
+//! cargo run -p edgelag-cards > results/presets/cards.txt
+//! ```
+
+use std::process::ExitCode;
+
+use edgelag_command::{CliError, print_bytes};
+use edgelag_scenario::{preset_named, presets};
+
+fn main() -> ExitCode {
+    match print_cards() {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => error.report(),
+    }
+}
+
+fn print_cards() -> Result<(), CliError> {
+    let mut chosen = Vec::new();
+    for name in std::env::args().skip(1) {
+        let Some(preset) = preset_named(&name) else {
+            return Err(CliError::user(format!("unknown preset `{name}`")));
+        };
+        chosen.push(preset);
+    }
+    if chosen.is_empty() {
+        chosen.extend(presets());
+    }
+
+    for preset in chosen {
+        print_bytes(edgelag_cards::card(preset)?.as_bytes())?;
+    }
+    Ok(())
+}
