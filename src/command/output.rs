@@ -23,7 +23,7 @@ pub fn print(text: &str) -> Result<(), CliError> {
 }
 
 /// Prints results or an explanation. The text may contain highlighted values.
-pub fn print_results(text: &str) -> Result<(), CliError> {
+pub(crate) fn print_results(text: &str) -> Result<(), CliError> {
     let text = escape_all_but_highlights(text);
     print_bytes(terminal::wrap(&text, terminal::results_width()).as_bytes())
 }

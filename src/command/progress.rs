@@ -16,7 +16,7 @@ use edgelag_experiment::CaseTrials;
 use edgelag_report::live_metrics;
 
 /// The progress of a run.
-pub struct Progress {
+pub(crate) struct Progress {
     bar: ProgressBar,
     trials: f64,
     state: Mutex<State>,
@@ -41,7 +41,7 @@ const OTHER_LINES: usize = 4;
 
 impl Progress {
     /// Starts at 0 of `trials`; prints nothing if `quiet`.
-    pub fn new(trials: u64, no_bar: bool, quiet: bool) -> Progress {
+    pub(crate) fn new(trials: u64, no_bar: bool, quiet: bool) -> Progress {
         let in_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
         let with_bar = !quiet && !no_bar && !in_ci && std::io::stderr().is_terminal();
         let bar = if with_bar {
@@ -80,7 +80,7 @@ impl Progress {
     }
 
     /// Adds a completed fraction of a trial.
-    pub fn add(&self, fraction: f64) {
+    pub(crate) fn add(&self, fraction: f64) {
         let Ok(mut state) = self.state.lock() else {
             return;
         };
@@ -119,7 +119,7 @@ impl Progress {
     }
 
     /// Removes the bar.
-    pub fn finish(&self) {
+    pub(crate) fn finish(&self) {
         self.bar.finish_and_clear();
     }
 }

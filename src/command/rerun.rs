@@ -91,7 +91,7 @@ fn scenario_argument(path: &Path) -> String {
 }
 
 /// Quotes a word for a shell.
-pub fn quote(word: &str) -> String {
+pub(crate) fn quote(word: &str) -> String {
     shell_quote(&escape(word))
 }
 

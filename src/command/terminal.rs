@@ -17,7 +17,7 @@ const MIN_WIDTH: usize = 40;
 const MIN_COLUMN_WIDTH: usize = 24;
 
 /// The width of results and explanations on standard output.
-pub fn results_width() -> usize {
+pub(crate) fn results_width() -> usize {
     output_width().unwrap_or(DEFAULT_WIDTH)
 }
 

@@ -16,7 +16,7 @@ const MAX_BYTES: u64 = 256 << 20;
 
 /// An open folder whose files are accessed by plain names.
 #[derive(Clone, Debug)]
-pub struct Directory {
+pub(crate) struct Directory {
     path: PathBuf,
     handle: Arc<Dir>,
     disk: FaultInjector,
@@ -24,14 +24,14 @@ pub struct Directory {
 
 /// A regular file of such a folder.
 #[derive(Debug)]
-pub struct PlainFile {
+pub(crate) struct PlainFile {
     file: File,
     disk: FaultInjector,
 }
 
 impl Directory {
     /// Opens a folder.
-    pub fn open(path: &Path) -> Result<Directory> {
+    pub(crate) fn open(path: &Path) -> Result<Directory> {
         let open_path = if path.as_os_str().is_empty() {
             Path::new(".")
         } else {
@@ -46,17 +46,17 @@ impl Directory {
     }
 
     /// Opens a folder and creates it, with its parents, if it is missing.
-    pub fn create(path: &Path) -> Result<Directory> {
+    pub(crate) fn create(path: &Path) -> Result<Directory> {
         std::fs::create_dir_all(path)?;
         Directory::open(path)
     }
 
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
     /// The names of all entries, sorted.
-    pub fn names(&self) -> Result<Vec<String>> {
+    pub(crate) fn names(&self) -> Result<Vec<String>> {
         let mut names = Vec::new();
         for entry in self.handle.entries()? {
             names.push(entry?.file_name().to_string_lossy().into_owned());
@@ -139,7 +139,7 @@ impl Directory {
     }
 
     /// Reads a whole file.
-    pub fn read(&self, name: &str) -> Result<Vec<u8>> {
+    pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>> {
         let mut bytes = Vec::new();
         self.file(name)?
             .file

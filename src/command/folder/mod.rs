@@ -20,8 +20,8 @@ mod replacement;
 mod results;
 mod single_file;
 
-pub use directory::{Directory, PlainFile};
+pub(crate) use directory::{Directory, PlainFile};
 #[cfg(test)]
 pub(super) use fault_injection::{Step, tests::FaultInjector};
-pub use results::{JOURNAL, MANIFEST, ResultsFolder, UNFINISHED_JOURNAL, default_folder};
+pub(crate) use results::{JOURNAL, MANIFEST, ResultsFolder, UNFINISHED_JOURNAL, default_folder};
 pub use single_file::write_named;

@@ -16,7 +16,7 @@ use edgelag_report::{ResultFile, is_result};
 use edgelag_scenario::text::escape;
 
 /// A results folder that is locked by this run.
-pub struct ResultsFolder {
+pub(crate) struct ResultsFolder {
     directory: Directory,
     /// The open lock file; closing it releases the lock.
     lock: PlainFile,
@@ -28,17 +28,17 @@ pub struct ResultsFolder {
 
 const LOCK: &str = ".edgelag.lock";
 /// The file in which a sweep saves its finished trials.
-pub const JOURNAL: &str = "trials.edgelag";
+pub(crate) const JOURNAL: &str = "trials.edgelag";
 /// The temporary name of that file, until its header is written.
-pub const UNFINISHED_JOURNAL: &str = ".trials.edgelag.tmp";
+pub(crate) const UNFINISHED_JOURNAL: &str = ".trials.edgelag.tmp";
 /// Files that an interrupted sweep may have left.
 const SWEEP_FILES: [&str; 2] = [JOURNAL, UNFINISHED_JOURNAL];
 /// The manifest; a folder that contains it is a results folder.
-pub const MANIFEST: &str = "run.json";
+pub(crate) const MANIFEST: &str = "run.json";
 
 /// The default results folder, `results/SCENARIO`. The name may come from an untrusted shard or
 /// from a file such as `...toml`, and must not lead out of `results`.
-pub fn default_folder(scenario: &str) -> Result<PathBuf, CliError> {
+pub(crate) fn default_folder(scenario: &str) -> Result<PathBuf, CliError> {
     if is_plain(scenario) {
         Ok(Path::new("results").join(scenario))
     } else {
@@ -52,7 +52,7 @@ pub fn default_folder(scenario: &str) -> Result<PathBuf, CliError> {
 impl ResultsFolder {
     /// Creates and locks the folder before the simulation starts. A folder with other files is
     /// rejected unless `force` is set.
-    pub fn open(path: &Path, force: bool) -> Result<ResultsFolder, CliError> {
+    pub(crate) fn open(path: &Path, force: bool) -> Result<ResultsFolder, CliError> {
         let open_error = &CliError::on_path("opening", path);
         let directory = Directory::create(path).map_err(open_error)?;
         let lock = directory
@@ -137,7 +137,11 @@ impl ResultsFolder {
     }
 
     /// Replaces the results of an earlier run.
-    pub fn replace(&mut self, files: &[ResultFile], manifest: &[u8]) -> Result<(), CliError> {
+    pub(crate) fn replace(
+        &mut self,
+        files: &[ResultFile],
+        manifest: &[u8],
+    ) -> Result<(), CliError> {
         self.put(files, |_| true, manifest)
     }
 
