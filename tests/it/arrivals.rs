@@ -3,7 +3,7 @@
 
 use edgelag_core::base::{LocationIx, RngStream, Span, Time};
 use edgelag_core::case::Case;
-use edgelag_core::model::workload::{ArrivalProcess, Arrivals, OpKind};
+use edgelag_core::model::workload::{ArrivalGenerator, ArrivalProcess, OpKind};
 use edgelag_scenario::{self as scenario, Scenario};
 use edgelag_world::record_trial;
 
@@ -30,7 +30,7 @@ fn three(clients: &str) -> String {
 
 /// All arrival times before the horizon.
 fn instants(process: &ArrivalProcess, rng_stream: RngStream, horizon: Time) -> Vec<Time> {
-    let mut arrivals = Arrivals::new(process, rng_stream, Time::ZERO, horizon);
+    let mut arrivals = ArrivalGenerator::new(process, rng_stream, Time::ZERO, horizon);
     let mut times = Vec::new();
     while arrivals.next() < horizon {
         let mut next = Vec::new();

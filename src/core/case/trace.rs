@@ -8,7 +8,7 @@ use thiserror::Error;
 use super::Case;
 use crate::base::limits::COMPACT_TRACE_ROWS;
 use crate::base::{KeyId, LocationIx, NamespaceIx, SourceFile, Span, Time};
-use crate::model::workload::{CompactRows, Row, Rows, TraceKeys, TraceReader};
+use crate::model::workload::{CompactRows, TraceKeys, TraceReader, TraceRow, TraceRows};
 
 /// A checked trace.
 #[derive(Clone, Debug)]
@@ -83,7 +83,7 @@ impl Case {
 impl TraceCounts {
     /// Counts a replayed row.
     #[inline]
-    pub fn replayed(&mut self, at: Time, location: Option<LocationIx>, key: u32, row: &Row) {
+    pub fn replayed(&mut self, at: Time, location: Option<LocationIx>, key: u32, row: &TraceRow) {
         self.rows += 1;
         self.last = at;
         let location = location.map_or(u64::from(u16::MAX), |location| u64::from(location.0));
@@ -128,9 +128,9 @@ impl Trace {
 
     /// Its rows from the beginning. If the file cannot be opened any more, returns `None` and marks
     /// the trace as broken.
-    pub fn open(&self) -> Option<Rows> {
-        let rows = Rows::open(&self.beside, &self.reading);
-        rows.map_err(|reason| self.mark_broken(reason.replace("\nhelp: ", "; ")))
+    pub fn open(&self) -> Option<TraceRows> {
+        let rows = TraceRows::open(&self.beside, &self.reading);
+        rows.map_err(|reason| self.mark_broken(reason.to_string().replace("\nhelp: ", "; ")))
             .ok()
     }
 

@@ -7,7 +7,7 @@ use edgelag_core::base::limits::COMPACT_TRACE_ROWS;
 use edgelag_core::base::{LocationIx, SourceFile, Span, Time};
 use edgelag_core::case::trace::{Trace, TraceCounts};
 use edgelag_core::model::workload::{
-    BadRow, CompactRows, Mix, ReplayedRow, Row, RowBlock, Rows, TraceKeys, TraceReader,
+    BadRow, CompactRows, Mix, ReplayedRow, RowBlock, TraceKeys, TraceReader, TraceRow, TraceRows,
 };
 
 /// A checked trace with its operation counts.
@@ -152,7 +152,8 @@ fn read(
         skip_bad_rows,
     } = reading;
     let file = reader.file();
-    let mut rows = Rows::open(source, reader).map_err(|reason| format!("`{file}`: {reason}"))?;
+    let mut rows =
+        TraceRows::open(source, reader).map_err(|reason| format!("`{file}`: {reason}"))?;
     let (mut progress, mut bad) = (Progress::default(), BadRows::default());
     loop {
         match rows
@@ -215,7 +216,7 @@ fn read(
 }
 
 impl Progress {
-    fn count(&mut self, row: &Row, horizon: Time, keys: &mut TraceKeys) {
+    fn count(&mut self, row: &TraceRow, horizon: Time, keys: &mut TraceKeys) {
         match row.at {
             None => self.row_counts.before += 1,
             Some(at) if at >= horizon => {
@@ -239,7 +240,7 @@ impl Progress {
             block,
         } = self;
         block.number(keys, |row, key| {
-            let &Row {
+            let &TraceRow {
                 at: Some(at),
                 location,
                 kind,

@@ -83,10 +83,10 @@ fn own_keys(
         .map(|at_home| HomeKeys::new(at_home, popularity, default.count(), rates.to_vec()));
     let home = home
         .transpose()
-        .map_err(|problem| (problem, "use more keys or fewer locations"))?;
+        .map_err(|problem| (problem.message, "use more keys or fewer locations"))?;
     let popularity = popularity
         .over(default.count())
-        .map_err(|problem| (problem, ""))?;
+        .map_err(|problem| (problem.message, ""))?;
     Ok(OwnKeys {
         popularity,
         order: spec.shuffled.then_some(name),

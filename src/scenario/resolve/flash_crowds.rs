@@ -74,8 +74,8 @@ pub(crate) fn flash_crowd(
         _ => {}
     }
     let pulses = Pulses::new(vec![*at], *lasting, *ramp, None);
-    let pulses =
-        pulses.map_err(|problem| report(problem, "`for` must be long enough for both ramps"));
+    let pulses = pulses
+        .map_err(|problem| report(problem.message, "`for` must be long enough for both ramps"));
     let Ok(pulses) = pulses else {
         return Vec::new();
     };

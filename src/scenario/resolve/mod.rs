@@ -231,7 +231,7 @@ fn catalogue(spec: &NamespaceSpec, keys: &TraceKeys, errors: &mut Vec<Diagnostic
         .clone()
         .with_count(keys.count())
         .unwrap_or_else(|problem| {
-            errors.push(Diagnostic::new(problem, spec.keys.span(), ""));
+            errors.push(Diagnostic::new(problem.message, spec.keys.span(), ""));
             keys_spec
         })
 }

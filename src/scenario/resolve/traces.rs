@@ -77,8 +77,9 @@ impl<'a> Traces<'a> {
             ..
         } = self;
         let at = namespace.index();
-        let checked = TraceReader::new(spec.get_ref(), self.cached[at], places, names_of).and_then(
-            |reader| {
+        let checked = TraceReader::new(spec.get_ref(), self.cached[at], places, names_of)
+            .map_err(|problem| problem.to_string())
+            .and_then(|reader| {
                 let reading = Reading {
                     reader,
                     horizon,
@@ -86,8 +87,7 @@ impl<'a> Traces<'a> {
                 };
                 self.known
                     .check(files, reading, &mut self.keys[self.originals[at]])
-            },
-        );
+            });
         checked.map_err(|message| Diagnostic::from_text(&message, spec.span(), ""))
     }
 

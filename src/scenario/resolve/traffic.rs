@@ -263,7 +263,7 @@ fn check_arrivals(
     }
     if let Some(day) = &spec.day {
         if let Err(problem) = day.get_ref().check() {
-            errors.push(Diagnostic::new(problem, day.span(), ""));
+            errors.push(Diagnostic::new(problem.message, day.span(), ""));
         }
         if !matches!(arrivals.get_ref(), ArrivalsSpec::Poisson(_)) {
             let problem = "`day` varies a rate, but these arrivals have no rate";
@@ -330,6 +330,6 @@ fn pulses(
     }
     let pulses = Pulses::new(bursts.at.clone(), bursts.lasting, Span::ZERO, bursts.every);
     pulses
-        .map_err(|problem| errors.push(Diagnostic::new(problem, arrivals.span(), "")))
+        .map_err(|problem| errors.push(Diagnostic::new(problem.message, arrivals.span(), "")))
         .ok()
 }

@@ -15,7 +15,7 @@ use crate::trial::{EVENTS_BETWEEN_CHECKS, Part, Trial};
 use edgelag_core::base::{KeyId, LocationIx, PopulationIx, Rng, RngStream, Time};
 use edgelag_core::case::{Namespace, Stream};
 use edgelag_core::engine::Priority;
-use edgelag_core::model::workload::{ArrivalProcess, Arrivals, Mix, OpKind};
+use edgelag_core::model::workload::{ArrivalGenerator, ArrivalProcess, Mix, OpKind};
 
 const _: () = assert!(size_of::<Arrival>() <= 24);
 
@@ -59,7 +59,7 @@ pub(crate) struct ArrivalStream {
 /// length does not change what happens after zero.
 struct ArrivalTimes {
     rng_stream: RngStream,
-    arrivals: Arrivals,
+    arrivals: ArrivalGenerator,
     /// The end of the period.
     until: Time,
     /// Number of operations so far. It selects the random stream of the next operation.
@@ -68,7 +68,8 @@ struct ArrivalTimes {
 
 impl ArrivalTimes {
     fn new(stream: &Stream, rng_stream: RngStream, from: Time, until: Time) -> ArrivalTimes {
-        let arrivals = Arrivals::new(&stream.process, rng_stream.substream(ARRIVALS), from, until);
+        let arrivals =
+            ArrivalGenerator::new(&stream.process, rng_stream.substream(ARRIVALS), from, until);
         ArrivalTimes {
             rng_stream,
             arrivals,

@@ -11,7 +11,7 @@ use crate::trial::Trial;
 use crate::trial::streams::Purpose;
 use edgelag_core::base::{LocationIx, PopulationIx, RngStream, Time};
 use edgelag_core::case::{Trace, TraceCounts};
-use edgelag_core::model::workload::{CompactReader, CompactRows, ReplayedRow, Row, Rows};
+use edgelag_core::model::workload::{CompactReader, CompactRows, ReplayedRow, TraceRow, TraceRows};
 
 const CHANGED: &str = "it has changed since the scenario was loaded";
 
@@ -44,7 +44,7 @@ enum RowSource {
 
 /// The replay of a trace that is too long for the memory.
 struct FileReplay {
-    rows: Rows,
+    rows: TraceRows,
     /// Counts of the rows replayed so far.
     counts: TraceCounts,
 }
@@ -202,7 +202,7 @@ impl FileReplay {
                 return None;
             };
             self.counts.replayed(at, row.location, key.0, &row);
-            let Row {
+            let TraceRow {
                 location,
                 kind,
                 ttl,

@@ -99,7 +99,7 @@ fn local_version(world: &World, read: &ObserverRead) -> Option<Version> {
     let cache = state.local_caches(read.location).get(usize::from(sub))?;
     cache
         .entry(read.key, world.context.now())
-        .map(|(value, _)| value.snapshot.version)
+        .map(|entry| entry.value.snapshot.version)
 }
 
 impl Observers {

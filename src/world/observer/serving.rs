@@ -62,11 +62,11 @@ impl Serving {
     ) {
         let entries = || caches.iter().filter_map(|cache| cache.entry(key, now));
         let all_answer = !caches.is_empty() && entries().count() == caches.len();
-        let are_fresh = entries().all(|(value, _)| is_fresh(value.snapshot.version));
+        let are_fresh = entries().all(|entry| is_fresh(entry.value.snapshot.version));
         self.fresh = are_fresh && (all_answer || self.fresh);
         self.settled &= are_fresh;
         self.next_expiry = entries()
-            .map(|(_, expires)| expires)
+            .map(|entry| entry.expires)
             .fold(self.next_expiry, Time::min);
     }
 }

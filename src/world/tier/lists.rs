@@ -243,7 +243,7 @@ impl NamespaceState<'_> {
             .get(usize::from(local_sub_cache(self.spec, rng_stream)));
         let in_local = local
             .and_then(|cache| cache.entry(key, now))
-            .map(|(value, _)| value.snapshot);
+            .map(|entry| entry.value.snapshot);
         let upper_sub = upper_sub_cache(self.spec, rng_stream);
         let found = in_local
             .or_else(|| self.cached(Tier::Edge, (location, sub), key, now))

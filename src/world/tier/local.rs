@@ -51,7 +51,7 @@ impl World<'_> {
             .and_then(|recorder| recorder.token_requirement(case, operation));
         let value = cache
             .entry(key, self.context.now())
-            .map(|(value, _)| value)
+            .map(|entry| entry.value)
             .filter(|value| {
                 required.is_none_or(|required| value.snapshot.version >= required.version)
             });

@@ -142,7 +142,7 @@ impl World<'_> {
             .enumerate()
         {
             let before = purged.len();
-            cache.purge(rules, (key, spec.catalogue.count()), now, &mut purged);
+            cache.purge(rules, key, spec.catalogue.count(), now, &mut purged);
             if let (Some(bounded_caches), false) = (&mut *bounded_caches, rules.soft) {
                 let place = CachePlace {
                     tier: tier_of(caches),

@@ -206,7 +206,7 @@ impl World<'_> {
         }
         let state = &mut self.namespaces[operation.namespace];
         if let Some((cache, _)) = state.edge_cache(operation.location, operation.sub) {
-            cache.begin_fetch(operation.key, fetch, open);
+            cache.begin_fetch(operation.key, open.then_some(fetch));
         }
         fetch
     }
@@ -359,7 +359,7 @@ impl World<'_> {
         let (cache, _) = state
             .cache_mut(Tier::Upper, location, sub)
             .expect("it was asked");
-        cache.begin_fetch(key, fetch, open);
+        cache.begin_fetch(key, open.then_some(fetch));
         fetch
     }
 

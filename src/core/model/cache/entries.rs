@@ -2,7 +2,7 @@
 //! (Knuth, TAOCP 3, section 6.4, algorithm L). A slot takes half a cache line, so that most lookups
 //! access one line.
 
-use super::snapshot::{Entry, Snapshot};
+use super::snapshot::{CacheEntry, Snapshot};
 use crate::base::{KeyId, Time, Version};
 
 /// Cache entries by key.
@@ -47,7 +47,7 @@ const MIN_LINES: usize = 8;
 
 impl Entries {
     #[inline(always)]
-    pub(super) fn get(&self, key: KeyId) -> Option<Entry> {
+    pub(super) fn get(&self, key: KeyId) -> Option<CacheEntry> {
         if self.lines.is_empty() {
             return None;
         }
@@ -56,7 +56,7 @@ impl Entries {
     }
 
     #[inline]
-    pub(super) fn insert(&mut self, key: KeyId, entry: Entry) {
+    pub(super) fn insert(&mut self, key: KeyId, entry: CacheEntry) {
         // The load factor is at most 5/8, so the search for a missing key reads about one
         // additional line.
         if self.used * 8 >= self.lines.len() * SLOTS * 5 && self.lines.len() != 1 {
@@ -208,8 +208,8 @@ fn home(key: KeyId, lines: usize) -> usize {
 }
 
 impl EntrySlot {
-    fn new(key: KeyId, entry: Entry) -> EntrySlot {
-        let Entry { snapshot, expires } = entry;
+    fn new(key: KeyId, entry: CacheEntry) -> EntrySlot {
+        let CacheEntry { snapshot, expires } = entry;
         let relayed_at = snapshot.relayed_at.ordinal().min((REMOVED >> 1) - 1);
         let relayed_at = relayed_at << 1 | u64::from(snapshot.past_ttl);
         EntrySlot {
@@ -221,8 +221,8 @@ impl EntrySlot {
         }
     }
 
-    fn entry(&self) -> Entry {
-        Entry {
+    fn entry(&self) -> CacheEntry {
+        CacheEntry {
             snapshot: Snapshot {
                 relayed_at: Time::from_ordinal(self.relayed_at >> 1),
                 past_ttl: self.relayed_at & 1 == 1,
@@ -249,7 +249,7 @@ mod tests {
                 let snapshot = Snapshot::of_replica(Version::new(step, false), Time::ZERO);
                 entries.insert(
                     key,
-                    Entry {
+                    CacheEntry {
                         snapshot,
                         expires: Time::ZERO,
                     },
@@ -280,7 +280,7 @@ mod tests {
         keys().for_each(|key| {
             entries.insert(
                 key,
-                Entry {
+                CacheEntry {
                     snapshot,
                     expires: Time::ZERO,
                 },
@@ -306,7 +306,7 @@ mod tests {
         let snapshot = Snapshot::of_replica(Version::new(1, false), Time::ZERO);
         entries.insert(
             KeyId(0),
-            Entry {
+            CacheEntry {
                 snapshot,
                 expires: Time::ZERO,
             },

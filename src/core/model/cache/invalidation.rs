@@ -14,7 +14,8 @@ impl<F: Copy + PartialEq> Cache<F> {
     pub fn purge(
         &mut self,
         rules: &PurgeSpec,
-        (written, count): (KeyId, usize),
+        written: KeyId,
+        count: usize,
         now: Time,
         purged: &mut Vec<KeyId>,
     ) {

@@ -29,9 +29,18 @@ pub struct LocalSpec {
 /// The local cache of one process. `V` is what it stores for a key.
 #[derive(Debug)]
 pub struct LocalCache<V> {
-    entries: FxHashMap<KeyId, (V, Time)>,
+    entries: FxHashMap<KeyId, LocalEntry<V>>,
     /// Selects the entry to evict; `None` if the number of entries is unlimited.
     bounded: Option<BoundedCache>,
+}
+
+/// What a local cache holds for a key.
+#[derive(Clone, Copy, Debug)]
+pub struct LocalEntry<V> {
+    /// What the cache answers with.
+    pub value: V,
+    /// The first instant at which it no longer answers.
+    pub expires: Time,
 }
 
 /// The only namespace of a local cache.
@@ -56,11 +65,11 @@ impl<V: Copy> LocalCache<V> {
     }
 
     /// The value of a key and its expiry, if it has not expired.
-    pub fn entry(&self, key: KeyId, now: Time) -> Option<(V, Time)> {
+    pub fn entry(&self, key: KeyId, now: Time) -> Option<LocalEntry<V>> {
         self.entries
             .get(&key)
             .copied()
-            .filter(|&(_, expires)| now < expires)
+            .filter(|entry| now < entry.expires)
     }
 
     /// Records that a request was answered with the entry of a key.
@@ -72,7 +81,7 @@ impl<V: Copy> LocalCache<V> {
 
     /// Stores a value in place of the previous one. Returns the key that this evicts, if any.
     pub fn store(&mut self, key: KeyId, value: V, expires: Time) -> Option<KeyId> {
-        self.entries.insert(key, (value, expires));
+        self.entries.insert(key, LocalEntry { value, expires });
         let bounded = self.bounded.as_mut()?;
         let (object, mut evicted) = (Object::new(NAMESPACE, key), Vec::new());
         bounded.remove(object);
@@ -110,7 +119,7 @@ mod tests {
         cache.record_use(KeyId(1));
         assert_eq!(cache.store(KeyId(3), 'c', at(12)), Some(KeyId(2)));
         let held =
-            |now| [1, 2, 3].map(|key| cache.entry(KeyId(key), at(now)).map(|(value, _)| value));
+            |now| [1, 2, 3].map(|key| cache.entry(KeyId(key), at(now)).map(|entry| entry.value));
         assert_eq!(held(9), [Some('a'), None, Some('c')]);
         assert_eq!(held(10), [None, None, Some('c')]);
     }

@@ -80,7 +80,7 @@ impl Lookup {
 
 /// A cached value.
 #[derive(Clone, Copy, Debug)]
-pub struct Entry {
+pub struct CacheEntry {
     /// The value.
     pub snapshot: Snapshot,
     /// When the entry expires.

@@ -4,7 +4,7 @@
 use rustc_hash::FxHashMap;
 
 use super::entries::Entries;
-use super::snapshot::{Entry, Lookup, Snapshot};
+use super::snapshot::{CacheEntry, Lookup, Snapshot};
 use super::spec::TierSpec;
 use crate::base::{KeyId, RngStream, Span, Time};
 
@@ -154,7 +154,7 @@ impl<F: Copy + PartialEq> Cache<F> {
     ) {
         match rules.expiry(snapshot, now, ttl) {
             Some(expires) if expires + rules.longest_stale() > now => {
-                self.entries.insert(key, Entry { snapshot, expires });
+                self.entries.insert(key, CacheEntry { snapshot, expires });
             }
             _ => self.entries.remove(key),
         }
@@ -162,7 +162,7 @@ impl<F: Copy + PartialEq> Cache<F> {
 
     /// The entry, fresh or expired.
     #[inline]
-    pub fn entry(&self, key: KeyId) -> Option<Entry> {
+    pub fn entry(&self, key: KeyId) -> Option<CacheEntry> {
         self.entries.get(key)
     }
 
@@ -175,7 +175,7 @@ impl<F: Copy + PartialEq> Cache<F> {
     /// Sets the expiry of an entry.
     pub fn expire(&mut self, key: KeyId, expires: Time) {
         if let Some(entry) = self.entries.get(key) {
-            self.entries.insert(key, Entry { expires, ..entry });
+            self.entries.insert(key, CacheEntry { expires, ..entry });
         }
     }
 
@@ -229,12 +229,12 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
-    /// Records the start of a fetch; `is_joinable` allows other requests to join it.
-    pub fn begin_fetch(&mut self, key: KeyId, fetch: F, is_joinable: bool) {
+    /// Records the start of a fetch; `joinable` names it if other requests may join it.
+    pub fn begin_fetch(&mut self, key: KeyId, joinable: Option<F>) {
         let in_progress = self.fetches.get_or_insert(key);
         in_progress.count += 1;
-        if is_joinable {
-            in_progress.joinable = Some(fetch);
+        if joinable.is_some() {
+            in_progress.joinable = joinable;
         }
     }
 

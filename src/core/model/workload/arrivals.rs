@@ -1,12 +1,14 @@
 //! Arrival times of operations, for one client population at one location.
+//!
+//! A scenario sets an [`ArrivalsSpec`]. It is resolved to an [`ArrivalProcess`] for each location,
+//! from which an [`ArrivalGenerator`] draws the times of one trial.
 
 use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::daily_arrivals::DailyArrivals;
-use super::process::ArrivalProcess;
-use super::pulses::PulsedArrivals;
+use super::day::{DailyArrivals, DailyVariation, NextArrival};
+use super::pulses::{PulsedArrivals, Pulses};
 use crate::base::{Rate, Rng, RngStream, Span, Time};
 use crate::dist::standard_exponential;
 
@@ -47,67 +49,99 @@ pub struct BurstsSpec {
     pub every: Option<Span>,
 }
 
-/// The arrivals of one random stream.
+/// The arrival process of one stream, including all effects of its location on the rate.
+#[derive(Clone, Debug)]
+pub enum ArrivalProcess {
+    /// Poisson with this rate per second.
+    Steady(f64),
+    /// Periodic with this interval and a random phase.
+    Every(Span),
+    /// Poisson with a rate that follows the time of day.
+    Daily {
+        /// The mean rate over whole days, per second.
+        rate: f64,
+        /// How it varies.
+        day: DailyVariation,
+    },
+    /// Poisson during pulses.
+    Pulses {
+        /// The times and the shape of the pulses.
+        pulses: Pulses,
+        /// The maximum rate, per second.
+        rate: f64,
+    },
+    /// Closed loop: each client waits for its response before the next operation.
+    Closed {
+        /// Number of clients.
+        clients: u32,
+        /// Mean think time.
+        think: Span,
+    },
+    /// Replayed from a trace, with this mean rate per second.
+    Replayed(f64),
+}
+
+impl ArrivalProcess {
+    /// Mean arrivals per second from the start of the trial to the horizon; for a closed loop, with
+    /// responses that take no time.
+    pub fn per_second(&self, horizon: Time) -> f64 {
+        match self {
+            ArrivalProcess::Steady(rate) | ArrivalProcess::Replayed(rate) => *rate,
+            ArrivalProcess::Every(period) => 1.0 / period.as_secs_f64(),
+            ArrivalProcess::Closed { clients, think } => f64::from(*clients) / think.as_secs_f64(),
+            ArrivalProcess::Daily { rate, day } => rate * day.mean(horizon),
+            ArrivalProcess::Pulses { pulses, rate } => {
+                let seconds = horizon.since(Time::ZERO).as_secs_f64();
+                rate * pulses.area(horizon) / seconds
+            }
+        }
+    }
+
+    /// Whether the rate follows the time of day.
+    pub fn follows_day(&self) -> bool {
+        matches!(self, ArrivalProcess::Daily { .. })
+    }
+
+    /// Whether arrivals are Poisson with a constant rate.
+    pub fn is_steady(&self) -> bool {
+        matches!(self, ArrivalProcess::Steady(_))
+    }
+}
+
+/// Draws the times at which the operations of an open-loop [`ArrivalProcess`] begin.
 #[derive(Debug)]
-pub struct Arrivals {
+pub struct ArrivalGenerator {
     spacing: Spacing,
     next: Time,
     /// Whether an operation begins at `next`; otherwise the generator has only advanced to this
     /// time.
-    arrives: bool,
+    next_is_arrival: bool,
     rng: Rng,
 }
 
-#[derive(Debug)]
-enum Spacing {
-    Poisson { mean_nanos: f64 },
-    Every(Span),
-    Daily(Box<DailyArrivals>),
-    Pulsing(Box<PulsedArrivals>),
-    None,
-}
-
-impl Arrivals {
-    /// Creates the arrivals from `begins` on, with the random stream `rng_stream`. The sequence may
-    /// end after `horizon`.
+impl ArrivalGenerator {
+    /// Generates the arrivals from `start` on. The sequence may end after `horizon`. It is empty
+    /// for closed loops and replayed traces, whose operations begin in other ways.
     pub fn new(
         process: &ArrivalProcess,
         rng_stream: RngStream,
-        begins: Time,
+        start: Time,
         horizon: Time,
-    ) -> Arrivals {
-        let mut arrivals = Arrivals {
-            spacing: Spacing::None,
-            next: Time::NEVER,
-            arrives: true,
+    ) -> ArrivalGenerator {
+        let mut generator = ArrivalGenerator {
+            spacing: Spacing::new(process, horizon),
+            next: start,
+            next_is_arrival: true,
             rng: rng_stream.rng(),
         };
-        let spacing = match process {
-            &ArrivalProcess::Steady(rate) if rate > 0.0 => Spacing::Poisson {
-                mean_nanos: 1e9 / rate,
-            },
-            &ArrivalProcess::Every(period) if period > Span::ZERO => {
-                let phase = arrivals.rng.random_range(0..period.as_nanos());
-                arrivals.spacing = Spacing::Every(period);
-                arrivals.next = begins + Span::from_nanos(phase);
-                return arrivals;
-            }
-            ArrivalProcess::Daily { rate, day } if *rate > 0.0 => {
-                Spacing::Daily(Box::new(DailyArrivals {
-                    rate: *rate,
-                    day: day.clone(),
-                    horizon,
-                }))
-            }
-            ArrivalProcess::Pulses { pulses, rate } if *rate > 0.0 => {
-                Spacing::Pulsing(Box::new(PulsedArrivals::new(pulses.clone(), *rate)))
-            }
-            _ => return arrivals,
-        };
-        arrivals.spacing = spacing;
-        arrivals.next = begins;
-        arrivals.step();
-        arrivals
+
+        if let Spacing::Periodic(period) = generator.spacing {
+            let phase = generator.rng.random_range(0..period.as_nanos());
+            generator.next = start + Span::from_nanos(phase);
+        } else {
+            generator.step();
+        }
+        generator
     }
 
     /// The time of the next operation, or a time before which none begins; [`Time::NEVER`] if no
@@ -117,45 +151,89 @@ impl Arrivals {
         self.next
     }
 
-    /// Advances by at most this many steps, but not past `until`. Replaces `times` with the starts
-    /// of their operations.
+    /// Advances by at most `steps` steps, but not past `until`, and replaces `times` with the
+    /// arrivals on the way. A step finds at most one arrival, so `times` can be empty before the
+    /// end.
     pub fn take(&mut self, steps: usize, until: Time, times: &mut Vec<Time>) {
         times.clear();
-        if let Spacing::Poisson { mean_nanos } = self.spacing {
-            // Local variables stay in registers.
-            let (mut next, mut rng) = (self.next, self.rng.clone());
+
+        if let Spacing::Poisson { mean_gap_nanos } = self.spacing {
+            // The common case has its own loop, on copies that stay in registers.
+            let mut next = self.next;
+            let mut rng = self.rng.clone();
             while times.len() < steps && next < until {
                 times.push(next);
-                next = next + Span::from_nanos_f64(mean_nanos * standard_exponential(&mut rng));
+                next = next + exponential_gap(mean_gap_nanos, &mut rng);
             }
-            (self.next, self.rng) = (next, rng);
+            self.next = next;
+            self.rng = rng;
             return;
         }
+
         for _ in 0..steps {
-            if self.next < until {
-                times.extend(self.arrives.then_some(self.next));
-                self.step();
+            if self.next >= until {
+                break;
             }
+            if self.next_is_arrival {
+                times.push(self.next);
+            }
+            self.step();
         }
     }
 
-    /// Advances to the next arrival.
+    /// Advances to the next arrival, or at least towards it.
     fn step(&mut self) {
-        let gap = match &mut self.spacing {
-            Spacing::Poisson { mean_nanos } => {
-                Span::from_nanos_f64(*mean_nanos * standard_exponential(&mut self.rng))
+        self.next_is_arrival = true;
+        self.next = match &mut self.spacing {
+            Spacing::Poisson { mean_gap_nanos } => {
+                self.next + exponential_gap(*mean_gap_nanos, &mut self.rng)
             }
-            Spacing::Every(period) => *period,
-            Spacing::Daily(daily) => {
-                (self.next, self.arrives) = daily.after(self.next, &mut self.rng);
-                return;
-            }
-            Spacing::Pulsing(pulsing) => {
-                self.next = pulsing.next(&mut self.rng);
-                return;
-            }
-            Spacing::None => return,
+            Spacing::Periodic(period) => self.next + *period,
+            Spacing::Daily(daily) => match daily.next_after(self.next, &mut self.rng) {
+                NextArrival::At(time) => time,
+                NextArrival::After(time) => {
+                    self.next_is_arrival = false;
+                    time
+                }
+                NextArrival::Never => Time::NEVER,
+            },
+            Spacing::Pulsed(pulsed) => pulsed.next(&mut self.rng),
+            Spacing::NoArrivals => Time::NEVER,
         };
-        self.next = self.next + gap;
     }
+}
+
+/// How an arrival follows from the previous one. Rare variants are boxed to keep generators small.
+#[derive(Debug)]
+enum Spacing {
+    Poisson { mean_gap_nanos: f64 },
+    Periodic(Span),
+    Daily(Box<DailyArrivals>),
+    Pulsed(Box<PulsedArrivals>),
+    NoArrivals,
+}
+
+impl Spacing {
+    fn new(process: &ArrivalProcess, horizon: Time) -> Spacing {
+        match *process {
+            ArrivalProcess::Steady(rate) if rate > 0.0 => Spacing::Poisson {
+                mean_gap_nanos: 1e9 / rate,
+            },
+            ArrivalProcess::Every(period) if period > Span::ZERO => Spacing::Periodic(period),
+            ArrivalProcess::Daily { rate, ref day } if rate > 0.0 => {
+                let day = day.clone();
+                Spacing::Daily(Box::new(DailyArrivals { rate, day, horizon }))
+            }
+            ArrivalProcess::Pulses { ref pulses, rate } if rate > 0.0 => {
+                Spacing::Pulsed(Box::new(PulsedArrivals::new(pulses.clone(), rate)))
+            }
+            _ => Spacing::NoArrivals,
+        }
+    }
+}
+
+/// Draws the time between two arrivals of a Poisson process.
+#[inline]
+fn exponential_gap(mean_nanos: f64, rng: &mut Rng) -> Span {
+    Span::from_nanos_f64(mean_nanos * standard_exponential(rng))
 }

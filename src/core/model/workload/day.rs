@@ -2,11 +2,21 @@
 
 use std::f64::consts::TAU;
 
+use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::base::math::{cos_of_turns, sin};
-use crate::base::{Probability, Span, Time};
+use crate::base::{Probability, Problem, Rng, Span, Time};
+use crate::dist::standard_exponential;
+
+const HOURS_PER_DAY: usize = 24;
+/// An hour, in seconds.
+const HOUR: f64 = 3_600.0;
+/// A day, in seconds.
+const DAY: f64 = HOUR * HOURS_PER_DAY as f64;
+/// The degrees of longitude that the sun passes in an hour.
+const DEGREES_PER_HOUR: f64 = 15.0;
 
 /// Daily variation of rates by the local solar time of each location. The time follows from the
 /// longitude: 15 degrees are one hour. The mean rate over a whole day is unchanged.
@@ -34,137 +44,210 @@ pub enum DaySpec {
     },
 }
 
-const HOUR: f64 = 3_600.0;
-const HOURS: usize = 24;
-const DAY: f64 = HOUR * HOURS as f64;
+impl DaySpec {
+    /// Checks the ranges of the settings. Call this before [`DaySpec::at`].
+    ///
+    /// # Errors
+    /// A time of day is 24 hours or more, or the weights are invalid.
+    pub fn check(&self) -> Result<(), Problem> {
+        match self {
+            DaySpec::Sine { peak, starts, .. } => {
+                check_time_of_day("peak", *peak)?;
+                check_time_of_day("starts", *starts)
+            }
+            DaySpec::Hourly { weights, starts } => {
+                check_time_of_day("starts", *starts)?;
+                check_hourly_weights(weights)
+            }
+        }
+    }
+
+    /// The variation at this longitude, in degrees east; `None` if the rate is constant.
+    pub fn at(&self, longitude: f64) -> Option<DailyVariation> {
+        let curve = match self {
+            DaySpec::Sine { peak, night, .. } => DailyCurve::sine(*peak, *night)?,
+            DaySpec::Hourly { weights, .. } => DailyCurve::hourly(weights)?,
+        };
+
+        let (DaySpec::Sine { starts, .. } | DaySpec::Hourly { starts, .. }) = self;
+        let offset_from_utc = longitude / DEGREES_PER_HOUR * HOUR;
+        let local_start = (starts.as_secs_f64() + offset_from_utc).rem_euclid(DAY);
+
+        Some(DailyVariation { curve, local_start })
+    }
+}
+
+fn check_time_of_day(name: &str, time: Span) -> Result<(), Problem> {
+    if time.as_secs_f64() >= DAY {
+        return Err(Problem::new(format!(
+            "`{name}` is {time}; a time of day must be less than 24h"
+        )));
+    }
+    Ok(())
+}
+
+fn check_hourly_weights(weights: &[f64]) -> Result<(), Problem> {
+    for weight in weights {
+        if !(0.0..=1e9).contains(weight) {
+            return Err(Problem::new(format!(
+                "a weight is {weight}; hourly weights must lie between 0 and 1e9"
+            )));
+        }
+    }
+
+    if weights.len() != HOURS_PER_DAY || weights.iter().sum::<f64>() <= 0.0 {
+        return Err(Problem::new(format!(
+            "`weights` has {} values; it needs 24, one for each hour, and at least one above 0",
+            weights.len()
+        )));
+    }
+    Ok(())
+}
+
+/// The factor on the rate as a function of the local time of day.
+#[derive(Clone, Debug)]
+enum DailyCurve {
+    /// 1 + amplitude · cos(2π (t − peak) / day), with times in seconds.
+    Sine { amplitude: f64, peak: f64 },
+    /// A factor for each hour.
+    Hourly([f64; HOURS_PER_DAY]),
+}
+
+impl DailyCurve {
+    /// The sine whose minimum is the share `night` of its maximum; `None` if it is flat.
+    fn sine(peak: Span, night: Probability) -> Option<DailyCurve> {
+        // Solves night = (1 - amplitude) / (1 + amplitude).
+        let night = night.as_f64();
+        let amplitude = (1.0 - night) / (1.0 + night);
+        if amplitude <= 0.0 {
+            return None;
+        }
+
+        Some(DailyCurve::Sine {
+            amplitude,
+            peak: peak.as_secs_f64(),
+        })
+    }
+
+    /// The weights, scaled to a mean of 1; `None` if all are equal.
+    fn hourly(weights: &[f64]) -> Option<DailyCurve> {
+        if weights.iter().all(|&weight| weight == weights[0]) {
+            return None;
+        }
+
+        let mean = weights.iter().sum::<f64>() / HOURS_PER_DAY as f64;
+        let mut factors = [1.0; HOURS_PER_DAY];
+        for (factor, weight) in factors.iter_mut().zip(weights) {
+            *factor = weight / mean;
+        }
+        Some(DailyCurve::Hourly(factors))
+    }
+
+    /// The integral of the factor from midnight to `until`, in seconds. It may span several days.
+    fn integral(&self, until: f64) -> f64 {
+        match self {
+            DailyCurve::Sine { amplitude, peak } => {
+                let sines = sin(TAU * (until - peak) / DAY) + sin(TAU * peak / DAY);
+                until + amplitude * DAY / TAU * sines
+            }
+            DailyCurve::Hourly(factors) => {
+                let whole_days = (until / DAY).floor();
+                let hours = (until - whole_days * DAY) / HOUR;
+                let whole_hours = (hours as usize).min(HOURS_PER_DAY - 1);
+
+                let of_whole_hours: f64 = factors[..whole_hours].iter().sum();
+                let of_last_hour = (hours - whole_hours as f64) * factors[whole_hours];
+                whole_days * DAY + (of_whole_hours + of_last_hour) * HOUR
+            }
+        }
+    }
+}
 
 /// The daily variation at one location: a factor on the rate at each instant, with a mean of 1 over
 /// a day.
 #[derive(Clone, Debug)]
 pub struct DailyVariation {
-    shape: Shape,
-    /// Local solar time at the start of a trial, in seconds.
-    begins: f64,
-}
-
-#[derive(Clone, Debug)]
-enum Shape {
-    /// 1 + a cos(2π (t − peak) / day), times in seconds.
-    Sine { a: f64, peak: f64 },
-    /// A factor for each hour.
-    Hourly([f64; HOURS]),
-}
-
-impl DaySpec {
-    /// Checks the settings.
-    ///
-    /// # Errors
-    /// A time of day of 24 hours or more, or invalid weights.
-    pub fn check(&self) -> Result<(), String> {
-        let (DaySpec::Sine { starts, .. } | DaySpec::Hourly { starts, .. }) = self;
-        let peak = if let DaySpec::Sine { peak, .. } = self {
-            *peak
-        } else {
-            Span::ZERO
-        };
-        for (name, time) in [("peak", peak), ("starts", *starts)] {
-            if time.as_secs_f64() >= DAY {
-                return Err(format!(
-                    "`{name}` is {time}; a time of day must be less than 24h"
-                ));
-            }
-        }
-        if let DaySpec::Hourly { weights, .. } = self {
-            let invalid = weights.iter().find(|weight| !(0.0..=1e9).contains(*weight));
-            if let Some(weight) = invalid {
-                return Err(format!(
-                    "a weight is {weight}; hourly weights must lie between 0 and 1e9"
-                ));
-            }
-            if weights.len() != HOURS || weights.iter().sum::<f64>() <= 0.0 {
-                return Err(format!(
-                    "`weights` has {} values; it needs 24, one for each hour, and at least one above 0",
-                    weights.len()
-                ));
-            }
-        }
-        Ok(())
-    }
-
-    /// The variation at this longitude, in degrees east; `None` if the rate is constant.
-    pub fn at(&self, longitude: f64) -> Option<DailyVariation> {
-        let (shape, starts) = match self {
-            DaySpec::Sine {
-                peak,
-                night,
-                starts,
-            } => {
-                let night = night.as_f64();
-                let a = (1.0 - night) / (1.0 + night);
-                (
-                    (a > 0.0).then(|| Shape::Sine {
-                        a,
-                        peak: peak.as_secs_f64(),
-                    })?,
-                    starts,
-                )
-            }
-            DaySpec::Hourly { weights, starts } => {
-                let mean = weights.iter().sum::<f64>() / HOURS as f64;
-                let mut factors = [1.0; HOURS];
-                factors
-                    .iter_mut()
-                    .zip(weights)
-                    .for_each(|(factor, weight)| *factor = weight / mean);
-                let is_flat = weights.iter().all(|weight| *weight == weights[0]);
-                ((!is_flat).then_some(Shape::Hourly(factors))?, starts)
-            }
-        };
-        let begins = (starts.as_secs_f64() + longitude / 15.0 * HOUR).rem_euclid(DAY);
-        Some(DailyVariation { shape, begins })
-    }
+    curve: DailyCurve,
+    /// Local solar time at the start of a trial, in seconds after midnight.
+    local_start: f64,
 }
 
 impl DailyVariation {
-    /// The factor at an instant.
+    /// The factor on the mean rate at an instant of the trial.
     pub fn at(&self, now: Time) -> f64 {
-        let local = self.begins + now.as_secs_f64();
-        match &self.shape {
-            Shape::Sine { a, peak } => 1.0 + a * cos_of_turns((local - peak) / DAY),
-            Shape::Hourly(factors) => {
-                factors[(local / HOUR).rem_euclid(HOURS as f64) as usize % HOURS]
+        let local_time = self.local_start + now.as_secs_f64();
+        match &self.curve {
+            DailyCurve::Sine { amplitude, peak } => {
+                1.0 + amplitude * cos_of_turns((local_time - peak) / DAY)
             }
-        }
-    }
-
-    /// An upper bound of the factor.
-    pub(super) fn highest(&self) -> f64 {
-        match &self.shape {
-            Shape::Sine { a, .. } => 1.0 + a,
-            Shape::Hourly(factors) => factors.iter().copied().fold(0.0, f64::max),
+            DailyCurve::Hourly(factors) => {
+                // Before time zero, rounding can make the remainder exactly 24.
+                let hour = (local_time / HOUR).rem_euclid(HOURS_PER_DAY as f64) as usize;
+                factors[hour % HOURS_PER_DAY]
+            }
         }
     }
 
     /// The mean factor from the start of a trial to its horizon.
     pub(super) fn mean(&self, horizon: Time) -> f64 {
         let seconds = horizon.since(Time::ZERO).as_secs_f64();
-        let (from, to) = (self.begins, self.begins + seconds);
-        (self.integral(to) - self.integral(from)) / seconds
+        let local_end = self.local_start + seconds;
+        (self.curve.integral(local_end) - self.curve.integral(self.local_start)) / seconds
     }
 
-    /// The integral of the factor from midnight to `to`.
-    fn integral(&self, to: f64) -> f64 {
-        match &self.shape {
-            Shape::Sine { a, peak } => {
-                to + a * DAY / TAU * (sin(TAU * (to - peak) / DAY) + sin(TAU * peak / DAY))
+    fn max_factor(&self) -> f64 {
+        match &self.curve {
+            DailyCurve::Sine { amplitude, .. } => 1.0 + amplitude,
+            DailyCurve::Hourly(factors) => factors.iter().copied().fold(0.0, f64::max),
+        }
+    }
+}
+
+/// Maximum number of rejected candidates before control returns to the caller, which may stop.
+const MAX_CANDIDATES: u32 = 256;
+
+/// Poisson arrivals whose rate follows the time of day, by thinning: candidates arrive at the
+/// highest rate, and each is accepted in proportion to the rate at its time (Lewis and Shedler,
+/// Naval Research Logistics 26, 1979).
+#[derive(Debug)]
+pub(super) struct DailyArrivals {
+    /// The mean rate over whole days, per second.
+    pub(super) rate: f64,
+    pub(super) day: DailyVariation,
+    /// No arrivals are needed from here on.
+    pub(super) horizon: Time,
+}
+
+/// How far the search for the next arrival has come.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum NextArrival {
+    /// An operation begins at this time.
+    At(Time),
+    /// No operation begins until this time. The search must continue from there.
+    After(Time),
+    /// No more operations begin before the horizon.
+    Never,
+}
+
+impl DailyArrivals {
+    /// Searches for the first arrival after `now`, among at most [`MAX_CANDIDATES`] candidates.
+    pub(super) fn next_after(&self, now: Time, rng: &mut Rng) -> NextArrival {
+        let max_factor = self.day.max_factor();
+        let mean_gap_nanos = 1e9 / (self.rate * max_factor);
+
+        let mut candidate = now;
+        for _ in 0..MAX_CANDIDATES {
+            if candidate >= self.horizon {
+                return NextArrival::Never;
             }
-            Shape::Hourly(factors) => {
-                let days = (to / DAY).floor();
-                let hours = (to - days * DAY) / HOUR;
-                let whole = (hours as usize).min(HOURS - 1);
-                let part = (hours - whole as f64) * factors[whole];
-                days * DAY + (factors[..whole].iter().sum::<f64>() + part) * HOUR
+
+            let gap = Span::from_nanos_f64(mean_gap_nanos * standard_exponential(rng));
+            candidate = candidate + gap;
+            if candidate < Time::NEVER && rng.random::<f64>() * max_factor < self.day.at(candidate)
+            {
+                return NextArrival::At(candidate);
             }
         }
+        NextArrival::After(candidate)
     }
 }

@@ -4,7 +4,7 @@ use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::Rng;
+use crate::base::{Problem, Rng};
 
 crate::named! {
     /// The type of an operation.
@@ -63,90 +63,64 @@ pub enum Ycsb {
 impl Ycsb {
     /// The weights of the workload. An update in YCSB replaces a field without reading it: a write
     /// here. Its read-modify-write is an update here, and its insert a write.
-    ///
-    /// # Errors
-    /// Workload E is not supported.
-    fn weights(self) -> Result<MixSpec, String> {
-        let mix = |read, write, update| MixSpec {
-            read,
-            write,
-            update,
-            ..MixSpec::default()
-        };
+    fn weights(self) -> Result<MixSpec, Problem> {
+        let mut mix = MixSpec::default();
         match self {
-            Ycsb::A => Ok(mix(0.5, 0.5, 0.0)),
-            Ycsb::B => Ok(mix(0.95, 0.05, 0.0)),
-            Ycsb::C => Ok(mix(1.0, 0.0, 0.0)),
-            Ycsb::D => Ok(mix(0.95, 0.05, 0.0)),
-            Ycsb::E => Err(
-                "YCSB workload E is not supported: it scans up to a hundred keys at once, \
-                            and the model has no scans\n\
-                            help: use B or D, or set the weights of the mix"
-                    .to_owned(),
-            ),
-            Ycsb::F => Ok(mix(0.5, 0.0, 0.5)),
+            Ycsb::A => {
+                mix.read = 0.5;
+                mix.write = 0.5;
+            }
+            Ycsb::B | Ycsb::D => {
+                mix.read = 0.95;
+                mix.write = 0.05;
+            }
+            Ycsb::C => mix.read = 1.0,
+            Ycsb::E => {
+                let problem = Problem::new(
+                    "YCSB workload E is not supported: it scans up to a hundred keys at once, \
+                     and the model has no scans",
+                );
+                return Err(problem.help("use B or D, or set the weights of the mix"));
+            }
+            Ycsb::F => {
+                mix.read = 0.5;
+                mix.update = 0.5;
+            }
         }
+        Ok(mix)
     }
 }
+
+/// The number of operation types.
+const KINDS: usize = OpKind::ALL.len();
 
 /// A checked mix, as cumulative shares.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(try_from = "MixSpec")]
 #[schemars(with = "MixSpec")]
 pub struct Mix {
-    cumulative: [f64; 5],
+    /// In the order of [`OpKind::ALL`].
+    cumulative: [f64; KINDS],
     reads_latest: bool,
 }
 
 impl TryFrom<MixSpec> for Mix {
-    type Error = String;
+    type Error = Problem;
 
-    fn try_from(spec: MixSpec) -> Result<Mix, String> {
-        let MixSpec {
-            read,
-            write,
-            update,
-            delete,
-            list,
-            ycsb,
-        } = spec;
-        let weights = [read, write, update, delete, list];
-        if let Some(workload) = ycsb {
-            if weights.iter().any(|weight| *weight != 0.0) {
-                return Err(
-                    "`ycsb` already defines all weights\nhelp: remove `ycsb` or the other weights"
-                        .to_owned(),
-                );
-            }
-            return Ok(Mix {
-                reads_latest: workload == Ycsb::D,
-                ..Mix::try_from(workload.weights()?)?
-            });
+    fn try_from(spec: MixSpec) -> Result<Mix, Problem> {
+        let weights = [spec.read, spec.write, spec.update, spec.delete, spec.list];
+        let Some(workload) = spec.ycsb else {
+            return Mix::from_weights(weights);
+        };
+
+        if weights.iter().any(|&weight| weight != 0.0) {
+            let problem = Problem::new("`ycsb` already defines all weights");
+            return Err(problem.help("remove `ycsb` or the other weights"));
         }
-        for (kind, weight) in OpKind::ALL.iter().zip(weights) {
-            if !weight.is_finite() || weight < 0.0 {
-                let name = kind.name();
-                return Err(format!(
-                    "`{name}` is {weight}; weights must be finite and not negative"
-                ));
-            }
-        }
-        let total: f64 = weights.iter().sum();
-        if total <= 0.0 {
-            return Err(
-                "the mix is empty\nhelp: write for example { read = 0.99, write = 0.01 }"
-                    .to_owned(),
-            );
-        }
-        let mut sum = 0.0;
-        let cumulative = weights.map(|weight| {
-            sum += weight;
-            sum / total
-        });
-        Ok(Mix {
-            cumulative,
-            reads_latest: false,
-        })
+
+        let mut mix = Mix::try_from(workload.weights()?)?;
+        mix.reads_latest = workload == Ycsb::D;
+        Ok(mix)
     }
 }
 
@@ -154,30 +128,75 @@ impl Default for Mix {
     /// Reads only.
     fn default() -> Mix {
         Mix {
-            cumulative: [1.0; 5],
+            cumulative: [1.0; KINDS],
             reads_latest: false,
         }
     }
 }
 
 impl Mix {
+    /// The mix that corresponds to these numbers of reads, writes, updates and deletes; only reads
+    /// if all are 0.
+    pub fn of_counts(counts: [u64; 4]) -> Mix {
+        let mut weights = [0.0; KINDS];
+        for (weight, count) in weights.iter_mut().zip(counts) {
+            *weight = count as f64;
+        }
+        Mix::from_weights(weights).unwrap_or_default()
+    }
+
+    /// Checks and normalises weights in the order of [`OpKind::ALL`].
+    fn from_weights(weights: [f64; KINDS]) -> Result<Mix, Problem> {
+        for (kind, weight) in OpKind::ALL.iter().zip(weights) {
+            if !weight.is_finite() || weight < 0.0 {
+                return Err(Problem::new(format!(
+                    "`{}` is {weight}; weights must be finite and not negative",
+                    kind.name()
+                )));
+            }
+        }
+
+        let total: f64 = weights.iter().sum();
+        if total <= 0.0 {
+            let problem = Problem::new("the mix is empty");
+            return Err(problem.help("write for example { read = 0.99, write = 0.01 }"));
+        }
+
+        let mut cumulative = [0.0; KINDS];
+        let mut sum = 0.0;
+        for (share, weight) in cumulative.iter_mut().zip(weights) {
+            sum += weight;
+            *share = sum / total;
+        }
+        Ok(Mix {
+            cumulative,
+            reads_latest: false,
+        })
+    }
+
     /// Draws the type of one operation.
     #[inline]
     pub fn sample(&self, rng: &mut Rng) -> OpKind {
         let point: f64 = rng.random();
-        let kind = self.cumulative.iter().position(|&c| point < c);
-        OpKind::ALL[kind.unwrap_or_else(|| self.last())]
+        match self.cumulative.iter().position(|&share| point < share) {
+            Some(index) => OpKind::ALL[index],
+            // Rounding may leave the last cumulative share just below 1.
+            None => self.last_kind_with_weight(),
+        }
+    }
+
+    fn last_kind_with_weight(&self) -> OpKind {
+        let total = self.cumulative[KINDS - 1];
+        let index = self.cumulative.iter().position(|&share| share >= total);
+        OpKind::ALL[index.expect("the last share is the total")]
     }
 
     /// The share of one type, 0 to 1.
     pub fn share(&self, kind: OpKind) -> f64 {
-        let at = kind as usize;
-        self.cumulative[at]
-            - if at == 0 {
-                0.0
-            } else {
-                self.cumulative[at - 1]
-            }
+        match kind as usize {
+            0 => self.cumulative[0],
+            index => self.cumulative[index] - self.cumulative[index - 1],
+        }
     }
 
     /// The share of writes, updates and deletes together, 0 to 1.
@@ -185,31 +204,8 @@ impl Mix {
         1.0 - self.share(OpKind::Read) - self.share(OpKind::List)
     }
 
-    /// The mix that corresponds to these numbers of reads, writes, updates and deletes; only reads
-    /// if all are 0.
-    pub fn of_counts(counts: [u64; 4]) -> Mix {
-        let [read, write, update, delete] = counts.map(|count| count as f64);
-        Mix::try_from(MixSpec {
-            read,
-            write,
-            update,
-            delete,
-            ..MixSpec::default()
-        })
-        .unwrap_or_default()
-    }
-
     /// Whether the mix expects reads of the newest keys, as YCSB workload D does.
     pub fn reads_latest(&self) -> bool {
         self.reads_latest
-    }
-
-    /// The last type with a positive weight. Rounding may leave the last cumulative share just
-    /// below 1.
-    fn last(&self) -> usize {
-        self.cumulative
-            .iter()
-            .position(|&c| c >= self.cumulative[4])
-            .expect("the last share satisfies this")
     }
 }

@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use super::zipf::Zipf;
 use crate::base::math::exp_m1;
-use crate::base::{KeyId, Probability, Rng, Span, Time};
+use crate::base::{KeyId, Probability, Problem, Rng, Span, Time};
 
 /// Distribution of operations over the keys.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
@@ -36,69 +36,79 @@ pub enum PopularitySpec {
     },
 }
 
+impl PopularitySpec {
+    /// Applies the popularity to this number of keys, at least 1.
+    ///
+    /// # Errors
+    /// A parameter is out of range.
+    pub fn over(self, count: u32) -> Result<Popularity, Problem> {
+        let distribution = match self {
+            PopularitySpec::Uniform => KeyDistribution::Uniform,
+            PopularitySpec::Zipf(exponent) => KeyDistribution::Zipf(checked_zipf(count, exponent)?),
+            PopularitySpec::HotSpot { keys, operations } => {
+                let hot_keys = (keys.as_f64() * f64::from(count)).round() as u32;
+                KeyDistribution::HotSpot {
+                    hot_keys: hot_keys.clamp(1, count),
+                    hot_share: operations.as_f64(),
+                }
+            }
+            PopularitySpec::Latest { zipf, every } => {
+                if every == Span::ZERO {
+                    return Err(Problem::new("`every` must be longer than 0s"));
+                }
+                KeyDistribution::Latest {
+                    zipf: checked_zipf(count, zipf)?,
+                    every,
+                }
+            }
+        };
+
+        Ok(Popularity {
+            count,
+            spec: self,
+            distribution,
+        })
+    }
+}
+
+fn checked_zipf(count: u32, exponent: f64) -> Result<Zipf, Problem> {
+    if !(0.0..=20.0).contains(&exponent) {
+        return Err(Problem::new(format!(
+            "the exponent of `zipf` is {exponent}; it must lie between 0 and 20"
+        )));
+    }
+    Ok(Zipf::new(count, exponent))
+}
+
 /// A checked popularity for a number of keys.
 #[derive(Clone, Debug)]
 pub struct Popularity {
     /// Number of keys.
     count: u32,
     spec: PopularitySpec,
-    choice: Choice,
+    distribution: KeyDistribution,
 }
 
 #[derive(Clone, Debug)]
-enum Choice {
+enum KeyDistribution {
     Uniform,
+    /// Key 0 has rank 1, key 1 has rank 2, and so on.
     Zipf(Zipf),
-    HotSpot { hot: u32, share: f64 },
-    Latest { age: Zipf, every: Span },
-}
-
-impl PopularitySpec {
-    /// Applies the popularity to this number of keys, at least 1.
-    ///
-    /// # Errors
-    /// A parameter is out of range.
-    pub fn over(self, count: u32) -> Result<Popularity, String> {
-        let choice = match self {
-            PopularitySpec::Uniform => Choice::Uniform,
-            PopularitySpec::Zipf(exponent) => Choice::Zipf(zipf(count, exponent)?),
-            PopularitySpec::HotSpot { keys, operations } => {
-                let hot = ((keys.as_f64() * f64::from(count)).round() as u32).clamp(1, count);
-                Choice::HotSpot {
-                    hot,
-                    share: operations.as_f64(),
-                }
-            }
-            PopularitySpec::Latest {
-                zipf: exponent,
-                every,
-            } if every > Span::ZERO => Choice::Latest {
-                age: zipf(count, exponent)?,
-                every,
-            },
-            PopularitySpec::Latest { .. } => {
-                return Err("`every` must be longer than 0s".to_owned());
-            }
-        };
-        Ok(Popularity {
-            count,
-            spec: self,
-            choice,
-        })
-    }
-}
-
-fn zipf(count: u32, exponent: f64) -> Result<Zipf, String> {
-    if !(0.0..=20.0).contains(&exponent) {
-        return Err(format!(
-            "the exponent of `zipf` is {exponent}; it must lie between 0 and 20"
-        ));
-    }
-    Ok(Zipf::new(count, exponent))
+    /// The first `hot_keys` keys receive `hot_share` of the operations, or all if there are no
+    /// other keys.
+    HotSpot {
+        hot_keys: u32,
+        hot_share: f64,
+    },
+    /// The newest key has rank 1. Keys become the newest in turn, and key 0 follows the last one.
+    Latest {
+        zipf: Zipf,
+        every: Span,
+    },
 }
 
 impl Popularity {
-    /// Number of keys.
+    /// The number of keys, at least 1.
     pub fn count(&self) -> u32 {
         self.count
     }
@@ -108,108 +118,136 @@ impl Popularity {
         self.spec
     }
 
+    /// Whether the popularity of keys changes with time.
+    pub fn changes(&self) -> bool {
+        matches!(self.distribution, KeyDistribution::Latest { .. })
+    }
+
     /// Draws the key of an operation that begins at `now`.
     #[inline]
     pub fn sample(&self, now: Time, rng: &mut Rng) -> KeyId {
-        KeyId(match &self.choice {
-            Choice::Uniform => rng.random_range(0..self.count),
-            Choice::Zipf(rank) => rank.sample(rng) - 1,
-            Choice::HotSpot { hot, share }
-                if *hot == self.count || rng.random::<f64>() < *share =>
-            {
-                rng.random_range(0..*hot)
-            }
-            Choice::HotSpot { hot, .. } => rng.random_range(*hot..self.count),
-            Choice::Latest { age, every } => {
-                let (newest, _) = now.period(*every);
-                let age = i64::from(age.sample(rng) - 1);
-                (newest - age).rem_euclid(i64::from(self.count)) as u32
-            }
-        })
-    }
-
-    /// Draws the keys of several operations, as [`Popularity::sample`] does. Each has its own time
-    /// and generator.
-    pub fn sample_each(&self, times: &[Time], rngs: &mut [Rng], keys: &mut [KeyId]) {
-        match &self.choice {
-            Choice::Zipf(rank) => {
-                rank.sample_each(rngs, |index, rank| keys[index] = KeyId(rank - 1));
-            }
-            _ => {
-                for ((now, rng), key) in times.iter().zip(rngs).zip(keys) {
-                    *key = self.sample(*now, rng);
+        let key = match self.distribution {
+            KeyDistribution::Uniform => rng.random_range(0..self.count),
+            KeyDistribution::Zipf(ref zipf) => zipf.sample(rng) - 1,
+            KeyDistribution::HotSpot {
+                hot_keys,
+                hot_share,
+            } => {
+                if hot_keys == self.count || rng.random::<f64>() < hot_share {
+                    rng.random_range(0..hot_keys)
+                } else {
+                    rng.random_range(hot_keys..self.count)
                 }
             }
+            KeyDistribution::Latest { ref zipf, every } => {
+                let age = zipf.sample(rng) - 1;
+                self.newest_minus(age, now, every)
+            }
+        };
+        KeyId(key)
+    }
+
+    /// Draws the keys of several operations into `keys`, as [`Popularity::sample`] does, but
+    /// faster. Each operation has its own time and generator.
+    pub fn sample_each(&self, times: &[Time], rngs: &mut [Rng], keys: &mut [KeyId]) {
+        if let KeyDistribution::Zipf(zipf) = &self.distribution {
+            zipf.sample_each(rngs, |index, rank| keys[index] = KeyId(rank - 1));
+            return;
+        }
+
+        for ((&now, rng), key) in times.iter().zip(rngs).zip(keys) {
+            *key = self.sample(now, rng);
         }
     }
 
-    /// The share of operations on a key at `now`.
+    /// The share of operations on a key at `now`, 0 to 1.
     pub fn share(&self, key: KeyId, now: Time) -> f64 {
-        let of_rank = |rank: &Zipf, at: u32| rank.weight(at + 1) * rank.largest_share();
-        match &self.choice {
-            Choice::Uniform => 1.0 / f64::from(self.count),
-            Choice::Zipf(rank) => of_rank(rank, key.0),
-            Choice::HotSpot { hot, .. } if *hot == self.count => 1.0 / f64::from(self.count),
-            Choice::HotSpot { hot, share } if key.0 < *hot => share / f64::from(*hot),
-            Choice::HotSpot { hot, share } => (1.0 - share) / f64::from(self.count - hot),
-            Choice::Latest { age, every } => {
-                let (newest, _) = now.period(*every);
-                of_rank(
-                    age,
-                    (newest - i64::from(key.0)).rem_euclid(i64::from(self.count)) as u32,
-                )
+        match self.distribution {
+            KeyDistribution::Uniform => 1.0 / f64::from(self.count),
+            KeyDistribution::Zipf(ref zipf) => zipf.share(key.0 + 1),
+            KeyDistribution::HotSpot {
+                hot_keys,
+                hot_share,
+            } => {
+                if hot_keys == self.count {
+                    1.0 / f64::from(self.count)
+                } else if key.0 < hot_keys {
+                    hot_share / f64::from(hot_keys)
+                } else {
+                    (1.0 - hot_share) / f64::from(self.count - hot_keys)
+                }
+            }
+            KeyDistribution::Latest { ref zipf, every } => {
+                let age = self.newest_minus(key.0, now, every);
+                zipf.share(age + 1)
             }
         }
     }
 
-    /// Whether the popularity of keys changes with time.
-    pub fn changes(&self) -> bool {
-        matches!(self.choice, Choice::Latest { .. })
+    /// The newest key at `now` minus `number`, modulo the number of keys. This turns an age into
+    /// its key, and a key into its age.
+    #[inline]
+    fn newest_minus(&self, number: u32, now: Time, every: Span) -> u32 {
+        let (newest, _) = now.period(every);
+        (newest - i64::from(number)).rem_euclid(i64::from(self.count)) as u32
     }
 
     /// The expected number of distinct keys that this many operations access, if all begin within
     /// `within`.
     pub fn distinct(&self, operations: f64, within: Span) -> f64 {
-        let expected_distinct =
-            |keys: f64, operations: f64| -keys * exp_m1(-operations / keys.max(1.0));
         let count = f64::from(self.count);
-        match &self.choice {
-            Choice::Uniform => expected_distinct(count, operations),
-            Choice::Zipf(rank) => rank.distinct(operations),
-            Choice::HotSpot { hot, share } => {
-                let hot = f64::from(*hot);
-                expected_distinct(hot, share * operations)
-                    + expected_distinct(count - hot, (1.0 - share) * operations)
+        match self.distribution {
+            KeyDistribution::Uniform => distinct_of_uniform(count, operations),
+            KeyDistribution::Zipf(ref zipf) => zipf.distinct(operations),
+            KeyDistribution::HotSpot {
+                hot_keys,
+                hot_share,
+            } => {
+                let hot_keys = f64::from(hot_keys);
+                let hot = distinct_of_uniform(hot_keys, hot_share * operations);
+                let cold = distinct_of_uniform(count - hot_keys, (1.0 - hot_share) * operations);
+                hot + cold
             }
-            // The keys that are popular at the start, and every key that becomes the newest later.
-            Choice::Latest { age, every } => {
-                let newer = within.as_secs_f64() / every.as_secs_f64();
-                (age.distinct(operations) + newer).min(expected_distinct(count, operations))
+            KeyDistribution::Latest { ref zipf, every } => {
+                // The keys that are popular at the start, and every key that becomes the newest
+                // later. No popularity reaches more keys than the uniform one.
+                let new_keys = within.as_secs_f64() / every.as_secs_f64();
+                (zipf.distinct(operations) + new_keys).min(distinct_of_uniform(count, operations))
             }
         }
     }
 
-    /// The share of operations on the most popular keys; `keys` is their share of all keys, and at
-    /// least one key counts. `None` if popularity changes with time.
-    pub fn share_of_hottest(&self, keys: f64) -> Option<f64> {
-        let all = f64::from(self.count);
-        let hottest = (keys * all).clamp(1.0, all).round();
-        match &self.choice {
-            Choice::Uniform => Some(hottest / all),
-            Choice::Zipf(rank) => Some(rank.share_of_first(hottest as u32)),
-            Choice::HotSpot { hot, share } => {
-                let (hot, share) = (
-                    f64::from(*hot),
-                    if *hot == self.count { 1.0 } else { *share },
-                );
-                let others = if hottest > hot {
-                    (hottest - hot) / (all - hot)
+    /// The share of operations on the most popular keys. `share_of_keys` is their share of all
+    /// keys; at least one key counts. `None` if popularity changes with time.
+    pub fn share_of_hottest(&self, share_of_keys: f64) -> Option<f64> {
+        let count = f64::from(self.count);
+        let hottest = (share_of_keys * count).clamp(1.0, count).round();
+
+        match self.distribution {
+            KeyDistribution::Uniform => Some(hottest / count),
+            KeyDistribution::Zipf(ref zipf) => Some(zipf.share_of_first(hottest as u32)),
+            KeyDistribution::HotSpot {
+                hot_keys,
+                hot_share,
+            } => {
+                let hot_keys = f64::from(hot_keys);
+                let hot_share = if hot_keys == count { 1.0 } else { hot_share };
+
+                let part_of_hot = (hottest / hot_keys).min(1.0);
+                let part_of_cold = if hottest > hot_keys {
+                    (hottest - hot_keys) / (count - hot_keys)
                 } else {
                     0.0
                 };
-                Some(share * (hottest / hot).min(1.0) + (1.0 - share) * others)
+                Some(hot_share * part_of_hot + (1.0 - hot_share) * part_of_cold)
             }
-            Choice::Latest { .. } => None,
+            KeyDistribution::Latest { .. } => None,
         }
     }
+}
+
+/// The expected number of distinct keys that operations access among equally popular keys:
+/// keys · (1 − e^(−operations / keys)).
+fn distinct_of_uniform(keys: f64, operations: f64) -> f64 {
+    -keys * exp_m1(-operations / keys.max(1.0))
 }

@@ -2,170 +2,190 @@
 
 use rand::RngExt;
 
-use crate::base::{Rng, Span, Time};
+use crate::base::{Problem, Rng, Span, Time};
 use crate::dist::standard_exponential;
 
 /// A sequence of equal pulses in which operations arrive. The rate may rise and fall linearly at
-/// the ends of a pulse.
+/// the ends of a pulse, which makes it a trapezoid.
 #[derive(Clone, Debug)]
 pub struct Pulses {
-    /// Start times, in increasing order, without overlap.
-    at: Vec<Span>,
-    /// Duration of each pulse.
-    lasting: Span,
-    /// Duration of the rise, and of the fall at the end; at most half of `lasting`.
+    /// Start times, in increasing order, without overlap. There is at least one.
+    starts: Vec<Span>,
+    /// Duration of each pulse, including its ramps.
+    duration: Span,
+    /// Duration of the rise, and of the fall at the end; at most half of `duration`.
     ramp: Span,
     /// Interval at which the whole sequence repeats.
     every: Option<Span>,
 }
 
 impl Pulses {
-    /// Creates a sequence of pulses.
+    /// Creates pulses that begin at `starts`, counted from the start of the trial. If `every` is
+    /// set, the whole sequence repeats at this interval.
     ///
     /// # Errors
-    /// Pulses overlap or have no duration.
+    /// There is no pulse, pulses overlap or have no duration, or the ramps do not fit into a pulse.
     pub fn new(
-        at: Vec<Span>,
-        lasting: Span,
+        starts: Vec<Span>,
+        duration: Span,
         ramp: Span,
         every: Option<Span>,
-    ) -> Result<Pulses, String> {
-        if lasting == Span::ZERO {
-            return Err("`for` must be longer than 0s".to_owned());
+    ) -> Result<Pulses, Problem> {
+        if duration == Span::ZERO {
+            return Err(Problem::new("`for` must be longer than 0s"));
         }
-        if ramp.as_nanos() > lasting.as_nanos() / 2 {
-            return Err(format!(
-                "`ramp` is {ramp}; it must be at most half of `for`, {lasting}"
+        if ramp.as_nanos() > duration.as_nanos() / 2 {
+            return Err(Problem::new(format!(
+                "`ramp` is {ramp}; it must be at most half of `for`, {duration}"
+            )));
+        }
+
+        let (Some(&first), Some(&last)) = (starts.first(), starts.last()) else {
+            return Err(Problem::new(
+                "`at` is empty; list the start times, such as [\"10min\", \"40min\"]",
             ));
-        }
-        let (Some(&first), Some(&last)) = (at.first(), at.last()) else {
-            return Err(
-                "`at` is empty; list the start times, such as [\"10min\", \"40min\"]".to_owned(),
-            );
         };
-        if let Some(pair) = at.windows(2).find(|pair| pair[1] < pair[0] + lasting) {
-            return Err(format!(
-                "the burst at {} overlaps the one at {}",
-                pair[1], pair[0]
-            ));
+        for &[earlier, later] in starts.array_windows() {
+            if later < earlier + duration {
+                return Err(Problem::new(format!(
+                    "the burst at {later} overlaps the one at {earlier}"
+                )));
+            }
         }
-        let total = last - first + lasting;
-        if let Some(every) = every.filter(|every| *every < total) {
-            return Err(format!(
-                "`every` is {every}; it must be at least {total}, the duration of the whole sequence"
-            ));
+
+        let total = last - first + duration;
+        if let Some(every) = every
+            && every < total
+        {
+            return Err(Problem::new(format!(
+                "`every` is {every}; it must be at least {total}, the duration of the whole \
+                 sequence"
+            )));
         }
+
         Ok(Pulses {
-            at,
-            lasting,
+            starts,
+            duration,
             ramp,
             every,
         })
     }
 
     /// The start of the `index`-th pulse, including repetitions; `None` if it does not exist.
-    fn begin(&self, index: u64) -> Option<Time> {
-        let count = self.at.len() as u64;
-        let (round, at) = (index / count, self.at[(index % count) as usize]);
-        let repetition = match self.every {
-            None if round > 0 => return None,
-            None => 0,
-            Some(every) => every.as_nanos().saturating_mul(round),
+    fn start(&self, index: u64) -> Option<Time> {
+        let count = self.starts.len() as u64;
+        let repetition = index / count;
+        let start_in_sequence = self.starts[(index % count) as usize];
+
+        let sequence_start = match self.every {
+            Some(every) => Span::from_nanos(every.as_nanos().saturating_mul(repetition)),
+            None if repetition == 0 => Span::ZERO,
+            None => return None,
         };
-        Some(Time::ZERO + Span::from_nanos(repetition) + at)
+        Some(Time::ZERO + sequence_start + start_in_sequence)
     }
 
     /// The relative rate, 0 to 1, at this time after the start of a pulse.
-    fn height(&self, after: Span) -> f64 {
-        let to_end = self.lasting - after;
-        let to_edge = after.min(to_end);
-        if to_edge >= self.ramp {
+    fn height(&self, elapsed: Span) -> f64 {
+        let to_nearest_end = elapsed.min(self.duration - elapsed);
+        if to_nearest_end >= self.ramp {
             1.0
         } else {
-            to_edge.as_secs_f64() / self.ramp.as_secs_f64()
+            to_nearest_end.as_secs_f64() / self.ramp.as_secs_f64()
         }
     }
 
     /// The integral of the relative rate over all pulses before the horizon, in seconds.
     pub(super) fn area(&self, horizon: Time) -> f64 {
-        let seconds = horizon.since(Time::ZERO).as_secs_f64();
-        let pulse_area = (self.lasting - self.ramp).as_secs_f64();
-        let area_of = |at: &Span| {
-            let rounds = match self.every {
-                Some(every) => ((seconds - at.as_secs_f64()) / every.as_secs_f64())
-                    .floor()
-                    .max(0.0),
-                None => 0.0,
-            };
-            let begun =
-                at.as_secs_f64() + self.every.map_or(0.0, |every| rounds * every.as_secs_f64());
-            rounds * pulse_area + self.partial_area(seconds - begun)
-        };
-        self.at.iter().map(area_of).sum()
+        let horizon = horizon.since(Time::ZERO).as_secs_f64();
+        self.starts
+            .iter()
+            .map(|start| self.area_with_repetitions(start.as_secs_f64(), horizon))
+            .sum()
     }
 
-    /// The integral of the relative rate over the first `after` seconds of one pulse.
-    fn partial_area(&self, after: f64) -> f64 {
-        let (lasting, ramp) = (self.lasting.as_secs_f64(), self.ramp.as_secs_f64());
-        let after = after.clamp(0.0, lasting);
-        let triangle = |side: f64| {
-            if side > 0.0 {
-                side * side / (2.0 * ramp)
-            } else {
-                0.0
-            }
+    /// The same for the pulse at `start` and its repetitions. All times are in seconds.
+    fn area_with_repetitions(&self, start: f64, horizon: f64) -> f64 {
+        let Some(every) = self.every.map(Span::as_secs_f64) else {
+            return self.partial_area(horizon - start);
         };
-        let risen = if after < ramp {
-            triangle(after)
-        } else {
-            after - ramp / 2.0
-        };
-        let falling = after - (lasting - ramp);
-        if ramp > 0.0 {
-            risen - triangle(falling)
-        } else {
-            after
+
+        // The horizon can cut only the last repetition.
+        let whole_pulses = ((horizon - start) / every).floor().max(0.0);
+        let last_start = start + whole_pulses * every;
+        let area_of_pulse = (self.duration - self.ramp).as_secs_f64();
+        whole_pulses * area_of_pulse + self.partial_area(horizon - last_start)
+    }
+
+    /// The integral of the relative rate over the first `elapsed` seconds of one pulse.
+    fn partial_area(&self, elapsed: f64) -> f64 {
+        let duration = self.duration.as_secs_f64();
+        let ramp = self.ramp.as_secs_f64();
+        let elapsed = elapsed.clamp(0.0, duration);
+        if ramp == 0.0 {
+            return elapsed;
         }
+
+        let area_without_fall = if elapsed < ramp {
+            area_under_ramp(elapsed, ramp)
+        } else {
+            elapsed - ramp / 2.0
+        };
+        let time_in_fall = (elapsed - (duration - ramp)).max(0.0);
+        area_without_fall - area_under_ramp(time_in_fall, ramp)
     }
 }
 
-/// The state of a generator of pulsed arrivals.
+/// The area under the first `elapsed` seconds of a line that rises from 0 to 1 in `ramp` seconds.
+fn area_under_ramp(elapsed: f64, ramp: f64) -> f64 {
+    elapsed * elapsed / (2.0 * ramp)
+}
+
+/// Draws the arrivals of pulses. Without the pauses between them, the pulses form one Poisson
+/// process, which is thinned during rise and fall.
 #[derive(Debug)]
 pub(super) struct PulsedArrivals {
     pulses: Pulses,
-    mean_nanos: f64,
+    /// The mean time between arrivals at the full rate.
+    mean_gap_nanos: f64,
     /// The index of the current pulse, including repetitions.
     pulse: u64,
     /// The time since the start of that pulse.
-    after: Span,
+    elapsed: Span,
 }
 
 impl PulsedArrivals {
+    /// Starts before the first pulse. `rate` is the full rate, per second.
     pub(super) fn new(pulses: Pulses, rate: f64) -> PulsedArrivals {
         PulsedArrivals {
             pulses,
-            mean_nanos: 1e9 / rate,
+            mean_gap_nanos: 1e9 / rate,
             pulse: 0,
-            after: Span::ZERO,
+            elapsed: Span::ZERO,
         }
     }
 
-    /// Draws the next arrival. The concatenated pulses form a Poisson process, which is thinned
-    /// during rise and fall.
+    /// Draws the next arrival; [`Time::NEVER`] after the last pulse.
     pub(super) fn next(&mut self, rng: &mut Rng) -> Time {
-        let lasting = self.pulses.lasting.as_nanos();
         loop {
-            let gap = standard_exponential(rng);
-            let after = (self.after + Span::from_nanos_f64(self.mean_nanos * gap)).as_nanos();
-            self.pulse = self.pulse.saturating_add(after / lasting);
-            self.after = Span::from_nanos(after % lasting);
-            let Some(begun) = self.pulses.begin(self.pulse) else {
+            let gap = Span::from_nanos_f64(self.mean_gap_nanos * standard_exponential(rng));
+            self.advance(gap);
+            let Some(start) = self.pulses.start(self.pulse) else {
                 return Time::NEVER;
             };
-            let height = self.pulses.height(self.after);
+
+            let height = self.pulses.height(self.elapsed);
             if height == 1.0 || rng.random::<f64>() < height {
-                return begun + self.after;
+                return start + self.elapsed;
             }
         }
+    }
+
+    /// Advances by this much time within pulses, skipping the pauses.
+    fn advance(&mut self, gap: Span) {
+        let duration = self.pulses.duration.as_nanos();
+        let elapsed = (self.elapsed + gap).as_nanos();
+        self.pulse = self.pulse.saturating_add(elapsed / duration);
+        self.elapsed = Span::from_nanos(elapsed % duration);
     }
 }

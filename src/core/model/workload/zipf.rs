@@ -130,14 +130,9 @@ impl Zipf {
         }
     }
 
-    /// The weight of a rank: i^-s.
-    pub(super) fn weight(&self, rank: u32) -> f64 {
-        self.tail.height(f64::from(rank))
-    }
-
-    /// The share of the most frequent rank.
-    pub(super) fn largest_share(&self) -> f64 {
-        self.cumulative[0]
+    /// The probability of a rank.
+    pub(super) fn share(&self, rank: u32) -> f64 {
+        self.tail.height(f64::from(rank)) * self.cumulative[0]
     }
 
     /// The total share of the first ranks, at least one.

@@ -45,7 +45,7 @@ fn a_fetch_does_not_undo_a_later_write() {
     ] {
         let rules = rules(text);
         let mut cache: Cache<u32> = Cache::default();
-        cache.begin_fetch(KEY, 1, true);
+        cache.begin_fetch(KEY, Some(1));
         cache.write_through(KEY, read_at(95, absent), at(95), &rules);
         cache.end_fetch(KEY, 1, read_at(90, false), at(100), &rules);
         assert_eq!(cache.look_up(KEY, at(100), &rules), expected, "{text}");
@@ -56,8 +56,8 @@ fn a_fetch_does_not_undo_a_later_write() {
 fn without_writes_the_last_fill_wins() {
     let rules = rules("ttl = '10s'");
     let mut cache: Cache<u32> = Cache::default();
-    cache.begin_fetch(KEY, 1, false);
-    cache.begin_fetch(KEY, 2, false);
+    cache.begin_fetch(KEY, None);
+    cache.begin_fetch(KEY, None);
     cache.end_fetch(KEY, 2, read_at(95, false), at(99), &rules);
     assert!(cache.is_fetching(KEY));
     cache.end_fetch(KEY, 1, read_at(90, false), at(100), &rules);

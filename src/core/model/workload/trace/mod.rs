@@ -19,6 +19,6 @@ pub use date_time::date_time;
 pub use keys::TraceKeys;
 pub use reader::{TraceReader, operation_kind};
 pub use row_block::RowBlock;
-pub use rows::{BadRow, Row, Rows};
+pub use rows::{BadRow, TraceRow, TraceRows};
 pub use spec::{ColumnsSpec, TimeUnit, TraceSpec};
 pub use text::Text as TraceText;

@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 
 use super::date_time::date_time;
 use super::spec::{TimeUnit, TraceSpec};
-use crate::base::{LocationIx, Span, Time};
+use crate::base::{LocationIx, Problem, Span, Time};
 use crate::model::workload::OpKind;
 
 /// The settings for reading one trace.
@@ -32,12 +32,11 @@ impl TraceReader {
         has_cache: bool,
         locations: impl Iterator<Item = (&'p str, LocationIx)>,
         names_of: fn(&str) -> Vec<&'static str>,
-    ) -> Result<TraceReader, String> {
+    ) -> Result<TraceReader, Problem> {
         if spec.columns.ttl.is_some() && !has_cache {
             let help = "add one: cache.edge.ttl = \"60s\" (for rows without a TTL), or remove `columns.ttl`";
-            return Err(format!(
-                "`columns.ttl` needs an edge cache; the namespace has none\nhelp: {help}"
-            ));
+            let problem = Problem::new("`columns.ttl` needs an edge cache; the namespace has none");
+            return Err(problem.help(help));
         }
         let read = |start: &String| {
             let time = read_time(spec.unit, start.trim().as_bytes());
@@ -48,12 +47,17 @@ impl TraceReader {
                 )
             })
         };
-        let start = spec.start.as_ref().map(read).transpose()?;
+        let start = spec
+            .start
+            .as_ref()
+            .map(read)
+            .transpose()
+            .map_err(Problem::new)?;
         if !(1e-9..=1e9).contains(&spec.time_scale) {
-            return Err(format!(
+            return Err(Problem::new(format!(
                 "`time_scale` is {}; it must lie between 1e-9 and 1e9",
                 spec.time_scale
-            ));
+            )));
         }
         let (mut by_name, mut other_names) = (FxHashMap::default(), FxHashMap::default());
         for (name, location) in locations {

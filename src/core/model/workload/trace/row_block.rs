@@ -2,14 +2,14 @@
 //! once.
 
 use super::keys::{TraceKeys, hash};
-use super::rows::Row;
+use super::rows::TraceRow;
 use crate::base::KeyId;
 
 /// The next rows of a trace.
 #[derive(Debug, Default)]
 pub struct RowBlock {
     /// Each row without its key.
-    rows: Vec<(Row<'static>, KeyName)>,
+    rows: Vec<(TraceRow<'static>, KeyName)>,
     names: Vec<u8>,
 }
 
@@ -26,19 +26,19 @@ const ROWS: usize = 64;
 
 impl RowBlock {
     /// Adds a row. Returns whether the block is full.
-    pub fn push(&mut self, row: &Row) -> bool {
+    pub fn push(&mut self, row: &TraceRow) -> bool {
         self.names.extend_from_slice(row.key);
         let name = KeyName {
             end: self.names.len(),
             hash: hash(row.key),
         };
-        self.rows.push((Row { key: &[], ..*row }, name));
+        self.rows.push((TraceRow { key: &[], ..*row }, name));
         self.rows.len() >= ROWS
     }
 
     /// Removes all rows, numbers their keys, and calls `each` for each row and the number of its
     /// key.
-    pub fn number(&mut self, keys: &mut TraceKeys, mut each: impl FnMut(&Row, KeyId)) {
+    pub fn number(&mut self, keys: &mut TraceKeys, mut each: impl FnMut(&TraceRow, KeyId)) {
         keys.prefetch(self.rows.iter().map(|(_, name)| name.hash));
         let mut start = 0;
         for &(ref row, KeyName { end, hash }) in &self.rows {

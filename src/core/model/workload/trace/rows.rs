@@ -6,11 +6,11 @@ use super::header::Columns;
 use super::lines::{Line, Lines, fields};
 use super::reader::{TraceReader, operation_kind, quoted};
 use super::spec::{TimeUnit, number};
-use crate::base::{Bytes, LocationIx, SourceFile, Span, Time};
+use crate::base::{Bytes, LocationIx, Problem, SourceFile, Span, Time};
 use crate::model::workload::OpKind;
 
 /// The rows of a trace file.
-pub struct Rows {
+pub struct TraceRows {
     reader: TraceReader,
     lines: Lines,
     columns: Columns,
@@ -25,7 +25,7 @@ pub struct Rows {
 
 /// One operation of a trace.
 #[derive(Clone, Copy, Debug)]
-pub struct Row<'r> {
+pub struct TraceRow<'r> {
     /// Start time; `None` if it is before the start of the trial.
     pub at: Option<Time>,
     /// Location, if the trace contains it.
@@ -51,23 +51,25 @@ pub struct BadRow {
     pub problem: String,
 }
 
-impl Rows {
+impl TraceRows {
     /// Opens a trace and finds its columns.
     ///
     /// # Errors
     /// The file cannot be read or a column is missing. The error is a message for the user.
-    pub fn open(file: &SourceFile, reader: &TraceReader) -> Result<Rows, String> {
-        let reason = |error: io::Error| error.to_string();
+    pub fn open(file: &SourceFile, reader: &TraceReader) -> Result<TraceRows, Problem> {
+        let reason = |error: io::Error| Problem::new(error.to_string());
         let mut lines = file.open().and_then(Lines::of).map_err(reason)?;
         let first = lines.next().map_err(reason)?;
-        let first = first
-            .map(|line| line.text)
-            .ok_or("it is empty; the first line must contain the column names")?;
-        let columns = reader.columns(first)?;
+        let first = first.map(|line| line.text).ok_or_else(|| {
+            Problem::new("it is empty; the first line must contain the column names")
+        })?;
+        let columns = reader
+            .columns(first)
+            .map_err(|text| Problem::from_displayed(&text))?;
         if !reader.spec.header {
             lines.repeat();
         }
-        Ok(Rows {
+        Ok(TraceRows {
             start: reader.start(),
             reader: reader.clone(),
             lines,
@@ -108,7 +110,7 @@ impl Rows {
     ///
     /// # Errors
     /// The rest of the file cannot be read.
-    pub fn read(&mut self) -> io::Result<Option<Result<Row<'_>, BadRow>>> {
+    pub fn read(&mut self) -> io::Result<Option<Result<TraceRow<'_>, BadRow>>> {
         let is_simple = self.lines.next_simple(&mut self.field_ranges);
         if !is_simple && self.lines.next()?.is_none() {
             return Ok(None);
@@ -175,7 +177,7 @@ fn row<'r>(
     field: impl Fn(usize) -> &'r [u8],
     start: &mut Option<u64>,
     is_known_trace: bool,
-) -> Result<(u64, Row<'r>), String> {
+) -> Result<(u64, TraceRow<'r>), String> {
     let time = field(columns.time);
     let time = reader
         .time(time)
@@ -217,7 +219,7 @@ fn row<'r>(
     let at = time.checked_sub(start).map(|nanos| reader.scaled(nanos));
     Ok((
         time,
-        Row {
+        TraceRow {
             at,
             location,
             kind,
