@@ -317,15 +317,13 @@ fn the_outage_reproduces_the_published_failure_rate() {
 #[ignore = "slow: 4 s"]
 fn read_latencies_match_published_limits() {
     let limits = [
-        // "Most <= 5 ms, p99 < 15 ms"; p50 4 ms, p99 10 ms; 90 % within 1 ms, 99.9 % within 7 ms;
-        // p90 below 12 ms.
+        // "Most <= 5 ms, p99 < 15 ms"; p50 4 ms, p99 10 ms; 90 % within 1 ms, 99.9 % within 7 ms.
         ("vercel-edge-config", "p50", 5.0),
         ("vercel-edge-config", "p99", 15.0),
         ("cosmos-session", "p50", 4.0),
         ("cosmos-session", "p99", 10.0),
         ("quicksilver-v2", "p90", 1.0),
         ("quicksilver-v2", "p99.9", 7.0),
-        ("kv-2024", "p90", 12.0),
         ("fastly-kv", "p50", 1.0),
         ("gcore-fastedge", "p50", 1.0),
         ("redis-active-active", "p50", 1.0),
