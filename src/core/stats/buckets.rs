@@ -1,8 +1,18 @@
-//! Histogram of integers with buckets of bounded relative width.
+//! Counts of integers in buckets of bounded relative width.
 
 use serde::{Deserialize, Serialize};
 
+/// The narrowest buckets are 2^9 = 512 wide. This width is called a unit.
+const UNIT_BITS: u32 = 9;
+
+/// Upper limit of a plausible count per bucket; no trial has more events.
+const MAX_COUNT: u64 = 1 << 40;
+
 /// Relative width of the buckets.
+///
+/// The buckets are those of an HDR histogram (Tene, HdrHistogram): each octave has the same number
+/// of buckets, so they are twice as wide as in the octave before. In the first octave and below it,
+/// buckets are 512 wide.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Resolution {
     /// Within 0.1 % of the value.
@@ -11,37 +21,31 @@ pub enum Resolution {
     Coarse,
 }
 
-/// The narrowest buckets are 512 units wide.
-const UNIT_BITS: u32 = 9;
-
-/// Upper limit of a plausible count per bucket; no trial has more events.
-const MAX_COUNTED: u64 = 1 << 40;
-
-/// Buckets of an HDR histogram (Tene, HdrHistogram): each octave has the same number of buckets.
-/// Below the first octave, buckets are as wide as in it.
 impl Resolution {
-    const fn per_octave_bits(self) -> u32 {
-        match self {
-            Resolution::Fine => 10,
-            Resolution::Coarse => 7,
-        }
-    }
-
-    /// The bucket of a value.
+    /// The index of the bucket that contains a value.
     #[inline]
     pub const fn bucket(self, value: u64) -> usize {
-        let bits = self.per_octave_bits();
+        let octave_bits = self.octave_bits();
         let units = value >> UNIT_BITS;
-        let shift = (units >> bits | 1).ilog2();
-        ((shift as usize) << bits) + (units >> shift) as usize
+        // In octave n, counted from 0, a bucket is 2^n units wide.
+        let octave = ((units >> octave_bits) | 1).ilog2();
+
+        ((octave as usize) << octave_bits) + (units >> octave) as usize
+    }
+
+    /// The least value in a bucket.
+    pub const fn begin(self, bucket: usize) -> u64 {
+        if bucket == 0 { 0 } else { self.end(bucket - 1) }
     }
 
     /// The exclusive end of a bucket, where the next one begins.
     pub const fn end(self, bucket: usize) -> u64 {
-        let bits = self.per_octave_bits();
-        let shift = (bucket as u64 >> bits).saturating_sub(1);
-        let units = bucket as u64 - (shift << bits);
-        ((units + 1) << shift) << UNIT_BITS
+        let octave_bits = self.octave_bits();
+        let octave = (bucket as u64 >> octave_bits).saturating_sub(1);
+        let begin_in_widths = bucket as u64 - (octave << octave_bits);
+        let end_in_units = (begin_in_widths + 1) << octave;
+
+        end_in_units << UNIT_BITS
     }
 
     /// The greatest value in the bucket of `value`. Cumulative counts up to this value are exact.
@@ -49,12 +53,17 @@ impl Resolution {
         self.end(self.bucket(value)) - 1
     }
 
-    /// The beginning of a bucket.
-    pub const fn begin(self, bucket: usize) -> u64 {
-        match bucket {
-            0 => 0,
-            _ => self.end(bucket - 1),
+    /// The binary logarithm of the number of buckets in an octave.
+    const fn octave_bits(self) -> u32 {
+        match self {
+            Resolution::Fine => 10,
+            Resolution::Coarse => 7,
         }
+    }
+
+    /// The number of buckets up to the end of the octave that contains `bucket`.
+    const fn buckets_to_end_of_octave(self, bucket: usize) -> usize {
+        (bucket + 1).next_multiple_of(1 << self.octave_bits())
     }
 }
 
@@ -64,6 +73,24 @@ pub(super) struct Buckets {
     resolution: Resolution,
     /// Covers the buckets in use, up to the end of an octave.
     counts: Vec<u64>,
+}
+
+/// The range of one bucket, and the number of values in it.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct BucketCount {
+    /// The least value that the bucket can hold.
+    pub(super) first: u64,
+    /// The greatest value that the bucket can hold.
+    pub(super) last: u64,
+    pub(super) count: u64,
+}
+
+/// Where a search by rank has arrived, so that the search for a higher rank can resume there.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct RankCursor {
+    bucket: usize,
+    /// The number of values in all earlier buckets.
+    pub(super) values_before: u64,
 }
 
 impl Buckets {
@@ -83,37 +110,31 @@ impl Buckets {
         self.counts[bucket] += times;
     }
 
-    /// Memory in bytes.
-    #[cfg(test)]
-    pub(super) fn memory(&self) -> usize {
-        size_of_val(&self.counts[..])
-    }
-
     #[cold]
     fn grow(&mut self, bucket: usize) {
-        let octave = 1 << self.resolution.per_octave_bits();
-        self.counts.resize((bucket + 1).next_multiple_of(octave), 0);
+        let len = self.resolution.buckets_to_end_of_octave(bucket);
+        self.counts.resize(len, 0);
     }
 
-    /// Whether these counts have this resolution and plausible values. Data read from a file may be
-    /// invalid.
+    /// Whether the counts have this resolution, reach no further than `highest` needs, and are
+    /// plausible. Data read from a file may be invalid.
     pub(super) fn fits(&self, resolution: Resolution, highest: u64) -> bool {
-        let octave = 1 << resolution.per_octave_bits();
-        let max_len = (resolution.bucket(highest) + 1).next_multiple_of(octave);
+        let max_len = resolution.buckets_to_end_of_octave(resolution.bucket(highest));
+
         self.resolution == resolution
             && self.counts.len() <= max_len
-            && self.counts.iter().all(|&count| count <= MAX_COUNTED)
+            && self.counts.iter().all(|&count| count <= MAX_COUNT)
     }
 
     pub(super) fn merge(&mut self, other: &Buckets) {
         assert_eq!(self.resolution, other.resolution, "buckets differ");
+
         if other.counts.len() > self.counts.len() {
             self.counts.resize(other.counts.len(), 0);
         }
-        self.counts
-            .iter_mut()
-            .zip(&other.counts)
-            .for_each(|(count, other_count)| *count += other_count);
+        for (count, other_count) in self.counts.iter_mut().zip(&other.counts) {
+            *count += other_count;
+        }
     }
 
     pub(super) fn count(&self) -> u64 {
@@ -122,48 +143,56 @@ impl Buckets {
 
     /// The number of values in all buckets up to that of `value`.
     pub(super) fn cumulative_count(&self, value: u64) -> u64 {
-        let buckets = self.resolution.bucket(value) + 1;
-        self.counts[..buckets.min(self.counts.len())].iter().sum()
+        self.counts[..self.buckets_up_to(value)].iter().sum()
     }
 
-    /// The number of values in all buckets up to those of the ascending `values`.
+    /// [`Buckets::cumulative_count`] for each of the ascending `values`, in one pass.
     pub(super) fn cumulative_counts(&self, values: &[u64]) -> Vec<u64> {
         debug_assert!(values.is_sorted());
-        let (mut counted, mut cumulative) = (0, 0);
-        let up_to = |&value: &u64| {
-            let end = (self.resolution.bucket(value) + 1).min(self.counts.len());
-            cumulative += self.counts[counted..end].iter().sum::<u64>();
-            counted = end;
-            cumulative
-        };
-        values.iter().map(up_to).collect()
+
+        let mut totals = Vec::with_capacity(values.len());
+        let mut total = 0;
+        let mut start = 0;
+        for &value in values {
+            let end = self.buckets_up_to(value);
+            total += self.counts[start..end].iter().sum::<u64>();
+            totals.push(total);
+            start = end;
+        }
+        totals
     }
 
-    /// The bucket that contains the value of this rank, counted from 1. The search begins at the
-    /// bucket `from`, before which there are `below` values, and moves both to the result.
-    pub(super) fn advance_to_rank(
-        &self,
-        rank: u64,
-        from: &mut usize,
-        below: &mut u64,
-    ) -> Option<Bucket> {
-        // Sums of many buckets use vector instructions.
-        for step in [32, 1] {
-            for sum in self.counts[*from..]
-                .chunks_exact(step)
-                .map(|counts| counts.iter().sum::<u64>())
-            {
-                if *below + sum >= rank.max(1) {
+    /// The number of stored buckets up to and including that of `value`.
+    fn buckets_up_to(&self, value: u64) -> usize {
+        (self.resolution.bucket(value) + 1).min(self.counts.len())
+    }
+
+    /// Moves the cursor forward to the bucket that contains the value of this rank, counted from 1;
+    /// `None` if there are fewer values.
+    pub(super) fn advance_to_rank(&self, rank: u64, cursor: &mut RankCursor) -> Option<BucketCount> {
+        /// Sums of this many buckets use vector instructions.
+        const LONG_STRIDE: usize = 32;
+
+        let rank = rank.max(1);
+        for stride in [LONG_STRIDE, 1] {
+            for counts in self.counts[cursor.bucket..].chunks_exact(stride) {
+                let values: u64 = counts.iter().sum();
+                if cursor.values_before + values >= rank {
                     break;
                 }
-                (*from, *below) = (*from + step, *below + sum);
+                cursor.bucket += stride;
+                cursor.values_before += values;
             }
         }
-        (*from < self.counts.len()).then(|| self.bucket(*from))
+
+        if cursor.bucket >= self.counts.len() {
+            return None;
+        }
+        Some(self.bucket(cursor.bucket))
     }
 
     /// The non-empty buckets in ascending order.
-    pub(super) fn non_empty(&self) -> impl Iterator<Item = Bucket> + '_ {
+    pub(super) fn non_empty(&self) -> impl Iterator<Item = BucketCount> + '_ {
         self.counts
             .iter()
             .enumerate()
@@ -171,21 +200,17 @@ impl Buckets {
             .map(|(index, _)| self.bucket(index))
     }
 
-    fn bucket(&self, index: usize) -> Bucket {
-        let (begin, end) = (self.resolution.begin(index), self.resolution.end(index));
-        Bucket {
-            begin,
-            last: end - 1,
+    fn bucket(&self, index: usize) -> BucketCount {
+        BucketCount {
+            first: self.resolution.begin(index),
+            last: self.resolution.end(index) - 1,
             count: self.counts[index],
         }
     }
-}
 
-/// A non-empty bucket.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Bucket {
-    pub(super) begin: u64,
-    /// The greatest value in the bucket.
-    pub(super) last: u64,
-    pub(super) count: u64,
+    /// The memory of the counts in bytes.
+    #[cfg(test)]
+    pub(super) fn memory(&self) -> usize {
+        size_of_val(&self.counts[..])
+    }
 }

@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
-use super::estimate::CONFIDENCE;
 use super::sampling_distributions::beta_cdf;
-use super::{Estimate, SampledEstimate, TrialVariation};
+use super::{CONFIDENCE, Estimate, SampledEstimate, TrialVariation};
 
-/// A duration that may be censored.
+/// A duration whose end may not have been observed.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum CensoredDuration {
     /// Ended after this many seconds.
@@ -22,11 +21,96 @@ impl CensoredDuration {
             CensoredDuration::Complete(seconds) | CensoredDuration::Censored(seconds) => seconds,
         }
     }
+
+    fn is_censored(self) -> bool {
+        matches!(self, CensoredDuration::Censored(_))
+    }
 }
 
-/// A quantile of censored durations, with the data for its interval.
+/// Estimates the quantiles at `shares` from the durations of all trials, in seconds.
+///
+/// A quantile is infinite if too few durations are known to have ended. The result is empty if
+/// there are no durations.
+pub fn sampled_censored(trials: &[Vec<CensoredDuration>], shares: &[f64]) -> Vec<SampledEstimate> {
+    let durations = trials.concat();
+    if durations.is_empty() {
+        return Vec::new();
+    }
+
+    let steps: Arc<[KaplanMeierStep]> = kaplan_meier(&durations).into();
+    let trials_with_data = trials.iter().filter(|trial| !trial.is_empty()).count();
+
+    let mut estimates = Vec::with_capacity(shares.len());
+    for &share in shares {
+        let quantile = CensoredQuantile {
+            share,
+            trials: trials_with_data as f64,
+            steps: Arc::clone(&steps),
+        };
+        estimates.push(SampledEstimate {
+            estimate: Estimate {
+                value: quantile.value(),
+                interval: Some(quantile.interval(CONFIDENCE)),
+                trials: trials.len() as u32,
+                n: durations.len() as u64,
+            },
+            variation: TrialVariation {
+                censored: Some(quantile),
+                ..TrialVariation::default()
+            },
+        });
+    }
+    estimates
+}
+
+/// One step of the estimated distribution, valid from `seconds` to the next step.
+#[derive(Clone, Copy, PartialEq, Debug)]
+struct KaplanMeierStep {
+    seconds: f64,
+    /// The estimated share of the durations that have ended by then.
+    ended: f64,
+    /// The share of the durations that are not censored by then.
+    uncensored: f64,
+}
+
+impl KaplanMeierStep {
+    const BEGINNING: KaplanMeierStep = KaplanMeierStep {
+        seconds: 0.0,
+        ended: 0.0,
+        uncensored: 1.0,
+    };
+}
+
+/// Estimates the distribution function, with one step for each duration (Kaplan and Meier,
+/// Nonparametric estimation from incomplete observations, JASA 53, 1958).
+fn kaplan_meier(durations: &[CensoredDuration]) -> Vec<KaplanMeierStep> {
+    // A duration censored at the time of another's end had not ended by then, so it sorts after it.
+    let mut durations = durations.to_vec();
+    durations.sort_by(|a, b| {
+        let by_length = a.seconds().total_cmp(&b.seconds());
+        by_length.then(a.is_censored().cmp(&b.is_censored()))
+    });
+
+    let count = durations.len() as f64;
+    let mut steps = Vec::with_capacity(durations.len());
+    let mut step = KaplanMeierStep::BEGINNING;
+    for (earlier, duration) in durations.into_iter().enumerate() {
+        step.seconds = duration.seconds();
+        if duration.is_censored() {
+            step.uncensored -= 1.0 / count;
+        } else {
+            let at_risk = count - earlier as f64;
+            step.ended += (1.0 - step.ended) / at_risk;
+        }
+        steps.push(step);
+    }
+    steps
+}
+
+/// A quantile of censored durations, with the data for its interval at any confidence.
 #[derive(Clone, PartialEq, Debug)]
 pub struct CensoredQuantile {
+    /// Which quantile it is: 0.5 for the median.
     share: f64,
     /// Trials with at least one observation. They are the independent units: durations within a
     /// trial may depend on each other.
@@ -34,89 +118,12 @@ pub struct CensoredQuantile {
     steps: Arc<[KaplanMeierStep]>,
 }
 
-/// One step of the estimated distribution, valid from `at` to the next step.
-#[derive(Clone, Copy, PartialEq, Debug)]
-struct KaplanMeierStep {
-    at: f64,
-    /// The share that has ended by `at` (Kaplan and Meier, Nonparametric estimation from incomplete
-    /// observations, JASA 53, 1958).
-    ended: f64,
-    /// The share that is not censored by `at`.
-    known: f64,
-}
-
-const BEGINNING: KaplanMeierStep = KaplanMeierStep {
-    at: 0.0,
-    ended: 0.0,
-    known: 1.0,
-};
-
-/// Quantiles of the durations of all trials. A quantile is infinite if too few durations are known
-/// to have ended. Returns nothing if there are no durations.
-pub fn sampled_censored(trials: &[Vec<CensoredDuration>], shares: &[f64]) -> Vec<SampledEstimate> {
-    let durations: Vec<CensoredDuration> = trials.iter().flatten().copied().collect();
-    let steps: Arc<[KaplanMeierStep]> = steps(&durations).into();
-    let trials_with_data = trials.iter().filter(|trial| !trial.is_empty()).count() as f64;
-    let quantile = |&share: &f64| {
-        let quantile = CensoredQuantile {
-            share,
-            trials: trials_with_data,
-            steps: steps.clone(),
-        };
-        let estimate = Estimate {
-            value: quantile.value(),
-            interval: Some(quantile.interval(CONFIDENCE)),
-            trials: trials.len() as u32,
-            n: durations.len() as u64,
-        };
-        SampledEstimate {
-            estimate,
-            variation: TrialVariation {
-                censored: Some(quantile),
-                ..TrialVariation::default()
-            },
-        }
-    };
-    shares
-        .iter()
-        .filter(|_| !durations.is_empty())
-        .map(quantile)
-        .collect()
-}
-
-fn steps(durations: &[CensoredDuration]) -> Vec<KaplanMeierStep> {
-    let is_censored =
-        |duration: &CensoredDuration| matches!(duration, CensoredDuration::Censored(_));
-    let mut durations = durations.to_vec();
-    // A duration censored at the time of another's end had not ended by then, so it sorts after it.
-    durations.sort_by(|a, b| {
-        a.seconds()
-            .total_cmp(&b.seconds())
-            .then(is_censored(a).cmp(&is_censored(b)))
-    });
-    let count = durations.len() as f64;
-    let mut last = BEGINNING;
-    let step = |(earlier, duration): (usize, &CensoredDuration)| {
-        last.at = duration.seconds();
-        match duration {
-            CensoredDuration::Complete(_) => {
-                last.ended += (1.0 - last.ended) / (count - earlier as f64);
-            }
-            CensoredDuration::Censored(_) => last.known -= 1.0 / count,
-        }
-        last
-    };
-    durations.iter().enumerate().map(step).collect()
-}
-
 impl CensoredQuantile {
     fn value(&self) -> f64 {
-        // `ended` is a sum of fractions, so allow for rounding.
-        let is_reached = |step: &&KaplanMeierStep| step.ended >= self.share - 1e-9;
-        self.steps
-            .iter()
-            .find(is_reached)
-            .map_or(f64::INFINITY, |step| step.at)
+        /// The ended share is a sum of fractions, so it may fall short of an exact share.
+        const ROUNDING: f64 = 1e-9;
+
+        self.first_time(|step| step.ended >= self.share - ROUNDING)
     }
 
     pub(super) fn interval(&self, confidence: f64) -> (f64, f64) {
@@ -128,42 +135,54 @@ impl CensoredQuantile {
     /// observed time.
     pub(super) fn interval_for_trials(&self, trials: f64, confidence: f64) -> (f64, f64) {
         let tail = (1.0 - confidence) / 2.0;
-        let (mut lo, mut last) = (0.0, BEGINNING);
-        for step in self.steps.iter() {
-            if !self.upper_limit_is_below(last, trials, tail) {
+
+        // While significantly too few have ended, the quantile is at the next step or later.
+        let mut earliest = KaplanMeierStep::BEGINNING;
+        for &next in self.steps.iter() {
+            if !self.upper_limit_is_below(earliest, trials, tail) {
                 break;
             }
-            (lo, last) = (step.at, *step);
+            earliest = next;
         }
-        let reached = self
-            .steps
-            .iter()
-            .find(|step| self.lower_limit_reaches(**step, trials, tail));
-        (lo, reached.map_or(f64::INFINITY, |step| step.at))
+
+        let latest = self.first_time(|step| self.lower_limit_reaches(step, trials, tail));
+        (earliest.seconds, latest)
+    }
+
+    /// The time of the first step that meets a condition; infinite if none does.
+    fn first_time(&self, condition: impl Fn(KaplanMeierStep) -> bool) -> f64 {
+        let first = self.steps.iter().find(|&&step| condition(step));
+        first.map_or(f64::INFINITY, |step| step.seconds)
     }
 
     /// Whether the upper limit of the ended share is below the share of the quantile.
     fn upper_limit_is_below(&self, step: KaplanMeierStep, trials: f64, tail: f64) -> bool {
-        let known = trials * step.known;
-        let continuing = known * (1.0 - step.ended);
-        continuing > 0.0 && beta_cdf(known * step.ended + 1.0, continuing, self.share) > 1.0 - tail
+        let observed = trials * step.uncensored;
+        let ended = observed * step.ended;
+        let continuing = observed * (1.0 - step.ended);
+
+        continuing > 0.0 && beta_cdf(ended + 1.0, continuing, self.share) > 1.0 - tail
     }
 
     /// Whether the lower limit of the ended share reaches the share of the quantile.
     fn lower_limit_reaches(&self, step: KaplanMeierStep, trials: f64, tail: f64) -> bool {
-        let known = trials * step.known;
-        let ended = known * step.ended;
-        ended > 0.0 && beta_cdf(ended, known * (1.0 - step.ended) + 1.0, self.share) <= tail
+        let observed = trials * step.uncensored;
+        let ended = observed * step.ended;
+        let continuing = observed * (1.0 - step.ended);
+
+        ended > 0.0 && beta_cdf(ended, continuing + 1.0, self.share) <= tail
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::CensoredDuration::{Censored, Complete};
-    use super::*;
-    use crate::base::RngStream;
     use rand::RngExt;
 
+    use super::CensoredDuration::{Censored, Complete};
+    use super::*;
+    use crate::base::{Rng, RngStream};
+
+    /// Estimates a quantile from one duration for each trial.
     fn estimate_quantile(
         durations: impl IntoIterator<Item = CensoredDuration>,
         share: f64,
@@ -180,7 +199,9 @@ mod tests {
     #[test]
     fn uncensored_data_give_the_interval_of_order_statistics() {
         let median = estimate_quantile((1..=10).map(|seconds| Complete(seconds.into())), 0.5);
-        assert_eq!((median.value, median.interval), (5.0, Some((2.0, 9.0))));
+
+        assert_eq!(median.value, 5.0);
+        assert_eq!(median.interval, Some((2.0, 9.0)));
     }
 
     /// The example of Kaplan and Meier's paper: deaths at 0.8, 3.1, 5.4 and 9.2 months, losses at
@@ -198,73 +219,64 @@ mod tests {
             Complete(9.2),
             Censored(12.1),
         ];
-        let ended: Vec<f64> = steps(&months).iter().map(|step| step.ended).collect();
-        let expected = [0.125, 0.125, 0.125, 0.3, 0.475, 0.475, 0.7375, 0.7375];
-        assert!(
-            ended
-                .iter()
-                .zip(expected)
-                .all(|(a, b)| (a - b).abs() < 1e-12),
-            "{ended:?}"
-        );
-        assert_eq!(
-            [0.3, 0.5, 0.7, 0.8].map(|share| estimate_quantile(months, share).value),
-            [3.1, 9.2, 9.2, f64::INFINITY]
-        );
+
+        let ended = [0.125, 0.125, 0.125, 0.3, 0.475, 0.475, 0.7375, 0.7375];
+        for (step, expected) in kaplan_meier(&months).iter().zip(ended) {
+            assert!((step.ended - expected).abs() < 1e-12, "{step:?}");
+        }
+
+        for (share, expected) in [(0.3, 3.1), (0.5, 9.2), (0.7, 9.2), (0.8, f64::INFINITY)] {
+            assert_eq!(estimate_quantile(months, share).value, expected);
+        }
     }
 
-    /// Ten durations that had not ended after 50 s: the median is longer, with a confidence of 1 −
-    /// 0.5^10 = 99.9 %. Four durations are not enough.
+    /// Ten durations that had not ended after 50 s: the median is longer, with a confidence of
+    /// 1 − 0.5^10 = 99.9 %. Four durations are not enough.
     #[test]
     fn a_median_beyond_the_observed_time_is_infinite() {
-        let median = estimate_quantile([Censored(50.0); 10], 0.5);
-        assert_eq!(
-            (median.value, median.interval),
-            (f64::INFINITY, Some((50.0, f64::INFINITY)))
-        );
-        assert_eq!(
-            estimate_quantile([Censored(50.0); 4], 0.5).interval,
-            Some((0.0, f64::INFINITY))
-        );
+        let of_ten = estimate_quantile([Censored(50.0); 10], 0.5);
+        assert_eq!(of_ten.value, f64::INFINITY);
+        assert_eq!(of_ten.interval, Some((50.0, f64::INFINITY)));
+
+        let of_four = estimate_quantile([Censored(50.0); 4], 0.5);
+        assert_eq!(of_four.interval, Some((0.0, f64::INFINITY)));
     }
 
-    /// Exponential durations with a mean of 10 s, observed for 3 to 40 s. The intervals of the
-    /// median (6.93 s) and of the ninth decile (23.0 s) contain these values in at least 95 % of
-    /// 2,000 runs, less three standard errors.
+    /// An exponential duration with a mean of 10 s, observed for 3 to 40 s.
+    fn draw_duration(rng: &mut Rng) -> CensoredDuration {
+        let duration = -10.0 * (1.0 - rng.random::<f64>()).ln();
+        let observed = rng.random_range(3.0..40.0);
+
+        if duration <= observed {
+            Complete(duration)
+        } else {
+            Censored(observed)
+        }
+    }
+
+    /// The intervals of the median (6.93 s) and of the ninth decile (23.0 s) of [`draw_duration`]
+    /// contain these values in at least 95 % of 2,000 runs, less three standard errors.
     #[test]
     fn censored_intervals_contain_the_true_quantile() {
         const RUNS: u64 = 2_000;
-        let truth = [10.0 * 2f64.ln(), 10.0 * 10f64.ln()];
+        let min_coverage = 0.95 - 3.0 * (0.95f64 * 0.05 / RUNS as f64).sqrt();
+
         for trials in [10, 40] {
-            let mut covered = [0; 2];
-            for run in 0..RUNS {
-                let mut rng = RngStream::of_trial(run, trials).rng();
-                let mut trial = |_| {
-                    let (duration, observed) = (
-                        -10.0 * (1.0 - rng.random::<f64>()).ln(),
-                        rng.random_range(3.0..40.0),
-                    );
-                    vec![if duration <= observed {
-                        Complete(duration)
-                    } else {
-                        Censored(observed)
-                    }]
-                };
-                let durations: Vec<Vec<CensoredDuration>> = (0..trials).map(&mut trial).collect();
-                for (index, quantile) in
-                    sampled_censored(&durations, &[0.5, 0.9]).iter().enumerate()
-                {
-                    let (lo, hi) = quantile.estimate.interval.unwrap();
-                    covered[index] += u64::from(lo <= truth[index] && truth[index] <= hi);
+            for (share, truth) in [(0.5, 10.0 * 2f64.ln()), (0.9, 10.0 * 10f64.ln())] {
+                let mut covered = 0;
+                for run in 0..RUNS {
+                    let mut rng = RngStream::of_trial(run, trials).rng();
+                    let durations = (0..trials).map(|_| draw_duration(&mut rng));
+                    let (low, high) = estimate_quantile(durations, share).interval.unwrap();
+                    covered += u64::from(low <= truth && truth <= high);
                 }
+
+                let coverage = covered as f64 / RUNS as f64;
+                assert!(
+                    coverage >= min_coverage,
+                    "{trials} trials, quantile {share}: {coverage}"
+                );
             }
-            let min_coverage = 0.95 - 3.0 * (0.95f64 * 0.05 / RUNS as f64).sqrt();
-            let shares = covered.map(|covered| covered as f64 / RUNS as f64);
-            println!("{trials} trials: {shares:?}");
-            assert!(
-                shares.iter().all(|&share| share >= min_coverage),
-                "{trials} trials: {shares:?}"
-            );
         }
     }
 }

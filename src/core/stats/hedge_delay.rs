@@ -34,61 +34,26 @@ enum MeasuredSpec {
 }
 
 impl HedgeAfter {
-    /// The error in the setting, if any.
+    /// What is wrong with the setting, if anything.
     pub fn problem(self) -> Option<String> {
-        let HedgeAfter::Quantile(share) = self else {
-            return None;
-        };
-        (share == Probability::ZERO || share == Probability::ONE).then(|| {
-            format!(
-                "`quantile` is {}; it must be greater than 0 and less than 1",
-                share.as_f64()
-            )
-        })
-    }
-}
-
-/// Minimum number of measured reads for a quantile.
-const MIN_READS: u64 = 100;
-
-/// Latencies of all reads answered so far, by who measures them, with a resolution of about 1 %.
-#[derive(Debug)]
-pub struct LatencyQuantiles<By>(FxHashMap<By, Histogram>);
-
-impl<By> Default for LatencyQuantiles<By> {
-    fn default() -> LatencyQuantiles<By> {
-        LatencyQuantiles(FxHashMap::default())
-    }
-}
-
-impl<By: Eq + Hash> LatencyQuantiles<By> {
-    /// Adds the latency of a read.
-    pub fn record(&mut self, by: By, latency: Span) {
-        let latencies = self
-            .0
-            .entry(by)
-            .or_insert_with(|| Histogram::new(Resolution::Coarse));
-        latencies.record(latency.as_nanos());
-    }
-
-    /// The current hedging delay; `None` if too few reads have been measured.
-    pub fn hedge_delay(&self, by: By, after: HedgeAfter) -> Option<Span> {
-        match after {
-            HedgeAfter::Time(span) => Some(span),
-            HedgeAfter::Quantile(quantile) => {
-                let latencies = self
-                    .0
-                    .get(&by)
-                    .filter(|latencies| latencies.count() >= MIN_READS)?;
-                latencies.quantile(quantile.as_f64()).map(Span::from_nanos)
+        match self {
+            HedgeAfter::Quantile(share)
+                if share == Probability::ZERO || share == Probability::ONE =>
+            {
+                Some(format!(
+                    "`quantile` is {}; it must be greater than 0 and less than 1",
+                    share.as_f64()
+                ))
             }
+            HedgeAfter::Quantile(_) | HedgeAfter::Time(_) => None,
         }
     }
 }
 
-struct AfterVisitor;
+/// Accepts a time in every form that [`Span`] accepts or has advice for, or a table.
+struct HedgeAfterVisitor;
 
-impl<'de> Visitor<'de> for AfterVisitor {
+impl<'de> Visitor<'de> for HedgeAfterVisitor {
     type Value = HedgeAfter;
 
     fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
@@ -116,11 +81,10 @@ impl<'de> Visitor<'de> for AfterVisitor {
 
 impl<'de> Deserialize<'de> for HedgeAfter {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<HedgeAfter, D::Error> {
-        deserializer.deserialize_any(AfterVisitor)
+        deserializer.deserialize_any(HedgeAfterVisitor)
     }
 }
 
-#[allow(unused_variables, reason = "they are used if schemas are generated")]
 impl JsonSchema for HedgeAfter {
     fn schema_name() -> Cow<'static, str> {
         "HedgeAfter".into()
@@ -130,5 +94,48 @@ impl JsonSchema for HedgeAfter {
         let time = generator.subschema_for::<Span>();
         let measured = generator.subschema_for::<MeasuredSpec>();
         json_schema!({ "anyOf": [time, measured] })
+    }
+}
+
+/// Minimum number of measured reads for a quantile.
+const MIN_READS: u64 = 100;
+
+/// Latencies of all reads answered so far, with a resolution of about 1 %. Each `Measurer`, such as
+/// a coordinator, knows only its own.
+#[derive(Debug)]
+pub struct LatencyQuantiles<Measurer> {
+    latencies: FxHashMap<Measurer, Histogram>,
+}
+
+// A derived implementation would require a default `Measurer`.
+impl<Measurer> Default for LatencyQuantiles<Measurer> {
+    fn default() -> LatencyQuantiles<Measurer> {
+        LatencyQuantiles {
+            latencies: FxHashMap::default(),
+        }
+    }
+}
+
+impl<Measurer: Copy + Eq + Hash> LatencyQuantiles<Measurer> {
+    /// Adds the latency of a read.
+    pub fn record(&mut self, measurer: Measurer, latency: Span) {
+        self.latencies
+            .entry(measurer)
+            .or_insert_with(|| Histogram::new(Resolution::Coarse))
+            .record(latency.as_nanos());
+    }
+
+    /// The current hedging delay; `None` if too few reads have been measured.
+    pub fn hedge_delay(&self, measurer: Measurer, after: HedgeAfter) -> Option<Span> {
+        let share = match after {
+            HedgeAfter::Time(delay) => return Some(delay),
+            HedgeAfter::Quantile(share) => share,
+        };
+
+        let latencies = self.latencies.get(&measurer)?;
+        if latencies.count() < MIN_READS {
+            return None;
+        }
+        latencies.quantile(share.as_f64()).map(Span::from_nanos)
     }
 }

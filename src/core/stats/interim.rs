@@ -1,13 +1,12 @@
 //! Intervals that stay valid under interim analyses, while trials are still being added.
 
-use super::SampledEstimate;
-use super::estimate::CONFIDENCE;
+use super::CONFIDENCE;
 
 /// The number of interim analyses of an estimate, each with more trials, until the verdict is
 /// final.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct InterimAnalyses {
-    /// Those after the first one.
+    /// The analyses after the first one. Counting only these makes one analysis the default.
     further: u32,
 }
 
@@ -22,7 +21,7 @@ impl InterimAnalyses {
         }
     }
 
-    /// The number of analyses.
+    /// The number of analyses, including the final one.
     pub fn count(self) -> u32 {
         self.further + 1
     }
@@ -35,21 +34,8 @@ impl InterimAnalyses {
         self.adjust(CONFIDENCE)
     }
 
+    /// The confidence that each interval needs for all of them together to have `confidence`.
     pub(super) fn adjust(self, confidence: f64) -> f64 {
         1.0 - (1.0 - confidence) / f64::from(self.count())
-    }
-}
-
-impl SampledEstimate {
-    /// The same estimate in one of several analyses. Its interval and those of differences are
-    /// wider.
-    #[must_use]
-    pub fn with_interim_interval(mut self, analyses: InterimAnalyses) -> SampledEstimate {
-        if analyses != InterimAnalyses::ONE {
-            self.variation.analyses = analyses;
-            let interval = |_| self.variation.interval(self.estimate.value, CONFIDENCE);
-            self.estimate.interval = self.estimate.interval.and_then(interval);
-        }
-        self
     }
 }

@@ -1,26 +1,33 @@
 //! Estimates and confidence intervals from independent trials.
+//!
+//! The trial is the independent unit: operations within a trial share caches, faults and detours,
+//! so every interval comes from the variation between trials. Intervals are pairs of their lower
+//! and upper end.
 
 mod buckets;
 mod censored;
-mod distribution;
 mod estimate;
 mod hedge_delay;
+mod histogram;
 mod interim;
-mod interval;
 mod paired;
+mod quantiles;
 mod regression;
 mod sample_size;
 mod sampling_distributions;
+mod variation;
 
 pub use buckets::Resolution;
 pub use censored::{CensoredDuration, CensoredQuantile, sampled_censored};
-pub use distribution::Histogram;
-pub use estimate::{
-    Estimate, SampledEstimate, TrialVariation, pooled_quantiles, quantiles, ratio,
-    sampled_quantiles, sampled_ratio, sampled_share, share,
-};
+pub use estimate::{Estimate, SampledEstimate, ratio, sampled_ratio, sampled_share, share};
 pub use hedge_delay::{HedgeAfter, LatencyQuantiles};
+pub use histogram::Histogram;
 pub use interim::InterimAnalyses;
 pub use paired::{Difference, Outcomes, difference, interim_difference};
+pub use quantiles::{pooled_quantiles, quantiles, sampled_quantiles};
 pub use regression::{ExplainedShare, explained_shares};
 pub use sample_size::additional_trials_needed;
+pub use variation::TrialVariation;
+
+/// The confidence level of all reported intervals.
+const CONFIDENCE: f64 = 0.95;

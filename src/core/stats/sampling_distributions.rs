@@ -1,76 +1,123 @@
 //! The distributions of estimates: beta, Student's t and normal.
 
 use std::f64::consts::{PI, SQRT_2, TAU};
+use std::sync::OnceLock;
 
+use super::CONFIDENCE;
 use crate::base::math::{erfc, exp, ln, ln_1p, ln_gamma};
 
-/// P(X ≤ x) for a beta distribution with these parameters, both above 0. Uses the continued
-/// fraction 8.17.22 of the Digital Library of Mathematical Functions.
+/// P(X ≤ x) for a beta distribution with the parameters `a` and `b`, both above 0. Uses the
+/// continued fraction 8.17.22 of the Digital Library of Mathematical Functions.
 pub(super) fn beta_cdf(a: f64, b: f64, x: f64) -> f64 {
-    if x <= 0.0 || x >= 1.0 {
-        return if x <= 0.0 { 0.0 } else { 1.0 };
+    if x <= 0.0 {
+        return 0.0;
     }
-    // The fraction converges fast below the mean.
+    if x >= 1.0 {
+        return 1.0;
+    }
+    // The fraction converges fast below the mean; above it, use the mirrored distribution.
     if x > (a + 1.0) / (a + b + 2.0) {
         return 1.0 - beta_cdf(b, a, 1.0 - x);
     }
-    let ln_factor = ln_gamma(a + b) - ln_gamma(a) - ln_gamma(b) + a * ln(x) + b * ln_1p(-x);
-    exp(ln_factor) / a / beta_fraction(a, b, x)
+
+    // The factor is x^a (1 − x)^b / B(a, b).
+    let ln_inverse_beta = ln_gamma(a + b) - ln_gamma(a) - ln_gamma(b);
+    let factor = exp(ln_inverse_beta + a * ln(x) + b * ln_1p(-x));
+    factor / a / beta_fraction(a, b, x)
 }
 
 /// 1 + d₁ / (1 + d₂ / (1 + …)), by the algorithm of Lentz (Applied Optics 15(3), 1976).
 fn beta_fraction(a: f64, b: f64, x: f64) -> f64 {
     /// The number of terms grows with the square root of the parameters.
-    const MAX_TERMS: u32 = 100_000;
-    let (mut fraction, mut numerator, mut denominator) = (1.0, 1.0, 0.0);
-    for pair in 0..MAX_TERMS {
-        let m = f64::from(pair);
-        let odd = -(a + m) * (a + b + m) * x / ((a + 2.0 * m) * (a + 2.0 * m + 1.0));
-        let m = m + 1.0;
-        let even = m * (b - m) * x / ((a + 2.0 * m - 1.0) * (a + 2.0 * m));
-        let before = fraction;
-        for term in [odd, even] {
-            denominator = 1.0 / (1.0 + term * denominator);
-            numerator = 1.0 + term / numerator;
-            fraction *= numerator * denominator;
+    const MAX_PAIRS_OF_TERMS: u32 = 100_000;
+
+    // The terms d(2m + 1) and d(2m): formula 8.17.23.
+    let odd_term = |m: f64| -(a + m) * (a + b + m) * x / ((a + 2.0 * m) * (a + 2.0 * m + 1.0));
+    let even_term = |m: f64| m * (b - m) * x / ((a + 2.0 * m - 1.0) * (a + 2.0 * m));
+
+    // Numerators and denominators would overflow, so only the ratios of successive ones are kept.
+    let mut numerator_ratio = 1.0;
+    let mut denominator_ratio = 0.0;
+    let mut fraction = 1.0;
+    for m in (0..MAX_PAIRS_OF_TERMS).map(f64::from) {
+        let previous = fraction;
+        for term in [odd_term(m), even_term(m + 1.0)] {
+            denominator_ratio = 1.0 / (1.0 + term * denominator_ratio);
+            numerator_ratio = 1.0 + term / numerator_ratio;
+            fraction *= numerator_ratio * denominator_ratio;
         }
-        if (fraction - before).abs() <= f64::EPSILON * fraction {
+
+        if (fraction - previous).abs() <= f64::EPSILON * fraction {
             break;
         }
     }
     fraction
 }
 
-/// The t with P(−t < T < t) = `confidence`, for Student's distribution with this many degrees of
-/// freedom.
-pub(super) fn student_t_quantile(degrees: f64, confidence: f64) -> f64 {
-    let half = degrees / 2.0;
-    let ln_factor = ln_gamma(half + 0.5) - ln_gamma(half) - ln(degrees * PI) / 2.0;
-    newton(confidence, |t| {
-        let ratio = t * t / degrees;
-        let density = exp(ln_factor - (half + 0.5) * ln_1p(ratio));
-        (beta_cdf(0.5, half, ratio / (1.0 + ratio)), 2.0 * density)
+/// The two-sided quantile of Student's t for a mean over `trials`; `None` below two trials.
+pub(super) fn student_t(trials: usize, confidence: f64) -> Option<f64> {
+    /// The quantiles at 95 %, by number of trials. Computing one is slow, and a run has tens of
+    /// thousands of estimates over the same number of trials.
+    static CACHE: [OnceLock<f64>; 256] = [const { OnceLock::new() }; 256];
+
+    if trials < 2 {
+        return None;
+    }
+    let degrees_of_freedom = (trials - 1) as f64;
+
+    if confidence == CONFIDENCE
+        && let Some(cached) = CACHE.get(trials)
+    {
+        return Some(*cached.get_or_init(|| student_t_quantile(degrees_of_freedom, confidence)));
+    }
+    Some(student_t_quantile(degrees_of_freedom, confidence))
+}
+
+/// The t with P(−t < T < t) = `confidence`, for Student's distribution.
+fn student_t_quantile(degrees_of_freedom: f64, confidence: f64) -> f64 {
+    let half_degrees = degrees_of_freedom / 2.0;
+    let ln_density_at_zero =
+        ln_gamma(half_degrees + 0.5) - ln_gamma(half_degrees) - ln(degrees_of_freedom * PI) / 2.0;
+
+    solve_by_newton(confidence, |t| {
+        let ratio = t * t / degrees_of_freedom;
+        let density = exp(ln_density_at_zero - (half_degrees + 0.5) * ln_1p(ratio));
+        Tangent {
+            value: beta_cdf(0.5, half_degrees, ratio / (1.0 + ratio)),
+            // The interval grows at both ends.
+            slope: 2.0 * density,
+        }
     })
 }
 
 /// The z with P(Z < z) = `share`, for the normal distribution with mean 0 and standard deviation 1.
 pub(super) fn normal_quantile(share: f64) -> f64 {
-    newton(share, |z| {
-        (erfc(-z / SQRT_2) / 2.0, exp(-z * z / 2.0) / TAU.sqrt())
+    solve_by_newton(share, |z| Tangent {
+        value: erfc(-z / SQRT_2) / 2.0,
+        slope: exp(-z * z / 2.0) / TAU.sqrt(),
     })
 }
 
-/// Solves value(x) = `target` by Newton's method from 0 on. `function` returns value and slope. The
-/// slope decreases with the distance from 0, so no step goes beyond the solution.
-fn newton(target: f64, function: impl Fn(f64) -> (f64, f64)) -> f64 {
+/// A function and its derivative at one point.
+struct Tangent {
+    value: f64,
+    slope: f64,
+}
+
+/// Finds the x at which a function has the value `target`, by Newton's method from 0 on. The slope
+/// must decrease with the distance from 0, so that no step goes beyond the solution.
+fn solve_by_newton(target: f64, tangent_at: impl Fn(f64) -> Tangent) -> f64 {
     const MAX_STEPS: u32 = 100;
-    let mut x = 0.0;
+    /// The error that remains is about the square of the last step.
+    const LAST_RELATIVE_STEP: f64 = 1e-8;
+
+    let mut x: f64 = 0.0;
     for _ in 0..MAX_STEPS {
-        let (value, slope) = function(x);
-        let step = (target - value) / slope;
+        let tangent = tangent_at(x);
+        let step = (target - tangent.value) / tangent.slope;
         x += step;
-        // The error that remains is about the square of the last step.
-        if step.abs() <= 1e-8 * f64::abs(x) {
+
+        if step.abs() <= LAST_RELATIVE_STEP * x.abs() {
             break;
         }
     }
@@ -97,7 +144,9 @@ mod tests {
         assert_close(beta_cdf(1.0, 40.0, 0.01), 1.0 - 0.99f64.powi(40));
         assert_close(beta_cdf(2.0, 3.0, 0.5), 11.0 / 16.0);
         assert_close(beta_cdf(3000.0, 7001.0, 0.3), 0.503_772_377_545_769_1);
-        assert_eq!([0.0, 1.0].map(|x| beta_cdf(2.0, 3.0, x)), [0.0, 1.0]);
+
+        assert_eq!(beta_cdf(2.0, 3.0, 0.0), 0.0);
+        assert_eq!(beta_cdf(2.0, 3.0, 1.0), 1.0);
     }
 
     /// With one degree of freedom t = tan(π c / 2), with two t = c √(2 / (1 − c²)). The others are
@@ -107,9 +156,11 @@ mod tests {
         for confidence in [0.5, 0.95, 0.9999] {
             let by_angle = (PI * confidence / 2.0).tan();
             assert_close(student_t_quantile(1.0, confidence), by_angle);
+
             let by_root = confidence * (2.0 / (1.0 - confidence * confidence)).sqrt();
             assert_close(student_t_quantile(2.0, confidence), by_root);
         }
+
         assert_close(student_t_quantile(9.0, 0.95), 2.262_157_162_798_205);
         assert_close(student_t_quantile(99_999.0, 0.95), 1.959_987_707_771_844_4);
     }

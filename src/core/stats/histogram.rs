@@ -1,8 +1,11 @@
-//! A distribution of integers, stored as counts in buckets of bounded relative width.
+//! A histogram of integers, with quantiles of bounded relative error.
 
 use serde::{Deserialize, Serialize};
 
-use super::buckets::{Bucket, Buckets, Resolution};
+use super::buckets::{BucketCount, Buckets, RankCursor, Resolution};
+
+/// Greater values are recorded as this value: 2^62 ns, the longest span of simulated time.
+const HIGHEST: u64 = 1 << 62;
 
 /// A histogram of nanoseconds or other integers, with exact count, sum, minimum and maximum. Values
 /// below 512 share a bucket.
@@ -10,8 +13,16 @@ use super::buckets::{Bucket, Buckets, Resolution};
 pub struct Histogram {
     buckets: Buckets,
     sum: u128,
+    /// Greater than `max` while the histogram is empty, so that recording needs no special case.
     min: u64,
     max: u64,
+}
+
+/// A bucket whose values count as evenly spread from `low` to `high`.
+struct SmoothBucket {
+    low: f64,
+    high: f64,
+    count: f64,
 }
 
 impl Default for Histogram {
@@ -20,11 +31,8 @@ impl Default for Histogram {
     }
 }
 
-/// Greater values are recorded as this value: 2^62 ns.
-const HIGHEST: u64 = 1 << 62;
-
 impl Histogram {
-    /// An empty distribution.
+    /// An empty histogram. It allocates nothing before its first value.
     pub fn new(resolution: Resolution) -> Histogram {
         Histogram {
             buckets: Buckets::new(resolution),
@@ -43,10 +51,21 @@ impl Histogram {
         self.update_extremes(value);
     }
 
-    /// Updates the extremes. Branches are faster than unconditional writes, because new extremes
-    /// are rare.
+    /// Counts `value` several times.
+    pub fn record_times(&mut self, value: u64, times: u64) {
+        if times == 0 {
+            return;
+        }
+
+        let value = value.min(HIGHEST);
+        self.buckets.add(value, times);
+        self.sum += u128::from(value) * u128::from(times);
+        self.update_extremes(value);
+    }
+
     #[inline]
     fn update_extremes(&mut self, value: u64) {
+        // Branches are faster than unconditional writes, because new extremes are rare.
         if value < self.min {
             self.min = value;
         }
@@ -55,18 +74,11 @@ impl Histogram {
         }
     }
 
-    /// Counts `value` several times.
-    pub fn record_times(&mut self, value: u64, times: u64) {
-        if times == 0 {
-            return;
-        }
-        let value = value.min(HIGHEST);
-        self.buckets.add(value, times);
-        self.sum += u128::from(value) * u128::from(times);
-        self.update_extremes(value);
-    }
-
-    /// Adds all counts of another distribution.
+    /// Adds all values of another histogram.
+    ///
+    /// # Panics
+    ///
+    /// If the resolutions differ; see [`Histogram::fits`].
     pub fn merge(&mut self, other: &Histogram) {
         self.buckets.merge(&other.buckets);
         self.sum += other.sum;
@@ -77,10 +89,14 @@ impl Histogram {
     /// Whether it can be merged with others of this resolution. Data read from a file may be
     /// invalid.
     pub fn fits(&self, resolution: Resolution) -> bool {
-        self.buckets.fits(resolution, HIGHEST) && (self.min <= self.max || self.count() == 0)
+        self.buckets.fits(resolution, HIGHEST) && (self.has_extremes() || self.count() == 0)
     }
 
-    /// The number of values.
+    fn has_extremes(&self) -> bool {
+        self.min <= self.max
+    }
+
+    /// The number of values. This adds up all buckets.
     pub fn count(&self) -> u64 {
         self.buckets.count()
     }
@@ -92,87 +108,75 @@ impl Histogram {
 
     /// The exact maximum; `None` if empty.
     pub fn max(&self) -> Option<u64> {
-        (self.min <= self.max).then_some(self.max)
+        self.has_extremes().then_some(self.max)
     }
 
     /// The exact minimum; `None` if empty.
     pub fn min(&self) -> Option<u64> {
-        (self.min <= self.max).then_some(self.min)
+        self.has_extremes().then_some(self.min)
     }
 
     /// The least value that at least `share` of the values do not exceed. Returns the middle of its
     /// bucket, within the exact extremes; `None` if empty.
     pub fn quantile(&self, share: f64) -> Option<u64> {
         let rank = (share * self.count() as f64).ceil() as u64;
-        self.buckets
-            .advance_to_rank(rank, &mut 0, &mut 0)
-            .map(|bucket| self.middle(bucket))
-    }
+        let bucket = self
+            .buckets
+            .advance_to_rank(rank, &mut RankCursor::default())?;
 
-    /// The middle of a bucket. For the first bucket it is the minimum, usually 0.
-    fn middle(&self, bucket: Bucket) -> u64 {
-        let middle = match bucket.begin {
-            0 => self.min,
-            begin => begin.midpoint(bucket.last),
-        };
-        middle.clamp(self.min, self.max)
+        Some(self.middle(bucket))
     }
 
     /// Quantiles at ascending shares, interpolated within buckets. They change with every value,
-    /// while [`Histogram::quantile`] changes in steps of a bucket. Returns nothing if the
-    /// distribution is empty.
+    /// while [`Histogram::quantile`] changes in steps of a bucket. The result is empty if the
+    /// histogram is.
     pub fn smooth_quantiles(&self, shares: &[f64]) -> Vec<f64> {
         debug_assert!(shares.is_sorted());
-        let count = self.count() as f64;
-        let (mut from, mut below) = (0, 0);
-        let quantile = |share: &f64| {
-            let rank = share * count;
-            let Some(bucket) =
-                self.buckets
-                    .advance_to_rank(rank.ceil() as u64, &mut from, &mut below)
-            else {
-                return self.max as f64;
+        let total = self.count();
+        if total == 0 {
+            return Vec::new();
+        }
+
+        let mut quantiles = Vec::with_capacity(shares.len());
+        let mut cursor = RankCursor::default();
+        for share in shares {
+            let rank = share * total as f64;
+            let Some(bucket) = self.buckets.advance_to_rank(rank.ceil() as u64, &mut cursor) else {
+                quantiles.push(self.max as f64);
+                continue;
             };
-            let (low, high, in_bucket) = self.range(bucket);
-            low + (high - low) * (rank - below as f64) / in_bucket
-        };
-        shares
-            .iter()
-            .filter(|_| count > 0.0)
-            .map(quantile)
-            .collect()
+
+            let SmoothBucket { low, high, count } = self.smooth(bucket);
+            let rank_in_bucket = rank - cursor.values_before as f64;
+            quantiles.push(low + (high - low) * rank_in_bucket / count);
+        }
+        quantiles
     }
 
     /// The number of values at or below each of the ascending `values`, interpolated within
     /// buckets.
     pub fn smooth_counts(&self, values: &[f64]) -> Vec<f64> {
         debug_assert!(values.is_sorted());
-        let mut remaining = values.iter().copied().peekable();
+
         let mut counts = Vec::with_capacity(values.len());
-        let mut below = 0.0;
-        for (low, high, in_bucket) in self.buckets.non_empty().map(|bucket| self.range(bucket)) {
+        let mut remaining = values.iter().copied().peekable();
+        let mut in_earlier_buckets = 0.0;
+        for bucket in self.buckets.non_empty() {
+            let SmoothBucket { low, high, count } = self.smooth(bucket);
             while let Some(value) = remaining.next_if(|&value| value < high) {
                 let fraction = if value < low {
                     0.0
                 } else {
                     (value - low) / (high - low)
                 };
-                counts.push(below + fraction * in_bucket);
+                counts.push(in_earlier_buckets + fraction * count);
             }
-            below += in_bucket;
+            in_earlier_buckets += count;
         }
-        counts.extend(remaining.map(|_| below));
-        counts
-    }
 
-    /// The ends of a bucket within the exact extremes, and its count. All values of the first
-    /// bucket are treated as its minimum, usually 0.
-    fn range(&self, Bucket { begin, last, count }: Bucket) -> (f64, f64, f64) {
-        let (low, high) = match begin {
-            0 => (self.min, self.min),
-            begin => (begin.max(self.min), last.min(self.max)),
-        };
-        (low as f64, high as f64, count as f64)
+        // The remaining values lie beyond the last bucket.
+        counts.resize(values.len(), in_earlier_buckets);
+        counts
     }
 
     /// The number of values in buckets up to that of `value`. This is exact if `value` is the last
@@ -181,7 +185,7 @@ impl Histogram {
         self.buckets.cumulative_count(value)
     }
 
-    /// As [`Histogram::count_up_to`], for ascending values.
+    /// [`Histogram::count_up_to`] for each of the ascending `values`, in one pass.
     pub fn counts_up_to(&self, values: &[u64]) -> Vec<u64> {
         self.buckets.cumulative_counts(values)
     }
@@ -192,21 +196,57 @@ impl Histogram {
             .non_empty()
             .map(|bucket| (self.middle(bucket), bucket.count))
     }
+
+    /// The middle of a bucket, within the exact extremes. The first bucket counts as the minimum,
+    /// because its values are usually exactly 0.
+    fn middle(&self, bucket: BucketCount) -> u64 {
+        if bucket.first == 0 {
+            return self.min;
+        }
+        u64::midpoint(bucket.first, bucket.last).clamp(self.min, self.max)
+    }
+
+    /// Narrows a bucket to the exact extremes. As in [`Histogram::middle`], the first bucket counts
+    /// as the minimum.
+    fn smooth(&self, bucket: BucketCount) -> SmoothBucket {
+        let high = if bucket.first == 0 {
+            self.min
+        } else {
+            bucket.last.min(self.max)
+        };
+
+        SmoothBucket {
+            low: bucket.first.max(self.min) as f64,
+            high: high as f64,
+            count: bucket.count as f64,
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn histogram_of(
+        resolution: Resolution,
+        values: impl IntoIterator<Item = u64>,
+    ) -> Histogram {
+        let mut histogram = Histogram::new(resolution);
+        for value in values {
+            histogram.record(value);
+        }
+        histogram
+    }
+
     /// The q-quantile of 1..=100_000 is ceil(q · 100_000).
     #[test]
     fn quantiles_lie_within_the_promised_error() {
         for (resolution, error) in [(Resolution::Fine, 0.001), (Resolution::Coarse, 0.01)] {
-            let mut distribution = Histogram::new(resolution);
-            (1..=100_000u64).for_each(|v| distribution.record(v * 1_000));
+            let histogram = histogram_of(resolution, (1..=100_000).map(|micros| micros * 1_000));
+
             for share in [0.001, 0.5, 0.9, 0.99, 0.999, 1.0] {
                 let expected = (share * 100_000.0f64).ceil() * 1_000.0;
-                let actual = distribution.quantile(share).unwrap() as f64;
+                let actual = histogram.quantile(share).unwrap() as f64;
                 assert!(
                     (actual / expected - 1.0).abs() <= error,
                     "{share}: {actual} for {expected}"
@@ -218,16 +258,17 @@ mod tests {
     /// By hand: values from 0 to 999 ms in steps of 1 ms; half of them are below 500 ms.
     #[test]
     fn smooth_counts_invert_smooth_quantiles() {
-        let mut distribution = Histogram::new(Resolution::Fine);
-        (0..1000u64).for_each(|v| distribution.record(v * 1_000_000));
-        let quantiles = distribution.smooth_quantiles(&[0.25, 0.5, 0.99]);
+        let histogram = histogram_of(Resolution::Fine, (0..1000).map(|millis| millis * 1_000_000));
+
+        let quantiles = histogram.smooth_quantiles(&[0.25, 0.5, 0.99]);
         for (actual, expected) in quantiles.iter().zip([250e6, 500e6, 990e6]) {
             assert!(
                 (actual / expected - 1.0).abs() < 0.005,
                 "{actual} for {expected}"
             );
         }
-        let counts = distribution.smooth_counts(&quantiles);
+
+        let counts = histogram.smooth_counts(&quantiles);
         for (actual, expected) in counts.iter().zip([250.0, 500.0, 990.0f64]) {
             assert!((actual - expected).abs() < 1e-6, "{actual} for {expected}");
         }
@@ -236,22 +277,18 @@ mod tests {
     /// Also for values beyond the greatest one, and for several in one bucket.
     #[test]
     fn cumulative_counts_of_many_values_are_those_of_each() {
-        let mut distribution = Histogram::new(Resolution::Fine);
-        (0..1000u64).for_each(|v| distribution.record(v * v * 1_000));
+        let histogram = histogram_of(Resolution::Fine, (0..1000).map(|root| root * root * 1_000));
         let values = [0, 1, 511, 512, 5_000, 70_000_000, 70_000_001, 1 << 40];
-        let expected: Vec<u64> = values
-            .iter()
-            .map(|&value| distribution.count_up_to(value))
-            .collect();
-        assert_eq!(distribution.counts_up_to(&values), expected);
+
+        let expected = values.map(|value| histogram.count_up_to(value));
+        assert_eq!(histogram.counts_up_to(&values), expected);
     }
 
     #[test]
     fn the_full_time_range_needs_less_than_1_mib() {
-        let mut distribution = Histogram::new(Resolution::Fine);
-        distribution.record(1);
-        distribution.record(u64::MAX);
-        assert!(distribution.buckets.memory() < 1 << 20);
-        assert_eq!(distribution.quantile(1.0), Some(HIGHEST));
+        let histogram = histogram_of(Resolution::Fine, [1, u64::MAX]);
+
+        assert!(histogram.buckets.memory() < 1 << 20);
+        assert_eq!(histogram.quantile(1.0), Some(HIGHEST));
     }
 }

@@ -1,0 +1,229 @@
+//! The variation between trials, and the confidence intervals that follow from it.
+
+use super::sampling_distributions::{beta_cdf, normal_quantile, student_t};
+use super::{CensoredQuantile, InterimAnalyses};
+use crate::base::math::{hypot, pow};
+
+/// The variation of trials around an estimate. It determines the interval at any confidence.
+#[derive(Clone, PartialEq, Debug, Default)]
+pub struct TrialVariation {
+    /// First-order contribution of each trial to the estimate's error, in trial order. The mean is
+    /// 0, and the variance of the estimate is that of the mean. Empty if the estimate does not
+    /// consist of one value per trial.
+    pub deviations: Vec<f64>,
+    /// Deviations of independent estimates of a control variate's expectation; see
+    /// [`SampledEstimate::with_control`](super::SampledEstimate::with_control).
+    pub control: Vec<f64>,
+    /// How often the trials were analysed before the run ended.
+    pub analyses: InterimAnalyses,
+    /// For shares between 0 and 1: the number of independent chances.
+    pub independent_chances: Option<u64>,
+    /// For quantiles of censored durations: the durations.
+    pub censored: Option<CensoredQuantile>,
+}
+
+/// How far the truth may lie from an estimate.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Margins {
+    pub(super) below: f64,
+    pub(super) above: f64,
+}
+
+impl TrialVariation {
+    /// The standard error of the estimate; `None` if it is unknown, or if all trials gave the same
+    /// value.
+    pub fn standard_error(&self) -> Option<f64> {
+        if self.deviations.len() < 2 {
+            return None;
+        }
+        let error = standard_error(&self.deviations);
+        (error > 0.0).then_some(error)
+    }
+
+    /// The interval around `value`, which is not negative; `None` if the trials do not allow one.
+    pub(super) fn interval(&self, value: f64, confidence: f64) -> Option<(f64, f64)> {
+        let adjusted_confidence = self.analyses.adjust(confidence);
+        if let Some(quantile) = &self.censored {
+            return Some(quantile.interval(adjusted_confidence));
+        }
+
+        let half_width = self.half_width(confidence);
+        if let Some(chances) = self.independent_chances {
+            return share_interval(value, half_width, chances, adjusted_confidence);
+        }
+
+        let half_width = half_width?;
+        Some(((value - half_width).max(0.0), value + half_width))
+    }
+
+    /// Half-width of Student's interval, including the error of the control variate and the
+    /// adjustment for interim analyses; `None` below two trials.
+    pub(super) fn half_width(&self, confidence: f64) -> Option<f64> {
+        let adjusted_confidence = self.analyses.adjust(confidence);
+        let of_trials = half_width_of_mean(&self.deviations, adjusted_confidence)?;
+        let of_control = half_width_of_mean(&self.control, adjusted_confidence).unwrap_or(0.0);
+
+        Some(hypot(of_trials, of_control))
+    }
+
+    /// How far the true share may lie from `value` if all trials show 0 or all show 1. Other
+    /// estimates have no such margins.
+    pub(super) fn zero_event_margins(&self, value: f64, confidence: f64) -> Margins {
+        let mut margins = Margins::default();
+        let Some(chances) = self.independent_chances else {
+            return margins;
+        };
+
+        let adjusted_confidence = self.analyses.adjust(confidence);
+        if value == 0.0 {
+            margins.above = zero_event_bound(chances as f64, adjusted_confidence);
+        } else if value == 1.0 {
+            margins.below = zero_event_bound(chances as f64, adjusted_confidence);
+        }
+        margins
+    }
+}
+
+/// Half-width of Student's interval of a mean over trials, from their deviations; `None` below two
+/// trials.
+pub(super) fn half_width_of_mean(deviations: &[f64], confidence: f64) -> Option<f64> {
+    let t = student_t(deviations.len(), confidence)?;
+    Some(t * standard_error(deviations))
+}
+
+/// The standard error of a mean over at least two trials, from their deviations.
+pub(super) fn standard_error(deviations: &[f64]) -> f64 {
+    let trials = deviations.len() as f64;
+    let sum_of_squares: f64 = deviations
+        .iter()
+        .map(|deviation| deviation * deviation)
+        .sum();
+    let variance = sum_of_squares / (trials - 1.0);
+
+    (variance / trials).sqrt()
+}
+
+/// Student's interval with a correction for rare or nearly certain events.
+///
+/// If Student's interval extends beyond 0 or 1, few events occurred, and their number varies more
+/// than a normal distribution allows. The interval then also contains all shares up to the exact
+/// binomial bound, where the observed number is the share of the chances (Korn and Graubard,
+/// Confidence intervals for proportions with small expected number of positive counts estimated
+/// from survey data, Survey Methodology 24, 1998). At 0 this is the bound for events that never
+/// occurred.
+fn share_interval(
+    share: f64,
+    half_width: Option<f64>,
+    chances: u64,
+    confidence: f64,
+) -> Option<(f64, f64)> {
+    if share == 0.0 {
+        return Some((0.0, zero_event_bound(chances as f64, confidence)));
+    }
+    if share == 1.0 {
+        return Some((1.0 - zero_event_bound(chances as f64, confidence), 1.0));
+    }
+
+    let half_width = half_width?;
+    let mut low = share - half_width;
+    let mut high = share + half_width;
+    let is_rare = low < 0.0;
+    let is_nearly_certain = high > 1.0;
+
+    if is_rare {
+        high = high.max(rare_event_bound(share, chances, confidence));
+    }
+    if is_nearly_certain {
+        low = low.min(1.0 - rare_event_bound(1.0 - share, chances, confidence));
+    }
+    Some((low.max(0.0), high.min(1.0)))
+}
+
+/// The upper bound of the rate of an event that never occurred in independent chances: the p with
+/// (1 − p)^`chances` = 1 − `confidence`.
+pub(super) fn zero_event_bound(chances: f64, confidence: f64) -> f64 {
+    1.0 - pow(1.0 - confidence, 1.0 / chances.max(1.0))
+}
+
+/// The upper bound of the rate of an event that occurred in a share of independent chances.
+fn rare_event_bound(share: f64, chances: u64, confidence: f64) -> f64 {
+    /// With more chances the exact bound is slow, and the approximation is within 0.4 %.
+    const MAX_EXACT_CHANCES: f64 = 10_000.0;
+
+    let chances = chances as f64;
+    if chances > MAX_EXACT_CHANCES {
+        let max_events = poisson_bound(share * chances, confidence);
+        (max_events / chances).min(1.0)
+    } else {
+        binomial_bound(share, chances, confidence)
+    }
+}
+
+/// The upper bound of the mean of a Poisson count, in the approximation of Wilson and Hilferty (The
+/// distribution of chi-square, PNAS 17, 1931): the cube root of a gamma variable is nearly normal.
+fn poisson_bound(events: f64, confidence: f64) -> f64 {
+    let shape = events + 1.0;
+    let z = normal_quantile(confidence);
+    let cube_root = 1.0 - 1.0 / (9.0 * shape) + z / (3.0 * shape.sqrt());
+
+    shape * cube_root * cube_root * cube_root
+}
+
+/// The exact upper bound of a binomial rate (Clopper and Pearson): a quantile of a beta
+/// distribution, found by bisection.
+fn binomial_bound(share: f64, chances: f64, confidence: f64) -> f64 {
+    /// Leaves an error below 10^−15.
+    const BISECTIONS: u32 = 50;
+
+    let events = share * chances;
+    if events >= chances {
+        return 1.0;
+    }
+
+    let mut low = share;
+    let mut high = 1.0;
+    for _ in 0..BISECTIONS {
+        let middle = f64::midpoint(low, high);
+        if beta_cdf(events + 1.0, chances - events, middle) < confidence {
+            low = middle;
+        } else {
+            high = middle;
+        }
+    }
+    high
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// 1 − 0.05^(1/10^6) = 2.9957e-6, the rule of three.
+    #[test]
+    fn events_that_never_occurred_have_an_upper_bound() {
+        assert!((zero_event_bound(1e6, 0.95) - 2.9957e-6).abs() < 1e-10);
+    }
+
+    /// One event in 10 chances: the 95 % upper bound p solves (1 − p)^10 + 10 p (1 − p)^9 = 0.05,
+    /// which gives 0.39416 (any table of Clopper and Pearson's limits).
+    #[test]
+    fn rare_events_have_the_exact_binomial_bound() {
+        let p = rare_event_bound(0.1, 10, 0.95);
+        assert!((p - 0.394_16).abs() < 1e-5, "{p}");
+        assert!(((1.0 - p).powi(10) + 10.0 * p * (1.0 - p).powi(9) - 0.05).abs() < 1e-6);
+    }
+
+    /// One event: 4.7439 is the upper limit of its Poisson count (any table of Garwood's limits).
+    /// For large counts the bound is 1.645 standard deviations, and computing it stays fast.
+    #[test]
+    fn many_chances_use_the_bound_of_a_poisson_count() {
+        let of_one = rare_event_bound(1e-9, 1_000_000_000, 0.95) * 1e9;
+        assert!((of_one / 4.7439 - 1.0).abs() < 0.004, "{of_one}");
+
+        let of_many = rare_event_bound(0.01, 1_000_000_000, 0.95) * 1e9;
+        let expected = 1e7 + 1.645 * 1e7f64.sqrt();
+        assert!((of_many - expected).abs() < 10.0, "{of_many}");
+
+        let of_ten = rare_event_bound(0.001, 10_000, 0.95) * 1e4;
+        assert!((of_ten / 16.96 - 1.0).abs() < 0.003, "{of_ten}");
+    }
+}
