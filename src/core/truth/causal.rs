@@ -1,123 +1,121 @@
-//! The commits of a namespace whose replicas merge writes. Writes have no total order. Each is
-//! identified by the replica that coordinated it and its position among that replica's writes. A
-//! read result includes a prefix of the writes of each replica.
+//! The commits of a namespace whose replicas merge writes.
+//!
+//! Writes have no total order. Each is identified by the replica that coordinated it and its
+//! position among that replica's writes. A read result includes a prefix of the writes of each
+//! replica.
 
-use super::history::{self, Commit, PENDING, UNWRITTEN, Verdict};
+use super::commits::CommitLog;
 use super::updates::KeptUpdates;
+use super::verdict::{Verdict, judge, newest_committed};
+use super::written_keys::WrittenKeys;
 use crate::base::{KeyId, Time};
 
-/// Commit times of all writes so far, by key.
+/// Commit times of all writes so far, by key and coordinating replica.
 pub struct CausalLedger {
     replicas: usize,
-    /// For each key the position of its history, from 1; 0 if the key was never written.
-    history_positions: Vec<u32>,
-    /// For each written key, its writes by coordinating replica.
-    histories: Vec<Box<[ReplicaWrites]>>,
+    /// For each written key, one entry for each replica.
+    histories: WrittenKeys<Box<[ReplicaWrites]>>,
 }
 
 /// The writes of one key that one replica coordinated.
 #[derive(Clone, Debug, Default)]
 struct ReplicaWrites {
-    commits: Vec<Commit>,
-    /// Length of the prefix in which all writes have committed.
-    complete: usize,
-    /// Whether each write is an update.
-    updates: Vec<bool>,
+    log: CommitLog,
+    /// For each write in the log, whether it is an update.
+    is_update: Vec<bool>,
 }
 
 impl CausalLedger {
-    /// Creates a ledger without writes.
+    /// Creates a ledger for these numbers of keys and replicas, without writes.
     pub fn new(keys: usize, replicas: usize) -> CausalLedger {
         CausalLedger {
             replicas,
-            history_positions: vec![0; keys],
-            histories: Vec::new(),
+            histories: WrittenKeys::new(keys),
         }
     }
 
-    /// Registers a write that `replica` coordinates.
+    /// Registers the next write that `replica` coordinates.
     pub fn issue(&mut self, key: KeyId, replica: usize, is_update: bool) {
-        let position = &mut self.history_positions[key];
-        if *position == 0 {
-            self.histories
-                .push(vec![ReplicaWrites::default(); self.replicas].into());
-            *position = self.histories.len() as u32;
-        }
-        let writes = &mut self.histories[*position as usize - 1][replica];
-        writes.commits.push(PENDING);
-        writes.updates.push(is_update);
+        let history = self
+            .histories
+            .get_or_insert_with(key, || vec![ReplicaWrites::default(); self.replicas].into());
+
+        let writes = &mut history[replica];
+        writes.log.push_pending();
+        writes.is_update.push(is_update);
     }
 
-    /// Commits the `number`-th write that a replica coordinated. `now` must not be earlier than
-    /// previous commits.
+    /// Commits the `number`-th write that a replica coordinated, counted from 1. `now` must not be
+    /// earlier than previous commits.
+    ///
+    /// # Panics
+    ///
+    /// If the write was not issued, or has already committed.
     pub fn commit(&mut self, key: KeyId, replica: usize, number: u32, now: Time) {
-        let writes = &mut self.histories[self.history_positions[key] as usize - 1][replica];
-        writes.complete = history::commit(
-            &mut writes.commits,
-            writes.complete,
-            number as usize - 1,
-            now,
-        );
+        let history = self.histories.get_mut(key).expect("the write was issued");
+        history[replica].log.commit(number as usize - 1, now);
     }
 
     /// Judges a read of `key` that begins at `invoked` and returns at `now`. `included` is the
     /// number of writes of each replica in the result. The expected result includes all commits up
     /// to `invoked`.
     pub fn judge(&self, key: KeyId, included: &[u32], invoked: Time, now: Time) -> Verdict {
-        let mut verdict = UNWRITTEN;
-        for (writes, included) in self.writes_by_replica(key).iter().zip(included) {
-            let included = *included as usize;
-            let replica_verdict = history::judge(
-                &writes.commits,
-                &mut writes.commits.len(),
-                included,
-                invoked,
-                now,
-            );
-            verdict.behind += replica_verdict.behind;
-            verdict.first_missed = verdict.first_missed.min(replica_verdict.first_missed);
-            verdict.last_commit = match verdict.last_commit {
-                Time::NEVER => replica_verdict.last_commit,
-                last if replica_verdict.last_commit == Time::NEVER => last,
-                last => last.max(replica_verdict.last_commit),
-            };
-            // Check all included writes: the last one may have committed before earlier ones.
-            verdict.ahead |= included > 0 && writes.commits[included - 1].prefix_max > now;
+        let mut verdict = Verdict::UNWRITTEN;
+        let Some(history) = self.histories.get(key) else {
+            return verdict;
+        };
+
+        for (writes, &included) in history.iter().zip(included) {
+            let of_replica = writes.judge(included as usize, invoked, now);
+            verdict.behind += of_replica.behind;
+            verdict.first_missed = verdict.first_missed.min(of_replica.first_missed);
+            verdict.last_commit = later_commit(verdict.last_commit, of_replica.last_commit);
+            verdict.ahead |= of_replica.ahead;
         }
         verdict
     }
 
-    /// Counts the committed updates included in the final values, and all committed updates.
-    /// `final_writes` returns the included writes of a key.
+    /// Counts the committed updates that the final values include. `final_writes` returns, for a
+    /// key, the number of writes of each replica in its final value.
     pub fn kept(&self, mut final_writes: impl FnMut(KeyId) -> Vec<u32>) -> KeptUpdates {
         let mut kept = KeptUpdates::default();
-        let written = self
-            .history_positions
-            .iter()
-            .enumerate()
-            .filter(|(_, position)| **position > 0);
-        for (key, position) in written {
-            let included = final_writes(KeyId(key as u32));
-            for (replica_writes, included) in
-                self.histories[*position as usize - 1].iter().zip(included)
-            {
-                let writes = (0..).zip(replica_writes.commits.iter().zip(&replica_writes.updates));
-                for (number, _) in writes
-                    .filter(|(_, (commit, is_update))| **is_update && commit.at != Time::NEVER)
-                {
-                    kept.included += u64::from(number < included);
-                    kept.committed += 1;
-                }
+        for (key, history) in self.histories.iter() {
+            for (writes, included) in history.iter().zip(final_writes(key)) {
+                kept.included += writes.committed_updates_among_first(included as usize);
+                kept.committed += writes.committed_updates_among_first(writes.is_update.len());
             }
         }
         kept
     }
+}
 
-    fn writes_by_replica(&self, key: KeyId) -> &[ReplicaWrites] {
-        match self.history_positions[key] {
-            0 => &[],
-            position => &self.histories[position as usize - 1],
+impl ReplicaWrites {
+    /// Judges a read whose result includes the first `included` of these writes.
+    fn judge(&self, included: usize, invoked: Time, now: Time) -> Verdict {
+        let commits = self.log.commits();
+        let newest = newest_committed(commits, invoked, commits.len());
+
+        Verdict {
+            // All included writes count: the last one may have committed before earlier ones.
+            ahead: included > 0 && commits[included - 1].prefix_max > now,
+            ..judge(commits, newest, included, invoked, now)
         }
+    }
+
+    fn committed_updates_among_first(&self, count: usize) -> u64 {
+        let writes = self.log.commits().iter().zip(&self.is_update);
+        writes
+            .take(count)
+            .filter(|&(commit, &is_update)| is_update && !commit.is_pending())
+            .count() as u64
+    }
+}
+
+/// The later of two commit times, where [`Time::NEVER`] means that there is no commit.
+fn later_commit(a: Time, b: Time) -> Time {
+    match (a, b) {
+        (Time::NEVER, only) | (only, Time::NEVER) => only,
+        _ => a.max(b),
     }
 }
 
@@ -144,17 +142,25 @@ mod tests {
         ledger.commit(KEY, 0, 1, at(10));
         ledger.commit(KEY, 1, 1, at(20));
         ledger.commit(KEY, 0, 2, at(30));
-        let judge =
-            |included: [u32; 2], invoked| ledger.judge(KEY, &included, at(invoked), at(invoked));
-        let summary =
-            |verdict: Verdict| (verdict.behind, verdict.first_missed, verdict.last_commit);
-        assert_eq!(summary(judge([1, 0], 35)), (2, at(20), at(30)));
-        assert_eq!(summary(judge([2, 0], 35)), (1, at(20), at(30)));
-        assert_eq!(summary(judge([1, 1], 35)), (1, at(30), at(30)));
-        assert_eq!(summary(judge([2, 1], 35)), (0, Time::NEVER, at(30)));
-        assert_eq!(summary(judge([0, 0], 15)), (1, at(10), at(10)));
-        assert_eq!(judge([0, 0], 5), UNWRITTEN);
-        assert_eq!(ledger.judge(KeyId(1), &[0, 0], at(35), at(35)), UNWRITTEN);
+
+        for (included, invoked, behind, first_missed, last_commit) in [
+            ([1, 0], at(35), 2, at(20), at(30)),
+            ([2, 0], at(35), 1, at(20), at(30)),
+            ([1, 1], at(35), 1, at(30), at(30)),
+            ([2, 1], at(35), 0, Time::NEVER, at(30)),
+            ([0, 0], at(15), 1, at(10), at(10)),
+        ] {
+            let verdict = ledger.judge(KEY, &included, invoked, invoked);
+            assert_eq!(verdict.behind, behind, "{included:?}");
+            assert_eq!(verdict.first_missed, first_missed, "{included:?}");
+            assert_eq!(verdict.last_commit, last_commit, "{included:?}");
+        }
+
+        let before_all_commits = ledger.judge(KEY, &[0, 0], at(5), at(5));
+        assert_eq!(before_all_commits, Verdict::UNWRITTEN);
+        let of_another_key = ledger.judge(KeyId(1), &[0, 0], at(35), at(35));
+        assert_eq!(of_another_key, Verdict::UNWRITTEN);
+
         assert_eq!(ledger.kept(|_| vec![2, 0]).as_fraction(), (1, 2));
     }
 
@@ -166,14 +172,17 @@ mod tests {
         let mut ledger = CausalLedger::new(1, 1);
         ledger.issue(KEY, 0, false);
         ledger.issue(KEY, 0, false);
+
         ledger.commit(KEY, 0, 2, at(10));
         let ahead = ledger.judge(KEY, &[2], at(15), at(15));
         assert!(ahead.ahead && !ahead.is_stale());
         assert_eq!(ledger.judge(KEY, &[0], at(15), at(15)).behind, 1);
+
         ledger.commit(KEY, 0, 1, at(20));
         assert!(!ledger.judge(KEY, &[2], at(20), at(20)).ahead);
         let verdict = ledger.judge(KEY, &[0], at(20), at(20));
-        assert_eq!((verdict.behind, verdict.first_missed), (2, at(10)));
+        assert_eq!(verdict.behind, 2);
+assert_eq!(verdict.first_missed, at(10));
     }
 
     /// Commits at 10, 20, … alternate between three replicas. The verdict of every read matches a
@@ -181,27 +190,28 @@ mod tests {
     #[test]
     fn causal_verdicts_match_a_count_over_all_writes() {
         let mut ledger = CausalLedger::new(1, 3);
-        for write in 0..30 {
-            ledger.issue(KEY, write % 3, true);
-            ledger.commit(
-                KEY,
-                write % 3,
-                write as u32 / 3 + 1,
-                at(10 * (write as u64 + 1)),
-            );
+        let mut writes = Vec::new();
+        for index in 0..30 {
+            let replica = index % 3;
+            let number = index as u32 / 3 + 1;
+            let committed = at(10 * (index as u64 + 1));
+            ledger.issue(KEY, replica, true);
+            ledger.commit(KEY, replica, number, committed);
+            writes.push((replica, number, committed));
         }
+
         for included in [[0, 0, 0], [3, 1, 7], [10, 10, 10], [10, 0, 5], [1, 9, 9]] {
-            for invoked in (0..320).step_by(7) {
-                let missed = (0..30).filter(|write| {
-                    10 * (write + 1) <= invoked
-                        && write / 3 >= u64::from(included[*write as usize % 3])
-                });
-                let verdict = ledger.judge(KEY, &included, at(invoked), at(invoked));
-                assert_eq!(u64::from(verdict.behind), missed.clone().count() as u64);
-                let first = missed
-                    .min()
-                    .map_or(Time::NEVER, |write| at(10 * (write + 1)));
-                assert_eq!(verdict.first_missed, first);
+            for invoked in (0..320).step_by(7).map(at) {
+                let mut missed = Vec::new();
+                for &(replica, number, committed) in &writes {
+                    if committed <= invoked && number > included[replica] {
+                        missed.push(committed);
+                    }
+                }
+
+                let verdict = ledger.judge(KEY, &included, invoked, invoked);
+                assert_eq!(verdict.behind as usize, missed.len());
+                assert_eq!(verdict.first_missed, *missed.first().unwrap_or(&Time::NEVER));
             }
         }
     }

@@ -21,6 +21,7 @@ pub enum AnswerSource {
     Local(Option<Cause>),
 }
 
+// Every read carries its source, so it must stay small.
 const _: () = assert!(size_of::<AnswerSource>() == 1);
 
 crate::named! {
@@ -69,26 +70,36 @@ impl Cause {
     }
 }
 
-/// The cause of a stale read whose first missed commit was at `missed`: the place that held the
-/// value at that time, or the edge cache if a purge has removed the value from the upper cache
-/// since. `source` is how the request was answered where it entered the system. Replicas count as
-/// behind, even if the write is lost.
+/// The cause of a stale read whose first missed commit was at `missed`.
+///
+/// It is the place that held the value at that time, or the edge cache if a purge has removed the
+/// value from the upper cache since. `source` is how the request was answered where it entered the
+/// system. Replicas count as behind, even if the write is lost.
 pub fn cause(source: AnswerSource, snapshot: Snapshot, missed: Time) -> Cause {
     if missed <= snapshot.read_at {
         return Cause::ReplicaBehind;
     }
+
     let was_in_upper_cache = missed <= snapshot.relayed_at && !snapshot.outlives_upper;
-    match source {
-        AnswerSource::Local(Some(earlier)) => earlier,
-        AnswerSource::Local(None) if snapshot.version.is_absent() => Cause::NegativeEntry,
+    let holder = match source {
+        AnswerSource::Local(Some(earlier_cause)) => return earlier_cause,
         AnswerSource::Local(None) => Cause::LocalCache,
-        AnswerSource::StaleIfError if !was_in_upper_cache => Cause::StaleIfError,
-        AnswerSource::Coalesced if !was_in_upper_cache => Cause::Coalesced,
-        _ if was_in_upper_cache && snapshot.past_ttl => Cause::Revalidating,
-        AnswerSource::Revalidating if !was_in_upper_cache => Cause::Revalidating,
-        _ if snapshot.version.is_absent() => Cause::NegativeEntry,
+
+        _ if was_in_upper_cache && snapshot.past_ttl => return Cause::Revalidating,
         _ if was_in_upper_cache => Cause::UpperCache,
+
+        AnswerSource::StaleIfError => return Cause::StaleIfError,
+        AnswerSource::Coalesced => return Cause::Coalesced,
+        AnswerSource::Revalidating => return Cause::Revalidating,
+        // Its own fetch can only be too old if it has joined another one on the way.
         AnswerSource::Fetched => Cause::Coalesced,
-        _ => Cause::EdgeCache,
+        AnswerSource::Hit => Cause::EdgeCache,
+    };
+
+    // A cached "not found" has a cause of its own, whichever cache held it.
+    if snapshot.version.is_absent() {
+        Cause::NegativeEntry
+    } else {
+        holder
     }
 }

@@ -2,106 +2,98 @@
 
 use std::sync::Arc;
 
-use super::history::{self, Commit, Hits, UNWRITTEN, Verdict};
+use super::commits::Commit;
 use super::ledger::Ledger;
+use super::verdict::{Hits, Verdict, judge, newest_committed};
 use crate::base::{KeyId, KeySet, Time, Version};
 
-/// Commit times of all versions of all keys.
+/// Commit times of all versions of all keys, in one list that threads can share.
 #[derive(Debug)]
 pub struct CommitHistory {
     written: Arc<KeySet>,
-    /// Start of the commits of each written key, followed by the end of the last ones.
+    /// For each written key, where its commits start; then the length of `commits`.
     starts: Vec<u32>,
+    /// By key, and within a key by version.
     commits: Vec<Commit>,
+}
+
+impl From<&Ledger> for CommitHistory {
+    fn from(ledger: &Ledger) -> CommitHistory {
+        let written = KeySet::new(ledger.key_count(), |key| !ledger.commits(key).is_empty());
+
+        let mut starts = vec![0];
+        let mut commits = Vec::new();
+        for key in (0..ledger.key_count()).map(KeyId::from_position) {
+            let of_key = ledger.commits(key);
+            if !of_key.is_empty() {
+                commits.extend_from_slice(of_key);
+                starts.push(commits.len() as u32);
+            }
+        }
+
+        CommitHistory {
+            written: Arc::new(written),
+            starts,
+            commits,
+        }
+    }
+}
+
+impl CommitHistory {
+    /// The keys with at least one write, committed or not.
+    pub fn written(&self) -> Arc<KeySet> {
+        Arc::clone(&self.written)
+    }
 }
 
 /// Judges reads by a commit history. Fastest if reads are judged roughly in order of time.
 #[derive(Clone, Debug)]
 pub struct CommitReader {
-    commit_history: Arc<CommitHistory>,
-    /// One range per written key, and one that marks the end.
-    key_ranges: Vec<KeyRange>,
+    history: Arc<CommitHistory>,
+    /// One for each written key, and one whose `start` marks the end of the last key's commits.
+    cursors: Vec<KeyCursor>,
 }
 
-/// The commits of one key.
+/// A reader's position in the commits of one key.
 #[derive(Clone, Copy, Debug)]
-struct KeyRange {
+struct KeyCursor {
+    /// Where the commits of the key start. A copy, so that one memory access loads both fields.
     start: u32,
-    /// Number of commits before the read that was judged last; the next search starts here.
-    search_hint: u32,
-}
-
-impl From<&Ledger> for CommitHistory {
-    fn from(ledger: &Ledger) -> CommitHistory {
-        let written = KeySet::new(ledger.keys(), |key| !ledger.commits(key).is_empty());
-        let (starts, commits) = (vec![0], Vec::new());
-        let mut commit_history = CommitHistory {
-            written: Arc::new(written),
-            starts,
-            commits,
-        };
-        for key in 0..ledger.keys() as u32 {
-            let commits = ledger.commits(KeyId(key));
-            if !commits.is_empty() {
-                commit_history.commits.extend(commits);
-                commit_history
-                    .starts
-                    .push(commit_history.commits.len() as u32);
-            }
-        }
-        commit_history
-    }
-}
-
-impl CommitHistory {
-    /// The written keys.
-    pub fn written(&self) -> Arc<KeySet> {
-        self.written.clone()
-    }
+    /// The number of versions up to the newest one that had committed at the last read. The next
+    /// search starts here.
+    newest: u32,
 }
 
 impl CommitReader {
     /// Starts at the beginning of the history.
-    pub fn new(commit_history: Arc<CommitHistory>) -> CommitReader {
-        let key_ranges = commit_history
+    pub fn new(history: Arc<CommitHistory>) -> CommitReader {
+        let cursors = history
             .starts
             .iter()
-            .map(|&start| KeyRange {
-                start,
-                search_hint: 0,
-            })
+            .map(|&start| KeyCursor { start, newest: 0 })
             .collect();
-        CommitReader {
-            commit_history,
-            key_ranges,
-        }
+        CommitReader { history, cursors }
     }
 
-    /// Resets the search positions to the beginning.
+    /// Returns to the beginning of the history. This changes no verdict, only their speed.
     pub fn restart(&mut self) {
-        self.key_ranges
-            .iter_mut()
-            .for_each(|range| range.search_hint = 0);
+        for cursor in &mut self.cursors {
+            cursor.newest = 0;
+        }
     }
 
     /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`.
     #[inline]
     pub fn judge(&mut self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
-        let Some(rank) = self.commit_history.written.rank(key) else {
-            return UNWRITTEN;
+        let Some(index) = self.history.written.rank(key) else {
+            return Verdict::UNWRITTEN;
         };
-        let KeyRange { start, search_hint } = self.key_ranges[rank];
-        let commits =
-            &self.commit_history.commits[start as usize..self.key_ranges[rank + 1].start as usize];
-        let mut search_hint = search_hint as usize;
-        let verdict = history::judge(
-            commits,
-            &mut search_hint,
-            version.number() as usize,
-            invoked,
-            now,
-        );
-        self.key_ranges[rank].search_hint = search_hint as u32;
+
+        let commits = self.commits(index);
+        let newest = newest_committed(commits, invoked, self.cursors[index].newest as usize);
+        let verdict = judge(commits, newest, version.number() as usize, invoked, now);
+
+        self.cursors[index].newest = newest as u32;
         verdict
     }
 
@@ -109,29 +101,31 @@ impl CommitReader {
     /// immediately.
     #[inline]
     pub fn hits(&self, key: KeyId, version: Version, from: Time) -> Hits<'_> {
-        let Some(rank) = self.commit_history.written.rank(key) else {
+        let Some(index) = self.history.written.rank(key) else {
             return Hits::new(&[], 0, 0, from);
         };
-        let KeyRange { start, search_hint } = self.key_ranges[rank];
-        let commits =
-            &self.commit_history.commits[start as usize..self.key_ranges[rank + 1].start as usize];
-        Hits::new(
-            commits,
-            search_hint as usize,
-            version.number() as usize,
-            from,
-        )
+
+        let guess = self.cursors[index].newest as usize;
+        Hits::new(self.commits(index), guess, version.number() as usize, from)
     }
 
-    /// Prefetches the data for judging a key. No branch depends on the loaded value, so the
-    /// processor can load the data of many keys in parallel.
+    /// Loads the data for judging a key into the processor's cache, and returns an arbitrary part
+    /// of it. No branch depends on the loaded value, so the processor can load the data of many
+    /// keys in parallel.
     pub fn prefetch(&self, key: KeyId) -> u64 {
-        let KeyRange { start, search_hint } =
-            self.key_ranges[self.commit_history.written.rank_or_zero(key)];
-        let commits = &self.commit_history.commits;
-        let at = (start + search_hint) as usize;
-        commits
-            .get(at.min(commits.len().wrapping_sub(1)))
-            .map_or(0, Commit::prefetch)
+        let cursor = self.cursors[self.history.written.rank_or_zero(key)];
+        let commits = &self.history.commits;
+
+        let next = (cursor.start + cursor.newest) as usize;
+        let last = commits.len().saturating_sub(1);
+        commits.get(next.min(last)).map_or(0, |commit| commit.at.ordinal())
+    }
+
+    /// The commits of the key with this index among the written keys.
+    #[inline]
+    fn commits(&self, index: usize) -> &[Commit] {
+        let start = self.cursors[index].start as usize;
+        let end = self.cursors[index + 1].start as usize;
+        &self.history.commits[start..end]
     }
 }

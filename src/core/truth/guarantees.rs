@@ -1,7 +1,8 @@
 //! Session guarantees, and which of them an operation violated.
 
 crate::named! {
-    /// A session guarantee.
+    /// A session guarantee (D. Terry et al., Session guarantees for weakly consistent replicated
+    /// data, PDIS 1994).
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
     pub enum Guarantee {
         /// Reads return the client's own writes or newer versions.
@@ -15,27 +16,33 @@ crate::named! {
     }
 }
 
-/// The guarantees that one operation violated.
+impl Guarantee {
+    const fn bit(self) -> u8 {
+        1 << (self as u8)
+    }
+}
+
+/// The set of guarantees that one operation violated; empty by default.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ViolatedGuarantees(u8);
 
 impl ViolatedGuarantees {
     pub(super) fn add(&mut self, guarantee: Guarantee) {
-        self.0 |= 1 << guarantee as u8;
+        self.0 |= guarantee.bit();
     }
 
     /// Whether this guarantee was violated.
     pub fn contains(self, guarantee: Guarantee) -> bool {
-        self.0 >> guarantee as u8 & 1 == 1
+        self.0 & guarantee.bit() != 0
     }
 }
 
 impl FromIterator<Guarantee> for ViolatedGuarantees {
     fn from_iter<I: IntoIterator<Item = Guarantee>>(guarantees: I) -> ViolatedGuarantees {
         let mut violated = ViolatedGuarantees::default();
-        guarantees
-            .into_iter()
-            .for_each(|guarantee| violated.add(guarantee));
+        for guarantee in guarantees {
+            violated.add(guarantee);
+        }
         violated
     }
 }

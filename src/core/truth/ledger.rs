@@ -1,175 +1,160 @@
 //! The commits of a namespace during the simulation.
 
-use super::history::{self, Commit, PENDING, UNWRITTEN, Verdict};
+use super::commits::{Commit, CommitLog};
+use super::verdict::{Verdict, judge, newest_committed};
+use super::written_keys::WrittenKeys;
 use crate::base::{KeyId, Time, Version};
 
 /// Commit times of all versions of all keys so far.
+///
+/// A write is first *issued* its version, and *commits* later, or never.
 pub struct Ledger {
-    /// For each key the position of its history, from 1; 0 if the key was never written.
-    history_positions: Vec<u32>,
-    histories: Vec<KeyHistory>,
-}
-
-/// The writes of one key.
-#[derive(Debug, Default)]
-struct KeyHistory {
-    /// Version numbers if these are timestamps; empty if they are 1, 2, 3, ….
-    stamps: Vec<u32>,
-    commits: Vec<Commit>,
-    /// Length of the prefix in which all versions have committed.
-    complete: usize,
-    /// Number of versions up to the newest committed one.
-    newest: usize,
-    /// Commit time of the newest committed version.
-    last_commit: Time,
-}
-
-impl KeyHistory {
-    /// The number of versions up to `version`.
-    fn count_up_to(&self, version: Version) -> usize {
-        if self.stamps.is_empty() {
-            version.number() as usize
-        } else {
-            self.stamps
-                .partition_point(|&stamp| stamp <= version.number())
-        }
-    }
-
-    /// Inserts a version with this timestamp, or the next free one. Returns the timestamp used.
-    fn insert(&mut self, stamp: u32) -> u32 {
-        let mut index = self.stamps.partition_point(|&other| other < stamp);
-        let mut stamp = stamp;
-        while self.stamps.get(index) == Some(&stamp) {
-            (index, stamp) = (index + 1, stamp + 1);
-        }
-        let suffix_min = self
-            .commits
-            .get(index)
-            .map_or(Time::NEVER, |next| next.suffix_min);
-        self.stamps.insert(index, stamp);
-        self.commits.insert(
-            index,
-            Commit {
-                suffix_min,
-                ..PENDING
-            },
-        );
-        self.commits[index..]
-            .iter_mut()
-            .for_each(|commit| commit.prefix_max = Time::NEVER);
-        self.complete = self.complete.min(index);
-        self.newest += usize::from(index < self.newest);
-        stamp
-    }
-
-    /// Fast path: most reads return the newest committed version.
-    fn judge(&self, version: Version, invoked: Time, now: Time) -> Verdict {
-        let version = self.count_up_to(version);
-        if version == self.newest && version > 0 && self.last_commit <= invoked {
-            return Verdict {
-                last_commit: self.last_commit,
-                ..UNWRITTEN
-            };
-        }
-        history::judge(&self.commits, &mut { self.newest }, version, invoked, now)
-    }
+    histories: WrittenKeys<KeyHistory>,
 }
 
 impl Ledger {
-    /// Creates a ledger without writes.
+    /// Creates a ledger for this number of keys, without writes.
     pub fn new(keys: usize) -> Ledger {
         Ledger {
-            history_positions: vec![0; keys],
-            histories: Vec::new(),
+            histories: WrittenKeys::new(keys),
         }
     }
 
-    /// Issues the next version of a key to a new write.
+    /// Issues the next version of a key to a new write. `absent` marks a delete.
     pub fn issue(&mut self, key: KeyId, absent: bool) -> Version {
-        let commits = &mut self.history(key).commits;
-        commits.push(PENDING);
-        Version::new(commits.len() as u32, absent)
+        let history = self.histories.get_or_insert_with(key, KeyHistory::default);
+        history.log.push_pending();
+
+        Version::new(history.log.commits().len() as u32, absent)
     }
 
     /// Issues a version ordered by timestamp. Among equal timestamps, the first one issued comes
-    /// first.
+    /// first. A key gets all its versions from either this method or [`Ledger::issue`].
     pub fn issue_stamped(&mut self, key: KeyId, stamp: u32, absent: bool) -> Version {
-        Version::new(self.history(key).insert(stamp), absent)
+        let history = self.histories.get_or_insert_with(key, KeyHistory::default);
+        Version::new(history.insert_stamped(stamp), absent)
+    }
+
+    /// Commits a version. `now` must not be earlier than previous commits.
+    ///
+    /// # Panics
+    ///
+    /// If the version was not issued, or has already committed.
+    pub fn commit(&mut self, key: KeyId, version: Version, now: Time) {
+        let history = self.histories.get_mut(key).expect("the version was issued");
+        let rank = history.rank(version);
+        history.log.commit(rank - 1, now);
+
+        if rank > history.newest {
+            history.newest = rank;
+            history.last_commit = now;
+        }
     }
 
     /// Whether a version has committed. The initial version always has.
     #[inline]
     pub fn has_committed(&self, key: KeyId, version: Version) -> bool {
-        let Some(history) = self.written(key) else {
+        let Some(history) = self.histories.get(key) else {
             return true;
         };
-        match history.count_up_to(version) {
-            0 => true,
-            count => count == history.newest || history.commits[count - 1].at != Time::NEVER,
-        }
+
+        // The usual case, the newest version, is decided without loading its commit.
+        let rank = history.rank(version);
+        rank == 0 || rank == history.newest || !history.log.commits()[rank - 1].is_pending()
     }
 
     /// Whether a later version than `version` has already committed.
     pub fn is_outranked(&self, key: KeyId, version: Version) -> bool {
-        self.written(key)
-            .is_some_and(|history| history.newest > history.count_up_to(version))
+        self.histories
+            .get(key)
+            .is_some_and(|history| history.newest > history.rank(version))
     }
 
-    fn history(&mut self, key: KeyId) -> &mut KeyHistory {
-        let position = &mut self.history_positions[key];
-        if *position == 0 {
-            self.histories.push(KeyHistory::default());
-            *position = self.histories.len() as u32;
-        }
-        &mut self.histories[*position as usize - 1]
-    }
-
-    /// `None` if the key has not been written.
-    #[inline]
-    fn written(&self, key: KeyId) -> Option<&KeyHistory> {
-        let position = self.history_positions[key].checked_sub(1)?;
-        Some(&self.histories[position as usize])
-    }
-
-    /// Commits an issued version. `now` must not be earlier than previous commits.
-    pub fn commit(&mut self, key: KeyId, version: Version, now: Time) {
-        let position = self.history_positions[key] as usize;
-        let history = &mut self.histories[position - 1];
-        let index = history.count_up_to(version) - 1;
-        history.complete = history::commit(&mut history.commits, history.complete, index, now);
-        if index >= history.newest {
-            (history.newest, history.last_commit) = (index + 1, now);
-        }
-    }
-
-    /// The number of versions after the first and up to the second one that committed at `since` or
-    /// later.
+    /// The number of versions later than `after`, up to and including `up_to`, that committed at
+    /// `since` or later.
     pub fn count_commits(&self, key: KeyId, after: Version, up_to: Version, since: Time) -> u64 {
-        let Some(history) = self.written(key) else {
+        let Some(history) = self.histories.get(key) else {
             return 0;
         };
-        let versions = &history.commits[history.count_up_to(after)..history.count_up_to(up_to)];
-        versions
+
+        history.log.commits()[history.rank(after)..history.rank(up_to)]
             .iter()
-            .filter(|commit| commit.at >= since && commit.at != Time::NEVER)
+            .filter(|commit| !commit.is_pending() && commit.at >= since)
             .count() as u64
     }
 
-    /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`, which must
-    /// not be later than the latest commit.
+    /// Judges a read of `key` that begins at `invoked` and returns `version` at `now`. The ledger
+    /// must know all commits up to `now`.
     pub fn judge(&self, key: KeyId, version: Version, invoked: Time, now: Time) -> Verdict {
-        self.written(key)
-            .map_or(UNWRITTEN, |history| history.judge(version, invoked, now))
+        let Some(history) = self.histories.get(key) else {
+            return Verdict::UNWRITTEN;
+        };
+        let returned = history.rank(version);
+
+        // Fast path: most reads return the newest committed version.
+        if returned == history.newest && returned > 0 && history.last_commit <= invoked {
+            return Verdict {
+                last_commit: history.last_commit,
+                ..Verdict::UNWRITTEN
+            };
+        }
+
+        let commits = history.log.commits();
+        let newest = newest_committed(commits, invoked, history.newest);
+        judge(commits, newest, returned, invoked, now)
     }
 
     /// The commits of a key in the order of versions; empty if it was never written.
     pub(super) fn commits(&self, key: KeyId) -> &[Commit] {
-        self.written(key).map_or(&[], |history| &history.commits)
+        match self.histories.get(key) {
+            Some(history) => history.log.commits(),
+            None => &[],
+        }
     }
 
-    /// The number of keys.
-    pub(super) fn keys(&self) -> usize {
-        self.history_positions.len()
+    /// The number of all keys, written or not.
+    pub(super) fn key_count(&self) -> usize {
+        self.histories.key_count()
+    }
+}
+
+/// The writes of one key.
+#[derive(Debug, Default)]
+struct KeyHistory {
+    /// The ascending version numbers if these are timestamps; empty if they are 1, 2, 3, ….
+    stamps: Vec<u32>,
+    log: CommitLog,
+    /// The rank of the newest committed version.
+    newest: usize,
+    /// When that version committed. A copy, so that judging a fresh read does not load the log.
+    last_commit: Time,
+}
+
+impl KeyHistory {
+    /// The number of versions up to and including `version`.
+    fn rank(&self, version: Version) -> usize {
+        let number = version.number();
+        if self.stamps.is_empty() {
+            number as usize
+        } else {
+            self.stamps.partition_point(|&stamp| stamp <= number)
+        }
+    }
+
+    /// Inserts a version with this timestamp, or the next free one. Returns the timestamp used.
+    fn insert_stamped(&mut self, mut stamp: u32) -> u32 {
+        let mut index = self.stamps.partition_point(|&other| other < stamp);
+        while self.stamps.get(index) == Some(&stamp) {
+            index += 1;
+            stamp += 1;
+        }
+
+        self.stamps.insert(index, stamp);
+        self.log.insert_pending(index);
+        if index < self.newest {
+            self.newest += 1;
+        }
+        stamp
     }
 }
 
@@ -193,14 +178,20 @@ mod tests {
         let last = ledger.issue_stamped(KEY, 30, false);
         ledger.commit(KEY, first, at(5));
         ledger.commit(KEY, last, at(6));
+
         let between = ledger.issue_stamped(KEY, 20, false);
-        assert!(ledger.is_outranked(KEY, between) && !ledger.is_outranked(KEY, last));
+        assert!(ledger.is_outranked(KEY, between));
+assert!(!ledger.is_outranked(KEY, last));
         assert_eq!(ledger.judge(KEY, first, at(6), at(6)).behind, 1);
+
         ledger.commit(KEY, between, at(7));
         let verdict = ledger.judge(KEY, first, at(7), at(7));
-        assert_eq!((verdict.behind, verdict.first_missed), (2, at(6)));
+        assert_eq!(verdict.behind, 2);
+assert_eq!(verdict.first_missed, at(6));
         assert_eq!(ledger.judge(KEY, between, at(7), at(7)).behind, 1);
         assert_eq!(ledger.judge(KEY, last, at(7), at(7)).behind, 0);
+
+// The timestamp is taken, so the next one is used.
         assert_eq!(ledger.issue_stamped(KEY, 20, false).number(), 21);
     }
 
@@ -208,6 +199,7 @@ mod tests {
     fn a_read_of_a_pending_version_is_ahead_and_fresh() {
         let mut ledger = Ledger::new(1);
         let pending = ledger.issue(KEY, false);
+
         let verdict = ledger.judge(KEY, pending, at(5), at(5));
         assert!(verdict.ahead && !verdict.is_stale());
     }

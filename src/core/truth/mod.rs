@@ -1,19 +1,25 @@
 //! The ground truth: actual commits, and the verdict on each read.
+//!
+//! While a trial runs, a [`Ledger`] records the commits of a namespace, or a [`CausalLedger`] if its
+//! replicas merge writes. If all writes are simulated before the reads, the ledger becomes a
+//! [`CommitHistory`]. Each of them gives a read its [`Verdict`], and [`cause`] explains a stale one.
 
 mod causal;
 mod cause;
 mod commit_history;
+mod commits;
 mod guarantees;
-mod history;
 mod ledger;
 mod sessions;
 mod updates;
+mod verdict;
+mod written_keys;
 
 pub use causal::CausalLedger;
 pub use cause::{AnswerSource, Cause, cause};
 pub use commit_history::{CommitHistory, CommitReader};
 pub use guarantees::{Guarantee, ViolatedGuarantees};
-pub use history::{Hits, Verdict};
 pub use ledger::Ledger;
 pub use sessions::{ClientId, SessionOp, Violations, find_violations, find_violations_within};
 pub use updates::{KeptUpdates, UpdateConflict, Updates};
+pub use verdict::{Hits, Verdict};

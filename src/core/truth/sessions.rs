@@ -27,9 +27,9 @@ use crate::base::{KeyId, LocationIx, PopulationIx, Time};
 /// operation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 pub struct ClientId {
-    /// Its population.
+    /// The population to which the client belongs.
     pub population: PopulationIx,
-    /// Its home location.
+    /// The location where it lives, even while it travels.
     pub home: LocationIx,
     /// Its number within that population and location.
     pub number: u32,
@@ -38,7 +38,7 @@ pub struct ClientId {
 /// A completed read or write, as seen by its client.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SessionOp {
-    /// The client.
+    /// The operations of one client form its session.
     pub client: ClientId,
     /// Whether it is a write.
     pub writes: bool,
@@ -47,9 +47,9 @@ pub struct SessionOp {
     /// Rank of the version that it returned or wrote, in the key's order of writes; 0 is the
     /// initial value.
     pub rank: u32,
-    /// Start time.
+    /// When the client sent the request.
     pub begun: Time,
-    /// Completion time.
+    /// When the client received the answer.
     pub ended: Time,
 }
 
@@ -62,320 +62,385 @@ pub struct Violations {
     pub is_complete: bool,
 }
 
-/// The guarantees that each step of a history violated, in the order of the history.
-pub fn find_violations(steps: &[SessionOp]) -> Vec<ViolatedGuarantees> {
-    find_violations_within(steps, usize::MAX).violated
+/// The guarantees that each operation of a history violated, in the order of the history.
+pub fn find_violations(history: &[SessionOp]) -> Vec<ViolatedGuarantees> {
+    find_violations_within(history, usize::MAX).violated
 }
 
-/// Like [`find_violations`], but stops comparing reads with the steps of other clients after about
-/// `limit` comparisons, whose number can be quadratic. Also returns whether the result is complete.
-pub fn find_violations_within(steps: &[SessionOp], mut limit: usize) -> Violations {
-    let mut violations = vec![ViolatedGuarantees::default(); steps.len()];
-    let (all, keys) = numbered(steps);
-    // Only a step behind others can violate a guarantee.
-    let mut histories = vec![KeyAccesses::default(); keys];
-    all.iter()
-        .for_each(|step| histories[step.key as usize].is_missed |= step.is_behind);
-    if !histories.iter().any(|key| key.is_missed) {
-        return Violations {
-            violated: violations,
-            is_complete: true,
-        };
-    }
-    let sessions = sessions(steps, all);
-    let mut writers = FxHashMap::default();
-    for (session, own) in (0..).zip(&sessions) {
-        check_own_steps(session, own, &mut histories, &mut violations);
-        let writes = (0..).zip(own).filter(|(_, step)| step.writes);
-        writers.extend(writes.map(|(at, step)| ((step.key, step.rank), Write { session, at })));
-    }
-    histories.iter_mut().for_each(|key| sort(&mut key.accesses));
-    let (mut seen, mut in_progress) = (SeenWrites::new(sessions.len()), InProgress::new());
-    for (session, own) in (0..).zip(&sessions) {
-        in_progress.clear();
-        seen.clear();
-        for (position, read) in own.iter().enumerate().filter(|(_, step)| !step.writes) {
-            while let Some(earlier) = pop_completed(&mut in_progress, read.begun) {
-                let write = writers.get(&(own[earlier].key, own[earlier].rank));
-                write
-                    .into_iter()
-                    .filter(|write| write.session != session)
-                    .for_each(|&write| seen.add(write));
-            }
-            in_progress.push(Reverse((read.ended, position)));
-            if read.is_behind && !seen.sessions.is_empty() {
-                let accesses = &histories[read.key as usize].accesses;
-                let compared =
-                    check_seen_writes(read, accesses, &seen, &mut violations[read.index as usize]);
-                let Some(rest) = limit.checked_sub(compared) else {
-                    return Violations {
-                        violated: violations,
-                        is_complete: false,
-                    };
-                };
-                limit = rest;
-            }
-        }
-    }
-    Violations {
-        violated: violations,
+/// Like [`find_violations`], but stops comparing reads with the operations of other clients after
+/// about `max_comparisons`. Their number can be quadratic.
+pub fn find_violations_within(history: &[SessionOp], max_comparisons: usize) -> Violations {
+    let mut result = Violations {
+        violated: vec![ViolatedGuarantees::default(); history.len()],
         is_complete: true,
+    };
+
+    let (mut operations, key_count) = compact(history);
+    let mut keys = vec![KeyRecord::default(); key_count];
+    mark_operations_behind(&mut operations, &mut keys);
+    if !keys.iter().any(|key| key.has_operation_behind) {
+        return result;
     }
+
+    let sessions = group_by_session(history, operations);
+    for (session, operations) in (0..).zip(&sessions) {
+        check_within_session(session, operations, &mut keys, &mut result.violated);
+    }
+
+    for key in &mut keys {
+        key.prepare_for_search();
+    }
+    check_across_sessions(&sessions, &keys, max_comparisons, &mut result);
+    result
 }
 
-/// A [`SessionOp`] without its client.
+/// A [`SessionOp`] in the form that the checks need.
 #[derive(Clone, Copy, Debug)]
-struct Step {
+struct CompactOp {
     begun: Time,
     ended: Time,
     /// Its index in the history.
     index: u32,
-    /// Keys are numbered without gaps.
+    /// Keys are numbered without gaps, so that they can index a list.
     key: u32,
     rank: u32,
-    writes: bool,
-    /// Whether a step with a higher rank of the key began earlier or at the same time.
+    is_write: bool,
+    /// Whether an operation with a higher rank of the key began earlier or at the same time. Only
+    /// then can this one violate a guarantee.
     is_behind: bool,
 }
 
-/// The steps in order of their start, and the number of their keys.
-fn numbered(steps: &[SessionOp]) -> (Vec<Step>, usize) {
-    let mut keys = FxHashMap::default();
-    let step = |(
-        index,
-        &SessionOp {
-            writes,
-            key,
-            rank,
-            begun,
-            ended,
-            ..
-        },
-    )| {
-        let next = keys.len() as u32;
-        Step {
-            begun,
-            ended,
+/// The operations in order of their start, and the number of their keys.
+fn compact(history: &[SessionOp]) -> (Vec<CompactOp>, usize) {
+    let mut key_numbers = FxHashMap::default();
+    let mut operations = Vec::with_capacity(history.len());
+    for (index, operation) in (0..).zip(history) {
+        let next_number = key_numbers.len() as u32;
+        operations.push(CompactOp {
+            begun: operation.begun,
+            ended: operation.ended,
             index,
-            key: *keys.entry(key).or_insert(next),
-            rank,
-            writes,
+            key: *key_numbers.entry(operation.key).or_insert(next_number),
+            rank: operation.rank,
+            is_write: operation.writes,
             is_behind: false,
-        }
-    };
-    let mut all: Vec<Step> = (0..).zip(steps).map(step).collect();
-    all.sort_by_key(|step| (step.begun, step.ended));
-    let mut newest = vec![0; keys.len()];
-    for simultaneous in all.chunk_by_mut(|a, b| a.begun == b.begun) {
-        simultaneous
-            .iter()
-            .for_each(|it| newest[it.key as usize] = it.rank.max(newest[it.key as usize]));
-        simultaneous
-            .iter_mut()
-            .for_each(|it| it.is_behind = it.rank < newest[it.key as usize]);
+        });
     }
-    (all, keys.len())
+
+    operations.sort_by_key(|operation| (operation.begun, operation.ended));
+    (operations, key_numbers.len())
 }
 
-/// Each client's steps in order. Omits clients with a single step: they cannot violate a guarantee
-/// or cause a violation.
-fn sessions(steps: &[SessionOp], all: Vec<Step>) -> Vec<Vec<Step>> {
-    let mut sessions: Vec<Vec<Step>> = Vec::new();
-    let mut numbers = FxHashMap::default();
-    for step in all {
-        let number = *numbers
-            .entry(steps[step.index as usize].client)
-            .or_insert(sessions.len());
-        match sessions.get_mut(number) {
-            Some(own) => own.push(step),
-            None => sessions.push(vec![step]),
+/// Marks the operations that are behind others, and their keys. `operations` must be in order of
+/// their start.
+fn mark_operations_behind(operations: &mut [CompactOp], keys: &mut [KeyRecord]) {
+    let mut highest_ranks = vec![0; keys.len()];
+
+    for simultaneous in operations.chunk_by_mut(|a, b| a.begun == b.begun) {
+        for operation in simultaneous.iter() {
+            let highest = &mut highest_ranks[operation.key as usize];
+            *highest = operation.rank.max(*highest);
+        }
+
+        for operation in simultaneous {
+            let key = operation.key as usize;
+            if operation.rank < highest_ranks[key] {
+                operation.is_behind = true;
+                keys[key].has_operation_behind = true;
+            }
         }
     }
-    sessions.retain(|own| own.len() > 1);
+}
+
+/// Each client's operations in order. Omits clients with a single operation: they cannot violate a
+/// guarantee or cause a violation.
+fn group_by_session(history: &[SessionOp], operations: Vec<CompactOp>) -> Vec<Vec<CompactOp>> {
+    let mut sessions: Vec<Vec<CompactOp>> = Vec::new();
+    let mut session_of_client = FxHashMap::default();
+    for operation in operations {
+        let client = history[operation.index as usize].client;
+        let session = *session_of_client.entry(client).or_insert(sessions.len());
+        match sessions.get_mut(session) {
+            Some(earlier) => earlier.push(operation),
+            None => sessions.push(vec![operation]),
+        }
+    }
+
+    sessions.retain(|operations| operations.len() > 1);
     sessions
 }
 
-/// A write: its session and its position in that session.
-#[derive(Clone, Copy, Debug)]
-struct Write {
-    session: u32,
-    at: u32,
+/// What the sessions have done with one key.
+#[derive(Clone, Debug, Default)]
+struct KeyRecord {
+    /// Whether any operation on the key is behind others. If not, the other fields stay empty.
+    has_operation_behind: bool,
+    /// The highest rank that the session being checked has read so far.
+    highest_read: u32,
+    /// The highest rank that the session being checked has written so far.
+    highest_written: u32,
+    /// Of all sessions. In order of `ended` after [`KeyRecord::prepare_for_search`].
+    dependencies: Vec<Dependency>,
 }
 
-/// Steps in progress, the earliest completion first.
-type InProgress = BinaryHeap<Reverse<(Time, usize)>>;
-
-/// Removes the next step that has completed at `now`.
-fn pop_completed(in_progress: &mut InProgress, now: Time) -> Option<usize> {
-    let Reverse((ended, _)) = in_progress.peek()?;
-    if *ended > now {
-        return None;
-    }
-    in_progress.pop().map(|Reverse((_, index))| index)
-}
-
-/// A completed step that raised the highest rank that its session had read or written of the key.
+/// A completed operation that raised the highest rank that its session had read or written of a
+/// key. A client that sees a later write of that session must not read a lower rank.
 #[derive(Clone, Copy, Debug)]
-struct Access {
+struct Dependency {
     ended: Time,
     session: u32,
-    /// The session's first step that began afterwards.
-    before: u32,
+    /// The position of the session's first operation that began after `ended`.
+    first_dependent: u32,
     rank: u32,
-    /// The highest rank of the key in any session until `ended`.
-    newest: u32,
-    /// What a read violates if it misses this version although it has seen a later write of the
-    /// session.
+    /// The highest rank among the key's dependencies up to this one. It ascends, which allows a
+    /// binary search.
+    highest_so_far: u32,
+    /// What a read of a lower rank violates.
     guarantee: Guarantee,
 }
 
-/// What all sessions have done with a key.
-#[derive(Clone, Debug, Default)]
-struct KeyAccesses {
-    /// Whether any step is behind others. If not, the rest stays empty.
-    is_missed: bool,
-    /// In order of `ended`, after [`sort`].
-    accesses: Vec<Access>,
-    /// The highest ranks that the current session has read and written.
-    highest: [u32; 2],
-}
+impl KeyRecord {
+    /// Records a completed operation of the session being checked. It precedes the operations from
+    /// the position `first_dependent` on.
+    fn record(&mut self, completed: &CompactOp, session: u32, first_dependent: u32) {
+        let (highest, guarantee) = if completed.is_write {
+            (&mut self.highest_written, Guarantee::MonotonicWrites)
+        } else {
+            (&mut self.highest_read, Guarantee::WritesFollowReads)
+        };
+        if completed.rank <= *highest {
+            return;
+        }
 
-fn sort(accesses: &mut [Access]) {
-    accesses.sort_unstable_by_key(|access| access.ended);
-    let mut newest = 0;
-    for access in accesses {
-        newest = access.rank.max(newest);
-        access.newest = newest;
+        *highest = completed.rank;
+        self.dependencies.push(Dependency {
+            ended: completed.ended,
+            session,
+            first_dependent,
+            rank: completed.rank,
+            highest_so_far: 0,
+            guarantee,
+        });
     }
-}
 
-/// Finds violations with regard to the client's own steps, and records these steps as accesses of
-/// their keys.
-fn check_own_steps(
-    session: u32,
-    own: &[Step],
-    keys: &mut [KeyAccesses],
-    violations: &mut [ViolatedGuarantees],
-) {
-    let mut in_progress = InProgress::new();
-    for (position, step) in own.iter().enumerate() {
-        while let Some(earlier) = pop_completed(&mut in_progress, step.begun) {
-            let Step {
-                writes,
-                key,
-                rank,
-                ended,
-                ..
-            } = own[earlier];
-            let KeyAccesses {
-                accesses, highest, ..
-            } = &mut keys[key as usize];
-            if rank > highest[usize::from(writes)] {
-                highest[usize::from(writes)] = rank;
-                let guarantee = if writes {
-                    Guarantee::MonotonicWrites
-                } else {
-                    Guarantee::WritesFollowReads
-                };
-                accesses.push(Access {
-                    ended,
-                    session,
-                    before: position as u32,
-                    rank,
-                    newest: 0,
-                    guarantee,
-                });
+    /// Compares an operation with what its own session has read and written before.
+    fn check_own_history(&self, operation: &CompactOp, violated: &mut ViolatedGuarantees) {
+        if operation.rank < self.highest_read {
+            violated.add(if operation.is_write {
+                Guarantee::WritesFollowReads
+            } else {
+                Guarantee::MonotonicReads
+            });
+        }
+
+        if operation.rank < self.highest_written {
+            violated.add(if operation.is_write {
+                Guarantee::MonotonicWrites
+            } else {
+                Guarantee::ReadYourWrites
+            });
+        }
+    }
+
+    fn prepare_for_search(&mut self) {
+        self.dependencies
+            .sort_unstable_by_key(|dependency| dependency.ended);
+
+        let mut highest = 0;
+        for dependency in &mut self.dependencies {
+            highest = dependency.rank.max(highest);
+            dependency.highest_so_far = highest;
+        }
+    }
+
+    /// Compares a read with the dependencies of the writes that its client has seen. These had
+    /// completed when the read began. Returns the number of comparisons.
+    fn check_dependencies(
+        &self,
+        read: &CompactOp,
+        seen: &SeenWrites,
+        violated: &mut ViolatedGuarantees,
+    ) -> usize {
+        let first_higher = self
+            .dependencies
+            .partition_point(|dependency| dependency.highest_so_far <= read.rank);
+
+        let mut comparisons = 0;
+        for dependency in &self.dependencies[first_higher..] {
+            if dependency.ended > read.begun {
+                break;
+            }
+            comparisons += 1;
+
+            if dependency.rank > read.rank && seen.has_write_after(dependency) {
+                violated.add(dependency.guarantee);
+
+                let violates_both = violated.contains(Guarantee::MonotonicWrites)
+                    && violated.contains(Guarantee::WritesFollowReads);
+                if violates_both {
+                    break;
+                }
             }
         }
-        let KeyAccesses {
-            is_missed: true,
-            highest,
-            ..
-        } = keys[step.key as usize]
-        else {
-            continue;
-        };
-        let guarantees = if step.writes {
-            [Guarantee::WritesFollowReads, Guarantee::MonotonicWrites]
-        } else {
-            [Guarantee::MonotonicReads, Guarantee::ReadYourWrites]
-        };
-        for (guarantee, _) in guarantees
-            .into_iter()
-            .zip(highest)
-            .filter(|&(_, highest)| highest > step.rank)
-        {
-            violations[step.index as usize].add(guarantee);
-        }
-        in_progress.push(Reverse((step.ended, position)));
+        comparisons
     }
-    own.iter()
-        .for_each(|step| keys[step.key as usize].highest = [0; 2]);
 }
 
-/// The last write of each other session that a client has seen.
+/// Finds violations with regard to the client's own operations, and records these operations as
+/// dependencies in `keys`.
+fn check_within_session(
+    session: u32,
+    operations: &[CompactOp],
+    keys: &mut [KeyRecord],
+    violated: &mut [ViolatedGuarantees],
+) {
+    let mut in_flight = InFlight::default();
+    for (position, operation) in operations.iter().enumerate() {
+        while let Some(earlier) = in_flight.pop_completed(operation.begun) {
+            let completed = &operations[earlier];
+            keys[completed.key as usize].record(completed, session, position as u32);
+        }
+
+        let key = &keys[operation.key as usize];
+        if key.has_operation_behind {
+            key.check_own_history(operation, &mut violated[operation.index as usize]);
+            in_flight.push(position, operation.ended);
+        }
+    }
+
+    // The next session begins without a history.
+    for operation in operations {
+        let key = &mut keys[operation.key as usize];
+        key.highest_read = 0;
+        key.highest_written = 0;
+    }
+}
+
+/// Finds reads that miss what another client had done before a write that the reader has seen.
+fn check_across_sessions(
+    sessions: &[Vec<CompactOp>],
+    keys: &[KeyRecord],
+    max_comparisons: usize,
+    result: &mut Violations,
+) {
+    let writes = writes_by_key_and_rank(sessions);
+    let mut seen = SeenWrites::new(sessions.len());
+    let mut in_flight = InFlight::default();
+    let mut comparisons = 0;
+
+    for (session, operations) in (0..).zip(sessions) {
+        seen.clear();
+        in_flight.clear();
+
+        let reads = operations.iter().enumerate().filter(|(_, op)| !op.is_write);
+        for (position, read) in reads {
+            while let Some(earlier) = in_flight.pop_completed(read.begun) {
+                let completed = &operations[earlier];
+                if let Some(&write) = writes.get(&(completed.key, completed.rank))
+                    && write.session != session
+                {
+                    seen.add(write);
+                }
+            }
+            in_flight.push(position, read.ended);
+
+            if !read.is_behind || seen.is_empty() {
+                continue;
+            }
+            let violated = &mut result.violated[read.index as usize];
+            comparisons += keys[read.key as usize].check_dependencies(read, &seen, violated);
+            if comparisons > max_comparisons {
+                result.is_complete = false;
+                return;
+            }
+        }
+    }
+}
+
+/// Where a write stands in the sessions.
+#[derive(Clone, Copy, Debug)]
+struct WritePosition {
+    session: u32,
+    position: u32,
+}
+
+fn writes_by_key_and_rank(sessions: &[Vec<CompactOp>]) -> FxHashMap<(u32, u32), WritePosition> {
+    let mut writes = FxHashMap::default();
+    for (session, operations) in (0..).zip(sessions) {
+        for (position, operation) in (0..).zip(operations) {
+            if operation.is_write {
+                writes.insert((operation.key, operation.rank), WritePosition { session, position });
+            }
+        }
+    }
+    writes
+}
+
+/// The operations of one session that have begun and not yet completed.
+#[derive(Default)]
+struct InFlight {
+    /// Their ends and their positions in the session, the earliest end first.
+    by_end: BinaryHeap<Reverse<(Time, usize)>>,
+}
+
+impl InFlight {
+    fn push(&mut self, position: usize, ended: Time) {
+        self.by_end.push(Reverse((ended, position)));
+    }
+
+    /// Removes the next operation that has completed at `now`, and returns its position.
+    fn pop_completed(&mut self, now: Time) -> Option<usize> {
+        let &Reverse((ended, position)) = self.by_end.peek()?;
+        if ended > now {
+            return None;
+        }
+
+        self.by_end.pop();
+        Some(position)
+    }
+
+    fn clear(&mut self) {
+        self.by_end.clear();
+    }
+}
+
+/// The writes of other sessions that one client has seen.
 struct SeenWrites {
-    /// Position by session, from 1; 0 if no write was seen.
-    last_seen: Vec<u32>,
-    /// The sessions with a seen write.
+    /// For each session, the number of its operations up to and including the last seen write.
+    prefix_lengths: Vec<u32>,
+    /// The sessions with a seen write, so that clearing need not visit all others.
     sessions: Vec<u32>,
 }
 
 impl SeenWrites {
-    fn new(sessions: usize) -> SeenWrites {
+    fn new(session_count: usize) -> SeenWrites {
         SeenWrites {
-            last_seen: vec![0; sessions],
+            prefix_lengths: vec![0; session_count],
             sessions: Vec::new(),
         }
     }
 
-    fn add(&mut self, write: Write) {
-        let last_seen = &mut self.last_seen[write.session as usize];
-        if *last_seen == 0 {
-            self.sessions.push(write.session);
-        }
-        *last_seen = (write.at + 1).max(*last_seen);
+    fn is_empty(&self) -> bool {
+        self.sessions.is_empty()
     }
 
+    fn add(&mut self, write: WritePosition) {
+        let length = &mut self.prefix_lengths[write.session as usize];
+        if *length == 0 {
+            self.sessions.push(write.session);
+        }
+        *length = (write.position + 1).max(*length);
+    }
+
+    /// Whether the client has seen a write that came after the dependency in its session.
     #[inline]
-    fn last_seen(&self, session: u32) -> Option<u32> {
-        self.last_seen[session as usize].checked_sub(1)
+    fn has_write_after(&self, dependency: &Dependency) -> bool {
+        dependency.first_dependent < self.prefix_lengths[dependency.session as usize]
     }
 
     fn clear(&mut self) {
-        self.sessions
-            .drain(..)
-            .for_each(|session| self.last_seen[session as usize] = 0);
-    }
-}
-
-/// Finds violations by a read with regard to earlier steps of the clients whose writes the reader
-/// has seen. Such steps had completed when the read began. Returns the number of comparisons.
-fn check_seen_writes(
-    read: &Step,
-    accesses: &[Access],
-    seen: &SeenWrites,
-    violations: &mut ViolatedGuarantees,
-) -> usize {
-    let first = accesses.partition_point(|access| access.newest <= read.rank);
-    let newer = accesses[first..]
-        .iter()
-        .take_while(|access| access.ended <= read.begun);
-    let mut compared = 0;
-    for access in newer {
-        compared += 1;
-        if access.rank > read.rank
-            && seen
-                .last_seen(access.session)
-                .is_some_and(|last| last >= access.before)
-        {
-            violations.add(access.guarantee);
-            if violations.contains(Guarantee::MonotonicWrites)
-                && violations.contains(Guarantee::WritesFollowReads)
-            {
-                break;
-            }
+        for session in self.sessions.drain(..) {
+            self.prefix_lengths[session as usize] = 0;
         }
     }
-    compared
 }

@@ -4,27 +4,12 @@ use rustc_hash::FxHashMap;
 
 use crate::base::{KeyId, LocationIx, Version};
 
-/// All writes of a namespace. For updates, also the version they build on.
+/// Finds the lost updates of a namespace. It knows all writes, and for updates also the version
+/// that they build on.
 #[derive(Debug, Default)]
 pub struct Updates {
-    writes_by_key: FxHashMap<KeyId, Vec<UpdateWrite>>,
-}
-
-/// A write.
-#[derive(Clone, Copy, Debug)]
-struct UpdateWrite {
-    version: Version,
-    /// Location of the client.
-    by: LocationIx,
-    /// The version that an update had read; `None` for plain writes.
-    base: Option<Version>,
-    /// Whether a later version had already committed when this one was issued. Possible if clocks
-    /// order versions.
-    is_outranked: bool,
-    has_committed: bool,
-    /// Whether it committed after the warm-up.
-    is_measured: bool,
-    is_lost: bool,
+    /// For each key, its writes in the order of their versions.
+    writes_by_key: FxHashMap<KeyId, Vec<IssuedWrite>>,
 }
 
 /// The effect of a commit on updates.
@@ -56,98 +41,139 @@ impl KeptUpdates {
 }
 
 impl Updates {
-    /// Registers a write with its version.
-    pub fn issue(&mut self, key: KeyId, version: Version, by: LocationIx, base: Option<Version>) {
+    /// Registers a write of a client at `location`. `base` is the version that an update has read;
+    /// `None` for a plain write.
+    pub fn issue(
+        &mut self,
+        key: KeyId,
+        version: Version,
+        location: LocationIx,
+        base: Option<Version>,
+    ) {
         let writes = self.writes_by_key.entry(key).or_default();
         let index = writes.partition_point(|write| write.version < version);
-        let is_outranked = writes[index..].iter().any(|write| write.has_committed);
-        let [has_committed, is_measured, is_lost] = [false; 3];
-        let write = UpdateWrite {
+
+        let write = IssuedWrite {
             version,
-            by,
+            location,
             base,
-            is_outranked,
-            has_committed,
-            is_measured,
-            is_lost,
+            is_outranked: writes[index..].iter().any(IssuedWrite::has_committed),
+            state: WriteState::Pending,
         };
         writes.insert(index, write);
     }
 
-    /// Commits a write. `is_measured` is true after the warm-up.
+    /// Commits a write. `is_measured` is true after the warm-up. A write that was not registered
+    /// has no effect.
     pub fn commit(&mut self, key: KeyId, version: Version, is_measured: bool) -> UpdateConflict {
+        let mut conflict = UpdateConflict::default();
         let Some(writes) = self.writes_by_key.get_mut(&key) else {
-            return UpdateConflict::default();
+            return conflict;
         };
-        let Ok(index) = writes.binary_search_by_key(&version, |write| write.version) else {
-            return UpdateConflict::default();
+        let Some(index) = position(writes, version) else {
+            return conflict;
         };
-        (writes[index].has_committed, writes[index].is_measured) = (true, is_measured);
-        let (before, rest) = writes.split_at_mut(index);
-        let (this, after) = rest.split_first_mut().expect("it was found");
-        let mut conflict = UpdateConflict {
-            is_update: this.base.is_some(),
-            ..UpdateConflict::default()
+
+        writes[index].state = if is_measured {
+            WriteState::Measured
+        } else {
+            WriteState::WarmUp
         };
-        if let Some(base) = this.base {
-            let unseen = before
-                .iter_mut()
-                .rev()
-                .take_while(|write| write.version > base);
-            for write in unseen.filter(|write| write.has_committed) {
-                conflict.has_outdated_base = true;
-                conflict.lost.extend(write.mark_lost());
+        // Versions may commit out of order, so a later update may have passed over this write.
+        let is_overwritten = writes[index + 1..]
+            .iter()
+            .any(|later| later.has_committed() && later.base.is_some_and(|base| base < version));
+
+        if let Some(base) = writes[index].base {
+            conflict.is_update = true;
+            conflict.has_outdated_base = is_overwritten || writes[index].is_outranked;
+
+            // The update overwrites the committed versions between its base and itself.
+            for earlier in writes[..index].iter_mut().rev() {
+                if earlier.version <= base {
+                    break;
+                }
+                if earlier.has_committed() {
+                    conflict.has_outdated_base = true;
+                    earlier.record_loss(&mut conflict);
+                }
             }
         }
-        let overwrites = |write: &UpdateWrite| {
-            write.has_committed && write.base.is_some_and(|base| base < version)
-        };
-        let is_overwritten = after.iter().any(overwrites);
-        conflict.has_outdated_base |= conflict.is_update && (is_overwritten || this.is_outranked);
+
         if is_overwritten {
-            conflict.lost.extend(this.mark_lost());
+            writes[index].record_loss(&mut conflict);
         }
         conflict
     }
 
-    /// The number of committed updates included in the newest values, and the number of all
-    /// committed updates.
+    /// Counts the committed updates that the newest values include.
     pub fn kept(&self) -> KeptUpdates {
         let mut kept = KeptUpdates::default();
         for writes in self.writes_by_key.values() {
-            let newest = writes.iter().rfind(|write| write.has_committed);
-            let predecessor = |write: &&UpdateWrite| find(writes, write.base?);
-            let lineage = std::iter::successors(newest, predecessor);
-            kept.included += lineage.filter(|write| write.is_committed_update()).count() as u64;
-            kept.committed += writes
-                .iter()
-                .filter(|write| write.is_committed_update())
-                .count() as u64;
+            let committed = writes.iter().filter(|write| write.is_committed_update());
+            kept.committed += committed.count() as u64;
+
+            // The newest value includes the chain of versions on which it builds.
+            let mut ancestor = writes.iter().rposition(IssuedWrite::has_committed);
+            while let Some(index) = ancestor {
+                let write = &writes[index];
+                kept.included += u64::from(write.is_committed_update());
+                ancestor = write.base.and_then(|base| position(writes, base));
+            }
         }
         kept
     }
 }
 
-impl UpdateWrite {
-    fn is_committed_update(&self) -> bool {
-        self.has_committed && self.base.is_some()
+/// A plain write or an update.
+#[derive(Clone, Copy, Debug)]
+struct IssuedWrite {
+    version: Version,
+    /// Location of the client.
+    location: LocationIx,
+    /// The version that an update had read; `None` for plain writes.
+    base: Option<Version>,
+    /// Whether a later version had already committed when this one was issued. Possible if clocks
+    /// order versions.
+    is_outranked: bool,
+    state: WriteState,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum WriteState {
+    Pending,
+    /// Committed during the warm-up, so its loss does not count.
+    WarmUp,
+    /// Committed after the warm-up.
+    Measured,
+    /// A measured update whose loss has been counted.
+    Lost,
+}
+
+impl IssuedWrite {
+    fn has_committed(&self) -> bool {
+        self.state != WriteState::Pending
     }
 
-    /// Marks the write as overwritten by an update that had not read it. Returns its location if it
-    /// is a measured update that was not lost before.
-    fn mark_lost(&mut self) -> Option<LocationIx> {
-        let is_new = self.base.is_some() && self.is_measured && !self.is_lost;
-        self.is_lost |= is_new;
-        is_new.then_some(self.by)
+    fn is_committed_update(&self) -> bool {
+        self.has_committed() && self.base.is_some()
+    }
+
+    /// Records that an update has overwritten this write without having read it. Only measured
+    /// updates count as lost, and each only once.
+    fn record_loss(&mut self, conflict: &mut UpdateConflict) {
+        if self.base.is_some() && self.state == WriteState::Measured {
+            self.state = WriteState::Lost;
+            conflict.lost.push(self.location);
+        }
     }
 }
 
-/// Finds a write by its version; `None` for the initial value.
-fn find(writes: &[UpdateWrite], version: Version) -> Option<&UpdateWrite> {
+/// The index of the write with this version; `None` for the initial value.
+fn position(writes: &[IssuedWrite], version: Version) -> Option<usize> {
     writes
         .binary_search_by_key(&version, |write| write.version)
         .ok()
-        .map(|at| &writes[at])
 }
 
 #[cfg(test)]
@@ -171,6 +197,7 @@ mod tests {
         let mut updates = Updates::default();
         updates.issue(KEY, version(1), at(1), Some(version(0)));
         updates.issue(KEY, version(2), at(2), Some(version(0)));
+
         assert!(!updates.commit(KEY, version(2), true).has_outdated_base);
         let conflict = updates.commit(KEY, version(1), true);
         assert_eq!(
@@ -189,6 +216,7 @@ mod tests {
         let mut updates = Updates::default();
         updates.issue(KEY, version(1), at(1), Some(version(0)));
         updates.issue(KEY, version(2), at(2), Some(version(1)));
+
         for number in [2, 1] {
             let conflict = updates.commit(KEY, version(number), true);
             assert_eq!(
@@ -208,7 +236,9 @@ mod tests {
         let mut updates = Updates::default();
         updates.issue(KEY, version(2), at(2), None);
         updates.commit(KEY, version(2), true);
+
         updates.issue(KEY, version(1), at(1), Some(version(0)));
+
         assert!(updates.commit(KEY, version(1), true).has_outdated_base);
     }
 
@@ -218,11 +248,14 @@ mod tests {
     fn plain_writes_are_not_updates() {
         let mut updates = Updates::default();
         updates.issue(KEY, version(1), at(1), None);
+
         assert_eq!(
             updates.commit(KEY, version(1), true),
             UpdateConflict::default()
         );
+
         updates.issue(KEY, version(2), at(2), Some(version(0)));
+
         let conflict = updates.commit(KEY, version(2), true);
         assert_eq!(
             conflict,
@@ -242,6 +275,7 @@ mod tests {
         for number in 1..=3 {
             updates.issue(KEY, version(number), at(1), Some(version(number - 1)));
         }
+
         updates.commit(KEY, version(1), true);
         updates.commit(KEY, version(3), true);
         assert_eq!(updates.kept().as_fraction(), (2, 2));
@@ -254,6 +288,7 @@ mod tests {
         let mut updates = Updates::default();
         updates.issue(KEY, version(1), at(1), Some(version(0)));
         updates.issue(KEY, version(2), at(2), Some(version(0)));
+
         updates.commit(KEY, version(1), false);
         let conflict = updates.commit(KEY, version(2), true);
         assert_eq!(

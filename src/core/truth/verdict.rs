@@ -1,0 +1,194 @@
+//! The verdict on a read: how it compares with the commits of its key.
+//!
+//! Versions are given by their rank here: the number of the key's versions up to and including
+//! them. The initial value has rank 0.
+
+use super::commits::{Commit, partition_point_near};
+use crate::base::{Span, Time};
+
+/// The verdict on a read, compared with the actual commits.
+///
+/// Every read gets one, so its times use [`Time::NEVER`] for "none" instead of a larger `Option`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Verdict {
+    /// Number of newer committed versions that the read missed; 0 if it is fresh.
+    pub behind: u32,
+    /// Commit time of the first missed version; [`Time::NEVER`] if fresh.
+    pub first_missed: Time,
+    /// Commit time of the newest version that had committed when the read began, which is the
+    /// expected result. [`Time::NEVER`] if there is none.
+    pub last_commit: Time,
+    /// Whether the read returned a version that had not yet committed.
+    pub ahead: bool,
+}
+
+impl Verdict {
+    /// The verdict on reads of a key that was never written. They are fresh.
+    pub(super) const UNWRITTEN: Verdict = Verdict {
+        behind: 0,
+        first_missed: Time::NEVER,
+        last_commit: Time::NEVER,
+        ahead: false,
+    };
+
+    /// Whether a newer version had committed when the read began.
+    pub fn is_stale(&self) -> bool {
+        self.behind > 0
+    }
+
+    /// The verdict on a read that returned a value which expires at `expires`. If the value had
+    /// expired when the read began and had not been overwritten before, the read missed its expiry,
+    /// like a delete.
+    #[must_use]
+    pub fn with_expiry(mut self, expires: Time, invoked: Time) -> Verdict {
+        if expires <= invoked && expires < self.first_missed && !self.ahead {
+            self.behind += 1;
+            self.first_missed = expires;
+        }
+        self
+    }
+
+    /// Time from the commit of the first missed version to the start of the read.
+    pub fn overdue(&self, invoked: Time) -> Span {
+        invoked.since(self.first_missed)
+    }
+}
+
+/// The rank of the newest version that had committed at `time`. The search begins at `guess`.
+#[inline]
+pub(super) fn newest_committed(commits: &[Commit], time: Time, guess: usize) -> usize {
+    partition_point_near(commits, guess, |commit| commit.suffix_min <= time)
+}
+
+/// Judges a read that begins at `invoked` and returns the version of rank `returned` at `now`.
+///
+/// `newest` is the result of [`newest_committed`] for `invoked`. Commits after `now` may be known
+/// already and are ignored.
+#[inline]
+pub(super) fn judge(
+    commits: &[Commit],
+    newest: usize,
+    returned: usize,
+    invoked: Time,
+    now: Time,
+) -> Verdict {
+    let mut verdict = verdict_if_fresh(commits, newest, returned, now);
+    if returned >= newest {
+        return verdict;
+    }
+
+    // Usually all but the last few of the newer versions had committed, and need no counting.
+    let newer = &commits[returned..newest];
+    let complete = partition_point_near(newer, newer.len(), |commit| commit.prefix_max <= invoked);
+    verdict.behind = (complete + count_committed(&newer[complete..], invoked)) as u32;
+    verdict.first_missed = newer[0].suffix_min;
+    verdict
+}
+
+/// The parts of a verdict that do not concern missed versions.
+#[inline]
+fn verdict_if_fresh(commits: &[Commit], newest: usize, returned: usize, now: Time) -> Verdict {
+    let mut verdict = Verdict::UNWRITTEN;
+    if returned > 0 {
+        verdict.ahead = commits[returned - 1].at > now;
+    }
+    if newest > 0 {
+        verdict.last_commit = commits[newest - 1].at;
+    }
+    verdict
+}
+
+#[inline]
+fn count_committed(commits: &[Commit], time: Time) -> usize {
+    commits.iter().filter(|commit| commit.at <= time).count()
+}
+
+/// Judges hits of one cache entry: reads that immediately return the same version, in order of
+/// time. It walks through the commits along with the reads, so no read needs a search.
+#[derive(Clone, Copy, Debug)]
+pub struct Hits<'a> {
+    commits: &'a [Commit],
+    /// The rank of the cached version.
+    returned: usize,
+    /// The rank of the newest version that had committed at the last read.
+    newest: usize,
+    /// Length of the prefix in which all versions had committed at the last stale read.
+    complete: usize,
+}
+
+impl<'a> Hits<'a> {
+    /// Prepares for reads from the time `from` on. `guess` is as in [`newest_committed`].
+    pub(super) fn new(commits: &'a [Commit], guess: usize, returned: usize, from: Time) -> Hits<'a> {
+        let newest = newest_committed(commits, from, guess);
+        let complete = partition_point_near(commits, newest, |commit| commit.prefix_max <= from);
+
+        Hits {
+            commits,
+            returned,
+            newest,
+            complete,
+        }
+    }
+
+    /// Judges a read that begins and ends at `invoked`, which must not be earlier than the previous
+    /// one.
+    #[inline]
+    pub fn judge(&mut self, invoked: Time) -> Verdict {
+        let commits = self.commits;
+        while self.newest < commits.len() && commits[self.newest].suffix_min <= invoked {
+            self.newest += 1;
+        }
+
+        let mut verdict = verdict_if_fresh(commits, self.newest, self.returned, invoked);
+        if self.returned >= self.newest {
+            return verdict;
+        }
+
+        while self.complete < commits.len() && commits[self.complete].prefix_max <= invoked {
+            self.complete += 1;
+        }
+        let complete = self.complete.clamp(self.returned, self.newest);
+        let missed_in_prefix = complete - self.returned;
+        let missed_after_prefix = count_committed(&commits[complete..self.newest], invoked);
+
+        verdict.behind = (missed_in_prefix + missed_after_prefix) as u32;
+        verdict.first_missed = commits[self.returned].suffix_min;
+        verdict
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(nanos: u64) -> Time {
+        Time::ZERO + Span::from_nanos(nanos)
+    }
+
+    fn stale(behind: u32, first_missed: Time) -> Verdict {
+        Verdict {
+            behind,
+            first_missed,
+            ..Verdict::UNWRITTEN
+        }
+    }
+
+    /// By hand: the returned value expires at 20. A read that begins earlier misses nothing. If
+    /// another version commits at 30, a read at 40 misses the expiry and that version; if it
+    /// commits at 10, the value is gone before it expires.
+    #[test]
+    fn an_expiry_is_missed_like_a_delete() {
+        let expires = at(20);
+
+        let fresh = Verdict::UNWRITTEN;
+        assert_eq!(fresh.with_expiry(expires, at(19)), fresh);
+        assert_eq!(fresh.with_expiry(expires, at(20)), stale(1, expires));
+        assert_eq!(fresh.with_expiry(Time::NEVER, at(40)), fresh);
+
+        let overwritten_later = stale(1, at(30));
+        assert_eq!(overwritten_later.with_expiry(expires, at(40)), stale(2, expires));
+
+        let overwritten_before = stale(1, at(10));
+        assert_eq!(overwritten_before.with_expiry(expires, at(40)), overwritten_before);
+    }
+}
