@@ -1,4 +1,7 @@
-//! Layer 2: the models. They do not depend on each other; `world` combines them.
+//! The parts of the simulated system.
+//!
+//! They do not depend on each other; `world` combines them. They cannot see `truth` either, so no
+//! cache or replication policy can act on knowledge that a real one would lack.
 
 pub mod cache;
 pub mod conflicts;

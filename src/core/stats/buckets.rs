@@ -169,7 +169,11 @@ impl Buckets {
 
     /// Moves the cursor forward to the bucket that contains the value of this rank, counted from 1;
     /// `None` if there are fewer values.
-    pub(super) fn advance_to_rank(&self, rank: u64, cursor: &mut RankCursor) -> Option<BucketCount> {
+    pub(super) fn advance_to_rank(
+        &self,
+        rank: u64,
+        cursor: &mut RankCursor,
+    ) -> Option<BucketCount> {
         /// Sums of this many buckets use vector instructions.
         const LONG_STRIDE: usize = 32;
 

@@ -177,7 +177,10 @@ pub fn sampled_ratio(trials: &[(f64, u64)]) -> Option<SampledEstimate> {
         trials: trials.len() as u32,
         n: total_n,
     };
-    Some(SampledEstimate { estimate, variation })
+    Some(SampledEstimate {
+        estimate,
+        variation,
+    })
 }
 
 /// [`sampled_ratio`] without the variation per trial.
@@ -222,7 +225,10 @@ mod tests {
         let half_width = (high - low) / 2.0;
 
         assert!((estimate.value - 3.02).abs() < 1e-12);
-        assert!((half_width - 0.321_396_757_073_199).abs() < 1e-6, "{half_width}");
+        assert!(
+            (half_width - 0.321_396_757_073_199).abs() < 1e-6,
+            "{half_width}"
+        );
     }
 
     #[test]

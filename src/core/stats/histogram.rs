@@ -141,7 +141,10 @@ impl Histogram {
         let mut cursor = RankCursor::default();
         for share in shares {
             let rank = share * total as f64;
-            let Some(bucket) = self.buckets.advance_to_rank(rank.ceil() as u64, &mut cursor) else {
+            let Some(bucket) = self
+                .buckets
+                .advance_to_rank(rank.ceil() as u64, &mut cursor)
+            else {
                 quantiles.push(self.max as f64);
                 continue;
             };
@@ -227,10 +230,7 @@ impl Histogram {
 mod tests {
     use super::*;
 
-    fn histogram_of(
-        resolution: Resolution,
-        values: impl IntoIterator<Item = u64>,
-    ) -> Histogram {
+    fn histogram_of(resolution: Resolution, values: impl IntoIterator<Item = u64>) -> Histogram {
         let mut histogram = Histogram::new(resolution);
         for value in values {
             histogram.record(value);

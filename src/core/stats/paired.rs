@@ -135,11 +135,21 @@ fn unpaired_interval(
 }
 
 /// The number of additional trials until two estimates this far apart differ significantly.
-fn trials_until_significant(a: &SampledEstimate, b: &SampledEstimate, distance: f64) -> Option<u64> {
+fn trials_until_significant(
+    a: &SampledEstimate,
+    b: &SampledEstimate,
+    distance: f64,
+) -> Option<u64> {
     let deviations = paired_deviations(&a.variation.deviations, &b.variation.deviations)?;
     let chances = zero_event_chances(a, b);
 
-    additional_trials(distance, a.estimate.trials, &deviations, &chances, CONFIDENCE)
+    additional_trials(
+        distance,
+        a.estimate.trials,
+        &deviations,
+        &chances,
+        CONFIDENCE,
+    )
 }
 
 /// The independent chances of each share of 0 or 1 whose true value may lie nearer to the other
@@ -255,7 +265,10 @@ mod tests {
 
     /// The median of one duration for each trial.
     fn median(durations: impl IntoIterator<Item = CensoredDuration>) -> SampledEstimate {
-        let trials: Vec<_> = durations.into_iter().map(|duration| vec![duration]).collect();
+        let trials: Vec<_> = durations
+            .into_iter()
+            .map(|duration| vec![duration])
+            .collect();
         sampled_censored(&trials, &[0.5]).remove(0)
     }
 
@@ -334,6 +347,9 @@ mod tests {
             "{coverage} of the intervals hold the difference"
         );
         let relative_width = paired_widths / unpaired_widths;
-        assert!((0.26..0.32).contains(&relative_width), "{relative_width} as wide");
+        assert!(
+            (0.26..0.32).contains(&relative_width),
+            "{relative_width} as wide"
+        );
     }
 }

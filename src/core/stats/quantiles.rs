@@ -79,8 +79,14 @@ pub fn pooled_quantiles(trials: &[&Histogram], shares: &[f64]) -> Vec<Estimate> 
         if let Some(half_width) = half_widths[index] {
             // The interval begins as a point; its two ends widen it below.
             estimate.interval = Some((value, value));
-            ends.push(IntervalEnd { estimate: index, share: (share - half_width).max(0.0) });
-            ends.push(IntervalEnd { estimate: index, share: (share + half_width).min(1.0) });
+            ends.push(IntervalEnd {
+                estimate: index,
+                share: (share - half_width).max(0.0),
+            });
+            ends.push(IntervalEnd {
+                estimate: index,
+                share: (share + half_width).min(1.0),
+            });
         }
         estimates.push(estimate);
     }
@@ -179,7 +185,10 @@ mod tests {
         let estimates = quantiles(&[&fast, &slow], &[0.5, 0.95, 0.999]);
         for (estimate, expected) in estimates.iter().zip([1_000e6, 1_450e6, 1_998e6]) {
             let actual = estimate.value;
-            assert!((actual / expected - 1.0).abs() < 0.002, "{actual} for {expected}");
+            assert!(
+                (actual / expected - 1.0).abs() < 0.002,
+                "{actual} for {expected}"
+            );
         }
         assert!(estimates[1].interval.is_some());
         assert!(estimates[2].interval.is_none());

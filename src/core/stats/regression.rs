@@ -89,8 +89,14 @@ fn candidate_terms(inputs: &[Vec<f64>]) -> Vec<Term> {
         let linear = centred(values);
         let squares: Vec<f64> = linear.iter().map(|value| value * value).collect();
 
-        terms.push(Term { input, values: linear });
-        terms.push(Term { input, values: centred(&squares) });
+        terms.push(Term {
+            input,
+            values: linear,
+        });
+        terms.push(Term {
+            input,
+            values: centred(&squares),
+        });
     }
     terms
 }

@@ -182,7 +182,7 @@ mod tests {
         assert!(!ledger.judge(KEY, &[2], at(20), at(20)).ahead);
         let verdict = ledger.judge(KEY, &[0], at(20), at(20));
         assert_eq!(verdict.behind, 2);
-assert_eq!(verdict.first_missed, at(10));
+        assert_eq!(verdict.first_missed, at(10));
     }
 
     /// Commits at 10, 20, … alternate between three replicas. The verdict of every read matches a
@@ -211,7 +211,10 @@ assert_eq!(verdict.first_missed, at(10));
 
                 let verdict = ledger.judge(KEY, &included, invoked, invoked);
                 assert_eq!(verdict.behind as usize, missed.len());
-                assert_eq!(verdict.first_missed, *missed.first().unwrap_or(&Time::NEVER));
+                assert_eq!(
+                    verdict.first_missed,
+                    *missed.first().unwrap_or(&Time::NEVER)
+                );
             }
         }
     }

@@ -81,25 +81,27 @@ pub fn cause(source: AnswerSource, snapshot: Snapshot, missed: Time) -> Cause {
     }
 
     let was_in_upper_cache = missed <= snapshot.relayed_at && !snapshot.outlives_upper;
-    let holder = match source {
-        AnswerSource::Local(Some(earlier_cause)) => return earlier_cause,
-        AnswerSource::Local(None) => Cause::LocalCache,
-
-        _ if was_in_upper_cache && snapshot.past_ttl => return Cause::Revalidating,
-        _ if was_in_upper_cache => Cause::UpperCache,
-
-        AnswerSource::StaleIfError => return Cause::StaleIfError,
-        AnswerSource::Coalesced => return Cause::Coalesced,
-        AnswerSource::Revalidating => return Cause::Revalidating,
-        // Its own fetch can only be too old if it has joined another one on the way.
-        AnswerSource::Fetched => Cause::Coalesced,
-        AnswerSource::Hit => Cause::EdgeCache,
+    // A cached "not found" has a cause of its own, whichever cache held it.
+    let unless_negative = |cause: Cause| {
+        if snapshot.version.is_absent() {
+            Cause::NegativeEntry
+        } else {
+            cause
+        }
     };
 
-    // A cached "not found" has a cause of its own, whichever cache held it.
-    if snapshot.version.is_absent() {
-        Cause::NegativeEntry
-    } else {
-        holder
+    match source {
+        AnswerSource::Local(Some(earlier_cause)) => earlier_cause,
+        AnswerSource::Local(None) => unless_negative(Cause::LocalCache),
+
+        _ if was_in_upper_cache && snapshot.past_ttl => Cause::Revalidating,
+        _ if was_in_upper_cache => unless_negative(Cause::UpperCache),
+
+        AnswerSource::StaleIfError => Cause::StaleIfError,
+        AnswerSource::Coalesced => Cause::Coalesced,
+        AnswerSource::Revalidating => Cause::Revalidating,
+        // Its own fetch can only be too old if it has joined another one on the way.
+        AnswerSource::Fetched => unless_negative(Cause::Coalesced),
+        AnswerSource::Hit => unless_negative(Cause::EdgeCache),
     }
 }

@@ -118,7 +118,9 @@ impl CommitReader {
 
         let next = (cursor.start + cursor.newest) as usize;
         let last = commits.len().saturating_sub(1);
-        commits.get(next.min(last)).map_or(0, |commit| commit.at.ordinal())
+        commits
+            .get(next.min(last))
+            .map_or(0, |commit| commit.at.ordinal())
     }
 
     /// The commits of the key with this index among the written keys.

@@ -181,17 +181,17 @@ mod tests {
 
         let between = ledger.issue_stamped(KEY, 20, false);
         assert!(ledger.is_outranked(KEY, between));
-assert!(!ledger.is_outranked(KEY, last));
+        assert!(!ledger.is_outranked(KEY, last));
         assert_eq!(ledger.judge(KEY, first, at(6), at(6)).behind, 1);
 
         ledger.commit(KEY, between, at(7));
         let verdict = ledger.judge(KEY, first, at(7), at(7));
         assert_eq!(verdict.behind, 2);
-assert_eq!(verdict.first_missed, at(6));
+        assert_eq!(verdict.first_missed, at(6));
         assert_eq!(ledger.judge(KEY, between, at(7), at(7)).behind, 1);
         assert_eq!(ledger.judge(KEY, last, at(7), at(7)).behind, 0);
 
-// The timestamp is taken, so the next one is used.
+        // The timestamp is taken, so the next one is used.
         assert_eq!(ledger.issue_stamped(KEY, 20, false).number(), 21);
     }
 

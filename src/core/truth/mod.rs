@@ -1,8 +1,9 @@
 //! The ground truth: actual commits, and the verdict on each read.
 //!
-//! While a trial runs, a [`Ledger`] records the commits of a namespace, or a [`CausalLedger`] if its
-//! replicas merge writes. If all writes are simulated before the reads, the ledger becomes a
-//! [`CommitHistory`]. Each of them gives a read its [`Verdict`], and [`cause`] explains a stale one.
+//! While a trial runs, a [`Ledger`] records the commits of a namespace, or a [`CausalLedger`] if
+//! its replicas merge writes. If all writes are simulated before the reads, the ledger becomes a
+//! [`CommitHistory`]. Each of them gives a read its [`Verdict`], and [`cause`] explains a stale
+//! one.
 
 mod causal;
 mod cause;

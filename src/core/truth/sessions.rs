@@ -369,7 +369,10 @@ fn writes_by_key_and_rank(sessions: &[Vec<CompactOp>]) -> FxHashMap<(u32, u32), 
     for (session, operations) in (0..).zip(sessions) {
         for (position, operation) in (0..).zip(operations) {
             if operation.is_write {
-                writes.insert((operation.key, operation.rank), WritePosition { session, position });
+                writes.insert(
+                    (operation.key, operation.rank),
+                    WritePosition { session, position },
+                );
             }
         }
     }

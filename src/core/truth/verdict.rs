@@ -118,7 +118,12 @@ pub struct Hits<'a> {
 
 impl<'a> Hits<'a> {
     /// Prepares for reads from the time `from` on. `guess` is as in [`newest_committed`].
-    pub(super) fn new(commits: &'a [Commit], guess: usize, returned: usize, from: Time) -> Hits<'a> {
+    pub(super) fn new(
+        commits: &'a [Commit],
+        guess: usize,
+        returned: usize,
+        from: Time,
+    ) -> Hits<'a> {
         let newest = newest_committed(commits, from, guess);
         let complete = partition_point_near(commits, newest, |commit| commit.prefix_max <= from);
 
@@ -186,9 +191,15 @@ mod tests {
         assert_eq!(fresh.with_expiry(Time::NEVER, at(40)), fresh);
 
         let overwritten_later = stale(1, at(30));
-        assert_eq!(overwritten_later.with_expiry(expires, at(40)), stale(2, expires));
+        assert_eq!(
+            overwritten_later.with_expiry(expires, at(40)),
+            stale(2, expires)
+        );
 
         let overwritten_before = stale(1, at(10));
-        assert_eq!(overwritten_before.with_expiry(expires, at(40)), overwritten_before);
+        assert_eq!(
+            overwritten_before.with_expiry(expires, at(40)),
+            overwritten_before
+        );
     }
 }

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::ConflictsSpec;
-use crate::base::{LocationIx, RngStream, Span, Time};
+use crate::base::{LocationIx, Problem, RngStream, Span, Time};
 use crate::dist::standard_normal;
 
 /// Errors of the clocks that stamp writes. Each location draws its own clock error in each trial.
@@ -50,105 +50,130 @@ pub enum StampClock {
 pub struct DriftPpm(f64);
 
 impl TryFrom<f64> for DriftPpm {
-    type Error = String;
+    type Error = Problem;
 
-    fn try_from(ppm: f64) -> Result<DriftPpm, String> {
-        if (0.0..=1_000.0).contains(&ppm) {
-            Ok(DriftPpm(ppm))
-        } else {
-            Err(format!(
+    fn try_from(ppm: f64) -> Result<DriftPpm, Problem> {
+        if !(0.0..=1_000.0).contains(&ppm) {
+            return Err(Problem::new(format!(
                 "`drift_ppm` is {ppm} ppm; it must be from 0 to 1000"
-            ))
+            )));
         }
+        Ok(DriftPpm(ppm))
     }
 }
 
-/// The clocks of all locations in one trial. Time stamps are whole ticks, long enough that all
-/// stamps of a trial fit into 30 bits: one microsecond for trials up to a quarter of an hour,
-/// longer for longer trials. Slow clients or messages can cause writes long after the horizon: see
-/// `ticks_beyond`.
-pub struct Clocks {
-    stamp_clock: StampClock,
-    is_hybrid: bool,
-    /// The time of tick 0, apart from `offset`.
-    begins: Time,
-    tick: f64,
-    /// Offset added to every clock, so that no clock is negative.
-    offset: f64,
-    /// By location: offset in nanoseconds, and drift in nanoseconds per nanosecond.
-    clock_errors: Vec<(f64, f64)>,
-    /// By location: the latest time stamp seen there.
-    latest_seen: Vec<u32>,
-    /// Clock faults that are active.
-    active_faults: Vec<ClockFault>,
-}
+/// One part per million.
+const PPM: f64 = 1e-6;
 
-/// A clock fault.
+/// Clock errors are clamped to this number of standard deviations.
+const MAX_DEVIATIONS: f64 = 8.0;
+
+/// The shortest tick: one microsecond.
+const MIN_TICK_NANOS: f64 = 1_000.0;
+
+/// The number of ticks that have equal length.
+const EVEN_TICKS: f64 = (1u32 << 30) as f64;
+
+/// Beyond [`EVEN_TICKS`], each doubling of the clock is divided into 2^25 longer ticks, up to the
+/// end of simulated time.
+const BITS_PER_DOUBLING: u32 = 25;
+
+/// A fault that makes the clock of one location wrong, in addition to its normal error.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct ClockFault {
     /// The location of the clock.
     pub location: LocationIx,
     /// Start of the fault.
     pub since: Time,
-    /// Offset in nanoseconds from the start of the fault on.
+    /// Offset in nanoseconds from the start of the fault on; negative if the clock falls behind.
     pub ahead: f64,
     /// Additional drift, in nanoseconds per nanosecond.
     pub drift: f64,
 }
 
-const TICK: f64 = 1_000.0;
-const MAX_TICKS: f64 = (1u32 << 30) as f64;
-/// Beyond this number of ticks, each doubling of the clock is divided into 2^25 longer ticks, up to
-/// the end of simulated time.
-const BITS_PER_DOUBLING: u32 = 25;
-/// Clock errors are clamped to this number of standard deviations.
-const MAX_DEVIATIONS: f64 = 8.0;
+/// The normal error of one clock.
+#[derive(Clone, Copy, Debug)]
+struct ClockError {
+    skew_nanos: f64,
+    /// In nanoseconds per nanosecond.
+    drift: f64,
+}
+
+impl ClockError {
+    fn draw(spec: &ClockSpec, rng_stream: RngStream) -> ClockError {
+        // Both are drawn for every kind of skew, so that the drift does not depend on it.
+        let mut rng = rng_stream.rng();
+        let skew_deviations = standard_normal(&mut rng).clamp(-MAX_DEVIATIONS, MAX_DEVIATIONS);
+        let drift_deviations = standard_normal(&mut rng).clamp(-MAX_DEVIATIONS, MAX_DEVIATIONS);
+
+        let skew_nanos = match spec.skew {
+            Skew::Normal(deviation) => skew_deviations * nanos(deviation),
+            Skew::Uniform(max) => {
+                let uniform: f64 = rng_stream.substream(0).rng().random();
+                nanos(max) * (2.0 * uniform - 1.0)
+            }
+        };
+        ClockError {
+            skew_nanos,
+            drift: drift_deviations * spec.drift_ppm.0 * PPM,
+        }
+    }
+}
+
+/// The clocks of all locations in one trial.
+///
+/// Time stamps are whole ticks, long enough that all stamps of a trial fit into 30 bits: one
+/// microsecond for trials up to a quarter of an hour, longer for longer trials. Slow clients or
+/// messages can cause writes long after the horizon; these get ticks of growing length.
+pub struct Clocks {
+    stamp_clock: StampClock,
+    is_hybrid: bool,
+    /// The start of the trial, from which clocks count.
+    begins: Time,
+    tick_nanos: f64,
+    /// Added to every clock, so that none is negative.
+    bias_nanos: f64,
+    /// By location.
+    errors: Vec<ClockError>,
+    /// By location: the latest time stamp seen there.
+    latest_seen: Vec<u32>,
+    active_faults: Vec<ClockFault>,
+}
 
 impl Clocks {
-    /// Creates the clocks of a trial from `begins` to `horizon`, each with its own random stream.
-    /// `faults` lists all clock faults that can occur. Returns `None` if the conflict rule uses no
+    /// Draws the clocks of a trial from `begins` to `horizon`; `None` if the conflict rule uses no
     /// clocks.
+    ///
+    /// `rng_streams` has one stream for each location. `faults` lists all clock faults that can
+    /// occur.
     pub fn new(
-        spec: &ConflictsSpec,
-        rng_stream: impl ExactSizeIterator<Item = RngStream>,
+        conflicts: &ConflictsSpec,
+        rng_streams: impl Iterator<Item = RngStream>,
         begins: Time,
         horizon: Time,
         faults: impl Iterator<Item = ClockFault>,
     ) -> Option<Clocks> {
-        let (spec, is_hybrid) = match spec {
-            ConflictsSpec::Clock(spec) => (spec, false),
-            ConflictsSpec::HybridClock(spec) => (spec, true),
-            ConflictsSpec::Arrival
-            | ConflictsSpec::Siblings
-            | ConflictsSpec::Counter
-            | ConflictsSpec::Set => {
-                return None;
-            }
+        let (ConflictsSpec::Clock(spec) | ConflictsSpec::HybridClock(spec)) = conflicts else {
+            return None;
         };
-        let DriftPpm(ppm) = spec.drift_ppm;
-        let max_skew = match spec.skew {
-            Skew::Normal(deviation) => MAX_DEVIATIONS * deviation.as_nanos() as f64,
-            Skew::Uniform(max) => max.as_nanos() as f64,
-        };
+
         // Writes in progress at the horizon are followed beyond it.
-        let max_elapsed = 2.0 * horizon.since(begins).as_nanos() as f64;
-        let offset = max_skew + max_elapsed * MAX_DEVIATIONS * ppm * 1e-6 + TICK;
-        let offset = faults.fold(offset, |max, fault| {
-            max + fault.ahead.abs() + max_elapsed * fault.drift.abs()
-        });
-        let latest_seen = vec![0; rng_stream.len()];
-        let clock_errors = rng_stream
-            .map(|rng_stream| draw_clock_error(spec.skew, ppm, rng_stream))
+        let max_elapsed = 2.0 * nanos(horizon.since(begins));
+        let bias_nanos = max_error_nanos(spec, faults, max_elapsed);
+        let max_reading = max_elapsed + 2.0 * bias_nanos;
+
+        let errors: Vec<ClockError> = rng_streams
+            .map(|rng_stream| ClockError::draw(spec, rng_stream))
             .collect();
-        let tick = ((max_elapsed + 2.0 * offset) / MAX_TICKS).max(TICK);
+
         Some(Clocks {
             stamp_clock: spec.whose,
-            is_hybrid,
+            is_hybrid: matches!(conflicts, ConflictsSpec::HybridClock(_)),
             begins,
-            tick,
-            offset,
-            clock_errors,
-            latest_seen,
+            tick_nanos: (max_reading / EVEN_TICKS).max(MIN_TICK_NANOS),
+            bias_nanos,
+            latest_seen: vec![0; errors.len()],
+            errors,
             active_faults: Vec::new(),
         })
     }
@@ -160,22 +185,9 @@ impl Clocks {
             StampClock::Coordinator => coordinator,
             StampClock::Client => entered,
         };
-        let (skew, drift) = self.clock_errors[location];
-        let nanos = now.since(self.begins).as_nanos() as f64;
-        let faults = self
-            .active_faults
-            .iter()
-            .filter(|fault| fault.location == location);
-        let fault_offset = faults.fold(0.0, |sum, fault| {
-            sum + fault.ahead + fault.drift * now.since(fault.since).as_nanos() as f64
-        });
-        let clock_time = (nanos + skew + nanos * drift + fault_offset + self.offset).max(TICK);
-        let ticks = clock_time / self.tick;
-        let stamp = if ticks < MAX_TICKS {
-            ticks as u32
-        } else {
-            ticks_beyond(ticks)
-        } + 1;
+
+        // Stamp 0 belongs to the initial value.
+        let stamp = tick_number(self.reading_nanos(location, now) / self.tick_nanos) + 1;
         if self.is_hybrid {
             stamp.max(self.latest_seen[location] + 1)
         } else {
@@ -183,84 +195,127 @@ impl Clocks {
         }
     }
 
-    /// Starts a clock fault.
+    /// What the clock of a location shows.
+    fn reading_nanos(&self, location: LocationIx, now: Time) -> f64 {
+        let mut fault_error = 0.0;
+        for fault in &self.active_faults {
+            if fault.location == location {
+                let gained = fault.drift * nanos(now.since(fault.since));
+                fault_error = fault_error + fault.ahead + gained;
+            }
+        }
+
+        let ClockError { skew_nanos, drift } = self.errors[location];
+        let elapsed = nanos(now.since(self.begins));
+        let reading = elapsed + skew_nanos + elapsed * drift + fault_error + self.bias_nanos;
+        reading.max(MIN_TICK_NANOS)
+    }
+
+    /// Starts a clock fault. The errors of simultaneous faults add up.
     pub fn begin_fault(&mut self, fault: ClockFault) {
         self.active_faults.push(fault);
     }
 
     /// Ends a clock fault; the normal clock error remains.
     pub fn end_fault(&mut self, fault: ClockFault) {
-        if let Some(index) = self.active_faults.iter().position(|other| *other == fault) {
+        if let Some(index) = self
+            .active_faults
+            .iter()
+            .position(|active| *active == fault)
+        {
             self.active_faults.remove(index);
         }
     }
 
-    /// Records that a write with this time stamp has reached a location.
+    /// Records that a write with this time stamp has reached a location. A hybrid clock there gives
+    /// only later stamps from now on.
     pub fn observe(&mut self, location: LocationIx, stamp: u32) {
-        let latest = &mut self.latest_seen[location];
-        *latest = (*latest).max(stamp);
+        self.latest_seen[location] = self.latest_seen[location].max(stamp);
     }
 }
 
-/// The tick number beyond the first [`MAX_TICKS`], which have equal length. The bit patterns of
-/// positive floating-point numbers sort like the numbers: first the exponent, then the mantissa, of
-/// which the leading bits are kept.
-fn ticks_beyond(ticks: f64) -> u32 {
-    let leading_bits =
-        |ticks: f64| ticks.to_bits() >> (f64::MANTISSA_DIGITS - 1 - BITS_PER_DOUBLING);
-    MAX_TICKS as u32 + (leading_bits(ticks) - leading_bits(MAX_TICKS)) as u32
+fn nanos(span: Span) -> f64 {
+    span.as_nanos() as f64
 }
 
-fn draw_clock_error(skew: Skew, ppm: f64, rng_stream: RngStream) -> (f64, f64) {
-    let mut rng = rng_stream.rng();
-    let mut normal = || standard_normal(&mut rng).clamp(-MAX_DEVIATIONS, MAX_DEVIATIONS);
-    let (first, second) = (normal(), normal());
-    let offset = match skew {
-        Skew::Normal(deviation) => first * deviation.as_nanos() as f64,
-        Skew::Uniform(max) => {
-            max.as_nanos() as f64 * (2.0 * rng_stream.substream(0).rng().random::<f64>() - 1.0)
-        }
+/// A bound of the error of any clock within `max_elapsed` nanoseconds, even if all faults coincide.
+fn max_error_nanos(
+    spec: &ClockSpec,
+    faults: impl Iterator<Item = ClockFault>,
+    max_elapsed: f64,
+) -> f64 {
+    let max_skew = match spec.skew {
+        Skew::Normal(deviation) => MAX_DEVIATIONS * nanos(deviation),
+        Skew::Uniform(max) => nanos(max),
     };
-    (offset, second * ppm * 1e-6)
+    let max_drifted = max_elapsed * MAX_DEVIATIONS * spec.drift_ppm.0 * PPM;
+
+    let mut bound = max_skew + max_drifted + MIN_TICK_NANOS;
+    for fault in faults {
+        bound = bound + fault.ahead.abs() + max_elapsed * fault.drift.abs();
+    }
+    bound
+}
+
+/// The number of the tick that contains a reading, which is given in ticks of equal length.
+fn tick_number(ticks: f64) -> u32 {
+    if ticks < EVEN_TICKS {
+        return ticks as u32;
+    }
+
+    // The bit patterns of positive floating-point numbers sort like the numbers: first the
+    // exponent, then the mantissa, of which the leading bits are kept.
+    let dropped_bits = f64::MANTISSA_DIGITS - 1 - BITS_PER_DOUBLING;
+    let long_ticks = (ticks.to_bits() >> dropped_bits) - (EVEN_TICKS.to_bits() >> dropped_bits);
+    EVEN_TICKS as u32 + long_ticks as u32
 }
 
 #[cfg(test)]
 mod tests {
+    use std::iter;
+
     use super::*;
 
     const LOCATION: LocationIx = LocationIx(0);
+
+    fn at(nanos: u64) -> Time {
+        Time::ZERO + Span::from_nanos(nanos)
+    }
+
+    fn drifting_clock(horizon: Time) -> Clocks {
+        let spec = ConflictsSpec::Clock(ClockSpec {
+            skew: Skew::Normal(Span::from_nanos(1_000_000)),
+            drift_ppm: DriftPpm(1_000.0),
+            whose: StampClock::Coordinator,
+        });
+        let rng_streams = iter::once(RngStream::of_trial(0, 0));
+
+        Clocks::new(&spec, rng_streams, Time::ZERO, horizon, iter::empty()).unwrap()
+    }
 
     /// Pairs of writes up to the end of simulated time, separated by a ten-millionth of the elapsed
     /// time or by one tick if that is longer. The later write must have the later time stamp, and
     /// the stamp must fit into the 31 bits of a version.
     #[test]
     fn later_writes_have_later_stamps_long_after_the_horizon() {
-        let (skew, whose) = (
-            Skew::Normal(Span::from_nanos(1_000_000)),
-            StampClock::Coordinator,
-        );
-        let spec = ConflictsSpec::Clock(ClockSpec {
-            skew,
-            drift_ppm: DriftPpm(1_000.0),
-            whose,
-        });
         for horizon in [1_000_000_000, 10_000_000_000, 3_600_000_000_000, 1 << 55] {
-            let horizon = Time::ZERO + Span::from_nanos(horizon);
-            let rng_stream = std::iter::once(RngStream::of_trial(0, 0));
-            let clocks = Clocks::new(&spec, rng_stream, Time::ZERO, horizon, std::iter::empty());
-            let mut clocks = clocks.expect("it has clocks");
-            let mut stamp =
-                |nanos| clocks.stamp(LOCATION, LOCATION, Time::ZERO + Span::from_nanos(nanos));
-            let tick = (horizon.as_nanos() / (1 << 28)).max(2_000);
-            let (mut nanos, mut previous) = (1_000_000_000, 0);
-            while nanos < Time::END.as_nanos() {
-                let (first, second) = (stamp(nanos), stamp(nanos + nanos / 10_000_000 + tick));
+            let mut clocks = drifting_clock(at(horizon));
+            let tick = (horizon / (1 << 28)).max(2_000);
+
+            let mut elapsed = 1_000_000_000;
+            let mut previous = 0;
+            while elapsed < Time::END.as_nanos() {
+                let gap = elapsed / 10_000_000 + tick;
+                let first = clocks.stamp(LOCATION, LOCATION, at(elapsed));
+                let second = clocks.stamp(LOCATION, LOCATION, at(elapsed + gap));
                 assert!(
                     previous <= first && first < second,
-                    "{previous}, {first}, {second} at {nanos} ns"
+                    "{previous}, {first}, {second} at {elapsed} ns"
                 );
-                assert!(second < 1 << 31, "{second} at {nanos} ns");
-                (nanos, previous) = (nanos + nanos / 1_000, first);
+                assert!(second < 1 << 31, "{second} at {elapsed} ns");
+
+                elapsed += elapsed / 1_000;
+                previous = first;
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Methods for read-modify-write updates.
+//! How clients perform read-modify-write updates, and how they retry operations that fail.
 
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -9,12 +9,9 @@
 //! errors occur where a cloud seems to route traffic around the other side of the world, between
 //! India and Europe or Africa and Asia: up to three times the estimate.
 
-mod profile;
-
-pub use profile::Profile;
-
 use std::sync::LazyLock;
 
+use super::profile::Profile;
 use crate::base::geography::{Area, Coordinates, great_circle_km};
 
 /// One end of a path: its coordinates and the region whose hubs it uses.
@@ -28,38 +25,113 @@ pub struct PathEnd {
 
 impl PathEnd {
     /// An end that uses the region of the nearest hub.
-    #[must_use]
-    pub fn near(coordinates: Coordinates) -> Self {
-        Self {
+    pub fn near(coordinates: Coordinates) -> PathEnd {
+        PathEnd {
             coordinates,
-            region: area_near(coordinates),
+            region: HubGraph::world().nearest_hub(coordinates).region,
         }
     }
 }
 
-/// An end with the hubs of its region: index and distance in kilometres.
+/// An end with its distances to the hubs of its region. They are computed once, and serve all paths
+/// of that end.
 #[derive(Clone, Debug)]
 pub struct HubDistances {
     end: PathEnd,
-    legs: Vec<(usize, f64)>,
+    hubs: Vec<HubDistance>,
 }
 
-/// The region of the nearest hub.
-#[must_use]
-fn area_near(coordinates: Coordinates) -> Area {
-    let km = |hub: &&Hub| great_circle_km(hub.coordinates, coordinates);
-    let nearest = HubGraph::world()
-        .hubs
-        .iter()
-        .min_by(|a, b| km(a).total_cmp(&km(b)));
-    nearest.expect("the world has hubs").region
+#[derive(Clone, Copy, Debug)]
+struct HubDistance {
+    /// The index of the hub in its graph.
+    hub: usize,
+    km: f64,
 }
 
 /// Cities where long-distance cables meet, and the shortest path between any two of them.
 pub struct HubGraph {
     hubs: Vec<Hub>,
-    /// The shortest path lengths in kilometres, by index in `hubs`.
+    /// The shortest path lengths in kilometres, by the indices of both hubs.
     km: Vec<Vec<f64>>,
+}
+
+static WORLD: LazyLock<HubGraph> =
+    LazyLock::new(|| HubGraph::parse(include_str!("hubs.csv"), include_str!("hub_links.csv")));
+
+impl HubGraph {
+    /// The built-in graph, which covers the whole earth.
+    pub fn world() -> &'static HubGraph {
+        &WORLD
+    }
+
+    fn parse(hub_table: &'static str, link_table: &'static str) -> HubGraph {
+        let hubs: Vec<Hub> = rows(hub_table)
+            .map(|row| Hub::parse(row).unwrap_or_else(|| panic!("hubs.csv: {row}")))
+            .collect();
+
+        // Hubs of one region are connected over land; the table lists the other links.
+        let mut km: Vec<Vec<f64>> = hubs
+            .iter()
+            .map(|from| hubs.iter().map(|to| from.land_km(to)).collect())
+            .collect();
+        for row in rows(link_table) {
+            let [a, b] = parse_link(row, &hubs).unwrap_or_else(|| panic!("hub_links.csv: {row}"));
+            let length = great_circle_km(hubs[a].coordinates, hubs[b].coordinates);
+            km[a][b] = length;
+            km[b][a] = length;
+        }
+
+        find_shortest_paths(&mut km);
+        assert!(
+            km.iter().flatten().all(|km| km.is_finite()),
+            "the hub graph must be connected"
+        );
+        HubGraph { hubs, km }
+    }
+
+    fn nearest_hub(&self, coordinates: Coordinates) -> &Hub {
+        let distance = |hub: &Hub| great_circle_km(hub.coordinates, coordinates);
+        self.hubs
+            .iter()
+            .min_by(|a, b| distance(a).total_cmp(&distance(b)))
+            .expect("the world has hubs")
+    }
+
+    /// Computes the distances from an end to the hubs of its region.
+    pub fn hub_distances(&self, end: PathEnd) -> HubDistances {
+        let mut hubs = Vec::new();
+        for (index, hub) in self.hubs.iter().enumerate() {
+            if hub.region == end.region {
+                let km = great_circle_km(hub.coordinates, end.coordinates);
+                hubs.push(HubDistance { hub: index, km });
+            }
+        }
+        HubDistances { end, hubs }
+    }
+
+    /// The path length in kilometres: at least the great circle, and bitwise equal in both
+    /// directions.
+    pub fn path_km(&self, from: &HubDistances, to: &HubDistances) -> f64 {
+        if from.end.region == to.end.region {
+            return great_circle_km(from.end.coordinates, to.end.coordinates);
+        }
+
+        let mut shortest = f64::INFINITY;
+        for departure in &from.hubs {
+            for arrival in &to.hubs {
+                // Adding the two ends first makes both directions round alike.
+                let to_hubs = departure.km + arrival.km;
+                let between_hubs = self.km[departure.hub][arrival.hub];
+                shortest = shortest.min(to_hubs + between_hubs);
+            }
+        }
+        shortest
+    }
+
+    /// The typical round-trip time between two ends in milliseconds, without jitter or detour.
+    pub fn round_trip_ms(&self, profile: Profile, from: &HubDistances, to: &HubDistances) -> f64 {
+        profile.round_trip_ms(self.path_km(from, to))
+    }
 }
 
 struct Hub {
@@ -71,89 +143,31 @@ struct Hub {
     sea_only: bool,
 }
 
-static WORLD: LazyLock<HubGraph> =
-    LazyLock::new(|| HubGraph::new(include_str!("hubs.csv"), include_str!("hub_links.csv")));
-
-impl HubGraph {
-    /// The global hub graph.
-    #[must_use]
-    pub fn world() -> &'static Self {
-        &WORLD
-    }
-
-    fn new(hubs: &'static str, links: &'static str) -> Self {
-        let hubs: Vec<Hub> = rows(hubs)
-            .map(|line| Hub::parse(line).unwrap_or_else(|| panic!("hubs.csv: {line}")))
-            .collect();
-        let mut km: Vec<Vec<f64>> = hubs
-            .iter()
-            .map(|a| hubs.iter().map(|b| a.land_km(b)).collect())
-            .collect();
-        for line in rows(links) {
-            let [a, b] = link(&hubs, line).unwrap_or_else(|| panic!("hub_links.csv: {line}"));
-            let length = great_circle_km(hubs[a].coordinates, hubs[b].coordinates);
-            (km[a][b], km[b][a]) = (length, length);
-        }
-        floyd_warshall(&mut km);
-        assert!(
-            km.iter().flatten().all(|km| km.is_finite()),
-            "the hub graph must be connected"
-        );
-        Self { hubs, km }
-    }
-
-    /// Computes the distances from an end to its hubs.
-    #[must_use]
-    pub fn hub_distances(&self, end: PathEnd) -> HubDistances {
-        let hubs = self.hubs.iter().enumerate();
-        let legs = hubs
-            .filter(|(_, hub)| hub.region == end.region)
-            .map(|(index, hub)| (index, great_circle_km(hub.coordinates, end.coordinates)))
-            .collect();
-        HubDistances { end, legs }
-    }
-
-    /// The path length in kilometres: at least the great circle, and bitwise equal in both
-    /// directions.
-    #[must_use]
-    pub fn path_km(&self, a: &HubDistances, b: &HubDistances) -> f64 {
-        if a.end.region == b.end.region {
-            return great_circle_km(a.end.coordinates, b.end.coordinates);
-        }
-        let mut shortest = f64::INFINITY;
-        for &(from, departure_km) in &a.legs {
-            for &(to, arrival_km) in &b.legs {
-                shortest = shortest.min((departure_km + arrival_km) + self.km[from][to]);
-            }
-        }
-        shortest
-    }
-
-    /// The typical round-trip time between two ends in milliseconds, without jitter or detour.
-    #[must_use]
-    pub fn round_trip_ms(&self, profile: Profile, a: &HubDistances, b: &HubDistances) -> f64 {
-        profile.round_trip_ms(self.path_km(a, b))
-    }
-}
-
 impl Hub {
-    fn parse(line: &'static str) -> Option<Self> {
-        let mut fields = line.split(',');
-        let mut next = || fields.next();
-        Some(Self {
-            code: next()?,
-            coordinates: Coordinates::new(next()?.parse().ok()?, next()?.parse().ok()?).ok()?,
-            region: Area::from_code(next()?)?,
-            sea_only: match next()? {
-                "0" => false,
-                "1" => true,
-                _ => return None,
-            },
+    fn parse(row: &'static str) -> Option<Hub> {
+        let fields: Vec<&str> = row.split(',').collect();
+        let [code, latitude, longitude, region, sea_only] = fields[..] else {
+            return None;
+        };
+
+        let latitude = latitude.parse().ok()?;
+        let longitude = longitude.parse().ok()?;
+        let sea_only = match sea_only {
+            "0" => false,
+            "1" => true,
+            _ => return None,
+        };
+
+        Some(Hub {
+            code,
+            coordinates: Coordinates::new(latitude, longitude).ok()?,
+            region: Area::from_code(region)?,
+            sea_only,
         })
     }
 
     /// The distance between two hubs over land; infinite if there is no land route.
-    fn land_km(&self, other: &Self) -> f64 {
+    fn land_km(&self, other: &Hub) -> f64 {
         if self.code == other.code {
             0.0
         } else if self.region == other.region && !self.sea_only && !other.sea_only {
@@ -164,22 +178,25 @@ impl Hub {
     }
 }
 
+/// The lines of a table after its header.
 fn rows(table: &'static str) -> impl Iterator<Item = &'static str> {
     table.lines().skip(1)
 }
 
-fn link(hubs: &[Hub], line: &str) -> Option<[usize; 2]> {
-    let (a, b) = line.split_once(',')?;
-    let index = |code: &str| hubs.iter().position(|hub| hub.code == code);
-    Some([index(a)?, index(b)?])
+/// The indices of the two hubs that a row names.
+fn parse_link(row: &str, hubs: &[Hub]) -> Option<[usize; 2]> {
+    let (from, to) = row.split_once(',')?;
+    let from = hubs.iter().position(|hub| hub.code == from)?;
+    let to = hubs.iter().position(|hub| hub.code == to)?;
+    Some([from, to])
 }
 
-/// The Floyd-Warshall algorithm.
-fn floyd_warshall(km: &mut [Vec<f64>]) {
-    let all = 0..km.len();
-    for via in all.clone() {
-        for from in all.clone() {
-            for to in all.clone() {
+/// Replaces the lengths of direct links by those of the shortest paths (Floyd and Warshall).
+fn find_shortest_paths(km: &mut [Vec<f64>]) {
+    let hubs = km.len();
+    for via in 0..hubs {
+        for from in 0..hubs {
+            for to in 0..hubs {
                 km[from][to] = km[from][to].min(km[from][via] + km[via][to]);
             }
         }
@@ -223,14 +240,22 @@ mod tests {
             at(-34.8, -58.5),
             at(-1.3, 36.9),
         ];
-        let in_all_regions = |&coordinates: &Coordinates| {
-            let in_region = move |region| PathEnd {
-                coordinates,
-                region,
-            };
-            Area::ALL.map(in_region)
-        };
-        points.iter().flat_map(in_all_regions).collect()
+
+        let mut ends = Vec::new();
+        for coordinates in points {
+            for region in Area::ALL {
+                ends.push(PathEnd {
+                    coordinates,
+                    region,
+                });
+            }
+        }
+        ends
+    }
+
+    fn path_km(from: PathEnd, to: PathEnd) -> f64 {
+        let world = HubGraph::world();
+        world.path_km(&world.hub_distances(from), &world.hub_distances(to))
     }
 
     /// By hand, from the rounded lengths of the links in km. Marseille to Dubai by sea: 2537 to
@@ -238,44 +263,24 @@ mod tests {
     /// Singapore, 3901 Mumbai; through Chennai it would be 27 more.
     #[test]
     fn paths_follow_the_cables() {
-        let world = HubGraph::world();
         let marseille = end(43.3, 5.4, Area::Europe);
         let dubai = end(25.2, 55.3, Area::MiddleEast);
-        assert_close(
-            world.path_km(&world.hub_distances(marseille), &world.hub_distances(dubai)),
-            7_382.0,
-            3.0,
-        );
+        assert_close(path_km(marseille, dubai), 7_382.0, 3.0);
+
         let perth = end(-31.95, 115.9, Area::Oceania);
         let mumbai = end(19.1, 72.9, Area::SouthAsia);
-        assert_close(
-            world.path_km(&world.hub_distances(perth), &world.hub_distances(mumbai)),
-            7_817.0,
-            1.0,
-        );
+        assert_close(path_km(perth, mumbai), 7_817.0, 1.0);
     }
 
     /// By hand: from Tel Aviv to an end at the same coordinates that uses the hubs of Europe,
     /// packets travel to the nearest of the hubs, Alexandria, and back: twice 472 km.
     #[test]
     fn ends_reach_the_hubs_of_their_own_region_only() {
-        let world = HubGraph::world();
-        let tel_aviv = at(32.0, 34.8);
-        let approach_in = |region| {
-            world.hub_distances(PathEnd {
-                coordinates: tel_aviv,
-                region,
-            })
-        };
-        assert_eq!(
-            world.path_km(&approach_in(Area::Levant), &approach_in(Area::Levant)),
-            0.0
-        );
-        assert_close(
-            world.path_km(&approach_in(Area::Levant), &approach_in(Area::Europe)),
-            944.0,
-            1.5,
-        );
+        let in_levant = end(32.0, 34.8, Area::Levant);
+        let in_europe = end(32.0, 34.8, Area::Europe);
+
+        assert_eq!(path_km(in_levant, in_levant), 0.0);
+        assert_close(path_km(in_levant, in_europe), 944.0, 1.5);
     }
 
     /// Invariants: both directions have the same length; no path is shorter than the great circle
@@ -284,23 +289,19 @@ mod tests {
     #[test]
     fn invariants_hold_even_at_poles_and_antipodes() {
         let world = HubGraph::world();
-        let ends = ends();
-        for &a in &ends {
-            for &b in &ends {
-                let km = world.path_km(&world.hub_distances(a), &world.hub_distances(b));
-                assert_eq!(
-                    km.to_bits(),
-                    world
-                        .path_km(&world.hub_distances(b), &world.hub_distances(a))
-                        .to_bits()
-                );
-                assert!(km >= great_circle_km(a.coordinates, b.coordinates) - 1e-3);
+        let ends: Vec<HubDistances> = ends()
+            .into_iter()
+            .map(|end| world.hub_distances(end))
+            .collect();
+
+        for from in &ends {
+            for to in &ends {
+                let km = world.path_km(from, to);
+                assert_eq!(km.to_bits(), world.path_km(to, from).to_bits());
+                assert!(km >= great_circle_km(from.end.coordinates, to.end.coordinates) - 1e-3);
+
                 for profile in PROFILES {
-                    let ms = world.round_trip_ms(
-                        profile,
-                        &world.hub_distances(a),
-                        &world.hub_distances(b),
-                    );
+                    let ms = world.round_trip_ms(profile, from, to);
                     assert!(ms.is_finite() && ms > 0.979 * km / 100.0);
                 }
             }
@@ -310,9 +311,9 @@ mod tests {
     /// Each of the cities is in the same country as its nearest hub, or in a neighbouring one.
     #[test]
     fn the_nearest_hub_determines_the_region() {
-        assert_eq!(area_near(at(48.2, 16.4)), Area::Europe);
-        assert_eq!(area_near(at(-37.8, 145.0)), Area::Oceania);
-        assert_eq!(area_near(at(-34.6, -58.4)), Area::SouthAmerica);
+        assert_eq!(PathEnd::near(at(48.2, 16.4)).region, Area::Europe);
+        assert_eq!(PathEnd::near(at(-37.8, 145.0)).region, Area::Oceania);
+        assert_eq!(PathEnd::near(at(-34.6, -58.4)).region, Area::SouthAmerica);
         assert_eq!(PathEnd::near(at(35.7, 139.7)).region, Area::EastAsia);
     }
 }

@@ -1,24 +1,15 @@
 //! Network delays between the locations of a case, and in one trial.
+//!
+//! An exchange has an *initiator* and a *responder*. They stay the same for all its legs, whichever
+//! way a message travels.
 
 use rand::RngExt;
 use rand::distr::Open01;
 
-use super::geo::Profile;
+use super::profile::Profile;
 use super::spec::Leg;
 use crate::base::{LocationIx, Rng, RngStream, Span};
 use crate::dist::Dist;
-
-/// The network of a case.
-#[derive(Clone, Debug)]
-pub struct Network {
-    names: Vec<String>,
-    one_way: Vec<Span>,
-    jitter: Option<Dist<Span>>,
-    detours: Option<Profile>,
-    legs: Vec<Dist<Span>>,
-    leg_of_pair: Vec<Option<u16>>,
-    halves_round_trips: bool,
-}
 
 /// A rule that sets the delays of some legs between some pairs of locations.
 #[derive(Clone, Debug)]
@@ -27,15 +18,37 @@ pub struct Route {
     pub from: Option<Vec<LocationIx>>,
     /// The locations that respond; `None` for any.
     pub to: Option<Vec<LocationIx>>,
-    /// The delays in the order of [`Leg::ALL`].
-    pub legs: [Option<Dist<Span>>; 6],
+    /// The delays in the order of [`Leg::ALL`]; `None` for legs that the rule leaves as they are.
+    pub legs: [Option<Dist<Span>>; Leg::ALL.len()],
+}
+
+/// The network of a case: what all its trials have in common.
+///
+/// A message takes the base delay of its pair of locations plus jitter, unless a [`Route`] sets the
+/// delay of its leg.
+#[derive(Clone, Debug)]
+pub struct Network {
+    /// The names of the locations. They select the random streams of detours.
+    names: Vec<String>,
+    /// The delay in one direction, by [`Network::pair_index`].
+    base_delays: Vec<Span>,
+    jitter: Option<Dist<Span>>,
+    /// The profile by which each trial draws detours, if it does.
+    detours: Option<Profile>,
+    /// The delays that routes set.
+    route_delays: Vec<Dist<Span>>,
+    /// Indices into `route_delays`, by [`Network::leg_index`]. Empty if there are no routes.
+    route_delay_indices: Vec<Option<u16>>,
+    /// Whether any of `route_delays` is half of a round trip. If not, no message needs to check.
+    has_halved_delays: bool,
 }
 
 impl Network {
-    /// Creates a network of named locations. `round_trip` returns the base round-trip time of a
-    /// pair; each direction takes half of it. `jitter` is added to each message. `detours` selects
-    /// the profile for random detours. The last of the `routes` that matches a pair and leg
-    /// overrides all other delays.
+    /// Creates a network of named locations.
+    ///
+    /// `round_trip` returns the base round-trip time of a pair; each direction takes half of it.
+    /// `jitter` is added to each message. `detours` selects the profile for random detours. The
+    /// last of the `routes` that matches a pair and leg overrides all other delays.
     pub fn new(
         names: Vec<String>,
         round_trip: impl Fn(LocationIx, LocationIx) -> Span,
@@ -43,29 +56,21 @@ impl Network {
         detours: Option<Profile>,
         routes: Vec<Route>,
     ) -> Network {
-        let count = names.len();
-        let pair = |index: usize| {
-            (
-                LocationIx::from_position(index / count),
-                LocationIx::from_position(index % count),
-            )
-        };
-        let one_way = (0..count * count)
-            .map(|index| round_trip(pair(index).0, pair(index).1).half())
-            .collect();
-        let halves_round_trips = routes
-            .iter()
-            .flat_map(|route| route.legs.iter().flatten())
-            .any(Dist::is_half);
-        let (legs, leg_of_pair) = (Vec::new(), Vec::new());
+        let mut base_delays = Vec::with_capacity(names.len() * names.len());
+        for from in locations(names.len()) {
+            for to in locations(names.len()) {
+                base_delays.push(round_trip(from, to).half());
+            }
+        }
+
         let mut network = Network {
             names,
-            one_way,
+            base_delays,
             jitter,
             detours,
-            legs,
-            leg_of_pair,
-            halves_round_trips,
+            route_delays: Vec::new(),
+            route_delay_indices: Vec::new(),
+            has_halved_delays: false,
         };
         for route in routes {
             network.add_route(route);
@@ -75,26 +80,67 @@ impl Network {
 
     fn add_route(&mut self, route: Route) {
         let count = self.names.len();
-        self.leg_of_pair
+        self.route_delay_indices
             .resize(Leg::ALL.len() * count * count, None);
-        let all = || (0..count).collect();
-        let ends = |ends: Option<Vec<LocationIx>>| -> Vec<usize> {
-            ends.map_or_else(all, |ends| {
-                ends.into_iter().map(LocationIx::index).collect()
-            })
-        };
-        let (from, to) = (ends(route.from), ends(route.to));
-        for (leg, dist) in route.legs.into_iter().enumerate() {
-            let Some(dist) = dist else { continue };
-            self.legs.push(dist);
-            let index =
-                u16::try_from(self.legs.len() - 1).expect("the number of routes is limited");
-            for initiator in &from {
-                for responder in &to {
-                    self.leg_of_pair[(leg * count + initiator) * count + responder] = Some(index);
+
+        let initiators = route.from.unwrap_or_else(|| locations(count).collect());
+        let responders = route.to.unwrap_or_else(|| locations(count).collect());
+
+        for (leg, delay) in Leg::ALL.into_iter().zip(route.legs) {
+            let Some(delay) = delay else {
+                continue;
+            };
+            let delay_index =
+                u16::try_from(self.route_delays.len()).expect("the number of routes is limited");
+            self.has_halved_delays |= delay.is_half();
+            self.route_delays.push(delay);
+
+            for &initiator in &initiators {
+                for &responder in &responders {
+                    let leg_index = self.leg_index(leg, initiator, responder);
+                    self.route_delay_indices[leg_index] = Some(delay_index);
                 }
             }
         }
+    }
+
+    /// The base delay in one direction, without jitter and detour.
+    pub fn base(&self, from: LocationIx, to: LocationIx) -> Span {
+        self.base_delays[self.pair_index(from, to)]
+    }
+
+    /// The sum of the base delays of both directions, which may differ.
+    pub fn base_round_trip(&self, from: LocationIx, to: LocationIx) -> Span {
+        self.base(from, to) + self.base(to, from)
+    }
+
+    /// The base delay of a leg between the initiator and the responder.
+    pub(super) fn base_of(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Span {
+        if leg.is_back() {
+            self.base(responder, initiator)
+        } else {
+            self.base(initiator, responder)
+        }
+    }
+
+    /// Sorts locations by base round-trip time from `from`, nearest first. `from` itself always
+    /// comes first; other ties keep their order.
+    pub fn nearest_first(&self, from: LocationIx, among: &[LocationIx]) -> Vec<LocationIx> {
+        let mut sorted = among.to_vec();
+        sorted.sort_by_key(|&to| (to != from, self.base_round_trip(from, to)));
+        sorted
+    }
+
+    /// The delay that a route sets for a leg between the initiator and the responder, if any.
+    #[inline]
+    pub fn leg_delay(
+        &self,
+        leg: Leg,
+        initiator: LocationIx,
+        responder: LocationIx,
+    ) -> Option<&Dist<Span>> {
+        let index = self.route_delay_index(leg, initiator, responder)?;
+        Some(&self.route_delays[index])
     }
 
     /// Whether the round trips of a pair have a distribution. Request and answer then take half of
@@ -106,55 +152,10 @@ impl Network {
         initiator: LocationIx,
         responder: LocationIx,
     ) -> bool {
-        self.halves_round_trips
+        self.has_halved_delays
             && self
                 .leg_delay(leg, initiator, responder)
                 .is_some_and(Dist::is_half)
-    }
-
-    /// Sorts locations by base round-trip time from `from`, nearest first; ties keep their order.
-    pub fn nearest_first(&self, from: LocationIx, among: &[LocationIx]) -> Vec<LocationIx> {
-        let mut order = among.to_vec();
-        order.sort_by_key(|&to| (to != from, self.base_round_trip(from, to)));
-        order
-    }
-
-    /// The random delay added to each message.
-    pub(super) fn jitter(&self) -> Option<&Dist<Span>> {
-        self.jitter.as_ref()
-    }
-
-    /// The delay distributions of legs that have their own.
-    pub(super) fn legs(&self) -> &[Dist<Span>] {
-        &self.legs
-    }
-
-    /// The index in [`Network::legs`] for a leg between the initiator and the responder, if it has
-    /// its own delay.
-    #[inline]
-    pub(super) fn own_leg(
-        &self,
-        leg: Leg,
-        initiator: LocationIx,
-        responder: LocationIx,
-    ) -> Option<usize> {
-        if self.leg_of_pair.is_empty() {
-            return None;
-        }
-        let count = self.names.len();
-        self.leg_of_pair[(leg as usize * count + initiator.index()) * count + responder.index()]
-            .map(usize::from)
-    }
-
-    /// The delay distribution of a leg between the initiator and the responder, if it has its own.
-    pub fn leg_delay(
-        &self,
-        leg: Leg,
-        initiator: LocationIx,
-        responder: LocationIx,
-    ) -> Option<&Dist<Span>> {
-        self.own_leg(leg, initiator, responder)
-            .map(|index| &self.legs[index])
     }
 
     /// The travel time of a leg, if it is the same for all messages in all trials.
@@ -164,60 +165,166 @@ impl Network {
         initiator: LocationIx,
         responder: LocationIx,
     ) -> Option<Span> {
-        match self.leg_delay(leg, initiator, responder) {
-            Some(delay) => delay.as_constant(),
-            None if self.detours.is_some() => None,
-            None => {
-                let jitter = self
-                    .jitter
-                    .as_ref()
-                    .map_or(Some(Span::ZERO), Dist::as_constant)?;
-                Some(self.base_of(leg, initiator, responder) + jitter)
-            }
+        if let Some(delay) = self.leg_delay(leg, initiator, responder) {
+            return delay.as_constant();
         }
+        if self.detours.is_some() {
+            return None;
+        }
+
+        let jitter = match &self.jitter {
+            Some(jitter) => jitter.as_constant()?,
+            None => Span::ZERO,
+        };
+        Some(self.base_of(leg, initiator, responder) + jitter)
     }
 
-    /// The typical travel time of a request and its response over all trials, without jitter. Legs
-    /// with their own delay contribute its median.
+    /// The typical travel time of a request and its response over all trials, without jitter. A leg
+    /// whose delay a route sets contributes its median.
     pub fn median_round_trip(
         &self,
         legs: [Leg; 2],
         initiator: LocationIx,
         responder: LocationIx,
     ) -> Span {
-        let one_way = |leg| match self.own_leg(leg, initiator, responder) {
-            Some(index) => self.legs[index].median(),
+        let [request, response] = legs;
+        self.median_delay(request, initiator, responder)
+            + self.median_delay(response, initiator, responder)
+    }
+
+    fn median_delay(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Span {
+        match self.leg_delay(leg, initiator, responder) {
+            Some(delay) => delay.median(),
             None => self.base_of(leg, initiator, responder),
-        };
-        legs.into_iter()
-            .map(one_way)
-            .fold(Span::ZERO, |sum, delay| sum + delay)
-    }
-
-    /// The base delay in one direction, without jitter and detour.
-    pub fn base(&self, from: LocationIx, to: LocationIx) -> Span {
-        self.one_way[from.index() * self.names.len() + to.index()]
-    }
-
-    /// The base delay of both directions, which may differ.
-    pub fn base_round_trip(&self, one: LocationIx, other: LocationIx) -> Span {
-        self.base(one, other) + self.base(other, one)
-    }
-
-    /// The base delay of a leg between the initiator and the responder.
-    pub(super) fn base_of(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Span {
-        if leg.is_back() {
-            self.base(responder, initiator)
-        } else {
-            self.base(initiator, responder)
         }
     }
+
+    pub(super) fn jitter(&self) -> Option<&Dist<Span>> {
+        self.jitter.as_ref()
+    }
+
+    pub(super) fn route_delays(&self) -> &[Dist<Span>] {
+        &self.route_delays
+    }
+
+    /// The position of [`Network::leg_delay`] in [`Network::route_delays`].
+    #[inline]
+    pub(super) fn route_delay_index(
+        &self,
+        leg: Leg,
+        initiator: LocationIx,
+        responder: LocationIx,
+    ) -> Option<usize> {
+        if self.route_delay_indices.is_empty() {
+            return None;
+        }
+        self.route_delay_indices[self.leg_index(leg, initiator, responder)].map(usize::from)
+    }
+
+    /// The position in a list with one entry for each ordered pair of locations.
+    #[inline]
+    fn pair_index(&self, from: LocationIx, to: LocationIx) -> usize {
+        from.index() * self.names.len() + to.index()
+    }
+
+    /// The position in a list with one entry for each leg and ordered pair of locations.
+    #[inline]
+    fn leg_index(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> usize {
+        let pairs = self.base_delays.len();
+        leg as usize * pairs + self.pair_index(initiator, responder)
+    }
+}
+
+/// The first `count` locations.
+fn locations(count: usize) -> impl Iterator<Item = LocationIx> {
+    (0..count).map(LocationIx::from_position)
 }
 
 /// The network in one trial, with the detours drawn for it.
 pub struct TrialNetwork<'a> {
     network: &'a Network,
-    one_way: Vec<Span>,
+    /// As in [`Network`], but with detours.
+    base_delays: Vec<Span>,
+}
+
+impl<'a> TrialNetwork<'a> {
+    /// Draws the detour of each pair from a random stream named after both locations, so that it
+    /// does not depend on the order or the number of locations.
+    pub fn of_trial(network: &'a Network, rng_stream: RngStream) -> TrialNetwork<'a> {
+        TrialNetwork::with_detours(network, |a, b| {
+            let mut names = [&network.names[a], &network.names[b]];
+            names.sort();
+
+            let of_pair = rng_stream.named(names[0]).named(names[1]);
+            Some(of_pair.rng().sample(Open01))
+        })
+    }
+
+    /// Determines the detour of each pair by a random number between 0 and 1, exclusive. `uniform`
+    /// receives the positions of both locations, and returns `None` for a pair without a detour.
+    pub fn with_detours(
+        network: &'a Network,
+        uniform: impl Fn(usize, usize) -> Option<f64>,
+    ) -> TrialNetwork<'a> {
+        let mut base_delays = network.base_delays.clone();
+        let Some(profile) = network.detours else {
+            return TrialNetwork {
+                network,
+                base_delays,
+            };
+        };
+
+        for a in locations(network.names.len()) {
+            for b in locations(a.index()) {
+                let Some(uniform) = uniform(a.index(), b.index()) else {
+                    continue;
+                };
+                let typical_ms = network.base_round_trip(a, b).as_secs_f64() * 1e3;
+                let factor = profile.detour(typical_ms, uniform);
+
+                for direction in [network.pair_index(a, b), network.pair_index(b, a)] {
+                    let delay = &mut base_delays[direction];
+                    *delay = Span::from_nanos_f64(delay.as_nanos() as f64 * factor);
+                }
+            }
+        }
+        TrialNetwork {
+            network,
+            base_delays,
+        }
+    }
+
+    /// Draws the travel time of one message from its sender to its receiver.
+    #[inline]
+    pub fn delay(&self, leg: Leg, from: LocationIx, to: LocationIx, rng_stream: RngStream) -> Span {
+        let link = self.delay_of(leg, from, to);
+        match link.random {
+            Some(random) => link.base + random.first_of(rng_stream),
+            None => link.base,
+        }
+    }
+
+    /// The delay of one leg from its sender to its receiver, for repeated use.
+    #[inline]
+    pub fn delay_of(&self, leg: Leg, from: LocationIx, to: LocationIx) -> LinkDelay<'a> {
+        let network = self.network;
+        let route_delay = if leg.is_back() {
+            network.leg_delay(leg, to, from)
+        } else {
+            network.leg_delay(leg, from, to)
+        };
+
+        match route_delay {
+            Some(delay) => LinkDelay {
+                base: Span::ZERO,
+                random: Some(delay),
+            },
+            None => LinkDelay {
+                base: self.base_delays[network.pair_index(from, to)],
+                random: network.jitter.as_ref(),
+            },
+        }
+    }
 }
 
 /// The delay of messages of one leg between two locations in one trial.
@@ -228,90 +335,10 @@ pub struct LinkDelay<'a> {
     random: Option<&'a Dist<Span>>,
 }
 
-impl<'a> TrialNetwork<'a> {
-    /// Draws the detour of each pair from a random stream named after both locations.
-    pub fn of_trial(network: &'a Network, rng_stream: RngStream) -> TrialNetwork<'a> {
-        let names = &network.names;
-        TrialNetwork::with_detours(network, |a, b| {
-            let (low, high) = if names[a] < names[b] { (a, b) } else { (b, a) };
-            Some(
-                rng_stream
-                    .named(&names[low])
-                    .named(&names[high])
-                    .rng()
-                    .sample(Open01),
-            )
-        })
-    }
-
-    /// Determines the detour of each pair by a random number between 0 and 1, exclusive. Pairs
-    /// without one have none.
-    pub fn with_detours(
-        network: &'a Network,
-        uniform: impl Fn(usize, usize) -> Option<f64>,
-    ) -> TrialNetwork<'a> {
-        let mut one_way = network.one_way.clone();
-        if let Some(profile) = network.detours {
-            let count = network.names.len();
-            for a in 0..count {
-                for (b, uniform) in (0..a).filter_map(|b| Some((b, uniform(a, b)?))) {
-                    let [a_b, b_a] = [one_way[a * count + b], one_way[b * count + a]];
-                    let typical_ms = (a_b + b_a).as_secs_f64() * 1e3;
-                    let factor = profile.detour(typical_ms, uniform);
-                    for index in [a * count + b, b * count + a] {
-                        one_way[index] =
-                            Span::from_nanos_f64(one_way[index].as_nanos() as f64 * factor);
-                    }
-                }
-            }
-        }
-        TrialNetwork { network, one_way }
-    }
-
-    /// Draws the travel time of one message.
-    #[inline]
-    pub fn delay(&self, leg: Leg, from: LocationIx, to: LocationIx, rng_stream: RngStream) -> Span {
-        let LinkDelay { base, random } = self.delay_of(leg, from, to);
-        random.map_or(base, |random| base + random.first_of(rng_stream))
-    }
-
-    /// The delay of one leg between two locations, for repeated use.
-    #[inline]
-    pub fn delay_of(&self, leg: Leg, from: LocationIx, to: LocationIx) -> LinkDelay<'a> {
-        let network = self.network;
-        let count = network.names.len();
-        let (initiator, responder) = if leg.is_back() {
-            (to, from)
-        } else {
-            (from, to)
-        };
-        if let Some(index) = network.own_leg(leg, initiator, responder) {
-            return LinkDelay {
-                base: Span::ZERO,
-                random: Some(&network.legs[index]),
-            };
-        }
-        LinkDelay {
-            base: self.one_way[from.index() * count + to.index()],
-            random: network.jitter.as_ref(),
-        }
-    }
-}
-
 impl LinkDelay<'_> {
-    /// The minimum travel time.
+    /// The fixed part of the travel time; no message is faster.
     pub fn base(&self) -> Span {
         self.base
-    }
-
-    /// Draws the travel times of several messages, in nanoseconds.
-    pub fn delay_each(&self, rng: &mut Rng, delays: &mut [f64]) {
-        match self.random {
-            Some(random) => random.sample_each(rng, delays),
-            None => delays.fill(0.0),
-        }
-        let base = self.base.as_nanos() as f64;
-        delays.iter_mut().for_each(|delay| *delay += base);
     }
 
     /// Draws the travel time of one message.
@@ -320,6 +347,19 @@ impl LinkDelay<'_> {
         match self.random {
             Some(random) => self.base + random.sample(rng),
             None => self.base,
+        }
+    }
+
+    /// Fills `delays` with the travel times of as many messages, in nanoseconds.
+    pub fn delay_each(&self, rng: &mut Rng, delays: &mut [f64]) {
+        match self.random {
+            Some(random) => random.sample_each(rng, delays),
+            None => delays.fill(0.0),
+        }
+
+        let base = self.base.as_nanos() as f64;
+        for delay in delays {
+            *delay += base;
         }
     }
 }

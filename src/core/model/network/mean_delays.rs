@@ -1,4 +1,4 @@
-//! Mean network delays, for estimates.
+//! Mean network delays, for estimates that need no simulation.
 
 use super::links::Network;
 use super::spec::Leg;
@@ -9,41 +9,38 @@ use crate::dist::Dist;
 #[derive(Clone, Debug)]
 pub struct MeanDelays<'a> {
     network: &'a Network,
-    /// Mean jitter, and the means of legs with their own delay, in seconds.
-    jitter: f64,
-    legs: Vec<f64>,
+    jitter_seconds: f64,
+    /// The mean of each of [`Network::route_delays`].
+    route_seconds: Vec<f64>,
 }
 
 impl<'a> MeanDelays<'a> {
-    /// Computes the means for a network without detours; delays are clamped to `max`.
+    /// Computes the means without detours. Random delays are clamped to `max`, because heavy tails
+    /// may have no mean.
     pub fn new(network: &'a Network, max: Span) -> MeanDelays<'a> {
-        let mean = |dist: &Dist<Span>| dist.clamped_mean(max) / 1e9;
-        let jitter = network.jitter().map_or(0.0, mean);
+        let mean_seconds = |delay: &Dist<Span>| delay.clamped_mean(max) / 1e9;
+
         MeanDelays {
             network,
-            jitter,
-            legs: network.legs().iter().map(mean).collect(),
+            jitter_seconds: network.jitter().map_or(0.0, mean_seconds),
+            route_seconds: network.route_delays().iter().map(mean_seconds).collect(),
         }
     }
 
     /// Mean travel time of a request and its response, in seconds.
-    pub fn round_trip(&self, legs: [Leg; 2], from: LocationIx, to: LocationIx) -> f64 {
-        legs.into_iter()
-            .map(|leg| self.one_way(leg, from, to))
-            .sum()
+    pub fn round_trip(&self, legs: [Leg; 2], initiator: LocationIx, responder: LocationIx) -> f64 {
+        let [request, response] = legs;
+        self.one_way(request, initiator, responder) + self.one_way(response, initiator, responder)
     }
 
     /// Mean travel time of a message between the initiator and the responder, in seconds.
     pub fn one_way(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> f64 {
-        match self.network.own_leg(leg, initiator, responder) {
-            Some(index) => self.legs[index],
-            None => {
-                self.network
-                    .base_of(leg, initiator, responder)
-                    .as_secs_f64()
-                    + self.jitter
-            }
+        if let Some(index) = self.network.route_delay_index(leg, initiator, responder) {
+            return self.route_seconds[index];
         }
+
+        let base = self.network.base_of(leg, initiator, responder);
+        base.as_secs_f64() + self.jitter_seconds
     }
 }
 
@@ -51,35 +48,46 @@ impl<'a> MeanDelays<'a> {
 mod tests {
     use super::*;
     use crate::dist::DistSpec;
-    use crate::model::network::Route;
+    use crate::model::network::{LegsSpec, Route};
+
+    const A: LocationIx = LocationIx(0);
+    const B: LocationIx = LocationIx(1);
+
+    fn millis(millis: u64) -> Span {
+        Span::from_nanos(millis * 1_000_000)
+    }
+
+    fn assert_close(actual: f64, expected: f64) {
+        assert!(
+            (actual / expected - 1.0).abs() < 0.05,
+            "{actual} for {expected}"
+        );
+    }
 
     /// By hand: 40 ms in each direction and 10 ms of jitter; a leg with its own delay takes 5 ms.
     #[test]
     fn means_include_jitter_and_the_delays_of_legs() {
-        let millis = |ms: u64| Span::from_nanos(ms * 1_000_000);
-        let constant = |ms| Some(Dist::constant(millis(ms)));
+        let legs = LegsSpec {
+            read_request: Some(Dist::constant(millis(5))),
+            ..LegsSpec::default()
+        };
         let route = Route {
             from: None,
             to: None,
-            legs: [None, None, constant(5), None, None, None],
+            legs: legs.into_legs(),
         };
         let jitter = Dist::new(DistSpec::Exponential { mean: millis(10) }).unwrap();
         let names = vec!["a".to_owned(), "b".to_owned()];
         let network = Network::new(names, |_, _| millis(80), Some(jitter), None, vec![route]);
+
         let means = MeanDelays::new(&network, millis(60_000));
-        let [a, b] = [0, 1].map(LocationIx::from_position);
-        let assert_close = |legs, expected: f64| {
-            let actual = means.round_trip(legs, a, b);
-            assert!(
-                (actual / expected - 1.0).abs() < 0.05,
-                "{actual} for {expected}"
-            );
-        };
-        assert_close([Leg::Request, Leg::Response], 0.1);
-        assert_close([Leg::ReadRequest, Leg::ReadResponse], 0.055);
-        assert!(
-            MeanDelays::new(&network, millis(1)).round_trip([Leg::Request, Leg::Response], a, b)
-                < 0.083
+        assert_close(means.round_trip([Leg::Request, Leg::Response], A, B), 0.1);
+        assert_close(
+            means.round_trip([Leg::ReadRequest, Leg::ReadResponse], A, B),
+            0.055,
         );
+
+        let clamped = MeanDelays::new(&network, millis(1));
+        assert!(clamped.round_trip([Leg::Request, Leg::Response], A, B) < 0.083);
     }
 }

@@ -1,13 +1,18 @@
 //! Network delays between locations.
+//!
+//! Base delays come from geography ([`HubGraph`]) or from a table ([`RoundTrips`]). A [`Network`]
+//! adds jitter and special routes, and a [`TrialNetwork`] the detours of one trial.
 
 mod geo;
 mod links;
 mod mean_delays;
+mod profile;
 mod round_trips;
 mod spec;
 
-pub use geo::{HubDistances, HubGraph, PathEnd, Profile};
+pub use geo::{HubDistances, HubGraph, PathEnd};
 pub use links::{LinkDelay, Network, Route, TrialNetwork};
 pub use mean_delays::MeanDelays;
+pub use profile::Profile;
 pub use round_trips::{MatrixError, MeasuredPair, RoundTrips, measured_pairs};
 pub use spec::{GeoSpec, Leg, LegsSpec};

@@ -1,6 +1,7 @@
 //! Tables of round-trip times between named locations.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 use csv::StringRecord;
 
@@ -30,15 +31,16 @@ pub struct MeasuredPair {
 pub enum MatrixError {
     /// A required column is missing.
     #[error(
-        "no column `{0}`; the first line must name the columns `from`, `to` and `rtt_ms`, or the locations of a matrix"
+        "no column `{0}`; the first line must name the columns `from`, `to` and `rtt_ms`, or the \
+         locations of a matrix"
     )]
     Column(&'static str),
     /// A row is invalid.
     #[error("line {line}: {reason}")]
     Row {
-        /// Line number in the file, from 1.
+        /// Line number in the file, from 1; 0 if it is not known.
         line: u64,
-        /// The problem.
+        /// What is wrong with the row.
         reason: String,
     },
     /// The file has no rows after its header.
@@ -46,30 +48,33 @@ pub enum MatrixError {
     Empty,
 }
 
+impl MatrixError {
+    fn at_line(line: u64, reason: String) -> MatrixError {
+        MatrixError::Row { line, reason }
+    }
+}
+
 /// What clouds write where a pair was not measured.
 const MISSING: [&str; 6] = ["", "-", "–", "n/a", "N/A", "null"];
+
+/// The unit of values that name none, in nanoseconds.
+const MILLISECOND: f64 = 1e6;
+
+/// The share that a single value of a pair stands for.
+const MEDIAN: f64 = 0.5;
 
 impl RoundTrips {
     /// Reads a table as [`measured_pairs`] does. If only one direction of a pair is given, its
     /// value applies to both.
     ///
     /// # Errors
-    /// A column is missing, or a row is invalid.
+    ///
+    /// A column is missing, a row is invalid, or the percentiles of a pair form no distribution.
     pub fn from_csv(bytes: &[u8]) -> Result<RoundTrips, MatrixError> {
         let mut by_pair = BTreeMap::new();
-        for MeasuredPair {
-            from,
-            to,
-            percentiles,
-        } in measured_pairs(bytes)?
-        {
-            let dist = match percentiles[..] {
-                [(_, only)] => Dist::constant(Span::from_base(only)),
-                _ => Percentiles::new(percentiles, None)
-                    .map(Dist::through)
-                    .map_err(|reason| row(0, format!("{from} to {to}: {reason}")))?,
-            };
-            by_pair.insert((from, to), dist);
+        for pair in measured_pairs(bytes)? {
+            let round_trip = pair.distribution()?;
+            by_pair.insert((pair.from, pair.to), round_trip);
         }
         Ok(RoundTrips { by_pair })
     }
@@ -83,196 +88,332 @@ impl RoundTrips {
 
     /// The round-trip time between two locations, whichever direction the table has.
     pub fn between(&self, from: &str, to: &str) -> Option<&Dist<Span>> {
-        let key = |a: &str, b: &str| (a.to_owned(), b.to_owned());
-        self.by_pair
-            .get(&key(from, to))
-            .or_else(|| self.by_pair.get(&key(to, from)))
+        self.in_direction(from, to)
+            .or_else(|| self.in_direction(to, from))
+    }
+
+    fn in_direction(&self, from: &str, to: &str) -> Option<&Dist<Span>> {
+        self.by_pair.get(&(from.to_owned(), to.to_owned()))
     }
 }
 
-/// Reads a table of round-trip times. It has either a pair in each row, with the columns `from`,
-/// `to` and `rtt_ms` or percentiles such as `p50_ms`, or the locations in its first row and column.
-/// Fields are separated by commas, semicolons or tabs; with the latter two, numbers may have
-/// decimal commas. Values are in milliseconds unless they or their column name another unit. Pairs
-/// without a value are left out.
+impl MeasuredPair {
+    /// A constant for a single value, else a distribution through the percentiles.
+    fn distribution(&self) -> Result<Dist<Span>, MatrixError> {
+        if let [(_, nanos)] = self.percentiles[..] {
+            return Ok(Dist::constant(Span::from_base(nanos)));
+        }
+
+        let percentiles = Percentiles::new(self.percentiles.clone(), None).map_err(|reason| {
+            MatrixError::at_line(0, format!("{} to {}: {reason}", self.from, self.to))
+        })?;
+        Ok(Dist::through(percentiles))
+    }
+}
+
+/// Reads a table of round-trip times, and returns its pairs in the order of the file.
+///
+/// The table has either a pair in each row, with the columns `from`, `to` and `rtt_ms` or
+/// percentiles such as `p50_ms`, or the locations in its first row and column. Fields are separated
+/// by commas, semicolons or tabs; with the latter two, numbers may have decimal commas. Values are
+/// in milliseconds unless they or their column name another unit. Pairs without a value are left
+/// out.
 ///
 /// # Errors
-/// A column is missing, or a row is invalid.
+///
+/// A column is missing, a row is invalid, or no pair has a value.
 pub fn measured_pairs(bytes: &[u8]) -> Result<Vec<MeasuredPair>, MatrixError> {
-    let first_line = bytes
-        .split(|&byte| byte == b'\n')
-        .next()
-        .unwrap_or_default();
-    let delimiter = [b'\t', b';']
-        .into_iter()
-        .find(|byte| first_line.contains(byte))
-        .unwrap_or(b',');
-    let mut reader = csv::ReaderBuilder::new();
-    let mut reader = reader
+    let delimiter = detect_delimiter(bytes);
+    let mut reader = csv::ReaderBuilder::new()
         .trim(csv::Trim::All)
         .delimiter(delimiter)
         .flexible(true)
         .from_reader(bytes);
-    let headers = reader.headers().map_err(|e| row(1, e.to_string()))?.clone();
-    let columns = Columns::of(&headers)?;
-    let mut by_pair = BTreeMap::new();
-    let mut pairs = Vec::new();
+
+    let headers = reader
+        .headers()
+        .map_err(|error| MatrixError::at_line(1, error.to_string()))?;
+    let mut table = PairTable {
+        layout: TableLayout::detect(headers)?,
+        headers: headers.clone(),
+        allows_decimal_comma: delimiter != b',',
+        pairs: Vec::new(),
+        known_pairs: BTreeMap::new(),
+    };
+
     for record in reader.records() {
-        let record =
-            record.map_err(|e| row(e.position().map_or(0, csv::Position::line), e.to_string()))?;
-        let line = record.position().map_or(0, csv::Position::line);
-        if record.len() > headers.len() {
-            return Err(row(
-                line,
-                format!("{} fields, but {} columns", record.len(), headers.len()),
-            ));
+        let record = record
+            .map_err(|error| MatrixError::at_line(line_of(error.position()), error.to_string()))?;
+        table.add_row(&record)?;
+    }
+
+    if table.pairs.is_empty() {
+        return Err(MatrixError::Empty);
+    }
+    Ok(table.pairs)
+}
+
+fn detect_delimiter(bytes: &[u8]) -> u8 {
+    let first_line = bytes
+        .split(|&byte| byte == b'\n')
+        .next()
+        .unwrap_or_default();
+
+    if first_line.contains(&b'\t') {
+        b'\t'
+    } else if first_line.contains(&b';') {
+        b';'
+    } else {
+        b','
+    }
+}
+
+fn line_of(position: Option<&csv::Position>) -> u64 {
+    position.map_or(0, csv::Position::line)
+}
+
+/// A table while its rows are read.
+struct PairTable {
+    headers: StringRecord,
+    layout: TableLayout,
+    allows_decimal_comma: bool,
+    pairs: Vec<MeasuredPair>,
+    /// By the names of both locations.
+    known_pairs: BTreeMap<(String, String), KnownPair>,
+}
+
+#[derive(Clone, Copy)]
+struct KnownPair {
+    /// The index in the list of pairs.
+    index: usize,
+    /// The line that has all values of the pair.
+    line: u64,
+}
+
+impl PairTable {
+    fn add_row(&mut self, record: &StringRecord) -> Result<(), MatrixError> {
+        let line = line_of(record.position());
+        if record.len() > self.headers.len() {
+            let reason = format!(
+                "{} fields, but {} columns",
+                record.len(),
+                self.headers.len()
+            );
+            return Err(MatrixError::at_line(line, reason));
         }
-        for &(column, share, unit) in &columns.values {
-            let text = record.get(column).unwrap_or_default();
+
+        for column in &self.layout.values {
+            let text = record.get(column.index).unwrap_or_default();
             if MISSING.contains(&text) {
                 continue;
             }
-            let nanos =
-                measured_nanos(text, unit).filter(|_| delimiter != b',' || !text.contains(','));
-            let Some(nanos) = nanos
-                .map(|nanos| nanos * columns.ways)
-                .filter(|nanos| *nanos <= 1e15)
-            else {
-                let shown: String = text.chars().take(40).collect();
-                let problem = format!("`{}` is not a round-trip time", shown.escape_debug());
-                return Err(row(line, problem));
+            let Some(nanos) = self.round_trip_nanos(text, column) else {
+                return Err(not_a_time(line, text));
             };
-            let from = &record[columns.from];
-            let to = columns
-                .to
-                .map_or(&headers[column], |to| record.get(to).unwrap_or_default());
-            let at = *by_pair
-                .entry((from.to_owned(), to.to_owned()))
-                .or_insert_with(|| {
-                    pairs.push((
-                        line,
-                        MeasuredPair {
-                            from: from.to_owned(),
-                            to: to.to_owned(),
-                            percentiles: Vec::new(),
-                        },
-                    ));
-                    pairs.len() - 1
-                });
-            if pairs[at].0 != line || pairs[at].1.percentiles.iter().any(|known| known.0 == share) {
-                return Err(row(line, format!("duplicate pair: {from} to {to}")));
-            }
-            pairs[at].1.percentiles.push((share, nanos));
-        }
-    }
-    if pairs.is_empty() {
-        Err(MatrixError::Empty)
-    } else {
-        Ok(pairs.into_iter().map(|(_, pair)| pair).collect())
-    }
-}
 
-/// Where a table has its names and values.
-struct Columns {
-    from: usize,
-    /// `None` if the headers are the locations.
-    to: Option<usize>,
-    /// Columns with the share of samples that their values stand for, and the nanoseconds of a
-    /// value without a unit.
-    values: Vec<(usize, f64, f64)>,
-    /// 2 if a value is the time of one message, which takes half of a round trip.
-    ways: f64,
-}
-
-impl Columns {
-    fn of(headers: &StringRecord) -> Result<Columns, MatrixError> {
-        let split = |header: &str| -> Vec<String> {
-            let parts = header.split(|c: char| !c.is_alphanumeric() && c != '.');
-            parts
-                .map(str::to_lowercase)
-                .filter(|word| !word.is_empty())
-                .collect()
-        };
-        let words: Vec<Vec<String>> = headers.iter().map(split).collect();
-        let has = |column: usize, names: &[&str]| {
-            words[column]
-                .iter()
-                .any(|word| names.contains(&word.as_str()))
-        };
-        let find = |names: &[&str]| (0..words.len()).find(|&column| has(column, names));
-        let from = find(&["from", "source", "src", "origin"]);
-        let to =
-            find(&["to", "destination", "dest", "dst", "target"]).filter(|to| from != Some(*to));
-        let ways = if find(&["owd", "oneway", "way"]).is_some() {
-            2.0
-        } else {
-            1.0
-        };
-        let unit = |column: usize| measured_nanos(&format!("1{}", words[column].last()?), 1e6);
-        let is_time = |column: &usize| has(*column, &["ms", "latency", "median", "rtt"]);
-        // Such as `Region A` and `Region B`.
-        let is_pair = to.or(from).is_none()
-            && words.len() > 2
-            && words[0].len() > 1
-            && words[0].first() == words[1].first();
-        let (from, to) = if is_pair {
-            (Some(0), Some(1))
-        } else {
-            (from, to)
-        };
-        let Some(to) = to else {
-            if words.len() < 3 || (1..words.len()).any(|column| is_time(&column)) {
-                return Err(MatrixError::Column(if from.is_some() {
-                    "to"
-                } else {
-                    "from"
-                }));
-            }
-            let unit = unit(0).unwrap_or(1e6);
-            return Ok(Columns {
-                from: 0,
-                to: None,
-                values: (1..words.len()).map(|at| (at, 0.5, unit)).collect(),
-                ways,
-            });
-        };
-        let from = from.ok_or(MatrixError::Column("from"))?;
-        let others = || (0..words.len()).filter(|column| *column != from && *column != to);
-        let percentile = |column: usize| {
-            let mut keys = words[column]
-                .iter()
-                .filter_map(|word| PercentileKey::parse(word));
-            let share = keys.find_map(|key| {
-                if let PercentileKey::At(share) = key {
-                    Some(share)
-                } else {
-                    None
+            let from = &record[self.layout.from];
+            let to = match self.layout.to {
+                Some(to) => record.get(to).unwrap_or_default(),
+                None => &self.headers[column.index],
+            };
+            let known = match self.known_pairs.entry((from.to_owned(), to.to_owned())) {
+                Entry::Occupied(entry) => *entry.get(),
+                Entry::Vacant(entry) => {
+                    let index = self.pairs.len();
+                    self.pairs.push(MeasuredPair {
+                        from: from.to_owned(),
+                        to: to.to_owned(),
+                        percentiles: Vec::new(),
+                    });
+                    *entry.insert(KnownPair { index, line })
                 }
-            })?;
-            Some((column, share, unit(column).unwrap_or(1e6)))
-        };
-        let mut values: Vec<_> = others().filter_map(percentile).collect();
-        if values.is_empty() {
-            let mut times = others().filter(|column| is_time(column) || unit(*column).is_some());
-            values.extend(
-                times
-                    .next()
-                    .map(|column| (column, 0.5, unit(column).unwrap_or(1e6))),
-            );
+            };
+
+            let percentiles = &mut self.pairs[known.index].percentiles;
+            let has_percentile = percentiles.iter().any(|&(share, _)| share == column.share);
+            if known.line != line || has_percentile {
+                let reason = format!("duplicate pair: {from} to {to}");
+                return Err(MatrixError::at_line(line, reason));
+            }
+            percentiles.push((column.share, nanos));
         }
-        if values.is_empty() {
-            Err(MatrixError::Column("rtt_ms"))
-        } else {
-            Ok(Columns {
+        Ok(())
+    }
+
+    /// `None` if the text is no time, or an absurd one.
+    fn round_trip_nanos(&self, text: &str, column: &ValueColumn) -> Option<f64> {
+        /// More than eleven days.
+        const MAX_NANOS: f64 = 1e15;
+
+        if text.contains(',') && !self.allows_decimal_comma {
+            return None;
+        }
+
+        let mut nanos = measured_nanos(text, column.unit_nanos)?;
+        if self.layout.is_one_way {
+            nanos *= 2.0;
+        }
+        (nanos <= MAX_NANOS).then_some(nanos)
+    }
+}
+
+fn not_a_time(line: u64, text: &str) -> MatrixError {
+    const MAX_SHOWN_CHARS: usize = 40;
+
+    let shown: String = text.chars().take(MAX_SHOWN_CHARS).collect();
+    MatrixError::at_line(
+        line,
+        format!("`{}` is not a round-trip time", shown.escape_debug()),
+    )
+}
+
+/// Which columns of a table have the names and the values.
+struct TableLayout {
+    from: usize,
+    /// `None` for a matrix, whose headers are the locations.
+    to: Option<usize>,
+    values: Vec<ValueColumn>,
+    /// Whether a value is the time of one message, which takes half of a round trip.
+    is_one_way: bool,
+}
+
+struct ValueColumn {
+    index: usize,
+    /// The percentile that its values stand for, as a share.
+    share: f64,
+    /// The unit of values that name none.
+    unit_nanos: f64,
+}
+
+impl TableLayout {
+    /// Guesses the layout from the words in the headers, which differ from provider to provider.
+    fn detect(headers: &StringRecord) -> Result<TableLayout, MatrixError> {
+        let titles: Vec<ColumnTitle> = headers.iter().map(ColumnTitle::new).collect();
+        let find = |words: &[&str]| titles.iter().position(|title| title.has_any(words));
+
+        let is_one_way = find(&["owd", "oneway", "way"]).is_some();
+        let mut from = find(&["from", "source", "src", "origin"]);
+        let mut to = find(&["to", "destination", "dest", "dst", "target"]);
+        if to == from {
+            // A title such as `from/to` is the corner of a matrix.
+            to = None;
+        }
+        if from.is_none() && to.is_none() && begins_with_pair(&titles) {
+            from = Some(0);
+            to = Some(1);
+        }
+
+        match (from, to) {
+            (Some(from), Some(to)) => Ok(TableLayout {
                 from,
                 to: Some(to),
-                values,
-                ways,
-            })
+                values: value_columns_of_list(&titles, from, to)?,
+                is_one_way,
+            }),
+            (_, None) if is_matrix(&titles) => Ok(TableLayout {
+                from: 0,
+                to: None,
+                values: value_columns_of_matrix(&titles),
+                is_one_way,
+            }),
+            (Some(_), None) => Err(MatrixError::Column("to")),
+            (None, _) => Err(MatrixError::Column("from")),
         }
     }
 }
 
-fn row(line: u64, reason: String) -> MatrixError {
-    MatrixError::Row { line, reason }
+/// Whether the first two titles are like `Region A` and `Region B`, and more columns follow.
+fn begins_with_pair(titles: &[ColumnTitle]) -> bool {
+    let [first, second, _, ..] = titles else {
+        return false;
+    };
+    first.words.len() > 1 && first.words.first() == second.words.first()
+}
+
+/// Whether the titles after the first one can be the names of at least two locations.
+fn is_matrix(titles: &[ColumnTitle]) -> bool {
+    titles.len() >= 3 && !titles[1..].iter().any(ColumnTitle::names_a_time)
+}
+
+/// All columns but the first, whose title may name the unit.
+fn value_columns_of_matrix(titles: &[ColumnTitle]) -> Vec<ValueColumn> {
+    (1..titles.len())
+        .map(|index| titles[0].value_column(index, MEDIAN))
+        .collect()
+}
+
+/// The columns of percentiles, or else the first column of times.
+fn value_columns_of_list(
+    titles: &[ColumnTitle],
+    from: usize,
+    to: usize,
+) -> Result<Vec<ValueColumn>, MatrixError> {
+    let mut candidates = titles
+        .iter()
+        .enumerate()
+        .filter(|&(index, _)| index != from && index != to);
+
+    let percentiles: Vec<ValueColumn> = candidates
+        .clone()
+        .filter_map(|(index, title)| Some(title.value_column(index, title.percentile()?)))
+        .collect();
+    if !percentiles.is_empty() {
+        return Ok(percentiles);
+    }
+
+    let (index, title) = candidates
+        .find(|(_, title)| title.names_a_time() || title.unit_nanos().is_some())
+        .ok_or(MatrixError::Column("rtt_ms"))?;
+    Ok(vec![title.value_column(index, MEDIAN)])
+}
+
+/// The header of one column, as words in lower case: `RTT p99.9 (ms)` has three.
+struct ColumnTitle {
+    words: Vec<String>,
+}
+
+impl ColumnTitle {
+    fn new(header: &str) -> ColumnTitle {
+        let words = header
+            .split(|character: char| !character.is_alphanumeric() && character != '.')
+            .filter(|word| !word.is_empty())
+            .map(str::to_lowercase)
+            .collect();
+        ColumnTitle { words }
+    }
+
+    fn has_any(&self, wanted: &[&str]) -> bool {
+        self.words
+            .iter()
+            .any(|word| wanted.contains(&word.as_str()))
+    }
+
+    fn names_a_time(&self) -> bool {
+        self.has_any(&["ms", "latency", "median", "rtt"])
+    }
+
+    /// The length of the unit that the last word names, if it names one.
+    fn unit_nanos(&self) -> Option<f64> {
+        let unit = self.words.last()?;
+        measured_nanos(&format!("1{unit}"), MILLISECOND)
+    }
+
+    /// The share of the first percentile that the title names, such as 0.99 for `p99`.
+    fn percentile(&self) -> Option<f64> {
+        for word in &self.words {
+            if let Some(PercentileKey::At(share)) = PercentileKey::parse(word) {
+                return Some(share);
+            }
+        }
+        None
+    }
+
+    /// A column of values in the unit of this title.
+    fn value_column(&self, index: usize, share: f64) -> ValueColumn {
+        ValueColumn {
+            index,
+            share,
+            unit_nanos: self.unit_nanos().unwrap_or(MILLISECOND),
+        }
+    }
 }

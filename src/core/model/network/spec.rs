@@ -1,9 +1,9 @@
-//! Parts of the network section of a scenario.
+//! The legs of an exchange, and the parts of a scenario's network section that the model uses.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::geo::Profile;
+use super::profile::Profile;
 use crate::base::{Span, defaults};
 use crate::dist::Dist;
 
@@ -74,7 +74,7 @@ pub struct LegsSpec {
 
 impl LegsSpec {
     /// The legs in the order of [`Leg::ALL`].
-    pub fn into_legs(self) -> [Option<Dist<Span>>; 6] {
+    pub fn into_legs(self) -> [Option<Dist<Span>>; Leg::ALL.len()] {
         [
             self.request,
             self.response,

@@ -19,7 +19,7 @@ pub struct PriceList {
     pub date: String,
     /// How the provider bills, and what the list omits.
     pub notes: Vec<String>,
-    /// The prices.
+    /// The figures, as a scenario would write them.
     pub price: PriceSpec,
 }
 
@@ -36,11 +36,8 @@ pub fn price_lists() -> &'static IndexMap<String, PriceList> {
 impl PriceList {
     /// The text of the list in the file, with its source and notes; `None` if the name is unknown.
     pub fn text(name: &str) -> Option<&'static str> {
-        let mut texts = TEXT.split("\n\n").filter(|text| text.starts_with('['));
-        texts.find(|text| {
-            text[1..]
-                .strip_prefix(name)
-                .is_some_and(|rest| rest.starts_with(']'))
-        })
+        // In the file, each list is one block without empty lines.
+        let header = format!("[{name}]");
+        TEXT.split("\n\n").find(|block| block.starts_with(&header))
     }
 }

@@ -37,6 +37,6 @@ crate::named! {
     }
 }
 
-/// A month of 30 days, in seconds; costs are scaled to it. Providers that bill by the hour use 730
-/// h, which is 1.4 % more.
+/// A month of 30 days, in seconds; costs are scaled to it. Providers that bill by the hour use
+/// 730 h, which is 1.4 % more.
 pub const MONTH: f64 = 30.0 * 86_400.0;

@@ -3,9 +3,12 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::tariff::{GIGABYTE, ItemPrice, Tariff};
+use super::tariff::{ItemPrice, Tariff};
 use super::{CostItem, Price};
-use crate::base::{Bytes, Spanned};
+use crate::base::{Bytes, Problem, Spanned};
+
+const MILLION: f64 = 1e6;
+const GIGABYTE: f64 = 1e9;
 
 /// Prices of a namespace in US dollars: a public price list, individual prices, or a list with some
 /// prices replaced.
@@ -46,16 +49,14 @@ pub struct PriceSpec {
 pub struct Money(f64);
 
 impl TryFrom<f64> for Money {
-    type Error = String;
+    type Error = Problem;
 
-    fn try_from(amount: f64) -> Result<Money, String> {
-        if (0.0..=1e9).contains(&amount) {
-            Ok(Money(amount))
-        } else {
-            Err(format!(
-                "`{amount}` is not a price\nhelp: write US dollars, 0 or more, such as 0.50"
-            ))
+    fn try_from(dollars: f64) -> Result<Money, Problem> {
+        if !(0.0..=1e9).contains(&dollars) {
+            return Err(Problem::new(format!("`{dollars}` is not a price"))
+                .help("write US dollars, 0 or more, such as 0.50"));
         }
+        Ok(Money(dollars))
     }
 }
 
@@ -108,9 +109,9 @@ impl From<RequestsSpec> for RequestPrice {
     fn from(spec: RequestsSpec) -> RequestPrice {
         RequestPrice(ItemPrice {
             tariff: Tariff {
-                unit: 1e6,
+                unit: MILLION,
                 included: spec.included as f64,
-                each: spec.each_million.0,
+                dollars_per_unit: spec.each_million.0,
             },
             each_replica: spec.each_replica,
             unit: spec.unit.map(|unit| unit.as_u64().max(1)),
@@ -124,7 +125,7 @@ impl From<VolumeSpec> for VolumePrice {
             tariff: Tariff {
                 unit: GIGABYTE,
                 included: spec.included.as_u64() as f64,
-                each: spec.each_gb.0,
+                dollars_per_unit: spec.each_gb.0,
             },
             each_replica: spec.each_replica,
             unit: None,
@@ -132,34 +133,58 @@ impl From<VolumeSpec> for VolumePrice {
     }
 }
 
-impl PriceSpec {
-    /// Resolves the prices; `list` supplies those that the scenario does not set.
-    pub fn over(&self, list: Option<&PriceSpec>) -> Price {
-        let flat = |money: Money| ItemPrice {
-            tariff: Tariff::flat(money.0),
+impl From<RequestPrice> for ItemPrice {
+    fn from(RequestPrice(price): RequestPrice) -> ItemPrice {
+        price
+    }
+}
+
+impl From<VolumePrice> for ItemPrice {
+    fn from(VolumePrice(price): VolumePrice) -> ItemPrice {
+        price
+    }
+}
+
+/// A fixed price for each unit, with nothing included.
+impl From<Money> for ItemPrice {
+    fn from(Money(dollars_per_unit): Money) -> ItemPrice {
+        ItemPrice {
+            tariff: Tariff {
+                unit: 1.0,
+                included: 0.0,
+                dollars_per_unit,
+            },
             each_replica: false,
             unit: None,
-        };
-        let parts = CostItem::ALL.into_iter().filter_map(|item| {
-            let part_of = |spec: &PriceSpec| match item {
-                CostItem::Reads => spec.reads.as_ref().map(|price| price.0.clone()),
-                CostItem::Writes => spec.writes.as_ref().map(|price| price.0.clone()),
-                CostItem::Deletes => spec.deletes.as_ref().map(|price| price.0.clone()),
-                CostItem::Lists => spec.lists.as_ref().map(|price| price.0.clone()),
-                CostItem::OriginRequests => {
-                    spec.origin_requests.as_ref().map(|price| price.0.clone())
-                }
-                CostItem::OriginBytes => spec.origin_bytes.as_ref().map(|price| price.0.clone()),
-                CostItem::Egress => spec.egress.as_ref().map(|price| price.0.clone()),
-                CostItem::Transfer => spec.transfer.as_ref().map(|price| price.0.clone()),
-                CostItem::Storage => spec.storage.as_ref().map(|price| price.0.clone()),
-                CostItem::Replicas => spec.replica_per_month.map(flat),
-                CostItem::Base => spec.base_per_month.map(flat),
-            };
-            Some((item, part_of(self).or_else(|| list.and_then(part_of))?))
-        });
-        Price {
-            parts: parts.collect(),
+        }
+    }
+}
+
+impl PriceSpec {
+    /// Lays these prices over those of a list, which supplies what the scenario does not set.
+    pub fn over(&self, list: Option<&PriceSpec>) -> Price {
+        let mut parts = Vec::new();
+        for item in CostItem::ALL {
+            if let Some(price) = self.price_of(item).or_else(|| list?.price_of(item)) {
+                parts.push((item, price));
+            }
+        }
+        Price { parts }
+    }
+
+    fn price_of(&self, item: CostItem) -> Option<ItemPrice> {
+        match item {
+            CostItem::Reads => self.reads.clone().map(ItemPrice::from),
+            CostItem::Writes => self.writes.clone().map(ItemPrice::from),
+            CostItem::Deletes => self.deletes.clone().map(ItemPrice::from),
+            CostItem::Lists => self.lists.clone().map(ItemPrice::from),
+            CostItem::OriginRequests => self.origin_requests.clone().map(ItemPrice::from),
+            CostItem::OriginBytes => self.origin_bytes.clone().map(ItemPrice::from),
+            CostItem::Egress => self.egress.clone().map(ItemPrice::from),
+            CostItem::Transfer => self.transfer.clone().map(ItemPrice::from),
+            CostItem::Storage => self.storage.clone().map(ItemPrice::from),
+            CostItem::Replicas => self.replica_per_month.map(ItemPrice::from),
+            CostItem::Base => self.base_per_month.map(ItemPrice::from),
         }
     }
 }

@@ -2,75 +2,63 @@
 
 use super::CostItem;
 
-/// The prices of a namespace by cost item, in the order of [`CostItem::ALL`].
+/// The prices of a namespace.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Price {
-    /// Each cost item with its price.
+    /// The cost items that have a price, each once, in the order of [`CostItem::ALL`].
     pub parts: Vec<(CostItem, ItemPrice)>,
 }
 
-/// The price of a cost item.
+/// How one cost item is billed.
 #[derive(Clone, PartialEq, Debug)]
 pub struct ItemPrice {
     /// The price of a quantity.
     pub tariff: Tariff,
     /// Whether the quantity is billed for each replica.
     pub each_replica: bool,
-    /// The largest value, in bytes, that a request may have to be billed once; `None` if any size
-    /// is.
+    /// The size of a billed unit in bytes, at least 1: a request with a larger value is billed as
+    /// several. `None` if the size does not matter.
     pub unit: Option<u64>,
 }
 
 impl Price {
     /// Whether a cost item can cost anything.
     pub fn charges(&self, item: CostItem) -> bool {
-        self.parts
-            .iter()
-            .any(|(priced_item, part)| *priced_item == item && !part.tariff.is_free())
+        self.of(item).is_some_and(|price| !price.tariff.is_free())
     }
 
     /// How many units beyond the first are billed for a request with a value of this size.
     pub fn further_units(&self, item: CostItem, bytes: u64) -> u64 {
-        let part = self
-            .parts
-            .iter()
-            .find(|(priced_item, _)| *priced_item == item);
-        part.and_then(|(_, part)| part.unit)
-            .map_or(0, |unit| bytes.saturating_sub(1) / unit)
+        match self.of(item).and_then(|price| price.unit) {
+            Some(unit) => bytes.saturating_sub(1) / unit,
+            None => 0,
+        }
+    }
+
+    fn of(&self, item: CostItem) -> Option<&ItemPrice> {
+        let (_, price) = self.parts.iter().find(|(priced, _)| *priced == item)?;
+        Some(price)
     }
 }
-
-/// The unit of prices per volume, in bytes.
-pub(super) const GIGABYTE: f64 = 1e9;
 
 /// The price of a quantity used within a month.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Tariff {
-    /// The quantity that a price refers to: a million requests or a gigabyte.
+    /// The quantity that `dollars_per_unit` refers to, such as a million requests or a gigabyte.
     pub(super) unit: f64,
     /// The quantity that is free.
     pub(super) included: f64,
-    /// US dollars for each further unit.
-    pub(super) each: f64,
+    pub(super) dollars_per_unit: f64,
 }
 
 impl Tariff {
-    /// A price per unit, with nothing included.
-    pub(super) fn flat(each: f64) -> Tariff {
-        Tariff {
-            unit: 1.0,
-            included: 0.0,
-            each,
-        }
+    /// The cost in US dollars of a month's quantity: requests, bytes or replicas.
+    pub fn cost(&self, quantity: f64) -> f64 {
+        let billed = (quantity - self.included).max(0.0);
+        billed / self.unit * self.dollars_per_unit
     }
 
     fn is_free(&self) -> bool {
-        self.each == 0.0
-    }
-
-    /// The cost of a quantity in US dollars.
-    pub fn cost(&self, quantity: f64) -> f64 {
-        let billed = (quantity - self.included).max(0.0);
-        billed / self.unit * self.each
+        self.dollars_per_unit == 0.0
     }
 }

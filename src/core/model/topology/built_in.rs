@@ -5,12 +5,12 @@ use std::sync::LazyLock;
 
 use crate::base::geography::{Area, Coordinates};
 
-/// A row of the table of locations.
+/// An edge city or a cloud region that every scenario can name.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct BuiltInLocation {
     /// IATA code (`FRA`), or provider and region (`aws:eu-central-1`).
     pub name: &'static str,
-    /// The type of the location.
+    /// Whether it is an edge city or a cloud region.
     pub kind: LocationKind,
     /// The city, for display.
     pub city: &'static str,
@@ -32,46 +32,53 @@ pub enum LocationKind {
     Cloud,
 }
 
+/// Sorted by name.
 static LOCATIONS: LazyLock<Vec<BuiltInLocation>> = LazyLock::new(|| {
-    let mut locations: Vec<_> = include_str!("places.csv")
-        .lines()
-        .skip(1)
-        .map(|line| parse(line).unwrap_or_else(|| panic!("places.csv: {line}")))
+    let rows = include_str!("places.csv").lines().skip(1);
+    let mut locations: Vec<BuiltInLocation> = rows
+        .map(|row| parse_row(row).unwrap_or_else(|| panic!("places.csv: {row}")))
         .collect();
+
     locations.sort_unstable_by_key(|location| location.name);
     locations
 });
 
-fn parse(line: &'static str) -> Option<BuiltInLocation> {
-    let mut fields = line.split(',');
-    let mut next = || fields.next();
-    let location = BuiltInLocation {
-        name: next()?,
-        kind: match next()? {
-            "edge" => LocationKind::Edge,
-            "cloud" => LocationKind::Cloud,
-            _ => return None,
-        },
-        city: next()?,
-        country: next()?,
-        coordinates: Coordinates::new(next()?.parse().ok()?, next()?.parse().ok()?).ok()?,
-        region: Area::from_code(next()?)?,
+/// The table has no quoted fields, so names can be borrowed from its text.
+fn parse_row(row: &'static str) -> Option<BuiltInLocation> {
+    let fields: Vec<&str> = row.split(',').collect();
+    let [name, kind, city, country, latitude, longitude, region] = fields[..] else {
+        return None;
     };
-    next().is_none().then_some(location)
+
+    let kind = match kind {
+        "edge" => LocationKind::Edge,
+        "cloud" => LocationKind::Cloud,
+        _ => return None,
+    };
+    let latitude = latitude.parse().ok()?;
+    let longitude = longitude.parse().ok()?;
+
+    Some(BuiltInLocation {
+        name,
+        kind,
+        city,
+        country,
+        coordinates: Coordinates::new(latitude, longitude).ok()?,
+        region: Area::from_code(region)?,
+    })
 }
 
 /// The built-in location with exactly this name; names are case-sensitive.
-#[must_use]
 pub fn find(name: &str) -> Option<&'static BuiltInLocation> {
-    let index = LOCATIONS.binary_search_by_key(&name, |location| location.name);
-    index.ok().map(|index| &LOCATIONS[index])
+    let index = LOCATIONS
+        .binary_search_by_key(&name, |location| location.name)
+        .ok()?;
+    Some(&LOCATIONS[index])
 }
 
 /// All edge cities, sorted by name.
 pub fn edge_cities() -> impl Iterator<Item = &'static BuiltInLocation> {
-    LOCATIONS
-        .iter()
-        .filter(|location| location.kind == LocationKind::Edge)
+    all().filter(|location| location.kind == LocationKind::Edge)
 }
 
 /// All built-in locations, sorted by name.
@@ -81,7 +88,7 @@ pub fn all() -> impl Iterator<Item = &'static BuiltInLocation> {
 
 /// The names of all built-in locations, sorted; for "did you mean" suggestions.
 pub fn names() -> impl Iterator<Item = &'static str> {
-    LOCATIONS.iter().map(|location| location.name)
+    all().map(|location| location.name)
 }
 
 #[cfg(test)]
@@ -95,14 +102,14 @@ mod tests {
         let fra = find("FRA").expect("an edge city");
         let published = Coordinates::new(50.033, 8.567).expect("on the globe");
         assert!(great_circle_km(fra.coordinates, published) < 5.0);
-        assert_eq!(
-            (fra.kind, fra.city, fra.country, fra.region),
-            (LocationKind::Edge, "Frankfurt am Main", "DE", Area::Europe)
-        );
-        assert_eq!(
-            find("ibm:washington-dc").map(|location| location.kind),
-            Some(LocationKind::Cloud)
-        );
+        assert_eq!(fra.kind, LocationKind::Edge);
+        assert_eq!(fra.city, "Frankfurt am Main");
+        assert_eq!(fra.country, "DE");
+        assert_eq!(fra.region, Area::Europe);
+
+        let washington = find("ibm:washington-dc").expect("a cloud region");
+        assert_eq!(washington.kind, LocationKind::Cloud);
+
         assert_eq!(find("fra"), None);
         assert_eq!(find(""), None);
     }
@@ -113,7 +120,10 @@ mod tests {
         assert_eq!(edge_cities().count(), 344);
         assert_eq!(names().count(), 344 + 108);
         assert!(names().is_sorted_by(|a, b| a < b));
-        assert!(names().all(|name| find(name).is_some_and(|location| location.name == name)));
+
+        for name in names() {
+            assert_eq!(find(name).map(|location| location.name), Some(name));
+        }
     }
 
     /// Two records of the same city must be close together. Each cloud region below is in the named
@@ -127,7 +137,9 @@ mod tests {
             ("azure:israelcentral", "TLV"),
             ("ibm:sao-paulo", "GRU"),
         ] {
-            let [cloud, edge] = [cloud, edge].map(|name| find(name).expect("a known place"));
+            let cloud = find(cloud).expect("a cloud region");
+            let edge = find(edge).expect("an edge city");
+
             assert!(great_circle_km(cloud.coordinates, edge.coordinates) < 70.0);
             assert_eq!(cloud.region, edge.region);
         }

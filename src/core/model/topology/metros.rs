@@ -20,49 +20,80 @@ pub struct MetropolitanArea {
     pub aliases: Vec<&'static str>,
 }
 
+impl MetropolitanArea {
+    fn parse_row(row: &'static str) -> Option<MetropolitanArea> {
+        let fields: Vec<&str> = row.split(',').collect();
+        let [codes, thousands, source, aliases] = fields[..] else {
+            return None;
+        };
+
+        Some(MetropolitanArea {
+            locations: codes.split(';').map(find).collect::<Option<_>>()?,
+            thousands: thousands.parse().ok()?,
+            is_estimated: !source.starts_with("UN "),
+            aliases: aliases
+                .split(';')
+                .filter(|alias| !alias.is_empty())
+                .collect(),
+        })
+    }
+
+    /// The location that each name means within this area, by name in lower case. A city means its
+    /// first location, and an alias the main one.
+    fn locations_by_name(&self) -> BTreeMap<String, &'static BuiltInLocation> {
+        let mut by_name = BTreeMap::new();
+        for &location in &self.locations {
+            by_name
+                .entry(location.city.to_lowercase())
+                .or_insert(location);
+        }
+        for alias in &self.aliases {
+            by_name
+                .entry(alias.to_lowercase())
+                .or_insert(self.locations[0]);
+        }
+        by_name
+    }
+}
+
 static AREAS: LazyLock<Vec<MetropolitanArea>> = LazyLock::new(|| {
-    let lines = include_str!("metros.csv").lines().skip(1);
-    lines
-        .map(|line| parse(line).unwrap_or_else(|| panic!("metros.csv: {line}")))
+    let rows = include_str!("metros.csv").lines().skip(1);
+    rows.map(|row| MetropolitanArea::parse_row(row).unwrap_or_else(|| panic!("metros.csv: {row}")))
         .collect()
 });
 
-fn parse(line: &'static str) -> Option<MetropolitanArea> {
-    let mut fields = line.split(',');
-    let locations: Option<Vec<_>> = fields.next()?.split(';').map(find).collect();
-    let thousands = fields.next()?.parse().ok()?;
-    let is_estimated = !fields.next()?.starts_with("UN ");
-    let aliases = fields
-        .next()?
-        .split(';')
-        .filter(|alias| !alias.is_empty())
-        .collect();
-    fields.next().is_none().then_some(MetropolitanArea {
-        locations: locations?,
-        thousands,
-        is_estimated,
-        aliases,
-    })
-}
+/// The results of [`locations_named`], by name in lower case.
+static BY_NAME: LazyLock<BTreeMap<String, Vec<&BuiltInLocation>>> = LazyLock::new(|| {
+    let mut by_name: BTreeMap<String, Vec<&BuiltInLocation>> = BTreeMap::new();
+    for area in metropolitan_areas() {
+        for (name, location) in area.locations_by_name() {
+            by_name.entry(name).or_default().push(location);
+        }
+    }
+
+    // A code means only its own location, even if a city has the same name.
+    for location in all() {
+        by_name.insert(location.name.to_lowercase(), vec![location]);
+    }
+    by_name
+});
 
 /// All metropolitan areas, the most populous first.
-#[must_use]
 pub fn metropolitan_areas() -> &'static [MetropolitanArea] {
     &AREAS
 }
 
 /// The metropolitan area of an edge city, by its code.
-#[must_use]
 pub fn metropolitan_area(code: &str) -> Option<&'static MetropolitanArea> {
     AREAS
         .iter()
         .find(|area| area.locations.iter().any(|location| location.name == code))
 }
 
-/// The built-in locations that a name can mean, in upper or lower case: the one with this code
-/// (`LHR`), or else those that a city (`London`), a metropolitan area (`LON`) or another airport
-/// (`LGW`) stands for, one for each area.
-#[must_use]
+/// The built-in locations that a name can mean, in upper or lower case.
+///
+/// A code (`LHR`) means its location. A city (`London`), a metropolitan area (`LON`) or another
+/// airport (`LGW`) means one location in each area that has this name.
 pub fn locations_named(name: &str) -> Vec<&'static BuiltInLocation> {
     BY_NAME
         .get(&name.to_lowercase())
@@ -70,30 +101,8 @@ pub fn locations_named(name: &str) -> Vec<&'static BuiltInLocation> {
         .unwrap_or_default()
 }
 
-/// The results of [`locations_named`], by name in lower case.
-static BY_NAME: LazyLock<BTreeMap<String, Vec<&BuiltInLocation>>> = LazyLock::new(|| {
-    let mut by_name: BTreeMap<String, Vec<&BuiltInLocation>> = BTreeMap::new();
-    for area in AREAS.iter() {
-        let by_city = area
-            .locations
-            .iter()
-            .map(|&location| (location.city, location));
-        let by_alias = area.aliases.iter().map(|&alias| (alias, area.locations[0]));
-        let mut in_area = BTreeMap::new();
-        for (name, location) in by_city.chain(by_alias) {
-            in_area.entry(name.to_lowercase()).or_insert(location);
-        }
-        in_area
-            .into_iter()
-            .for_each(|(name, location)| by_name.entry(name).or_default().push(location));
-    }
-    by_name.extend(all().map(|location| (location.name.to_lowercase(), vec![location])));
-    by_name
-});
-
 /// All names that [`locations_named`] accepts for the location with this code; empty for other
 /// codes.
-#[must_use]
 pub fn names_of(code: &str) -> Vec<&'static str> {
     let Some(location) = find(code) else {
         return Vec::new();
@@ -101,17 +110,29 @@ pub fn names_of(code: &str) -> Vec<&'static str> {
     let Some(area) = metropolitan_area(code) else {
         return vec![location.name];
     };
-    let names = [&[location.name, location.city], &area.aliases[..]].concat();
+
+    // In an area with several locations, some names mean another one.
+    let mut names = vec![location.name, location.city];
+    names.extend(&area.aliases);
+    names.retain(|name| locations_named(name).contains(&location));
     names
-        .into_iter()
-        .filter(|name| locations_named(name).contains(&location))
-        .collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::super::built_in::edge_cities;
     use super::*;
+
+    fn thousands(code: &str) -> f64 {
+        f64::from(metropolitan_area(code).expect("an edge city").thousands)
+    }
+
+    fn codes_named(name: &str) -> Vec<&'static str> {
+        locations_named(name)
+            .iter()
+            .map(|location| location.name)
+            .collect()
+    }
 
     #[test]
     fn each_edge_city_has_one_area() {
@@ -122,6 +143,7 @@ mod tests {
                 .count();
             assert_eq!(areas, 1, "{}", city.name);
         }
+
         assert!(AREAS.is_sorted_by(|a, b| a.thousands >= b.thousands));
     }
 
@@ -130,28 +152,21 @@ mod tests {
     /// live 0.76 million people.
     #[test]
     fn populations_agree_with_other_sources() {
-        let thousands =
-            |code: &str| f64::from(metropolitan_area(code).expect("an edge city").thousands);
-        for (code, other) in [
+        for (code, published) in [
             ("NRT", 37_732.0),
             ("EWR", 18_973.0),
             ("NBO", 5_545.0),
             ("MAD", 6_211.0),
         ] {
-            assert!((thousands(code) / other - 1.0).abs() < 0.2, "{code}");
+            assert!((thousands(code) / published - 1.0).abs() < 0.2, "{code}");
         }
+
         assert!(thousands("FRA") > 1.5 * 764.0);
         assert!(metropolitan_area("aws:us-east-1").is_none());
     }
 
     #[test]
     fn cities_and_their_codes_name_locations() {
-        let names = |name| {
-            locations_named(name)
-                .iter()
-                .map(|location| location.name)
-                .collect::<Vec<_>>()
-        };
         for (name, code) in [
             ("NYC", "JFK"),
             ("New York", "JFK"),
@@ -166,10 +181,11 @@ mod tests {
             ("são paulo", "GRU"),
             ("fra", "FRA"),
         ] {
-            assert_eq!(names(name), [code], "{name}");
+            assert_eq!(codes_named(name), [code], "{name}");
         }
-        assert_eq!(names("San Jose"), ["SJO", "SJC"]);
-        assert!(names("Atlantis").is_empty());
+
+        assert_eq!(codes_named("San Jose"), ["SJO", "SJC"]);
+        assert!(codes_named("Atlantis").is_empty());
     }
 
     /// An alias must not hide a location or mean two areas.
@@ -191,6 +207,7 @@ mod tests {
                 assert!(locations_named(name).contains(&location), "{name}");
             }
         }
+
         assert_eq!(names_of("LHR")[..3], ["LHR", "London", "LON"]);
     }
 }

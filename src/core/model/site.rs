@@ -1,4 +1,4 @@
-//! The servers at a location, which serve requests in order of arrival.
+//! The servers and the queue of a location, which serve requests in order of arrival.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -39,8 +39,8 @@ pub struct ServiceTimes {
 impl ServiceTimes {
     /// The service time of one piece of work; `None` if it takes no time.
     #[inline]
-    pub fn of(&self, work: ServiceKind) -> Option<&Dist<Span>> {
-        match work {
+    pub fn of(&self, kind: ServiceKind) -> Option<&Dist<Span>> {
+        match kind {
             ServiceKind::Hit => self.hit.as_ref(),
             ServiceKind::Fill => self.fill.as_ref(),
             ServiceKind::ReplicaRead => self.replica_read.as_ref(),
@@ -54,9 +54,9 @@ impl ServiceTimes {
 pub struct StationSpec {
     /// Number of requests served in parallel, at least 1.
     pub servers: u32,
-    /// Service times.
+    /// How long a server is busy with a request.
     pub service: ServiceTimes,
-    /// Their means in seconds, in the order of [`ServiceKind::ALL`].
+    /// The mean service times in seconds, in the order of [`ServiceKind::ALL`].
     pub mean_service: [Option<f64>; ServiceKind::ALL.len()],
     /// Maximum number of waiting requests; unlimited if `None`.
     pub queue: Option<u32>,
@@ -65,9 +65,15 @@ pub struct StationSpec {
 }
 
 impl StationSpec {
-    /// The number of servers divided by the number that is enough: the mean of busy servers plus
-    /// six standard deviations of a Poisson distribution, and six more.
+    /// The number of servers divided by the number with which requests practically never wait.
+    ///
+    /// With unlimited servers, the number of busy ones has a Poisson distribution. Enough are its
+    /// mean plus six standard deviations, and six more for small means.
     pub fn headroom(&self) -> f64 {
-        f64::from(self.servers) / (self.mean_busy + 6.0 * self.mean_busy.sqrt() + 6.0)
+        const STANDARD_DEVIATIONS: f64 = 6.0;
+        const SPARE_SERVERS: f64 = 6.0;
+
+        let enough = self.mean_busy + STANDARD_DEVIATIONS * self.mean_busy.sqrt() + SPARE_SERVERS;
+        f64::from(self.servers) / enough
     }
 }

@@ -18,9 +18,11 @@ pub enum Profile {
 /// Round-trip time as a piecewise linear function of the path length. The first part is steeper
 /// because short paths have more detours and more routers per kilometre.
 struct LatencyModel {
+    /// The round-trip time within one city.
     base_ms: f64,
     near_ms_per_100_km: f64,
     far_ms_per_100_km: f64,
+    /// The scale of the Laplace distribution in [`Profile::detour`].
     detour_scale: f64,
 }
 
@@ -50,42 +52,51 @@ impl Profile {
         }
     }
 
-    /// The typical round-trip time in milliseconds for a path of this many kilometres (≥ 0). For 0
-    /// km it is the time between two data centres in one city, not the time inside a data centre.
-    #[must_use]
+    /// The typical round-trip time in milliseconds for a path of this many kilometres (≥ 0). For
+    /// 0 km it is the time between two data centres in one city, not the time inside a data centre.
     pub fn round_trip_ms(self, path_km: f64) -> f64 {
         let model = self.latency_model();
         let near_km = path_km.min(NEAR_KM);
-        model.base_ms
-            + model.near_ms_per_100_km * near_km / 100.0
-            + model.far_ms_per_100_km * (path_km - near_km) / 100.0
+        let far_km = path_km - near_km;
+
+        let near_ms = model.near_ms_per_100_km * near_km / 100.0;
+        let far_ms = model.far_ms_per_100_km * far_km / 100.0;
+        model.base_ms + near_ms + far_ms
     }
 
-    /// The path length in kilometres with this typical round-trip time.
+    /// The inverse of [`Profile::round_trip_ms`]; 0 km for times below those within a city.
     fn path_km(self, round_trip_ms: f64) -> f64 {
         let model = self.latency_model();
-        let near_ms = model.near_ms_per_100_km * NEAR_KM / 100.0;
-        let ms = (round_trip_ms - model.base_ms).max(0.0);
-        let beyond_ms = (ms - near_ms).max(0.0);
-        (ms - beyond_ms) / model.near_ms_per_100_km * 100.0
-            + beyond_ms / model.far_ms_per_100_km * 100.0
+        let travel_ms = (round_trip_ms - model.base_ms).max(0.0);
+        let max_near_ms = model.near_ms_per_100_km * NEAR_KM / 100.0;
+        let far_ms = (travel_ms - max_near_ms).max(0.0);
+        let near_ms = travel_ms - far_ms;
+
+        let near_km = near_ms / model.near_ms_per_100_km * 100.0;
+        let far_km = far_ms / model.far_ms_per_100_km * 100.0;
+        near_km + far_km
     }
 
     /// Samples the ratio between the round-trip time of one pair of locations and the typical time.
+    ///
     /// Its logarithm has a Laplace distribution, truncated where packets would be faster than light
     /// in glass. `uniform` is a random number between 0 and 1, exclusive.
-    pub fn detour(self, round_trip_ms: f64, uniform: f64) -> f64 {
+    pub fn detour(self, typical_ms: f64, uniform: f64) -> f64 {
         let scale = self.latency_model().detour_scale;
-        let min_ratio = LIGHT_MS_PER_100_KM * self.path_km(round_trip_ms) / 100.0 / round_trip_ms;
-        // `min_ratio` is below 1, so this is the left half of the distribution.
+
+        // The least ratio is below 1, so the truncation is in the left half of the distribution.
+        let light_ms = LIGHT_MS_PER_100_KM * self.path_km(typical_ms) / 100.0;
+        let min_ratio = light_ms / typical_ms;
         let truncated_share = 0.5 * exp(ln(min_ratio) / scale);
+
+        // Invert the distribution function, within the share that remains.
         let upper_tail = uniform * (1.0 - truncated_share);
-        let log_ratio = if upper_tail < 0.5 {
+        let standard_laplace = if upper_tail < 0.5 {
             -ln(2.0 * upper_tail)
         } else {
             ln(2.0 * (1.0 - upper_tail))
         };
-        exp(scale * log_ratio)
+        exp(scale * standard_laplace)
     }
 }
 
@@ -117,7 +128,9 @@ mod tests {
                 .map(|_| profile.detour(typical, rng.sample(Open01)).ln().abs())
                 .collect();
             logs.sort_by(f64::total_cmp);
-            let (median, p90) = (logs[50_000], logs[90_000]);
+
+            let median = logs[50_000];
+            let p90 = logs[90_000];
             assert!((median / widening - 0.069).abs() < 0.002, "{median}");
             assert!((p90 / widening - 0.225).abs() < 0.01, "{p90}");
         }
@@ -129,13 +142,16 @@ mod tests {
     fn no_detour_is_faster_than_light() {
         for profile in [Profile::Backbone, Profile::PublicInternet] {
             let mut rng = RngStream::of_trial(7, 0).rng();
+
             for path_km in [0.0, 10.0, 999.0, 3_000.0, 10_000.0, 30_000.0] {
                 let typical = profile.round_trip_ms(path_km);
                 let fastest = (0..20_000)
                     .map(|_| typical * profile.detour(typical, rng.sample(Open01)))
                     .fold(f64::MAX, f64::min);
+
+                let light_ms = 0.979 * path_km / 100.0;
                 assert!(
-                    fastest > 0.0 && fastest >= 0.979 * path_km / 100.0 * (1.0 - 1e-9),
+                    fastest > 0.0 && fastest >= light_ms * (1.0 - 1e-9),
                     "{path_km} km in {fastest} ms"
                 );
             }

@@ -1,4 +1,4 @@
-//! Locations and their coordinates.
+//! The locations of a scenario, and the built-in cities and cloud regions that it can name.
 
 mod built_in;
 mod metros;
@@ -10,7 +10,7 @@ pub use metros::{
 
 use crate::base::geography::{Area, Coordinates};
 
-/// The position of a location in a scenario.
+/// A location of a scenario, built in or defined there.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Location {
     /// An IATA code, a cloud region such as `aws:us-east-1`, or a name defined in the scenario.

@@ -1,0 +1,340 @@
+//! Faults of links, sites, replicas, clocks and purges: what they do, and when.
+
+use std::ops::Range;
+
+use rand::RngExt;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::base::math::ln;
+use crate::base::{LocationIx, NamespaceIx, Probability, Rate, ReplicaIx, RngStream, Span, Time};
+use crate::dist::Dist;
+
+/// A fault that occurs once or repeatedly.
+#[derive(Clone, Debug)]
+pub struct Fault {
+    /// Its name in the scenario.
+    pub name: String,
+    /// The location of this instance, if each of several locations draws its faults independently.
+    pub location: Option<LocationIx>,
+    /// The name of the fault type in tables: `link-down`, `site-down`, …
+    pub kind: &'static str,
+    /// What happens while the fault is active.
+    pub effect: FaultEffect,
+    /// When the fault is active.
+    pub schedule: Schedule,
+    /// Detection delay: the time until other locations know of the fault and can fail over, if the
+    /// policy allows it.
+    pub detection_delay: Span,
+}
+
+/// When a fault is active.
+#[derive(Clone, Debug)]
+pub enum Schedule {
+    /// Once, at the same time in every trial.
+    At {
+        /// When the fault begins.
+        from: Time,
+        /// When the fault ends.
+        until: Time,
+    },
+    /// Random in each trial: while the fault is inactive, it starts at this rate.
+    Drawn {
+        /// Rate of the Poisson process.
+        rate: Rate,
+        /// How long each occurrence lasts.
+        lasting: Dist<Span>,
+    },
+}
+
+/// One period in which a fault is active.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Occurrence {
+    /// The index of the fault in the list of the case.
+    pub fault: u16,
+    /// When it begins.
+    pub from: Time,
+    /// When it ends: at the horizon at the latest, so that operations in progress can complete.
+    pub until: Time,
+    /// When other locations detect the fault; at or after `until` if they never do.
+    pub detected: Time,
+}
+
+impl Fault {
+    /// Maximum expected number of occurrences of a random fault in one trial.
+    pub const MAX_OCCURRENCES: f64 = 10_000.0;
+
+    /// The occurrences of this fault in one trial, in order of time. `index` is its position in the
+    /// list of the case.
+    pub fn occurrences(&self, index: u16, rng_stream: RngStream, horizon: Time) -> Vec<Occurrence> {
+        let periods = match &self.schedule {
+            Schedule::At { from, until } => vec![Range {
+                start: *from,
+                end: *until,
+            }],
+            Schedule::Drawn { rate, lasting } => draw_periods(*rate, lasting, rng_stream, horizon),
+        };
+
+        periods
+            .into_iter()
+            .map(|period| Occurrence {
+                fault: index,
+                from: period.start,
+                until: period.end.min(horizon),
+                detected: period.start + self.detection_delay,
+            })
+            .collect()
+    }
+}
+
+/// Draws the periods of a random fault that begin before the horizon. The time from the end of one
+/// to the start of the next is exponential.
+fn draw_periods(
+    rate: Rate,
+    duration: &Dist<Span>,
+    rng_stream: RngStream,
+    horizon: Time,
+) -> Vec<Range<Time>> {
+    /// A fault must end after it begins.
+    const MIN_DURATION: Span = Span::from_nanos(1);
+
+    let per_second = rate.as_per_second();
+    if per_second == 0.0 {
+        return Vec::new();
+    }
+
+    let mut rng = rng_stream.rng();
+    let mut periods = Vec::new();
+    let mut inactive_since = Time::ZERO;
+    loop {
+        let gap_seconds = -ln(1.0 - rng.random::<f64>()) / per_second;
+        let start = inactive_since + Span::from_nanos_f64(gap_seconds * 1e9);
+        if start >= horizon {
+            return periods;
+        }
+
+        let end = start + duration.sample(&mut rng).max(MIN_DURATION);
+        periods.push(start..end);
+        inactive_since = end;
+    }
+}
+
+/// What happens while a fault is active.
+#[derive(Clone, Debug)]
+pub enum FaultEffect {
+    /// Impairs messages between some locations.
+    Link {
+        /// The affected pairs of locations.
+        ends: LinkEnds,
+        /// What happens to their messages.
+        harm: LinkImpairment,
+    },
+    /// Takes everything at these locations down.
+    Site {
+        /// The locations that are down.
+        at: Vec<LocationIx>,
+        /// Whether replicas keep their data.
+        disk: Disk,
+        /// What clients at these locations do.
+        clients: ClientsOfSite,
+        /// Whether only caches are down, not replicas.
+        caches_only: bool,
+    },
+    /// Slows these locations down.
+    Slow {
+        /// The locations that are slow.
+        at: Vec<LocationIx>,
+        /// Delay added to every message they send.
+        added: Span,
+        /// Factor on the service times of their servers, 1 or more.
+        factor: f64,
+    },
+    /// Makes the clocks of the locations wrong.
+    Clock {
+        /// The locations whose clocks are wrong.
+        at: Vec<LocationIx>,
+        /// Immediate offset in nanoseconds; negative if the clocks fall behind.
+        ahead: f64,
+        /// Additional drift, in nanoseconds per nanosecond.
+        gained: f64,
+    },
+    /// Drops purge messages.
+    Purges {
+        /// The locations of the caches that miss them; all if `None`.
+        to: Option<Vec<LocationIx>>,
+        /// Share of the messages that are dropped.
+        share: Probability,
+    },
+    /// Takes all replicas of the namespaces down.
+    Store(Vec<NamespaceIx>),
+    /// Pauses the streams that bring changes to some namespaces.
+    ChangeStreams {
+        /// The namespaces that receive the changes.
+        namespaces: Vec<NamespaceIx>,
+    },
+    /// Takes some replicas of a namespace down.
+    Replicas {
+        /// The namespace to which the replicas belong.
+        namespace: NamespaceIx,
+        /// The positions of the replicas in the namespace's list.
+        replicas: Vec<ReplicaIx>,
+        /// Whether the replicas keep their data.
+        disk: Disk,
+    },
+}
+
+impl FaultEffect {
+    /// Whether replicas lose their data.
+    pub fn loses_disk(&self) -> bool {
+        match self {
+            FaultEffect::Site { disk, .. } | FaultEffect::Replicas { disk, .. } => {
+                *disk == Disk::Lost
+            }
+            _ => false,
+        }
+    }
+
+    /// What happens to the disk of a namespace's replica at `location`; `None` if the fault does
+    /// not take it down. `placement` has the locations of all replicas of the namespace.
+    pub fn takes_down(
+        &self,
+        location: LocationIx,
+        namespace: NamespaceIx,
+        placement: &[LocationIx],
+    ) -> Option<Disk> {
+        match self {
+            FaultEffect::Site {
+                at,
+                disk,
+                caches_only,
+                ..
+            } => {
+                let is_down = !caches_only && at.contains(&location);
+                is_down.then_some(*disk)
+            }
+            FaultEffect::Store(namespaces) => {
+                let is_down = namespaces.contains(&namespace) && placement.contains(&location);
+                is_down.then_some(Disk::Kept)
+            }
+            FaultEffect::Replicas {
+                namespace: affected,
+                replicas,
+                disk,
+            } => {
+                let is_down = *affected == namespace
+                    && replicas
+                        .iter()
+                        .any(|&replica| placement[replica] == location);
+                is_down.then_some(*disk)
+            }
+            _ => None,
+        }
+    }
+
+    /// Whether the fault can leave operations without a response.
+    pub fn can_fail_operations(&self) -> bool {
+        match self {
+            FaultEffect::Link { harm, .. } => !matches!(harm, LinkImpairment::Slow { .. }),
+            FaultEffect::Site { .. } | FaultEffect::Store(_) | FaultEffect::Replicas { .. } => true,
+            FaultEffect::Slow { .. }
+            | FaultEffect::Clock { .. }
+            | FaultEffect::Purges { .. }
+            | FaultEffect::ChangeStreams { .. } => false,
+        }
+    }
+
+    /// Whether the fault can leave operations on this namespace without a response.
+    pub fn can_fail_operations_of(&self, namespace: NamespaceIx) -> bool {
+        self.can_fail_operations() && self.affects_namespace(namespace, Exposure::default())
+    }
+
+    /// Whether the fault affects a namespace.
+    pub fn affects_namespace(&self, namespace: NamespaceIx, exposure: Exposure) -> bool {
+        match self {
+            FaultEffect::Store(namespaces) | FaultEffect::ChangeStreams { namespaces } => {
+                namespaces.contains(&namespace)
+            }
+            FaultEffect::Replicas {
+                namespace: affected,
+                ..
+            } => *affected == namespace,
+            FaultEffect::Clock { .. } => exposure.orders_by_clock,
+            FaultEffect::Purges { .. } => exposure.purges_caches,
+            FaultEffect::Link { .. } | FaultEffect::Site { .. } | FaultEffect::Slow { .. } => true,
+        }
+    }
+}
+
+/// The features of a namespace that expose it to faults which others do not notice.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Exposure {
+    /// Whether clocks order its writes.
+    pub orders_by_clock: bool,
+    /// Whether its caches are purged.
+    pub purges_caches: bool,
+}
+
+/// The two ends of the links that a fault impairs, each a set of locations.
+#[derive(Clone, Debug)]
+pub struct LinkEnds {
+    /// For each location, whether it is at the first end.
+    pub from: Vec<bool>,
+    /// For each location, whether it is at the second end.
+    pub to: Vec<bool>,
+    /// Whether messages from the second end to the first are unaffected.
+    pub one_way: bool,
+}
+
+impl LinkEnds {
+    /// Whether messages from one location to the other are affected. Messages within a location
+    /// never are.
+    pub fn affects(&self, sender: LocationIx, receiver: LocationIx) -> bool {
+        if sender == receiver {
+            return false;
+        }
+
+        let is_forward = self.from[sender] && self.to[receiver];
+        let is_backward = self.to[sender] && self.from[receiver];
+        is_forward || (is_backward && !self.one_way)
+    }
+}
+
+/// What a fault does to the messages on a link.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub enum LinkImpairment {
+    /// All messages are dropped.
+    Down,
+    /// Messages take longer.
+    Slow {
+        /// Delay added to each message.
+        added: Span,
+        /// Factor on the normal delay.
+        factor: f64,
+    },
+    /// This share of the messages is dropped.
+    Lossy(Probability),
+}
+
+/// What happens to the data of replicas at a site that is down.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Disk {
+    /// Replicas return with their data.
+    #[default]
+    Kept,
+    /// Replicas return with the data from the start of the trial, as from an old backup. They serve
+    /// no requests until they have copied the data of the other replicas that are up.
+    Lost,
+}
+
+/// What clients at a site that is down do.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum ClientsOfSite {
+    /// Their operations fail immediately.
+    #[default]
+    Fail,
+    /// After the detection delay, the nearest other client location of their namespace that is not
+    /// known to be down or unreachable serves them. The network delay applies.
+    NextNearest,
+}

@@ -1,0 +1,188 @@
+//! Request quotas of a store.
+
+use rustc_hash::FxHashMap;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::base::{KeyId, Rate, Span, Time, defaults};
+
+/// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429.
+/// Bursts may contain the requests of one second, and at least one.
+#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct QuotaSpec {
+    /// Maximum rate of writes to the same key; default unlimited.
+    pub writes_per_key: Option<Rate>,
+    /// Maximum rate of reads and writes together to each partition; default unlimited.
+    pub requests: Option<Rate>,
+    /// Maximum rate of reads from each partition; default unlimited.
+    pub reads: Option<Rate>,
+    /// Maximum rate of writes to each partition; default unlimited.
+    pub writes: Option<Rate>,
+    /// Number of partitions, to which successive keys belong in turn; default 1.
+    #[serde(default = "defaults::number::<u32, 1>")]
+    pub partitions: u32,
+}
+
+impl QuotaSpec {
+    /// What is wrong with the quota, if anything.
+    pub fn problem(&self) -> Option<&'static str> {
+        let rates = [self.writes_per_key, self.requests, self.reads, self.writes];
+
+        if rates
+            .iter()
+            .flatten()
+            .any(|rate| rate.as_per_second() <= 0.0)
+        {
+            Some("a quota must be greater than 0/s")
+        } else if self.partitions == 0 {
+            Some("`partitions` is 0; it must be 1 or more")
+        } else if rates.iter().all(Option::is_none) {
+            Some("the quota has no limit: set `writes_per_key`, `requests`, `reads` or `writes`")
+        } else {
+            None
+        }
+    }
+
+    /// Whether reads count against a limit.
+    pub const fn limits_reads(&self) -> bool {
+        self.requests.is_some() || self.reads.is_some()
+    }
+}
+
+/// What a request counts as.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum QuotaRequest {
+    /// Counts against `requests` and `reads`.
+    Read,
+    /// Counts against `requests`, `writes` and `writes_per_key`.
+    Write,
+}
+
+/// One limit of a quota, for one partition or key.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+enum RateLimit {
+    Requests { partition: u32 },
+    Reads { partition: u32 },
+    Writes { partition: u32 },
+    WritesPerKey(KeyId),
+}
+
+/// The state of a quota in one trial, by the generic cell rate algorithm (ITU-T I.371).
+///
+/// Each limit acts like a server that works at the permitted rate. A request is rejected if that
+/// server would complete it too far in the future.
+#[derive(Debug)]
+pub struct Quota {
+    spec: QuotaSpec,
+    /// When the server of each limit would have completed all accepted requests.
+    busy_until: FxHashMap<RateLimit, Time>,
+}
+
+impl Quota {
+    /// A quota against which no request has counted yet.
+    pub fn new(spec: QuotaSpec) -> Quota {
+        Quota {
+            spec,
+            busy_until: FxHashMap::default(),
+        }
+    }
+
+    /// Whether a request is accepted now. Rejected requests do not count against the quota.
+    pub fn accepts(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
+        let spec = self.spec;
+        let partition = key.0 % spec.partitions;
+
+        match request {
+            QuotaRequest::Read => self.charge_all(
+                &[
+                    (RateLimit::Requests { partition }, spec.requests),
+                    (RateLimit::Reads { partition }, spec.reads),
+                ],
+                now,
+            ),
+            QuotaRequest::Write => self.charge_all(
+                &[
+                    (RateLimit::Requests { partition }, spec.requests),
+                    (RateLimit::Writes { partition }, spec.writes),
+                    (RateLimit::WritesPerKey(key), spec.writes_per_key),
+                ],
+                now,
+            ),
+        }
+    }
+
+    /// Counts a request against all limits that have a rate. If it exceeds one, it counts against
+    /// none, and the result is false.
+    fn charge_all(&mut self, limits: &[(RateLimit, Option<Rate>)], now: Time) -> bool {
+        /// A burst may contain the requests of this time, and at least one request.
+        const BURST: Span = Span::from_nanos(1_000_000_000);
+
+        let service_times = limits
+            .iter()
+            .filter_map(|&(limit, rate)| Some((limit, service_time(rate?))));
+
+        for (limit, service) in service_times.clone() {
+            if self.next_start(limit, now) + service > now + service.max(BURST) {
+                return false;
+            }
+        }
+
+        for (limit, service) in service_times {
+            self.busy_until
+                .insert(limit, self.next_start(limit, now) + service);
+        }
+        true
+    }
+
+    /// When the server of a limit would begin a request that arrives now.
+    fn next_start(&self, limit: RateLimit, now: Time) -> Time {
+        match self.busy_until.get(&limit) {
+            Some(&busy_until) => busy_until.max(now),
+            None => now,
+        }
+    }
+}
+
+/// The time for one request at this rate.
+fn service_time(rate: Rate) -> Span {
+    Span::from_nanos_f64(1e9 / rate.as_per_second())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::QuotaRequest::Write;
+    use super::*;
+
+    fn at(millis: u64) -> Time {
+        Time::ZERO + Span::from_nanos(millis * 1_000_000)
+    }
+
+    fn quota(text: &str) -> Quota {
+        Quota::new(toml::from_str(text).unwrap())
+    }
+
+    /// One write per second and key: accepted at 0 s, rejected at 0.9 s, accepted at 1 s; another
+    /// key at any time.
+    #[test]
+    fn the_write_rate_of_each_key_is_limited() {
+        let mut quota = quota("writes_per_key = '1/s'");
+
+        assert!(quota.accepts(KeyId(0), Write, at(0)));
+        assert!(!quota.accepts(KeyId(0), Write, at(900)));
+        assert!(quota.accepts(KeyId(1), Write, at(900)));
+        assert!(quota.accepts(KeyId(0), Write, at(1_000)));
+    }
+
+    /// One request in two seconds: accepted at 0, 2 and 4 s, rejected just before.
+    #[test]
+    fn quotas_may_be_below_one_request_per_second() {
+        let mut quota = quota("requests = '30/min'");
+
+        assert!(quota.accepts(KeyId(0), Write, at(0)));
+        assert!(!quota.accepts(KeyId(0), Write, at(1_999)));
+        assert!(quota.accepts(KeyId(0), Write, at(2_000)));
+        assert!(!quota.accepts(KeyId(0), Write, at(3_999)));
+        assert!(quota.accepts(KeyId(0), Write, at(4_000)));
+    }
+}
