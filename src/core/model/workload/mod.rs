@@ -4,7 +4,6 @@ mod arrivals;
 mod day;
 mod hedge;
 mod home_keys;
-mod inverse_approx;
 mod keys;
 mod mix;
 mod popularity;

@@ -1,166 +1,118 @@
-//! Zipf distribution over many ranks.
+//! Zipf distribution over many ranks: an alias table for the first ranks, which most draws return,
+//! and rejection-inversion for the tail, whose size then does not matter.
 
 use std::hint::select_unpredictable;
 
 use rand::RngExt;
 
-use super::inverse_approx::InverseApprox;
 use crate::base::Rng;
-use crate::base::math::{exp, exp_m1, ln};
+use crate::base::math::{exp, exp_m1, ln, pow};
 
-/// Ranks 1 to n; the probability of the i-th is proportional to i^-s. The first ranks, which most
-/// samples return, use an alias table. The others use rejection-inversion (Hörmann and Derflinger:
-/// Rejection-inversion to generate variates from monotone discrete distributions, ACM TOMACS 6(3),
-/// 1996), which rarely rejects.
+/// Maximum number of ranks in the alias table, which uses 32 KiB.
+const TABLE_RANKS: u32 = 4096;
+
+/// Number of ranks that [`Zipf::sample_each`] draws together. Indices into a batch fit into a `u8`.
+const BATCH: usize = 64;
+
+/// Ranks 1 to n; the probability of the i-th is proportional to its weight i^-s.
 #[derive(Clone, Debug)]
 pub(super) struct Zipf {
-    /// Cumulative shares of the first ranks; the last one equals [`Zipf::share`].
+    /// The first ranks, at most [`TABLE_RANKS`].
+    table: AliasTable,
+    /// Cumulative shares of the ranks in the table.
     cumulative: Vec<f64>,
-    /// The total share of the first ranks; 1 if there are no others.
-    share: f64,
-    /// The reciprocal of the total share of the other ranks.
+    /// The total share of the ranks in the table; exactly 1 if there are no others.
+    table_share: f64,
+    /// The ranks after those in the table.
+    tail: Tail,
+    /// The reciprocal of the total share of the tail.
     tail_scale: f64,
-    columns: Vec<Column>,
-    /// The number of columns, divided by the share of the first ranks, in units of 2⁻³².
-    column_scale: f64,
-    tail: TailRanks,
-    /// An approximation of the inverse area function for the other ranks.
+    /// A shortcut for draws from the tail; `None` if the tail has no ranks.
     inverse: Option<InverseApprox>,
-    /// Groups of ranks of nearly equal probability: the weight of each rank, and the number of
-    /// ranks.
-    groups: Vec<(f64, f64)>,
+    /// All ranks, for sums that need not be exact.
+    groups: Vec<RankGroup>,
 }
 
-/// An equal part of the share of the first ranks, divided between one rank and another one (Walker:
-/// An efficient method for generating discrete random variables with general distributions, ACM
-/// TOMS 3(3), 1977). The i-th column belongs to the i-th rank.
+/// Consecutive ranks of nearly equal weight.
 #[derive(Clone, Copy, Debug)]
-struct Column {
-    /// The part of the column that its own rank has, in units of 2⁻³².
-    own: u32,
-    /// The index of the other rank.
-    other: u32,
-}
-
-/// Maximum number of ranks in the table, which uses 32 KiB.
-const TABLE_RANKS: u32 = 4096;
-const TWO_32: f64 = (1u64 << 32) as f64;
-
-/// Divides the shares of ranks with these weights into columns (Vose: A linear algorithm for
-/// generating random numbers with a given distribution, IEEE Transactions on Software Engineering
-/// 17(9), 1991).
-fn columns(weights: &[f64]) -> Vec<Column> {
-    let mean = weights.iter().sum::<f64>() / weights.len() as f64;
-    let mut left: Vec<f64> = weights.iter().map(|weight| weight / mean).collect();
-    let mut columns: Vec<Column> = (0..weights.len() as u32)
-        .map(|index| Column {
-            own: u32::MAX,
-            other: index,
-        })
-        .collect();
-    let (mut small, mut large): (Vec<usize>, Vec<usize>) =
-        (0..weights.len()).partition(|&index| left[index] < 1.0);
-    while let (Some(&from), Some(index)) = (large.last(), small.pop()) {
-        columns[index] = Column {
-            own: (left[index] * TWO_32) as u32,
-            other: from as u32,
-        };
-        left[from] -= 1.0 - left[index];
-        if left[from] < 1.0 {
-            small.extend(large.pop());
-        }
-    }
-    columns
-}
-
-/// Number of ranks that are drawn together.
-const BLOCK: usize = 64;
-
-/// The ranks after the first ones.
-#[derive(Clone, Copy, Debug)]
-struct TailRanks {
-    ranks: f64,
-    exponent: f64,
-    /// The shifted area under x^-s where the first rank begins and where the last one ends.
-    from: f64,
-    to: f64,
-    /// A sample at most this far left of its rank is always accepted.
-    certain_below: f64,
+struct RankGroup {
+    /// The number of ranks.
+    size: f64,
+    /// The weight of the rank in the middle.
+    weight: f64,
 }
 
 impl Zipf {
     /// Creates the distribution; `ranks` is at least 1, `exponent` at least 0.
     pub(super) fn new(ranks: u32, exponent: f64) -> Zipf {
-        let first = ranks.min(TABLE_RANKS);
-        let tail = TailRanks::new(first + 1, ranks, exponent);
-        let weights: Vec<f64> = (1..=first)
-            .map(|rank| tail.height(f64::from(rank)))
+        let curve = PowerCurve { exponent };
+        let table_ranks = ranks.min(TABLE_RANKS);
+        let tail = Tail::new(curve, table_ranks + 1, ranks);
+
+        let weights: Vec<f64> = (1..=table_ranks)
+            .map(|rank| curve.height(f64::from(rank)))
             .collect();
-        let mut sum = 0.0;
-        let mut cumulative: Vec<f64> = weights
-            .iter()
-            .map(|weight| (sum += weight, sum).1)
-            .collect();
-        let total = sum
-            + if ranks > first {
-                tail.total(f64::from(first + 1))
-            } else {
-                0.0
-            };
-        cumulative.iter_mut().for_each(|share| *share /= total);
-        let share = if ranks > first { sum / total } else { 1.0 };
-        let new_inverse =
-            || InverseApprox::new(exponent, tail.to, tail.from, |area| tail.area_inverse(area));
-        let inverse = (ranks > first).then(new_inverse);
-        let (tail_scale, column_scale) = (1.0 / (1.0 - share), f64::from(first) / share * TWO_32);
-        let groups = tail
-            .rank_groups()
-            .map(|(rank, width)| (tail.height(rank), width))
-            .collect();
-        let columns = columns(&weights);
+        let mut cumulative = Vec::with_capacity(weights.len());
+        let mut table_weight = 0.0;
+        for weight in &weights {
+            table_weight += weight;
+            cumulative.push(table_weight);
+        }
+
+        let mut total_weight = table_weight;
+        let mut inverse = None;
+        if ranks > table_ranks {
+            total_weight += tail.weight_after(table_ranks);
+            inverse = Some(InverseApprox::new(curve, tail.end_area, tail.start_area));
+        }
+
+        for share in &mut cumulative {
+            *share /= total_weight;
+        }
+        let table_share = table_weight / total_weight;
+
         Zipf {
+            table: AliasTable::new(&weights, table_share),
             cumulative,
-            share,
-            tail_scale,
-            columns,
-            column_scale,
+            table_share,
             tail,
+            tail_scale: 1.0 / (1.0 - table_share),
             inverse,
-            groups,
+            groups: group_ranks(curve, ranks),
         }
     }
 
     /// The probability of a rank.
     pub(super) fn share(&self, rank: u32) -> f64 {
-        self.tail.height(f64::from(rank)) * self.cumulative[0]
+        // The first rank has the weight 1, so its share converts weights to shares.
+        self.tail.curve.height(f64::from(rank)) * self.cumulative[0]
     }
 
-    /// The total share of the first ranks, at least one.
+    /// The total share of the first `ranks` ranks, at least one.
     pub(super) fn share_of_first(&self, ranks: u32) -> f64 {
-        let in_table = self.cumulative.len() as u32;
-        if ranks <= in_table {
+        let table_ranks = self.cumulative.len() as u32;
+        if ranks <= table_ranks {
             return self.cumulative[ranks as usize - 1];
         }
-        let after = |rank: u32| self.tail.total(f64::from(rank) + 1.0);
-        let all = self.tail.ranks as u32;
-        let others = if ranks < all {
-            after(ranks) / after(in_table)
-        } else {
-            0.0
-        };
-        1.0 - (1.0 - self.share) * others
+        if f64::from(ranks) >= self.tail.last_rank {
+            return 1.0;
+        }
+
+        let rest_of_tail = self.tail.weight_after(ranks) / self.tail.weight_after(table_ranks);
+        1.0 - (1.0 - self.table_share) * rest_of_tail
     }
 
-    /// The expected number of distinct ranks in this many draws.
+    /// The expected number of distinct ranks in this many draws. A rank with the share p is among
+    /// them with the probability 1 − e^(−draws · p).
     pub(super) fn distinct(&self, draws: f64) -> f64 {
-        let total: f64 = self
+        let total_weight: f64 = self
             .groups
             .iter()
-            .map(|(weight, width)| width * weight)
+            .map(|group| group.size * group.weight)
             .sum();
         self.groups
             .iter()
-            .map(|(weight, width)| -width * exp_m1(-draws * weight / total))
+            .map(|group| -group.size * exp_m1(-draws * group.weight / total_weight))
             .sum()
     }
 
@@ -168,134 +120,177 @@ impl Zipf {
     #[inline]
     pub(super) fn sample(&self, rng: &mut Rng) -> u32 {
         let point = rng.random::<f64>();
-        if point < self.share {
-            self.first_rank(point)
+        if point < self.table_share {
+            self.table.rank_at(point)
         } else {
-            self.later_rank(point, rng)
+            self.sample_tail(point, rng)
         }
     }
 
-    /// Draws a rank with each generator, as [`Zipf::sample`] does. Whether a rank is among the
-    /// first ones is unpredictable. No branch depends on it here, so this is faster.
-    pub(super) fn sample_each(&self, rngs: &mut [Rng], mut report: impl FnMut(usize, u32)) {
-        let mut from = 0;
-        for rngs in rngs.chunks_mut(BLOCK) {
-            let mut points = [0.0; BLOCK];
-            let (mut later, mut later_count) = ([0u8; BLOCK], 0);
+    /// Draws a rank with each generator, as [`Zipf::sample`] does, and calls `store` with the index
+    /// of the generator and the rank. If it is called twice for an index, the second rank counts.
+    ///
+    /// The processor cannot predict whether a draw falls into the table or the tail. No branch
+    /// depends on that here, so this is faster than a loop over [`Zipf::sample`].
+    pub(super) fn sample_each(&self, rngs: &mut [Rng], mut store: impl FnMut(usize, u32)) {
+        for (batch, rngs) in rngs.chunks_mut(BATCH).enumerate() {
+            let offset = batch * BATCH;
+            let mut points = [0.0; BATCH];
+            let mut in_tail = [0u8; BATCH];
+            let mut in_tail_count = 0;
+
+            // Look every draw up in the table, and list those that belong to the tail.
             for (index, rng) in rngs.iter_mut().enumerate() {
                 let point = rng.random::<f64>();
-                let is_first = point < self.share;
-                report(
-                    from + index,
-                    self.first_rank(select_unpredictable(is_first, point, 0.0)),
-                );
+                let is_in_table = point < self.table_share;
+                let point_in_table = select_unpredictable(is_in_table, point, 0.0);
+                store(offset + index, self.table.rank_at(point_in_table));
+
                 points[index] = point;
-                later[later_count] = index as u8;
-                later_count += usize::from(!is_first);
+                in_tail[in_tail_count] = index as u8;
+                in_tail_count += usize::from(!is_in_table);
             }
-            for index in later[..later_count].iter().map(|&index| usize::from(index)) {
-                report(
-                    from + index,
-                    self.later_rank(points[index], &mut rngs[index]),
-                );
+
+            // Replace the ranks of the listed draws.
+            for &index in &in_tail[..in_tail_count] {
+                let index = usize::from(index);
+                let rank = self.sample_tail(points[index], &mut rngs[index]);
+                store(offset + index, rank);
             }
-            from += BLOCK;
         }
     }
 
-    /// The rank at a point below the share of the first ranks.
+    /// Draws a rank of the tail. The first attempt uses `point`, which is uniform between
+    /// [`Zipf::table_share`] and 1.
     #[inline]
-    fn first_rank(&self, point: f64) -> u32 {
-        let position = (point * self.column_scale) as i64 as u64;
-        let index = ((position >> 32) as usize).min(self.columns.len() - 1);
-        let Column { own, other } = self.columns[index];
-        select_unpredictable((position as u32) < own, index as u32, other) + 1
-    }
-
-    /// The rank at a point above the share of the first ranks, or another of the later ranks.
-    #[inline]
-    fn later_rank(&self, point: f64, rng: &mut Rng) -> u32 {
-        let point = (point - self.share) * self.tail_scale;
-        let rank = self
-            .inverse
-            .as_ref()
-            .and_then(|inverse| self.tail.certain_rank(point, inverse));
-        rank.unwrap_or_else(|| self.tail.sample(point, rng))
+    fn sample_tail(&self, point: f64, rng: &mut Rng) -> u32 {
+        let point = (point - self.table_share) * self.tail_scale;
+        if let Some(inverse) = &self.inverse
+            && let Some(rank) = self.tail.certain_rank(point, inverse)
+        {
+            return rank;
+        }
+        self.tail.sample(point, rng)
     }
 }
 
-impl TailRanks {
-    fn new(first: u32, ranks: u32, exponent: f64) -> TailRanks {
-        let first = f64::from(first);
-        let mut tail = TailRanks {
-            ranks: f64::from(ranks),
-            exponent,
-            from: 0.0,
-            to: 0.0,
-            certain_below: 0.0,
-        };
-        tail.from = tail.area(first + 0.5) - tail.height(first);
-        tail.to = tail.area(tail.ranks + 0.5);
-        tail.certain_below =
-            first + 1.0 - tail.area_inverse(tail.area(first + 1.5) - tail.height(first + 1.0));
-        tail
-    }
+/// Divides the ranks 1 to `ranks` into groups, each at most 1/64 as wide as its first rank is high.
+fn group_ranks(curve: PowerCurve, ranks: u32) -> Vec<RankGroup> {
+    let last_rank = f64::from(ranks);
+    let mut groups = Vec::new();
 
-    /// The sum of i^-s from `first` on, by the Euler-Maclaurin formula. After thousands of ranks,
-    /// the omitted terms are below floating-point precision.
-    fn total(&self, first: f64) -> f64 {
-        let (from, to) = (self.height(first), self.height(self.ranks));
-        let slopes = self.exponent * (from / first - to / self.ranks);
-        self.area(self.ranks) - self.area(first) + f64::midpoint(from, to) + slopes / 12.0
+    let mut first_rank = 1.0_f64;
+    while first_rank <= last_rank {
+        let remaining = last_rank - first_rank + 1.0;
+        let size = (first_rank / 64.0).floor().clamp(1.0, remaining);
+        let middle = first_rank + (size - 1.0) / 2.0;
+        groups.push(RankGroup {
+            size,
+            weight: curve.height(middle),
+        });
+        first_rank += size;
     }
+    groups
+}
 
-    /// The result of [`TailRanks::sample`], if the approximation determines it with certainty.
-    #[inline]
-    fn certain_rank(&self, point: f64, inverse: &InverseApprox) -> Option<u32> {
-        let x = inverse.x(point);
-        let (low, high) = (x - x * InverseApprox::SLACK, x + x * InverseApprox::SLACK);
-        let rank = |x: f64| (x + 0.5).min(self.ranks) as u32;
-        let is_certain =
-            rank(low) == rank(high) && f64::from(rank(low)) - low <= self.certain_below;
-        is_certain.then(|| rank(low))
-    }
+/// Draws one of the first ranks in constant time (Walker: An efficient method for generating
+/// discrete random variables with general distributions, ACM TOMS 3(3), 1977).
+///
+/// The share of all ranks is cut into one equal column for each rank. A column is divided between
+/// its own rank and at most one other, the alias.
+#[derive(Clone, Debug)]
+struct AliasTable {
+    columns: Vec<AliasColumn>,
+    /// Converts a point to a fixed-point number: the column in the upper 32 bits, the position
+    /// within the column in the lower ones.
+    scale: f64,
+}
 
-    /// Draws a rank; `point` is uniform between 0 and 1.
-    fn sample(&self, mut point: f64, rng: &mut Rng) -> u32 {
-        loop {
-            let area = self.to + point * (self.from - self.to);
-            let x = self.area_inverse(area);
-            let rank = (x + 0.5).min(self.ranks) as u32;
-            let center = f64::from(rank);
-            if center - x <= self.certain_below
-                || area >= self.area(center + 0.5) - self.height(center)
-            {
-                return rank;
+#[derive(Clone, Copy, Debug)]
+struct AliasColumn {
+    /// Positions below it, out of [`COLUMN_WIDTH`], belong to the column's own rank.
+    threshold: u32,
+    /// The index of the rank that has the rest of the column.
+    alias: u32,
+}
+
+/// The number of positions in a column: 2³².
+const COLUMN_WIDTH: f64 = (1u64 << 32) as f64;
+
+impl AliasTable {
+    /// The table of ranks with these weights, for points from 0 to `total_share` (Vose: A linear
+    /// algorithm for generating random numbers with a given distribution, IEEE Transactions on
+    /// Software Engineering 17(9), 1991).
+    fn new(weights: &[f64], total_share: f64) -> AliasTable {
+        let count = weights.len();
+        let mut columns: Vec<AliasColumn> = (0..count as u32)
+            .map(|index| AliasColumn {
+                threshold: u32::MAX,
+                alias: index,
+            })
+            .collect();
+
+        // How much of each rank still has to be placed, in columns.
+        let mean = weights.iter().sum::<f64>() / count as f64;
+        let mut unplaced: Vec<f64> = weights.iter().map(|weight| weight / mean).collect();
+        let (mut small, mut large): (Vec<usize>, Vec<usize>) =
+            (0..count).partition(|&index| unplaced[index] < 1.0);
+
+        // A large rank fills up the column of a small one, and may become small itself.
+        while let Some(&donor) = large.last()
+            && let Some(index) = small.pop()
+        {
+            columns[index] = AliasColumn {
+                threshold: (unplaced[index] * COLUMN_WIDTH) as u32,
+                alias: donor as u32,
+            };
+            unplaced[donor] -= 1.0 - unplaced[index];
+            if unplaced[donor] < 1.0 {
+                large.pop();
+                small.push(donor);
             }
-            point = rng.random();
+        }
+
+        AliasTable {
+            columns,
+            scale: count as f64 / total_share * COLUMN_WIDTH,
         }
     }
 
-    /// Groups ranks of nearly equal probability: the centre and the width of each group.
-    fn rank_groups(&self) -> impl Iterator<Item = (f64, f64)> + use<> {
-        let ranks = self.ranks;
-        let width = move |first: f64| (first / 64.0).floor().min(ranks - first + 1.0).max(1.0);
-        let first = std::iter::successors(Some(1.0), move |&first| Some(first + width(first)));
-        let groups = first.take_while(move |&first| first <= ranks);
-        groups.map(move |first| (first + (width(first) - 1.0) / 2.0, width(first)))
-    }
+    /// The rank at a point below the total share of the table.
+    #[inline]
+    fn rank_at(&self, point: f64) -> u32 {
+        // Processors convert to a signed integer in one instruction, but not to an unsigned one.
+        let fixed_point = (point * self.scale) as i64 as u64;
+        let index = ((fixed_point >> 32) as usize).min(self.columns.len() - 1);
+        let position = fixed_point as u32;
 
-    /// The weight of rank x: x^-s.
-    pub(super) fn height(&self, x: f64) -> f64 {
+        let column = self.columns[index];
+        select_unpredictable(position < column.threshold, index as u32, column.alias) + 1
+    }
+}
+
+/// The curve x^-s, whose heights at whole numbers are the weights of the ranks.
+#[derive(Clone, Copy, Debug)]
+struct PowerCurve {
+    /// s, at least 0.
+    exponent: f64,
+}
+
+/// Below this size of t, the quotients in [`PowerCurve`] are close to 0/0, and their Taylor series
+/// replace them.
+const SERIES_BELOW: f64 = 1e-5;
+
+impl PowerCurve {
+    fn height(self, x: f64) -> f64 {
         exp(-self.exponent * ln(x))
     }
 
-    /// The area under x^-s from 1 to x: (x^(1-s) - 1) / (1 - s), or ln x if s is 1.
-    fn area(&self, x: f64) -> f64 {
+    /// The area under the curve from 1 to x: (x^(1-s) - 1) / (1 - s), or ln x if s is 1.
+    fn area(self, x: f64) -> f64 {
         let log = ln(x);
         let t = (1.0 - self.exponent) * log;
-        // (e^t - 1) / t
-        let factor = if t.abs() > 1e-5 {
+        let factor = if t.abs() > SERIES_BELOW {
             exp_m1(t) / t
         } else {
             1.0 + t / 2.0 * (1.0 + t / 3.0)
@@ -303,52 +298,241 @@ impl TailRanks {
         factor * log
     }
 
-    fn area_inverse(&self, area: f64) -> f64 {
+    /// The x up to which the curve has this [`area`](PowerCurve::area).
+    fn area_inverse(self, area: f64) -> f64 {
         let t = ((1.0 - self.exponent) * area).max(-1.0);
-        // ln(1 + t) / t
-        let factor = if t.abs() > 1e-5 {
+        let factor = if t.abs() > SERIES_BELOW {
             ln(1.0 + t) / t
         } else {
             1.0 - t * (0.5 - t / 3.0)
         };
         exp(factor * area)
     }
+
+    /// The area from which draws of a rank are accepted. From here to the end of the rank, at
+    /// rank + 1/2, lies exactly its weight.
+    fn accepted_from(self, rank: f64) -> f64 {
+        self.area(rank + 0.5) - self.height(rank)
+    }
+}
+
+/// Draws the ranks after the first ones by rejection-inversion (Hörmann and Derflinger:
+/// Rejection-inversion to generate variates from monotone discrete distributions, ACM TOMACS 6(3),
+/// 1996).
+///
+/// A uniform area under the curve is inverted to an x, which is rounded to a rank. The curve is
+/// convex, so this gives each rank slightly more than its weight. The excess is rejected.
+#[derive(Clone, Copy, Debug)]
+struct Tail {
+    curve: PowerCurve,
+    last_rank: f64,
+    /// The area at which the first rank of the tail begins.
+    start_area: f64,
+    /// The area at which the last rank ends.
+    end_area: f64,
+    /// An x at most this far left of its rank is always accepted, which saves the exact test.
+    squeeze: f64,
+}
+
+impl Tail {
+    fn new(curve: PowerCurve, first_rank: u32, last_rank: u32) -> Tail {
+        let first_rank = f64::from(first_rank);
+        let last_rank = f64::from(last_rank);
+        // The first rank has no excess, and the second has the largest one.
+        let second_rank = first_rank + 1.0;
+
+        Tail {
+            curve,
+            last_rank,
+            start_area: curve.accepted_from(first_rank),
+            end_area: curve.area(last_rank + 0.5),
+            squeeze: second_rank - curve.area_inverse(curve.accepted_from(second_rank)),
+        }
+    }
+
+    /// The total weight of all ranks after this one, by the Euler-Maclaurin formula. After
+    /// thousands of ranks, the omitted terms are below floating-point precision.
+    fn weight_after(&self, rank: u32) -> f64 {
+        let first = f64::from(rank) + 1.0;
+        let last = self.last_rank;
+        let first_weight = self.curve.height(first);
+        let last_weight = self.curve.height(last);
+
+        let integral = self.curve.area(last) - self.curve.area(first);
+        let slopes = self.curve.exponent * (first_weight / first - last_weight / last);
+        integral + f64::midpoint(first_weight, last_weight) + slopes / 12.0
+    }
+
+    /// Draws a rank. The first attempt uses `point`, which is uniform between 0 and 1.
+    fn sample(&self, mut point: f64, rng: &mut Rng) -> u32 {
+        loop {
+            let area = self.end_area + point * (self.start_area - self.end_area);
+            let x = self.curve.area_inverse(area);
+            let rank = self.nearest_rank(x);
+
+            if self.is_within_squeeze(x, rank) || area >= self.curve.accepted_from(f64::from(rank))
+            {
+                return rank;
+            }
+            point = rng.random();
+        }
+    }
+
+    /// The result of [`Tail::sample`], if the approximation determines it with certainty.
+    #[inline]
+    fn certain_rank(&self, point: f64, inverse: &InverseApprox) -> Option<u32> {
+        let x = inverse.x_at(point);
+        let lowest_x = x - x * InverseApprox::MAX_ERROR;
+        let highest_x = x + x * InverseApprox::MAX_ERROR;
+        let rank = self.nearest_rank(lowest_x);
+
+        // If x is NaN, it is not within the squeeze.
+        if rank == self.nearest_rank(highest_x) && self.is_within_squeeze(lowest_x, rank) {
+            Some(rank)
+        } else {
+            None
+        }
+    }
+
+    #[inline]
+    fn nearest_rank(&self, x: f64) -> u32 {
+        (x + 0.5).min(self.last_rank) as u32
+    }
+
+    #[inline]
+    fn is_within_squeeze(&self, x: f64, rank: u32) -> bool {
+        f64::from(rank) - x <= self.squeeze
+    }
+}
+
+/// Approximates [`PowerCurve::area_inverse`] over an interval of areas without logarithms. The
+/// interval is cut into equal segments, each with a Taylor series around its centre.
+///
+/// The function is x(a) = (1 + (1 - s) a)^(1 / (1 - s)), or e^a if s is 1. With e, the difference
+/// in a divided by x^(1 - s), its series is x · (1 + e + s e²/2 + s (2s - 1) e³/6 + …).
+#[derive(Clone, Debug)]
+struct InverseApprox {
+    segments: Vec<SeriesSegment>,
+    /// Coefficients of the second, third and fourth power of e.
+    coefficients: [f64; 3],
+}
+
+#[derive(Clone, Copy, Debug)]
+struct SeriesSegment {
+    /// The exact x at the centre. NaN if the series is not accurate enough in this segment: unlike
+    /// an `Option`, that needs neither space nor a branch in each draw.
+    x: f64,
+    /// The width of the segment in units of e.
+    width: f64,
+}
+
+/// Number of segments; they use 8 KiB.
+const SEGMENTS: usize = 512;
+
+impl InverseApprox {
+    /// Maximum relative difference from the exact function, which itself loses several digits if s
+    /// is close to 1.
+    const MAX_ERROR: f64 = 1e-9;
+
+    fn new(curve: PowerCurve, from_area: f64, to_area: f64) -> InverseApprox {
+        let s = curve.exponent;
+        let second = s / 2.0;
+        let third = s * (2.0 * s - 1.0) / 6.0;
+        let fourth = s * (2.0 * s - 1.0) * (3.0 * s - 2.0) / 24.0;
+        let fifth = fourth * (4.0 * s - 3.0) / 5.0;
+
+        let area_of_segment = (to_area - from_area) / SEGMENTS as f64;
+        let mut segments = Vec::with_capacity(SEGMENTS);
+        for index in 0..SEGMENTS {
+            let area = from_area + (index as f64 + 0.5) * area_of_segment;
+            let base = 1.0 + (1.0 - s) * area;
+            let width = area_of_segment / base;
+
+            // In a narrow segment, each omitted term is smaller than the one before it.
+            let is_narrow = width.abs() < 0.1 / s.max(1.0);
+            let first_omitted_term = fifth * pow(width / 2.0, 5.0);
+            // If the base is almost 0, the rounding error of the area becomes visible in x.
+            let is_well_conditioned = base > 1e-5 * area.abs();
+
+            let x = if is_narrow && first_omitted_term.abs() < 1e-12 && is_well_conditioned {
+                curve.area_inverse(area)
+            } else {
+                f64::NAN
+            };
+            segments.push(SeriesSegment { x, width });
+        }
+
+        InverseApprox {
+            segments,
+            coefficients: [second, third, fourth],
+        }
+    }
+
+    /// Approximates x at a relative position in the interval, 0 to 1; NaN if the series is not
+    /// accurate enough there.
+    #[inline]
+    fn x_at(&self, position: f64) -> f64 {
+        let scaled = position * SEGMENTS as f64;
+        // The conversion to a signed integer is the faster one.
+        let index = (scaled as i64 as usize).min(SEGMENTS - 1);
+        let segment = self.segments[index];
+
+        let e = (scaled - index as f64 - 0.5) * segment.width;
+        let [second, third, fourth] = self.coefficients;
+        segment.x * (1.0 + e * (1.0 + e * (second + e * (third + e * fourth))))
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::ops::RangeInclusive;
+
     use super::*;
     use crate::base::RngStream;
 
-    const N: u32 = 400_000;
+    const DRAWS: u32 = 400_000;
 
-    /// p(i) = i^-s / Σ j^-s. Checks the shares of the first ten ranks and of the tail, within four
-    /// standard deviations; for exponents below, at, next to and above 1, and for ranks within and
-    /// beyond the table.
+    /// The sum of i^-s, from the smallest term to the largest.
+    fn total_weight(ranks: RangeInclusive<u32>, exponent: f64) -> f64 {
+        ranks
+            .rev()
+            .map(|rank| f64::from(rank).powf(-exponent))
+            .sum()
+    }
+
+    /// p(i) = i^-s / Σ j^-s. Checks the shares of the first ten ranks, of the second half and of
+    /// the tail, within four standard deviations.
+    fn check_sampled_shares(ranks: u32, exponent: f64) {
+        let zipf = Zipf::new(ranks, exponent);
+        let mut rng = RngStream::of_trial(5, ranks).rng();
+        let mut counts = vec![0u32; ranks as usize + 1];
+        for _ in 0..DRAWS {
+            counts[zipf.sample(&mut rng) as usize] += 1;
+        }
+
+        let mut ranges: Vec<_> = (1..=ranks.min(10)).map(|rank| rank..=rank).collect();
+        ranges.push(ranks / 2 + 1..=ranks);
+        ranges.push(TABLE_RANKS + 1..=ranks);
+
+        let total = total_weight(1..=ranks, exponent);
+        for range in ranges {
+            let count: u32 = range.clone().map(|rank| counts[rank as usize]).sum();
+            let sampled = f64::from(count) / f64::from(DRAWS);
+            let expected = total_weight(range, exponent) / total;
+            let variance = expected * (1.0 - expected) / f64::from(DRAWS);
+            assert!(
+                (sampled - expected).abs() <= 4.0 * variance.max(0.0).sqrt() + 1e-9,
+                "s {exponent}, n {ranks}: {sampled} for {expected}"
+            );
+        }
+    }
+
+    /// For exponents below, at, next to and above 1, and for ranks within and beyond the table.
     #[test]
     fn sampled_shares_match_the_distribution() {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.000_000_1, 1.3, 3.0, 20.0] {
-            for ranks in [1u32, 2, 50, TABLE_RANKS, TABLE_RANKS + 1, 100_000] {
-                let zipf = Zipf::new(ranks, exponent);
-                let weight = |i: u32| f64::from(i).powf(-exponent);
-                let total: f64 = (1..=ranks).map(weight).sum();
-                let mut rng = RngStream::of_trial(5, ranks).rng();
-                let mut counts = vec![0u32; ranks as usize + 1];
-                (0..N).for_each(|_| counts[zipf.sample(&mut rng) as usize] += 1);
-                let assert_close = |count: u32, p: f64| {
-                    let sd = (p * (1.0 - p) / f64::from(N)).max(0.0).sqrt();
-                    let share = f64::from(count) / f64::from(N);
-                    assert!(
-                        (share - p).abs() <= 4.0 * sd + 1e-9,
-                        "s {exponent}, n {ranks}: {share} for {p}"
-                    );
-                };
-                (1..=ranks.min(10))
-                    .for_each(|i| assert_close(counts[i as usize], weight(i) / total));
-                for from in [ranks / 2 + 1, TABLE_RANKS + 1] {
-                    let tail = (from..=ranks).map(weight).sum::<f64>() / total;
-                    assert_close(counts.iter().skip(from as usize).sum(), tail);
-                }
+            for ranks in [1, 2, 50, TABLE_RANKS, TABLE_RANKS + 1, 100_000] {
+                check_sampled_shares(ranks, exponent);
             }
         }
     }
@@ -360,27 +544,25 @@ mod tests {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.000_000_1, 1.000_002, 1.3, 3.0, 20.0] {
             for ranks in [TABLE_RANKS + 1, 100_000, 1_000_000, 100_000_000] {
                 let zipf = Zipf::new(ranks, exponent);
+                let inverse = zipf.inverse.as_ref().unwrap();
                 let mut rng = RngStream::of_trial(6, ranks).rng();
+
                 let mut certain = 0;
-                for n in 0..N {
-                    let point = if n < 100 {
-                        f64::from(n) / 99.0
+                for draw in 0..DRAWS {
+                    // The first points are evenly spaced and include both ends.
+                    let point = if draw < 100 {
+                        f64::from(draw) / 99.0
                     } else {
                         rng.random()
                     };
-                    if let Some(rank) = zipf
-                        .tail
-                        .certain_rank(point, zipf.inverse.as_ref().unwrap())
-                    {
-                        assert_eq!(
-                            rank,
-                            zipf.tail.sample(point, &mut rng),
-                            "s {exponent}, n {ranks}"
-                        );
+                    if let Some(rank) = zipf.tail.certain_rank(point, inverse) {
+                        let exact = zipf.tail.sample(point, &mut rng);
+                        assert_eq!(rank, exact, "s {exponent}, n {ranks}");
                         certain += 1;
                     }
                 }
-                let share = f64::from(certain) / f64::from(N);
+
+                let share = f64::from(certain) / f64::from(DRAWS);
                 assert!(
                     share > 0.85 || exponent > 1.1,
                     "s {exponent}, n {ranks}: {share}"
@@ -400,16 +582,17 @@ mod tests {
             (100_000_000, 1.3),
         ] {
             let zipf = Zipf::new(ranks, exponent);
-            let rng = |draw| RngStream::of_trial(7, draw).rng();
-            let mut rngs: Vec<Rng> = (0..10_001).map(rng).collect();
-            let mut drawn = vec![0; rngs.len()];
-            zipf.sample_each(&mut rngs, |index, rank| drawn[index] = rank);
-            for (draw, (rank, mut after)) in (0..).zip(drawn.into_iter().zip(rngs)) {
-                let mut rng = rng(draw);
-                assert_eq!(
-                    (zipf.sample(&mut rng), rng.random::<f64>()),
-                    (rank, after.random::<f64>())
-                );
+            let mut single_rngs: Vec<Rng> = (0..10_001)
+                .map(|draw| RngStream::of_trial(7, draw).rng())
+                .collect();
+
+            let mut batch_rngs = single_rngs.clone();
+            let mut batch_ranks = vec![0; batch_rngs.len()];
+            zipf.sample_each(&mut batch_rngs, |index, rank| batch_ranks[index] = rank);
+
+            for (index, rng) in single_rngs.iter_mut().enumerate() {
+                assert_eq!(zipf.sample(rng), batch_ranks[index]);
+                assert_eq!(rng.random::<f64>(), batch_rngs[index].random::<f64>());
             }
         }
     }
@@ -418,11 +601,8 @@ mod tests {
     #[test]
     fn totals_match_the_direct_sum() {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.3, 3.0] {
-            let sum: f64 = (4097..=1_000_000u32)
-                .rev()
-                .map(|i| f64::from(i).powf(-exponent))
-                .sum();
-            let total = TailRanks::new(4097, 1_000_000, exponent).total(4097.0);
+            let sum = total_weight(4097..=1_000_000, exponent);
+            let total = Tail::new(PowerCurve { exponent }, 4097, 1_000_000).weight_after(4096);
             assert!(
                 (total - sum).abs() < 1e-11 * sum.max(1.0),
                 "s {exponent}: {total} for {sum}"
