@@ -1,21 +1,24 @@
-//! The capacity of one cache, shared by all its namespaces.
+//! The capacity of one cache, shared by all its namespaces: which objects it admits, and which it
+//! evicts for them.
 
-use super::admission::AdmissionSpec;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
 use super::eviction::{Arena, EvictionSpec, Object, Policy};
-use crate::base::Bytes;
+use crate::base::{Bytes, Probability};
 
 /// Capacity settings of a cache.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Capacity {
-    /// The size limit.
+    /// How much the cache can hold.
     pub limit: Limit,
-    /// The eviction policy.
+    /// Which objects leave when the cache is full.
     pub eviction: EvictionSpec,
-    /// The admission policy; everything is stored if `None`.
+    /// Which objects may enter; all if `None`.
     pub admission: Option<AdmissionSpec>,
 }
 
-/// The limited quantity.
+/// How much a cache can hold.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Limit {
     /// The total size in bytes.
@@ -24,23 +27,15 @@ pub enum Limit {
     Entries(u64),
 }
 
-/// The objects in one cache and its eviction state. It knows names and sizes, not values.
-#[derive(Debug)]
-pub struct BoundedCache {
-    capacity: Capacity,
-    arena: Arena,
-    eviction: Box<dyn Policy>,
-}
-
 impl Limit {
-    /// The limit as a number.
+    /// The limit in its own unit: bytes or objects.
     pub const fn amount(self) -> u64 {
         match self {
             Limit::Bytes(amount) | Limit::Entries(amount) => amount,
         }
     }
 
-    /// The part of the limit that an object uses.
+    /// The part of the limit that an object of this size uses.
     const fn weight(self, size: Bytes) -> u64 {
         match self {
             Limit::Bytes(_) => size.as_u64(),
@@ -49,75 +44,54 @@ impl Limit {
     }
 }
 
+/// Admission policy of a cache with limited capacity.
+#[derive(Clone, Copy, PartialEq, Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum AdmissionSpec {
+    /// Stores objects up to this size.
+    #[schemars(with = "String")]
+    SizeLimit(Bytes),
+    /// Stores each fetched object with this probability, above 0 and below 1.
+    Probability(Probability),
+}
+
+impl AdmissionSpec {
+    /// Whether a fetched object of this size may be stored.
+    fn admits(self, size: Bytes, random_bits: u64) -> bool {
+        match self {
+            AdmissionSpec::SizeLimit(limit) => size <= limit,
+            AdmissionSpec::Probability(probability) => probability.occurs(random_bits),
+        }
+    }
+}
+
+/// The objects in one cache and its eviction state. It knows names and sizes, not values.
+#[derive(Debug)]
+pub struct BoundedCache {
+    capacity: Capacity,
+    arena: Arena,
+    policy: Box<dyn Policy>,
+}
+
 impl BoundedCache {
-    /// Creates an empty cache.
+    /// Creates an empty cache. It allocates memory only as objects arrive.
     pub fn new(capacity: Capacity) -> BoundedCache {
         let limit = capacity.limit.amount();
         BoundedCache {
             capacity,
             arena: Arena::new(limit),
-            eviction: capacity.eviction.policy(limit),
+            policy: capacity.eviction.policy(limit),
         }
     }
 
-    /// Removes all objects.
+    /// Removes all objects, and everything that the eviction policy has learned.
     pub fn clear(&mut self) {
         *self = BoundedCache::new(self.capacity);
     }
 
-    /// Records a use of an object, if it is cached.
-    #[inline]
-    pub fn record_use(&mut self, object: Object) {
-        if let Some(at) = self.arena.find(object) {
-            self.eviction.record_use(&mut self.arena, at);
-        }
-    }
-
-    /// Prefetches what a use of an object changes. No branch depends on the loaded values.
-    #[inline]
-    pub fn prefetch(&self, object: Object) -> u64 {
-        self.arena.prefetch(object)
-    }
-
-    /// Whether an object is cached.
+    /// Whether an object is cached. This does not count as a use.
     pub fn contains(&self, object: Object) -> bool {
         self.arena.find(object).is_some()
-    }
-
-    /// Offers an object that is not cached; `bits` are uniformly random. Returns whether it was
-    /// stored, and adds evicted objects to `evicted`.
-    pub fn store(
-        &mut self,
-        object: Object,
-        size: Bytes,
-        bits: u64,
-        evicted: &mut Vec<Object>,
-    ) -> bool {
-        let weight = self.capacity.limit.weight(size);
-        debug_assert!(!self.contains(object));
-        let is_admitted = self
-            .capacity
-            .admission
-            .is_none_or(|admission| admission.admits(size, bits));
-        if !is_admitted || weight > self.arena.limit() {
-            return false;
-        }
-        self.eviction.prepare(&mut self.arena, object);
-        while !self.arena.fits(weight) {
-            let victim = self.eviction.victim(&mut self.arena);
-            let victim_object = self.arena.object(victim);
-            self.eviction.evict(&mut self.arena, victim);
-            evicted.push(victim_object);
-        }
-        self.eviction.insert(&mut self.arena, object, weight);
-        true
-    }
-
-    /// Removes an object, if it is cached, for a reason other than eviction.
-    pub fn remove(&mut self, object: Object) {
-        if let Some(at) = self.arena.find(object) {
-            self.eviction.remove(&mut self.arena, at);
-        }
     }
 
     /// The cached objects, in arbitrary order.
@@ -125,8 +99,62 @@ impl BoundedCache {
         self.arena.objects()
     }
 
-    /// The used part of the limit.
+    /// The used part of the limit, in the unit of the limit.
     pub fn used(&self) -> u64 {
         self.arena.used_weight()
+    }
+
+    /// Records a use of an object, if it is cached.
+    #[inline]
+    pub fn record_use(&mut self, object: Object) {
+        if let Some(slot) = self.arena.find(object) {
+            self.policy.record_use(&mut self.arena, slot);
+        }
+    }
+
+    /// Loads what a use of an object changes into the processor's cache. The result has no meaning;
+    /// pass it to [`std::hint::black_box`], so that the compiler keeps the load.
+    #[inline]
+    pub fn prefetch(&self, object: Object) -> u64 {
+        self.arena.prefetch(object)
+    }
+
+    /// Offers an object that is not cached. Returns whether it was stored, and adds the objects
+    /// that made room for it to `evicted`. Admission by probability uses `random_bits`, which must
+    /// be uniform.
+    pub fn store(
+        &mut self,
+        object: Object,
+        size: Bytes,
+        random_bits: u64,
+        evicted: &mut Vec<Object>,
+    ) -> bool {
+        debug_assert!(!self.contains(object));
+
+        if let Some(admission) = self.capacity.admission
+            && !admission.admits(size, random_bits)
+        {
+            return false;
+        }
+        let weight = self.capacity.limit.weight(size);
+        if weight > self.capacity.limit.amount() {
+            return false;
+        }
+
+        self.policy.prepare(&mut self.arena, object);
+        while !self.arena.fits(weight) {
+            let victim = self.policy.victim(&mut self.arena);
+            evicted.push(self.arena.object(victim));
+            self.policy.evict(&mut self.arena, victim);
+        }
+        self.policy.insert(&mut self.arena, object, weight);
+        true
+    }
+
+    /// Removes an object, if it is cached, for a reason other than eviction.
+    pub fn remove(&mut self, object: Object) {
+        if let Some(slot) = self.arena.find(object) {
+            self.policy.remove(&mut self.arena, slot);
+        }
     }
 }

@@ -1,81 +1,158 @@
 //! A compact hash table for the entries of one cache, with open addressing and linear probing
-//! (Knuth, TAOCP 3, section 6.4, algorithm L). A slot takes half a cache line, so that most lookups
-//! access one line.
+//! (Knuth, TAOCP 3, section 6.4, algorithm L). A slot takes half a cache line of the processor, so
+//! that most lookups access one line.
 
 use super::snapshot::{CacheEntry, Snapshot};
 use crate::base::{KeyId, Time, Version};
 
+const SLOTS_PER_LINE: usize = 2;
+
+/// The size of a table after its first insertion.
+const MIN_LINES: usize = 8;
+
 /// Cache entries by key.
 #[derive(Debug, Default)]
-pub(super) struct Entries {
-    /// The length is a power of two; 0 at first; 1 if only the entry of one key is kept.
-    lines: Vec<Line>,
-    used: usize,
+pub(super) struct EntryTable {
+    /// The length is 0 at first, and then a power of two. A table with a single line does not grow:
+    /// see [`EntryTable::keep_last_only`].
+    lines: Vec<SlotLine>,
+    /// The number of slots that belong to a key, with or without an entry.
+    used_slots: usize,
 }
 
 /// A cache line of slots. The search for a key begins with the first slot of a line.
 #[derive(Clone, Copy, Debug)]
 #[repr(align(64))]
-struct Line([EntrySlot; SLOTS]);
+struct SlotLine {
+    slots: [EntrySlot; SLOTS_PER_LINE],
+}
 
-const SLOTS: usize = 2;
-const _: () = assert!(size_of::<Line>() == 64);
+const _: () = assert!(size_of::<SlotLine>() == 64);
 
+impl SlotLine {
+    const EMPTY: SlotLine = SlotLine {
+        slots: [EntrySlot::EMPTY; SLOTS_PER_LINE],
+    };
+}
+
+/// A key and its [`CacheEntry`] in 32 bytes. There is no room for the tags of `Option`s, so two
+/// impossible values mark what is missing.
 #[derive(Clone, Copy, Debug)]
 struct EntrySlot {
-    key: u32,
+    /// [`NO_KEY`] in an empty slot.
+    key: KeyId,
     version: Version,
     read_at: Time,
-    /// The ordinal of the instant, doubled, plus one if the upper cache served the entry past its
-    /// TTL.
-    relayed_at: u64,
+    /// The ordinal of [`Snapshot::relayed_at`] in the upper 63 bits, and [`Snapshot::past_ttl`] in
+    /// the lowest; or [`NO_ENTRY`].
+    relay: u64,
     expires: Time,
 }
 
 /// Marks an empty slot; no key has this number.
-const NO_KEY: u32 = u32::MAX;
-const EMPTY: EntrySlot = EntrySlot {
-    key: NO_KEY,
-    version: Version::new(0, true),
-    read_at: Time::MIN,
-    relayed_at: REMOVED,
-    expires: Time::MIN,
-};
-/// Marks a key whose entry was removed.
-const REMOVED: u64 = u64::MAX;
-const MIN_LINES: usize = 8;
+const NO_KEY: KeyId = KeyId(u32::MAX);
+/// Marks a slot without an entry.
+const NO_ENTRY: u64 = u64::MAX;
+/// The largest ordinal of a time that cannot be taken for [`NO_ENTRY`].
+const MAX_ORDINAL: u64 = (NO_ENTRY >> 1) - 1;
 
-impl Entries {
+impl EntrySlot {
+    const EMPTY: EntrySlot = EntrySlot::reserved(NO_KEY);
+
+    fn new(key: KeyId, entry: CacheEntry) -> EntrySlot {
+        let CacheEntry { snapshot, expires } = entry;
+        let relayed_at = snapshot.relayed_at.ordinal().min(MAX_ORDINAL);
+
+        EntrySlot {
+            key,
+            version: snapshot.version,
+            read_at: snapshot.read_at,
+            relay: (relayed_at << 1) | u64::from(snapshot.past_ttl),
+            expires,
+        }
+    }
+
+    /// A slot that belongs to a key, but has no entry.
+    const fn reserved(key: KeyId) -> EntrySlot {
+        EntrySlot {
+            key,
+            version: Version::new(0, true),
+            read_at: Time::MIN,
+            relay: NO_ENTRY,
+            expires: Time::MIN,
+        }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.key == NO_KEY
+    }
+
+    fn has_entry(&self) -> bool {
+        self.relay != NO_ENTRY
+    }
+
+    /// Unpacks the entry, which must exist.
+    fn entry(&self) -> CacheEntry {
+        let snapshot = Snapshot {
+            relayed_at: Time::from_ordinal(self.relay >> 1),
+            past_ttl: self.relay & 1 == 1,
+            ..Snapshot::of_replica(self.version, self.read_at)
+        };
+        CacheEntry {
+            snapshot,
+            expires: self.expires,
+        }
+    }
+}
+
+impl EntryTable {
+    #[expect(clippy::inline_always, reason = "every read of a cache runs this")]
     #[inline(always)]
     pub(super) fn get(&self, key: KeyId) -> Option<CacheEntry> {
         if self.lines.is_empty() {
             return None;
         }
+
         let slot = self.slot(self.find(key));
-        (slot.key == key.0 && slot.relayed_at != REMOVED).then(|| slot.entry())
+        if slot.key == key && slot.has_entry() {
+            Some(slot.entry())
+        } else {
+            None
+        }
     }
 
     #[inline]
     pub(super) fn insert(&mut self, key: KeyId, entry: CacheEntry) {
         // The load factor is at most 5/8, so the search for a missing key reads about one
         // additional line.
-        if self.used * 8 >= self.lines.len() * SLOTS * 5 && self.lines.len() != 1 {
+        let is_full = self.used_slots * 8 >= self.slot_count() * 5;
+        if is_full && !self.keeps_last_only() {
             self.grow();
         }
-        let at = self.find(key);
-        self.used += usize::from(self.slot(at).key == NO_KEY);
-        *self.slot_mut(at) = EntrySlot::new(key, entry);
+
+        let index = self.find(key);
+        self.used_slots += usize::from(self.slot(index).is_empty());
+        *self.slot_mut(index) = EntrySlot::new(key, entry);
     }
 
-    /// Removes an entry. Its slot remains reserved for the key.
+    /// Removes an entry. Its slot remains reserved for the key, which will probably return.
     pub(super) fn remove(&mut self, key: KeyId) {
-        if !self.lines.is_empty() {
-            let slot = self.slot_mut(self.find(key));
-            if slot.key == key.0 {
-                *slot = EntrySlot {
-                    key: key.0,
-                    ..EMPTY
-                };
+        if let Some(index) = self.index_of(key) {
+            *self.slot_mut(index) = EntrySlot::reserved(key);
+        }
+    }
+
+    /// Removes the entries of matching keys as [`EntryTable::remove`] does, and adds these keys to
+    /// `removed`.
+    pub(super) fn remove_matching(
+        &mut self,
+        matches: impl Fn(KeyId) -> bool,
+        removed: &mut Vec<KeyId>,
+    ) {
+        for slot in self.lines.iter_mut().flat_map(|line| &mut line.slots) {
+            if slot.has_entry() && matches(slot.key) {
+                removed.push(slot.key);
+                *slot = EntrySlot::reserved(slot.key);
             }
         }
     }
@@ -83,236 +160,216 @@ impl Entries {
     /// Removes an entry together with its slot; later entries of the probe sequence move up (Knuth,
     /// TAOCP 3, section 6.4, algorithm R).
     pub(super) fn remove_slot(&mut self, key: KeyId) {
-        if self.lines.is_empty() {
+        let Some(mut hole) = self.index_of(key) else {
             return;
-        }
-        let mut free = self.find(key);
-        if self.slot(free).key != key.0 {
-            return;
-        }
-        self.used -= 1;
-        let mask = self.lines.len() * SLOTS - 1;
-        let mut at = free;
-        loop {
-            at = (at + 1) & mask;
-            let slot = *self.slot(at);
-            if slot.key == NO_KEY {
-                break;
+        };
+        self.used_slots -= 1;
+
+        let mut index = self.next_index(hole);
+        while !self.slot(index).is_empty() {
+            // A search would stop at the hole if that lies between its start and its slot.
+            let slot = *self.slot(index);
+            let start = self.first_line(slot.key) * SLOTS_PER_LINE;
+            if self.distance(start, index) >= self.distance(hole, index) {
+                *self.slot_mut(hole) = slot;
+                hole = index;
             }
-            // Compares the distances of the current and the free slot from the start of the entry's
-            // probe sequence.
-            let home = home(KeyId(slot.key), self.lines.len()) * SLOTS;
-            if (at.wrapping_sub(home) & mask) >= (at.wrapping_sub(free) & mask) {
-                *self.slot_mut(free) = slot;
-                free = at;
-            }
+            index = self.next_index(index);
         }
-        *self.slot_mut(free) = EMPTY;
+        *self.slot_mut(hole) = EntrySlot::EMPTY;
     }
 
-    /// Prefetches the line at which the search for a key begins.
+    /// Removes all entries but keeps the allocated memory. This ends
+    /// [`EntryTable::keep_last_only`].
+    pub(super) fn clear(&mut self) {
+        if self.keeps_last_only() {
+            self.lines.clear();
+        }
+        if self.used_slots > 0 {
+            self.lines.fill(SlotLine::EMPTY);
+            self.used_slots = 0;
+        }
+    }
+
+    /// Removes all entries. From now on, all keys share one slot, so the table keeps only the entry
+    /// stored last.
+    pub(super) fn keep_last_only(&mut self) {
+        self.lines.clear();
+        self.lines.push(SlotLine::EMPTY);
+        self.used_slots = 0;
+    }
+
+    /// Loads the line at which the search for a key begins into the processor's cache.
     #[inline]
     pub(super) fn prefetch(&self, key: KeyId) -> u32 {
-        self.lines
-            .get(home(key, self.lines.len()))
-            .map_or(0, |line| line.0[0].key)
+        let line = self.lines.get(self.first_line(key));
+        line.map_or(0, |line| line.slots[0].key.0)
     }
 
-    /// The number of cache lines.
-    pub(super) fn lines(&self) -> usize {
+    /// The size of the table, in cache lines.
+    pub(super) fn line_count(&self) -> usize {
         self.lines.len()
     }
 
-    /// Removes the entries of matching keys and reports each removed key.
-    pub(super) fn remove_all(
-        &mut self,
-        matches: impl Fn(KeyId) -> bool,
-        mut report_removed: impl FnMut(KeyId),
-    ) {
-        let is_present = |slot: &&mut EntrySlot| slot.key != NO_KEY && slot.relayed_at != REMOVED;
-        for slot in self
-            .lines
-            .iter_mut()
-            .flat_map(|line| &mut line.0)
-            .filter(is_present)
-        {
-            let key = slot.key;
-            if matches(KeyId(key)) {
-                *slot = EntrySlot { key, ..EMPTY };
-                report_removed(KeyId(key));
-            }
-        }
+    fn keeps_last_only(&self) -> bool {
+        self.lines.len() == 1
     }
 
-    /// Removes all entries. From now on, the table keeps only the entry stored last.
-    pub(super) fn keep_last_only(&mut self) {
-        self.lines.clear();
-        self.lines.push(Line([EMPTY; SLOTS]));
-        self.used = 0;
+    fn slot_count(&self) -> usize {
+        self.lines.len() * SLOTS_PER_LINE
     }
 
-    /// Removes all entries but keeps the allocated memory.
-    pub(super) fn clear(&mut self) {
-        if self.lines.len() == 1 {
-            self.lines.clear();
-        }
-        if self.used > 0 {
-            self.lines.fill(Line([EMPTY; SLOTS]));
-            self.used = 0;
-        }
+    fn slot(&self, index: usize) -> &EntrySlot {
+        &self.lines[index / SLOTS_PER_LINE].slots[index % SLOTS_PER_LINE]
     }
 
-    fn slot(&self, at: usize) -> &EntrySlot {
-        &self.lines[at / SLOTS].0[at % SLOTS]
+    fn slot_mut(&mut self, index: usize) -> &mut EntrySlot {
+        &mut self.lines[index / SLOTS_PER_LINE].slots[index % SLOTS_PER_LINE]
     }
 
-    fn slot_mut(&mut self, at: usize) -> &mut EntrySlot {
-        &mut self.lines[at / SLOTS].0[at % SLOTS]
+    /// The next slot of a search. The first slot follows the last.
+    fn next_index(&self, index: usize) -> usize {
+        (index + 1) & (self.slot_count() - 1)
     }
 
-    /// The slot of the key, or the empty slot where it would be inserted.
+    /// The number of steps that a search takes from one slot to another.
+    fn distance(&self, from: usize, to: usize) -> usize {
+        to.wrapping_sub(from) & (self.slot_count() - 1)
+    }
+
+    /// The line at which the search for a key begins, by multiplicative hashing (Knuth, TAOCP 3,
+    /// section 6.4).
+    fn first_line(&self, key: KeyId) -> usize {
+        // 2⁶⁴ divided by the golden ratio.
+        const MULTIPLIER: u64 = 0x9E37_79B9_7F4A_7C15;
+
+        // The highest bits spread successive keys evenly. Lower ones would not.
+        let hash = u64::from(key.0).wrapping_mul(MULTIPLIER) >> 32;
+        ((hash * self.lines.len() as u64) >> 32) as usize
+    }
+
+    /// The slot of the key, or the slot where it would be inserted. The table must have lines.
+    #[expect(clippy::inline_always, reason = "every read of a cache runs this")]
     #[inline(always)]
     fn find(&self, key: KeyId) -> usize {
-        if self.lines.len() == 1 {
+        if self.keeps_last_only() {
             return 0;
         }
-        let mut at = home(key, self.lines.len()) * SLOTS;
-        while self.slot(at).key != key.0 && self.slot(at).key != NO_KEY {
-            at = (at + 1) & (self.lines.len() * SLOTS - 1);
+
+        let mut index = self.first_line(key) * SLOTS_PER_LINE;
+        while self.slot(index).key != key && !self.slot(index).is_empty() {
+            index = self.next_index(index);
         }
-        at
+        index
     }
 
+    /// The slot of a key, if it has one.
+    fn index_of(&self, key: KeyId) -> Option<usize> {
+        if self.lines.is_empty() {
+            return None;
+        }
+        let index = self.find(key);
+        (self.slot(index).key == key).then_some(index)
+    }
+
+    /// Doubles the number of lines.
     fn grow(&mut self) {
-        self.resize((self.lines.len() * 2).max(MIN_LINES));
-    }
+        let line_count = (self.lines.len() * 2).max(MIN_LINES);
+        let old_lines = std::mem::replace(&mut self.lines, vec![SlotLine::EMPTY; line_count]);
 
-    fn resize(&mut self, lines: usize) {
-        let lines = std::mem::replace(&mut self.lines, vec![Line([EMPTY; SLOTS]); lines]);
-        for slot in lines
-            .into_iter()
-            .flat_map(|line| line.0)
-            .filter(|slot| slot.key != NO_KEY)
-        {
-            let at = self.find(KeyId(slot.key));
-            *self.slot_mut(at) = slot;
-        }
-    }
-}
-
-/// Multiplicative hashing by the golden ratio (Knuth, TAOCP 3, section 6.4). The highest bits
-/// select the line: they spread successive keys evenly. Lower ones would not.
-fn home(key: KeyId, lines: usize) -> usize {
-    let hash = u64::from(key.0).wrapping_mul(0x9E37_79B9_7F4A_7C15);
-    (((hash >> 32) * lines as u64) >> 32) as usize
-}
-
-impl EntrySlot {
-    fn new(key: KeyId, entry: CacheEntry) -> EntrySlot {
-        let CacheEntry { snapshot, expires } = entry;
-        let relayed_at = snapshot.relayed_at.ordinal().min((REMOVED >> 1) - 1);
-        let relayed_at = relayed_at << 1 | u64::from(snapshot.past_ttl);
-        EntrySlot {
-            key: key.0,
-            version: snapshot.version,
-            read_at: snapshot.read_at,
-            relayed_at,
-            expires,
-        }
-    }
-
-    fn entry(&self) -> CacheEntry {
-        CacheEntry {
-            snapshot: Snapshot {
-                relayed_at: Time::from_ordinal(self.relayed_at >> 1),
-                past_ttl: self.relayed_at & 1 == 1,
-                ..Snapshot::of_replica(self.version, self.read_at)
-            },
-            expires: self.expires,
+        for slot in old_lines.into_iter().flat_map(|line| line.slots) {
+            if !slot.is_empty() {
+                let index = self.find(slot.key);
+                *self.slot_mut(index) = slot;
+            }
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
+    use rand::RngExt;
+
     use super::*;
+    use crate::base::RngStream;
+
+    fn entry_with_version(number: u32) -> CacheEntry {
+        CacheEntry {
+            snapshot: Snapshot::of_replica(Version::new(number, false), Time::ZERO),
+            expires: Time::ZERO,
+        }
+    }
 
     /// Compared with a map, for random keys with many collisions.
     #[test]
     fn removed_entries_do_not_hide_others() {
-        let mut entries = Entries::default();
-        let mut expected = std::collections::BTreeMap::new();
-        let mut rng = crate::base::RngStream::of_trial(5, 0).rng();
-        for step in 0..20_000u32 {
-            let key = KeyId(rand::RngExt::random_range(&mut rng, 0..300));
-            if rand::RngExt::random(&mut rng) {
-                let snapshot = Snapshot::of_replica(Version::new(step, false), Time::ZERO);
-                entries.insert(
-                    key,
-                    CacheEntry {
-                        snapshot,
-                        expires: Time::ZERO,
-                    },
-                );
-                expected.insert(key, snapshot.version);
+        let mut table = EntryTable::default();
+        let mut expected = BTreeMap::new();
+        let mut rng = RngStream::of_trial(5, 0).rng();
+
+        for step in 0..20_000 {
+            let key = KeyId(rng.random_range(0..300));
+            if rng.random() {
+                let entry = entry_with_version(step);
+                table.insert(key, entry);
+                expected.insert(key, entry.snapshot.version);
             } else {
-                entries.remove_slot(key);
+                table.remove_slot(key);
                 expected.remove(&key);
             }
-            let key = KeyId(step % 300);
-            assert_eq!(
-                entries.get(key).map(|entry| entry.snapshot.version),
-                expected.get(&key).copied()
-            );
-            assert_eq!(entries.used, expected.len());
+
+            let checked = KeyId(step % 300);
+            let version = table.get(checked).map(|entry| entry.snapshot.version);
+            assert_eq!(version, expected.get(&checked).copied());
+            assert_eq!(table.used_slots, expected.len());
         }
+    }
+
+    /// The mean number of lines that the searches for these keys read.
+    fn mean_lines_read(table: &EntryTable, keys: &[KeyId]) -> f64 {
+        let mut lines_read = 0;
+        for &key in keys {
+            let start = table.first_line(key) * SLOTS_PER_LINE;
+            lines_read += table.distance(start, table.find(key)) / SLOTS_PER_LINE + 1;
+        }
+        lines_read as f64 / keys.len() as f64
     }
 
     /// Keys are numbered by popularity or first use, so a cache mostly contains successive ones.
     /// With random lines, a search would read 1.10 lines, and that for a missing key 1.69 lines.
     #[test]
     fn searches_read_hardly_more_than_one_line() {
-        let mut entries = Entries::default();
-        let snapshot = Snapshot::of_replica(Version::new(1, false), Time::ZERO);
         // The most popular 60,000 keys, and every 20th of the others.
-        let is_present = |key: &u32| *key < 60_000 || key.is_multiple_of(20);
-        let keys = || (0..800_000).filter(is_present).map(KeyId);
-        keys().for_each(|key| {
-            entries.insert(
-                key,
-                CacheEntry {
-                    snapshot,
-                    expires: Time::ZERO,
-                },
-            );
-        });
-        let lines_read = |key: KeyId| {
-            let distance =
-                entries.find(key) / SLOTS + entries.lines.len() - home(key, entries.lines.len());
-            distance % entries.lines.len() + 1
-        };
-        let mean = |keys: Vec<KeyId>| {
-            keys.iter().map(|&key| lines_read(key)).sum::<usize>() as f64 / keys.len() as f64
-        };
-        assert!(mean(keys().collect()) < 1.1);
-        assert!(mean((800_000..900_000).map(KeyId).collect()) < 1.3);
+        let present: Vec<KeyId> = (0..60_000)
+            .chain((60_000..800_000).step_by(20))
+            .map(KeyId)
+            .collect();
+        let missing: Vec<KeyId> = (800_000..900_000).map(KeyId).collect();
+
+        let mut table = EntryTable::default();
+        for &key in &present {
+            table.insert(key, entry_with_version(1));
+        }
+
+        assert!(mean_lines_read(&table, &present) < 1.1);
+        assert!(mean_lines_read(&table, &missing) < 1.3);
     }
 
     /// Removing a missing key must not use a slot. Otherwise free slots would run out, and searches
     /// would not terminate.
     #[test]
     fn removing_a_missing_key_uses_no_slot() {
-        let mut entries = Entries::default();
-        let snapshot = Snapshot::of_replica(Version::new(1, false), Time::ZERO);
-        entries.insert(
-            KeyId(0),
-            CacheEntry {
-                snapshot,
-                expires: Time::ZERO,
-            },
-        );
-        (1..1_000).for_each(|key| entries.remove(KeyId(key)));
-        assert_eq!((entries.lines.len(), entries.used), (MIN_LINES, 1));
-        assert!(entries.get(KeyId(0)).is_some() && entries.get(KeyId(1)).is_none());
+        let mut table = EntryTable::default();
+        table.insert(KeyId(0), entry_with_version(1));
+        for key in 1..1_000 {
+            table.remove(KeyId(key));
+        }
+
+        assert_eq!(table.line_count(), MIN_LINES);
+        assert_eq!(table.used_slots, 1);
+        assert!(table.get(KeyId(0)).is_some());
+        assert!(table.get(KeyId(1)).is_none());
     }
 }

@@ -26,14 +26,6 @@ pub struct LocalSpec {
     pub entries: Option<u32>,
 }
 
-/// The local cache of one process. `V` is what it stores for a key.
-#[derive(Debug)]
-pub struct LocalCache<V> {
-    entries: FxHashMap<KeyId, LocalEntry<V>>,
-    /// Selects the entry to evict; `None` if the number of entries is unlimited.
-    bounded: Option<BoundedCache>,
-}
-
 /// What a local cache holds for a key.
 #[derive(Clone, Copy, Debug)]
 pub struct LocalEntry<V> {
@@ -43,84 +35,104 @@ pub struct LocalEntry<V> {
     pub expires: Time,
 }
 
-/// The only namespace of a local cache.
-const NAMESPACE: NamespaceIx = NamespaceIx(0);
+/// The local cache of one process. `V` is what it stores for a key.
+#[derive(Debug)]
+pub struct LocalCache<V> {
+    entries: FxHashMap<KeyId, LocalEntry<V>>,
+    /// Selects the entry to evict; `None` if the number of entries is unlimited.
+    lru: Option<BoundedCache>,
+}
 
 impl<V: Copy> LocalCache<V> {
-    /// Creates an empty cache.
+    /// Creates an empty cache with the capacity that `rules` set.
     pub fn new(rules: &LocalSpec) -> LocalCache<V> {
-        let bounded = |entries| {
-            let limit = Limit::Entries(u64::from(entries));
-            let capacity = Capacity {
-                limit,
+        let lru = rules.entries.map(|entries| {
+            BoundedCache::new(Capacity {
+                limit: Limit::Entries(u64::from(entries)),
                 eviction: EvictionSpec::Lru,
                 admission: None,
-            };
-            BoundedCache::new(capacity)
-        };
+            })
+        });
+
         LocalCache {
             entries: FxHashMap::default(),
-            bounded: rules.entries.map(bounded),
+            lru,
         }
     }
 
-    /// The value of a key and its expiry, if it has not expired.
+    /// The entry of a key, if it has not expired. This does not count as a use.
     pub fn entry(&self, key: KeyId, now: Time) -> Option<LocalEntry<V>> {
-        self.entries
-            .get(&key)
-            .copied()
-            .filter(|entry| now < entry.expires)
+        let entry = *self.entries.get(&key)?;
+        (now < entry.expires).then_some(entry)
     }
 
     /// Records that a request was answered with the entry of a key.
     pub fn record_use(&mut self, key: KeyId) {
-        if let Some(bounded) = &mut self.bounded {
-            bounded.record_use(Object::new(NAMESPACE, key));
+        if let Some(lru) = &mut self.lru {
+            lru.record_use(object_of(key));
         }
     }
 
     /// Stores a value in place of the previous one. Returns the key that this evicts, if any.
     pub fn store(&mut self, key: KeyId, value: V, expires: Time) -> Option<KeyId> {
         self.entries.insert(key, LocalEntry { value, expires });
-        let bounded = self.bounded.as_mut()?;
-        let (object, mut evicted) = (Object::new(NAMESPACE, key), Vec::new());
-        bounded.remove(object);
-        bounded.store(object, Bytes::new(0), 0, &mut evicted);
-        let evicted = evicted.first()?.key();
-        self.entries.remove(&evicted);
-        Some(evicted)
+        let lru = self.lru.as_mut()?;
+
+        // The limit counts entries and all are admitted, so neither a size nor random bits matter,
+        // and at most one entry has to go.
+        let mut evicted = Vec::new();
+        lru.remove(object_of(key));
+        lru.store(object_of(key), Bytes::new(0), 0, &mut evicted);
+
+        let evicted_key = evicted.first()?.key();
+        self.entries.remove(&evicted_key);
+        Some(evicted_key)
     }
 
-    /// Removes all entries.
+    /// Removes all entries, as a restart of the process does.
     pub fn clear(&mut self) {
         self.entries.clear();
-        if let Some(bounded) = &mut self.bounded {
-            bounded.clear();
+        if let Some(lru) = &mut self.lru {
+            lru.clear();
         }
     }
+}
+
+/// A local cache has only one namespace, so any index serves.
+fn object_of(key: KeyId) -> Object {
+    Object::new(NamespaceIx(0), key)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn at(nanos: u64) -> Time {
+        Time::ZERO + Span::from_nanos(nanos)
+    }
+
+    /// The values of the keys 1 to 3.
+    fn values(cache: &LocalCache<char>, now: Time) -> Vec<Option<char>> {
+        (1..=3)
+            .map(|key| cache.entry(KeyId(key), now).map(|entry| entry.value))
+            .collect()
+    }
+
     /// Two entries fit. Key 1 was used after key 2, so key 3 evicts key 2.
     #[test]
     fn a_full_cache_evicts_the_least_recently_used_entry() {
-        let at = |nanos| Time::ZERO + Span::from_nanos(nanos);
-        let rules = LocalSpec {
+        let mut cache = LocalCache::new(&LocalSpec {
             ttl: Span::from_nanos(10),
             sub_caches: 1,
             entries: Some(2),
-        };
-        let mut cache = LocalCache::new(&rules);
+        });
+
         assert_eq!(cache.store(KeyId(1), 'a', at(10)), None);
         assert_eq!(cache.store(KeyId(2), 'b', at(11)), None);
         cache.record_use(KeyId(1));
         assert_eq!(cache.store(KeyId(3), 'c', at(12)), Some(KeyId(2)));
-        let held =
-            |now| [1, 2, 3].map(|key| cache.entry(KeyId(key), at(now)).map(|entry| entry.value));
-        assert_eq!(held(9), [Some('a'), None, Some('c')]);
-        assert_eq!(held(10), [None, None, Some('c')]);
+
+        assert_eq!(values(&cache, at(9)), [Some('a'), None, Some('c')]);
+        assert_eq!(values(&cache, at(10)), [None, None, Some('c')]);
     }
 }

@@ -1,17 +1,17 @@
 //! Read caches in tiers. A cache is a client of the replicas, not a replica.
+//!
+//! A [`Cache`] holds the entries of one namespace, and applies the rules of its [`TierSpec`]. If
+//! space is limited, a [`BoundedCache`] decides which entries of all namespaces at a location stay.
 
-mod admission;
 mod capacity;
 mod entries;
 mod eviction;
-mod invalidation;
 mod local;
 mod snapshot;
 mod spec;
 mod ttl_cache;
 
-pub use admission::AdmissionSpec;
-pub use capacity::{BoundedCache, Capacity, Limit};
+pub use capacity::{AdmissionSpec, BoundedCache, Capacity, Limit};
 pub use eviction::{EvictionSpec, Object};
 pub use local::{LocalCache, LocalEntry, LocalSpec};
 pub use snapshot::{CacheEntry, Lookup, Snapshot};

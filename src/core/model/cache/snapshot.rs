@@ -5,7 +5,7 @@ use crate::base::{Failure, Time, Version};
 /// The result of a read, with the times of its path through the caches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Snapshot {
-    /// The version.
+    /// The version of the key that the read found.
     pub version: Version,
     /// When it was read from a replica.
     pub read_at: Time,
@@ -20,15 +20,14 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// The result of reading a replica.
+    /// The result of reading a replica at `read_at`, before any cache has seen it.
     pub const fn of_replica(version: Version, read_at: Time) -> Snapshot {
-        let (past_ttl, outlives_upper) = (false, false);
         Snapshot {
             version,
             read_at,
             relayed_at: read_at,
-            past_ttl,
-            outlives_upper,
+            past_ttl: false,
+            outlives_upper: false,
             failure: None,
         }
     }
@@ -58,31 +57,36 @@ pub enum Lookup {
 impl Lookup {
     /// Whether the lookup found this version or a newer one.
     pub fn has_version(self, version: Version) -> bool {
-        match self {
-            Lookup::Hit(snapshot) | Lookup::HitRefresh(snapshot) | Lookup::Revalidate(snapshot) => {
-                snapshot.version >= version
-            }
-            Lookup::Miss => false,
-        }
+        self.snapshot()
+            .is_some_and(|snapshot| snapshot.version >= version)
     }
 
-    /// Whether the result, if any, was read from a replica after `time`.
+    /// Whether the result was read from a replica after `time`. Also true for a miss, and if there
+    /// is no time to compare with.
     pub fn is_newer_than(self, time: Option<Time>) -> bool {
-        match (self, time) {
-            (
-                Lookup::Hit(snapshot) | Lookup::HitRefresh(snapshot) | Lookup::Revalidate(snapshot),
-                Some(time),
-            ) => snapshot.read_at > time,
-            _ => true,
+        let (Some(snapshot), Some(time)) = (self.snapshot(), time) else {
+            return true;
+        };
+        snapshot.read_at > time
+    }
+
+    /// What the cache answers with; `None` for a miss.
+    fn snapshot(self) -> Option<Snapshot> {
+        match self {
+            Lookup::Hit(snapshot) | Lookup::HitRefresh(snapshot) | Lookup::Revalidate(snapshot) => {
+                Some(snapshot)
+            }
+            Lookup::Miss => None,
         }
     }
 }
 
-/// A cached value.
+/// What an edge cache or an upper cache holds for a key.
 #[derive(Clone, Copy, Debug)]
 pub struct CacheEntry {
-    /// The value.
+    /// The result of the fetch or the write that filled the entry.
     pub snapshot: Snapshot,
-    /// When the entry expires.
+    /// The first instant at which the entry is no longer fresh. It may still be served afterwards,
+    /// as `stale_while_revalidate` and `stale_if_error` allow.
     pub expires: Time,
 }

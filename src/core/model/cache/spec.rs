@@ -60,17 +60,65 @@ pub struct TierSpec {
     pub at: Option<Spanned<Vec<Spanned<String>>>>,
 }
 
+impl TierSpec {
+    /// The expiry time of a value with this TTL that is stored at `now`; `None` if the cache must
+    /// not store it.
+    pub fn expiry(&self, snapshot: Snapshot, now: Time, mut ttl: Span) -> Option<Time> {
+        if snapshot.version.is_absent() {
+            if !self.negative {
+                return None;
+            }
+            ttl = self.negative_ttl.unwrap_or(ttl);
+        }
+
+        let start = match self.ttl_from {
+            TtlFrom::Fill => now,
+            TtlFrom::Origin => snapshot.read_at,
+        };
+        Some(start + ttl)
+    }
+
+    /// Whether a value with this TTL that is stored at `now` can answer other requests at this
+    /// moment.
+    pub fn shares(&self, snapshot: Snapshot, now: Time, ttl: Span) -> bool {
+        self.expiry(snapshot, now, ttl)
+            .is_some_and(|expires| now < expires + self.stale_while_revalidate)
+    }
+
+    /// The mean TTL of entries with this version.
+    pub fn ttl_of(&self, version: Version) -> Span {
+        match self.negative_ttl {
+            Some(negative_ttl) if version.is_absent() => negative_ttl,
+            _ => self.ttl.mean,
+        }
+    }
+
+    /// The longest time after expiry that an entry can be served, for any reason.
+    pub(super) fn longest_stale(&self) -> Span {
+        self.stale_while_revalidate.max(self.stale_if_error)
+    }
+
+    /// The longest time after storing that an entry can be served, except after failed fetches.
+    pub fn longest_use(&self) -> Span {
+        let negative_ttl = self.negative_ttl.unwrap_or(Span::ZERO);
+        self.ttl.longest.max(negative_ttl) + self.stale_while_revalidate
+    }
+}
+
 /// The times to live of the entries of a tier.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(from = "Dist<Span>")]
 pub struct Ttl {
-    /// The mean.
+    /// The mean TTL; the TTL of every entry if it is not random.
     pub mean: Span,
-    /// The longest, as estimated from random draws.
+    /// The longest TTL, as estimated from random draws.
     pub longest: Span,
-    /// `None` if all are equal.
+    /// The distribution from which each entry draws; `None` if all TTLs are equal.
     random: Option<Dist<Span>>,
 }
+
+/// Number of draws whose maximum is taken for the longest TTL.
+const DRAWS_FOR_LONGEST: usize = 1_000;
 
 impl From<Dist<Span>> for Ttl {
     fn from(dist: Dist<Span>) -> Ttl {
@@ -81,11 +129,14 @@ impl From<Dist<Span>> for Ttl {
                 random: None,
             };
         }
+
+        // A fixed stream gives the same estimate for all seeds and trials.
         let mut rng = RngStream::of_trial(0, 0).rng();
-        let longest = (0..1_000)
+        let longest = (0..DRAWS_FOR_LONGEST)
             .map(|_| dist.sample(&mut rng))
             .max()
             .unwrap_or_default();
+
         Ttl {
             mean: Span::from_nanos_f64(dist.clamped_mean(longest)),
             longest,
@@ -95,22 +146,20 @@ impl From<Dist<Span>> for Ttl {
 }
 
 impl Ttl {
-    /// Whether entries draw their own.
+    /// Whether each entry draws its own TTL.
     pub fn is_random(&self) -> bool {
         self.random.is_some()
     }
 
-    /// The time to live of an entry. `rng_stream` belongs to the cache.
+    /// The time to live of the entry of a key that is stored at `now`.
     #[inline]
-    pub(super) fn draw(&self, rng_stream: RngStream, key: KeyId, now: Time) -> Span {
+    pub(super) fn draw(&self, cache_stream: RngStream, key: KeyId, now: Time) -> Span {
         let Some(random) = &self.random else {
             return self.mean;
         };
-        random.first_of(
-            rng_stream
-                .substream(u64::from(key.0))
-                .substream(now.label()),
-        )
+
+        let key_stream = cache_stream.substream(u64::from(key.0));
+        random.first_of(key_stream.substream(now.label()))
     }
 }
 
@@ -123,50 +172,6 @@ pub enum TtlFrom {
     Fill,
     /// When the value was read from a replica, as an HTTP `Age` header reports.
     Origin,
-}
-
-impl TierSpec {
-    /// The expiry time of a value with this TTL that is stored at `now`; `None` if the cache must
-    /// not store it.
-    pub fn expiry(&self, snapshot: Snapshot, now: Time, ttl: Span) -> Option<Time> {
-        let ttl = match snapshot.version.is_absent() {
-            true if !self.negative => return None,
-            true => self.negative_ttl.unwrap_or(ttl),
-            false => ttl,
-        };
-        let from = match self.ttl_from {
-            TtlFrom::Fill => now,
-            TtlFrom::Origin => snapshot.read_at,
-        };
-        Some(from + ttl)
-    }
-
-    /// Whether a value with this TTL that is stored at `now` can answer other requests at this
-    /// moment.
-    pub fn shares(&self, snapshot: Snapshot, now: Time, ttl: Span) -> bool {
-        self.expiry(snapshot, now, ttl)
-            .is_some_and(|expires| now < expires + self.stale_while_revalidate)
-    }
-
-    /// The mean TTL of entries with this version.
-    pub fn ttl_of(&self, version: Version) -> Span {
-        self.negative_ttl
-            .filter(|_| version.is_absent())
-            .unwrap_or(self.ttl.mean)
-    }
-
-    /// The longest time after expiry that an entry can be served, for any reason.
-    pub(super) fn longest_stale(&self) -> Span {
-        self.stale_while_revalidate.max(self.stale_if_error)
-    }
-
-    /// The longest time after storing that an entry can be served, except after failed fetches.
-    pub fn longest_use(&self) -> Span {
-        self.ttl
-            .longest
-            .max(self.negative_ttl.unwrap_or(Span::ZERO))
-            + self.stale_while_revalidate
-    }
 }
 
 /// Invalidation messages. When a write commits, its coordinator sends one to each location of the
@@ -198,18 +203,6 @@ pub struct PurgeSpec {
     pub repeat_after: Option<Span>,
 }
 
-/// Which entries a message removes.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields)]
-pub enum PurgeBy {
-    /// Those of the written key.
-    #[default]
-    Key,
-    /// Those of all keys with the written key's tag; the value is the number of tags, 1 or more.
-    /// Keys are assigned to tags in turn, so the most popular keys have different tags.
-    Tags(u32),
-}
-
 impl PurgeSpec {
     /// Whether messages can be lost.
     pub fn may_be_lost(&self) -> bool {
@@ -229,19 +222,36 @@ impl PurgeSpec {
     }
 }
 
+/// Which entries a message removes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum PurgeBy {
+    /// Those of the written key.
+    #[default]
+    Key,
+    /// Those of all keys with the written key's tag; the value is the number of tags, 1 or more.
+    /// Keys are assigned to tags in turn, so the most popular keys have different tags.
+    Tags(u32),
+}
+
 impl PurgeBy {
-    /// The number of tags for `count` keys.
-    pub(super) fn tags(self, count: usize) -> usize {
+    /// The number of tags among `key_count` keys. A purge by key is as if each key had its own.
+    pub(super) fn tags(self, key_count: usize) -> usize {
         match self {
-            PurgeBy::Key => count,
+            PurgeBy::Key => key_count,
             PurgeBy::Tags(tags) => tags as usize,
         }
     }
 
-    /// The keys, out of `count`, that a purge after a write of `written` removes.
-    pub(super) fn keys(self, written: KeyId, count: usize) -> impl ExactSizeIterator<Item = KeyId> {
-        let tags = self.tags(count);
-        (written.0 as usize % tags..count)
+    /// The keys, out of `key_count`, that a purge after a write of `written` removes.
+    pub(super) fn keys(
+        self,
+        written: KeyId,
+        key_count: usize,
+    ) -> impl ExactSizeIterator<Item = KeyId> {
+        let tags = self.tags(key_count);
+        let first_with_tag = written.index() % tags;
+        (first_with_tag..key_count)
             .step_by(tags)
             .map(|key| KeyId(key as u32))
     }

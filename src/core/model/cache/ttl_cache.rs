@@ -1,108 +1,51 @@
-//! One cache: its entries and the fetches in progress. A [`BoundedCache`](super::BoundedCache)
-//! limits its capacity.
+//! One cache: its entries, the fetches in progress, and what writes and purges do to both. A
+//! [`BoundedCache`](super::BoundedCache) limits its capacity.
 
 use rustc_hash::FxHashMap;
 
-use super::entries::Entries;
+use super::entries::EntryTable;
 use super::snapshot::{CacheEntry, Lookup, Snapshot};
-use super::spec::TierSpec;
+use super::spec::{PurgeSpec, TierSpec};
 use crate::base::{KeyId, RngStream, Span, Time};
 
-/// One cache. `F` identifies a fetch in progress.
+/// Number of cache lines that a sequential scan reads in the time of one lookup by key.
+const LINES_PER_LOOKUP: usize = 16;
+
+/// The cache of one namespace at one location. `F` identifies a fetch in progress.
+///
+/// All caches of a tier have the same rules, so the methods receive them as an argument.
 #[derive(Debug)]
 pub struct Cache<F> {
-    pub(super) entries: Entries,
-    pub(super) fetches: Fetches<F>,
-    /// For keys with fetches in progress: the time of the latest write that passed the cache since
-    /// the first of the fetches began, or [`Time::NEVER`] if a purge revoked their lease.
-    pub(super) passed_writes: FxHashMap<KeyId, Time>,
-    /// For random times to live.
+    entries: EntryTable,
+    fetches: Fetches<F>,
+    /// For keys with fetches in progress: a result that was read from its replica before this time
+    /// must not be stored. It is the time of the latest write that passed the cache since the first
+    /// of the fetches began, or [`Time::NEVER`] if a purge revoked their lease.
+    outdated_before: FxHashMap<KeyId, Time>,
+    /// The source of random times to live.
     pub rng_stream: RngStream,
-}
-
-/// Fetches in progress, by key.
-#[derive(Debug)]
-pub(super) enum Fetches<F> {
-    ManyKeys(FxHashMap<KeyId, InProgress<F>>),
-    /// For at most one key at a time.
-    OneKey(Option<(KeyId, InProgress<F>)>),
-}
-
-/// The fetches in progress for one key.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct InProgress<F> {
-    count: u32,
-    /// The fetch that other requests can join.
-    joinable: Option<F>,
 }
 
 impl<F> Default for Cache<F> {
     fn default() -> Cache<F> {
         Cache {
-            entries: Entries::default(),
+            entries: EntryTable::default(),
             fetches: Fetches::ManyKeys(FxHashMap::default()),
-            passed_writes: FxHashMap::default(),
+            outdated_before: FxHashMap::default(),
             rng_stream: RngStream::of_trial(0, 0),
-        }
-    }
-}
-
-impl<F: Copy> Fetches<F> {
-    /// The keys with fetches in progress, in arbitrary order.
-    pub(super) fn keys(&self) -> impl Iterator<Item = KeyId> {
-        let (many, one) = match self {
-            Fetches::ManyKeys(fetches) => (Some(fetches.keys()), None),
-            Fetches::OneKey(fetch) => (None, fetch.as_ref().map(|(key, _)| key)),
-        };
-        many.into_iter().flatten().chain(one).copied()
-    }
-
-    fn get(&self, key: KeyId) -> Option<&InProgress<F>> {
-        match self {
-            Fetches::ManyKeys(fetches) => fetches.get(&key),
-            Fetches::OneKey(fetch) => fetch
-                .as_ref()
-                .filter(|(fetched_key, _)| *fetched_key == key)
-                .map(|(_, fetch)| fetch),
-        }
-    }
-
-    fn get_mut(&mut self, key: KeyId) -> Option<&mut InProgress<F>> {
-        match self {
-            Fetches::ManyKeys(fetches) => fetches.get_mut(&key),
-            Fetches::OneKey(fetch) => fetch
-                .as_mut()
-                .filter(|(fetched_key, _)| *fetched_key == key)
-                .map(|(_, fetch)| fetch),
-        }
-    }
-
-    fn get_or_insert(&mut self, key: KeyId) -> &mut InProgress<F> {
-        let empty = InProgress {
-            count: 0,
-            joinable: None,
-        };
-        match self {
-            Fetches::ManyKeys(fetches) => fetches.entry(key).or_insert(empty),
-            Fetches::OneKey(fetch) => &mut fetch.get_or_insert((key, empty)).1,
-        }
-    }
-
-    fn remove(&mut self, key: KeyId) {
-        match self {
-            Fetches::ManyKeys(fetches) => drop(fetches.remove(&key)),
-            Fetches::OneKey(fetch) => *fetch = None,
         }
     }
 }
 
 impl<F: Copy + PartialEq> Cache<F> {
     /// Looks up a key at `now` according to the rules of the tier.
+    #[expect(clippy::inline_always, reason = "every read of a cache runs this")]
     #[inline(always)]
     pub fn look_up(&self, key: KeyId, now: Time, rules: &TierSpec) -> Lookup {
         let Some(entry) = self.entries.get(key) else {
             return Lookup::Miss;
         };
+
         if now < entry.expires.before(rules.refresh_ahead) {
             Lookup::Hit(entry.snapshot)
         } else if now < entry.expires {
@@ -114,13 +57,30 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
-    /// Stores the value of a write that passes the cache at `now`.
-    pub fn write_through(&mut self, key: KeyId, snapshot: Snapshot, now: Time, rules: &TierSpec) {
-        self.store(key, snapshot, now, rules);
-        if self.is_fetching(key) {
-            let latest = self.passed_writes.entry(key).or_insert(Time::MIN);
-            *latest = (*latest).max(snapshot.read_at);
-        }
+    /// The entry of a key, fresh or expired.
+    #[inline]
+    pub fn entry(&self, key: KeyId) -> Option<CacheEntry> {
+        self.entries.get(key)
+    }
+
+    /// The value that stale-if-error allows at `now`, after a failed fetch.
+    pub fn stale_if_error(&self, key: KeyId, now: Time, rules: &TierSpec) -> Option<Snapshot> {
+        let entry = self.entries.get(key)?;
+        (now < entry.expires + rules.stale_if_error).then_some(entry.snapshot)
+    }
+
+    /// Loads the entry of a key into the processor's cache. The result has no meaning; pass it to
+    /// [`std::hint::black_box`], so that the compiler keeps the load.
+    #[inline]
+    pub fn prefetch(&self, key: KeyId) -> u64 {
+        self.entries.prefetch(key).into()
+    }
+
+    /// The time to live of an entry that is stored at `now`. Even a random one is the same in each
+    /// call.
+    #[inline]
+    pub fn ttl(&self, key: KeyId, now: Time, rules: &TierSpec) -> Span {
+        rules.ttl.draw(self.rng_stream, key, now)
     }
 
     /// Stores the result of a fetch at `now`. No other fetch of the key may be in progress.
@@ -130,10 +90,15 @@ impl<F: Copy + PartialEq> Cache<F> {
         self.store(key, snapshot, now, rules);
     }
 
-    /// The time to live of an entry that is stored at `now`.
-    #[inline]
-    pub fn ttl(&self, key: KeyId, now: Time, rules: &TierSpec) -> Span {
-        rules.ttl.draw(self.rng_stream, key, now)
+    /// Stores the value of a write that passes the cache at `now`. Fetches in progress will not
+    /// replace it by an older one.
+    pub fn write_through(&mut self, key: KeyId, snapshot: Snapshot, now: Time, rules: &TierSpec) {
+        self.store(key, snapshot, now, rules);
+
+        if self.is_fetching(key) {
+            let cutoff = self.outdated_before.entry(key).or_insert(Time::MIN);
+            *cutoff = snapshot.read_at.max(*cutoff);
+        }
     }
 
     #[inline]
@@ -142,7 +107,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         self.set_ttl(key, snapshot, now, rules, ttl);
     }
 
-    /// Stores a value with its own TTL, or replaces the TTL of a value just stored.
+    /// Stores a value with its own TTL, or replaces the TTL of a value just stored. A value that
+    /// could never be served only removes the previous entry.
     #[inline]
     pub fn set_ttl(
         &mut self,
@@ -152,50 +118,33 @@ impl<F: Copy + PartialEq> Cache<F> {
         rules: &TierSpec,
         ttl: Span,
     ) {
-        match rules.expiry(snapshot, now, ttl) {
-            Some(expires) if expires + rules.longest_stale() > now => {
-                self.entries.insert(key, CacheEntry { snapshot, expires });
-            }
-            _ => self.entries.remove(key),
+        if let Some(expires) = rules.expiry(snapshot, now, ttl)
+            && now < expires + rules.longest_stale()
+        {
+            self.entries.insert(key, CacheEntry { snapshot, expires });
+        } else {
+            self.entries.remove(key);
         }
     }
 
-    /// The entry, fresh or expired.
-    #[inline]
-    pub fn entry(&self, key: KeyId) -> Option<CacheEntry> {
-        self.entries.get(key)
-    }
-
-    /// Prefetches the entry of a key. No branch depends on the loaded value.
-    #[inline]
-    pub fn prefetch(&self, key: KeyId) -> u64 {
-        self.entries.prefetch(key).into()
-    }
-
-    /// Sets the expiry of an entry.
+    /// Sets the expiry of an entry, if it exists.
     pub fn expire(&mut self, key: KeyId, expires: Time) {
         if let Some(entry) = self.entries.get(key) {
             self.entries.insert(key, CacheEntry { expires, ..entry });
         }
     }
 
-    /// Evicts an entry to free space.
+    /// Removes an entry and frees its memory for other keys.
     pub fn evict(&mut self, key: KeyId) {
         self.entries.remove_slot(key);
     }
 
-    /// The value that stale-if-error allows at `now`, after a failed fetch.
-    pub fn stale_if_error(&self, key: KeyId, now: Time, rules: &TierSpec) -> Option<Snapshot> {
-        let entry = self.entries.get(key)?;
-        (now < entry.expires + rules.stale_if_error).then_some(entry.snapshot)
-    }
-
-    /// Removes everything but keeps the allocated memory.
+    /// Removes everything but keeps the allocated memory. This ends [`Cache::keep_one`].
     pub fn clear(&mut self) {
         self.entries.clear();
-        self.passed_writes.clear();
+        self.outdated_before.clear();
         match &mut self.fetches {
-            Fetches::ManyKeys(fetches) => fetches.clear(),
+            Fetches::ManyKeys(by_key) => by_key.clear(),
             Fetches::OneKey(_) => self.fetches = Fetches::ManyKeys(FxHashMap::default()),
         }
     }
@@ -204,7 +153,7 @@ impl<F: Copy + PartialEq> Cache<F> {
     /// that process one key after another.
     pub fn keep_one(&mut self) {
         self.entries.keep_last_only();
-        self.passed_writes.clear();
+        self.outdated_before.clear();
         self.fetches = Fetches::OneKey(None);
     }
 
@@ -214,27 +163,17 @@ impl<F: Copy + PartialEq> Cache<F> {
         self.fetches.get(key)?.joinable
     }
 
-    /// Whether a fetch of a key is in progress.
+    /// Whether any fetch of a key is in progress, joinable or not.
     pub fn is_fetching(&self, key: KeyId) -> bool {
         self.fetches.get(key).is_some()
     }
 
-    /// The time of the latest write that passed during a key's fetches; removed with the last
-    /// fetch.
-    fn latest_passed_write(&mut self, key: KeyId, is_last: bool) -> Option<Time> {
-        match (self.passed_writes.is_empty(), is_last) {
-            (true, _) => None,
-            (false, true) => self.passed_writes.remove(&key),
-            (false, false) => self.passed_writes.get(&key).copied(),
-        }
-    }
-
     /// Records the start of a fetch; `joinable` names it if other requests may join it.
     pub fn begin_fetch(&mut self, key: KeyId, joinable: Option<F>) {
-        let in_progress = self.fetches.get_or_insert(key);
-        in_progress.count += 1;
+        let fetches = self.fetches.get_or_insert(key);
+        fetches.count += 1;
         if joinable.is_some() {
-            in_progress.joinable = joinable;
+            fetches.joinable = joinable;
         }
     }
 
@@ -250,26 +189,288 @@ impl<F: Copy + PartialEq> Cache<F> {
         now: Time,
         rules: &TierSpec,
     ) -> bool {
-        let Some(in_progress) = self.fetches.get_mut(key) else {
+        let Some(fetches) = self.fetches.get_mut(key) else {
             return false;
         };
-        in_progress.count -= 1;
-        if in_progress.joinable == Some(fetch) {
-            in_progress.joinable = None;
+        fetches.count -= 1;
+        if fetches.joinable == Some(fetch) {
+            fetches.joinable = None;
         }
-        let is_last = in_progress.count == 0;
-        if is_last {
+        let was_last = fetches.count == 0;
+        if was_last {
             self.fetches.remove(key);
         }
-        let passed_write = self.latest_passed_write(key, is_last);
-        let is_stored = snapshot.failure.is_none()
-            && passed_write.is_none_or(|passed_write| snapshot.read_at >= passed_write);
-        if is_stored {
-            self.store(key, snapshot, now, rules);
+
+        // The map is nearly always empty, and testing that is cheaper than hashing the key.
+        let cutoff = if self.outdated_before.is_empty() {
+            None
+        } else if was_last {
+            self.outdated_before.remove(&key)
+        } else {
+            self.outdated_before.get(&key).copied()
+        };
+        let is_outdated = cutoff.is_some_and(|cutoff| snapshot.read_at < cutoff);
+        if snapshot.failure.is_some() || is_outdated {
+            return false;
         }
-        is_stored
+
+        self.store(key, snapshot, now, rules);
+        true
+    }
+
+    /// Handles a purge at `now` after a write of `written`, one of `key_count` keys. Removes the
+    /// entries, or lets them expire if the purge is soft, and adds their keys to `purged`. With
+    /// leases, fetches in progress for these keys will not be stored.
+    pub fn purge(
+        &mut self,
+        rules: &PurgeSpec,
+        written: KeyId,
+        key_count: usize,
+        now: Time,
+        purged: &mut Vec<KeyId>,
+    ) {
+        let keys = rules.by.keys(written, key_count);
+        let lookups_per_scan = self.entries.line_count() / LINES_PER_LOOKUP;
+        let scan_is_faster = keys.len() != 1 && keys.len() >= lookups_per_scan;
+
+        if scan_is_faster && !rules.soft {
+            let tags = rules.by.tags(key_count) as u32;
+            let has_same_tag = |key: KeyId| key.0 % tags == written.0 % tags;
+            self.purge_by_scan(rules, has_same_tag, purged);
+        } else {
+            for key in keys {
+                self.purge_key(rules, key, now, purged);
+            }
+        }
+    }
+
+    fn purge_key(&mut self, rules: &PurgeSpec, key: KeyId, now: Time, purged: &mut Vec<KeyId>) {
+        if rules.lease && self.is_fetching(key) {
+            self.outdated_before.insert(key, Time::NEVER);
+        }
+
+        let Some(entry) = self.entries.get(key) else {
+            return;
+        };
+        if rules.soft {
+            self.expire(key, entry.expires.min(now));
+        } else {
+            self.entries.remove(key);
+        }
+        purged.push(key);
+    }
+
+    /// A hard purge of all matching keys, in one pass over the entries.
+    fn purge_by_scan(
+        &mut self,
+        rules: &PurgeSpec,
+        matches: impl Fn(KeyId) -> bool,
+        purged: &mut Vec<KeyId>,
+    ) {
+        self.entries.remove_matching(&matches, purged);
+
+        if rules.lease {
+            for key in self.fetches.keys().filter(|&key| matches(key)) {
+                self.outdated_before.insert(key, Time::NEVER);
+            }
+        }
     }
 }
 
+/// The fetches in progress, by key.
+#[derive(Debug)]
+enum Fetches<F> {
+    ManyKeys(FxHashMap<KeyId, KeyFetches<F>>),
+    /// After [`Cache::keep_one`]: for at most one key at a time, without hashing.
+    OneKey(Option<(KeyId, KeyFetches<F>)>),
+}
+
+/// The fetches in progress for one key.
+#[derive(Clone, Copy, Debug)]
+struct KeyFetches<F> {
+    count: u32,
+    /// The fetch that other requests can join.
+    joinable: Option<F>,
+}
+
+impl<F> Fetches<F> {
+    /// The keys with fetches in progress, in arbitrary order.
+    fn keys(&self) -> impl Iterator<Item = KeyId> {
+        // Both variants must return the same type: a chain of two parts, one of which is empty.
+        let (many_keys, one_key) = match self {
+            Fetches::ManyKeys(by_key) => (Some(by_key.keys()), None),
+            Fetches::OneKey(Some((key, _))) => (None, Some(key)),
+            Fetches::OneKey(None) => (None, None),
+        };
+        many_keys.into_iter().flatten().chain(one_key).copied()
+    }
+
+    fn get(&self, key: KeyId) -> Option<&KeyFetches<F>> {
+        match self {
+            Fetches::ManyKeys(by_key) => by_key.get(&key),
+            Fetches::OneKey(Some((only_key, fetches))) if *only_key == key => Some(fetches),
+            Fetches::OneKey(_) => None,
+        }
+    }
+
+    fn get_mut(&mut self, key: KeyId) -> Option<&mut KeyFetches<F>> {
+        match self {
+            Fetches::ManyKeys(by_key) => by_key.get_mut(&key),
+            Fetches::OneKey(Some((only_key, fetches))) if *only_key == key => Some(fetches),
+            Fetches::OneKey(_) => None,
+        }
+    }
+
+    fn get_or_insert(&mut self, key: KeyId) -> &mut KeyFetches<F> {
+        let none_yet = KeyFetches {
+            count: 0,
+            joinable: None,
+        };
+        match self {
+            Fetches::ManyKeys(by_key) => by_key.entry(key).or_insert(none_yet),
+            Fetches::OneKey(only) => {
+                let (_, fetches) = only.get_or_insert((key, none_yet));
+                fetches
+            }
+        }
+    }
+
+    fn remove(&mut self, key: KeyId) {
+        match self {
+            Fetches::ManyKeys(by_key) => {
+                by_key.remove(&key);
+            }
+            Fetches::OneKey(only) => *only = None,
+        }
+    }
+}
+
+/// Results and expiry of cache lookups, computed by hand.
 #[cfg(test)]
-mod tests;
+mod tests {
+    use super::*;
+    use crate::base::Version;
+
+    const KEY: KeyId = KeyId(3);
+
+    fn at(secs: u64) -> Time {
+        Time::ZERO + Span::from_nanos(secs * 1_000_000_000)
+    }
+
+    fn rules(text: &str) -> TierSpec {
+        toml::from_str(text).unwrap()
+    }
+
+    fn empty_cache() -> Cache<u32> {
+        Cache::default()
+    }
+
+    /// A value that was read from a replica at this second.
+    fn value(secs: u64) -> Snapshot {
+        Snapshot::of_replica(Version::new(1, false), at(secs))
+    }
+
+    /// A "not found" that was read from a replica at this second.
+    fn not_found(secs: u64) -> Snapshot {
+        Snapshot::of_replica(Version::new(1, true), at(secs))
+    }
+
+    /// An entry is used while fill ≤ t < fill + TTL.
+    #[test]
+    fn an_entry_is_fresh_from_its_fill_until_its_ttl_has_passed() {
+        let rules = rules("ttl = '10s'");
+        let mut cache = empty_cache();
+        cache.store(KEY, value(95), at(100), &rules);
+
+        assert_eq!(cache.look_up(KEY, at(100), &rules), Lookup::Hit(value(95)));
+        assert_eq!(cache.look_up(KEY, at(109), &rules), Lookup::Hit(value(95)));
+        assert_eq!(cache.look_up(KEY, at(110), &rules), Lookup::Miss);
+    }
+
+    /// A fetch that read the replica at 90 s ends at 100 s, while a write passed at 95 s. The write
+    /// is a value, a delete that is not cached, or a value that has expired by then.
+    #[test]
+    fn a_fetch_does_not_undo_a_later_write() {
+        for (text, written, expected) in [
+            ("ttl = '10s'", value(95), Lookup::Hit(value(95))),
+            ("ttl = '10s'\nnegative = false", not_found(95), Lookup::Miss),
+            ("ttl = '2s'", value(95), Lookup::Miss),
+        ] {
+            let rules = rules(text);
+            let mut cache = empty_cache();
+
+            cache.begin_fetch(KEY, Some(1));
+            cache.write_through(KEY, written, at(95), &rules);
+            cache.end_fetch(KEY, 1, value(90), at(100), &rules);
+
+            assert_eq!(cache.look_up(KEY, at(100), &rules), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn without_writes_the_last_fill_wins() {
+        let rules = rules("ttl = '10s'");
+        let mut cache = empty_cache();
+        cache.begin_fetch(KEY, None);
+        cache.begin_fetch(KEY, None);
+
+        cache.end_fetch(KEY, 2, value(95), at(99), &rules);
+        assert!(cache.is_fetching(KEY));
+
+        cache.end_fetch(KEY, 1, value(90), at(100), &rules);
+        assert!(!cache.is_fetching(KEY));
+        assert_eq!(cache.look_up(KEY, at(100), &rules), Lookup::Hit(value(90)));
+    }
+
+    /// `max-age=0, stale-while-revalidate=5`: never fresh, but still served.
+    #[test]
+    fn an_entry_without_ttl_is_served_while_it_is_revalidated() {
+        let rules = rules("ttl = '0s'\nstale_while_revalidate = '5s'");
+        let mut cache = empty_cache();
+        cache.store(KEY, value(0), at(0), &rules);
+
+        assert_eq!(
+            cache.look_up(KEY, at(4), &rules),
+            Lookup::Revalidate(value(0))
+        );
+        assert_eq!(cache.look_up(KEY, at(5), &rules), Lookup::Miss);
+    }
+
+    /// `max-age=0, stale-if-error=5` (RFC 5861, section 4): served only if the origin fails. A "not
+    /// found" result that must not be cached is not kept for this purpose either.
+    #[test]
+    fn an_entry_without_ttl_is_served_if_the_fetch_fails() {
+        for (text, stored, served) in [
+            ("ttl = '0s'", value(0), Some(value(0))),
+            (
+                "ttl = '9s'\nnegative_ttl = '0s'",
+                not_found(0),
+                Some(not_found(0)),
+            ),
+            ("ttl = '0s'\nnegative = false", not_found(0), None),
+        ] {
+            let rules = rules(&format!("{text}\nstale_if_error = '5s'"));
+            let mut cache = empty_cache();
+            cache.store(KEY, stored, at(0), &rules);
+
+            assert_eq!(cache.look_up(KEY, at(0), &rules), Lookup::Miss);
+            assert_eq!(cache.stale_if_error(KEY, at(4), &rules), served, "{text}");
+            assert_eq!(cache.stale_if_error(KEY, at(5), &rules), None);
+        }
+    }
+
+    #[test]
+    fn not_found_results_have_their_own_ttl_or_are_not_cached() {
+        let mut cache = empty_cache();
+
+        let short = rules("ttl = '10s'\nnegative_ttl = '2s'");
+        cache.store(KEY, not_found(0), at(0), &short);
+        assert_eq!(cache.look_up(KEY, at(1), &short), Lookup::Hit(not_found(0)));
+        assert_eq!(cache.look_up(KEY, at(2), &short), Lookup::Miss);
+
+        let never = rules("ttl = '10s'\nnegative = false");
+        cache.store(KEY, value(0), at(0), &never);
+        cache.store(KEY, not_found(1), at(1), &never);
+        assert_eq!(cache.look_up(KEY, at(1), &never), Lookup::Miss);
+    }
+}

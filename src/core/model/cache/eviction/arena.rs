@@ -1,19 +1,22 @@
 //! Objects in linked lists, the data structure of all eviction policies. All lists share one arena,
 //! so an access allocates no memory.
 
+use std::num::NonZeroU32;
+
 use crate::base::{KeyId, NamespaceIx};
 
-/// A cached object: a key of a namespace.
+/// A cached object: a key of a namespace. Both are packed into one number, so that objects compare
+/// and hash in one step.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Object(u64);
 
 impl Object {
-    /// The object for a key.
+    /// The object for a key of a namespace.
     pub const fn new(namespace: NamespaceIx, key: KeyId) -> Object {
-        Object((namespace.0 as u64) << 32 | key.0 as u64)
+        Object(((namespace.0 as u64) << 32) | key.0 as u64)
     }
 
-    /// The namespace.
+    /// The namespace that the key belongs to.
     pub const fn namespace(self) -> NamespaceIx {
         NamespaceIx((self.0 >> 32) as u16)
     }
@@ -24,308 +27,335 @@ impl Object {
     }
 }
 
-/// The index of a slot in the arena.
+/// The place of an object in the arena. It stores the index plus one, so that an `Option<Slot>`
+/// needs only four bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(in super::super) struct Slot(u32);
+pub(crate) struct Slot(NonZeroU32);
 
-const NO_SLOT: Slot = Slot(u32::MAX);
+impl Slot {
+    fn new(index: usize) -> Slot {
+        Slot(NonZeroU32::MIN.saturating_add(index as u32))
+    }
 
+    fn index(self) -> usize {
+        self.0.get() as usize - 1
+    }
+}
+
+/// The content of a slot.
 #[derive(Clone, Copy, Debug)]
-struct Node {
+struct ArenaNode {
     key: KeyId,
     namespace: NamespaceIx,
-    /// The number of the policy's list that contains the object.
-    list: u8,
+    /// The id of the [`List`] that contains the object.
+    list_id: u8,
     /// Whether the object is cached. Otherwise the slot is free, or it contains a ghost: the object
     /// was evicted and only its name is remembered.
     is_cached: bool,
+    /// The part of the cache's limit that the object uses.
     weight: u64,
     /// The next newer object in the list; for a free slot, the next free one.
-    newer: Slot,
-    older: Slot,
-    /// A counter or flag for the policy.
+    newer: Option<Slot>,
+    older: Option<Slot>,
+    /// A counter or flag, whose meaning the policy defines; 0 at first.
     mark: u32,
-    /// The next object in the same group of the index.
-    next_in_group: Slot,
+    /// The next object in the same bucket of the hash table.
+    next_in_bucket: Option<Slot>,
 }
 
-const _: () = assert!(size_of::<Node>() == 32);
+// Two nodes fill a cache line of the processor.
+const _: () = assert!(size_of::<ArenaNode>() == 32);
 
-/// The cached objects, and ghosts of evicted ones.
+impl ArenaNode {
+    fn object(&self) -> Object {
+        Object::new(self.namespace, self.key)
+    }
+}
+
+/// The cached objects and the ghosts of evicted ones, with a hash table that finds them by name.
 #[derive(Debug)]
-pub(in super::super) struct Arena {
-    nodes: Vec<Node>,
-    free: Slot,
-    /// The first object of each group. The number of groups is a power of two, and at least that of
-    /// nodes. Neighbouring keys are in neighbouring groups: keys are numbered by popularity or
-    /// first use, so the groups of the objects in most use share cache lines.
-    groups: Vec<Slot>,
+pub(crate) struct Arena {
+    nodes: Vec<ArenaNode>,
+    /// The beginning of the list of free slots.
+    first_free: Option<Slot>,
+    /// The hash table, with separate chaining: the first object of each bucket. The number of
+    /// buckets is a power of two, and at least that of nodes.
+    buckets: Vec<Option<Slot>>,
     /// The maximum total weight of the cached objects.
     limit: u64,
     used_weight: u64,
 }
 
 impl Arena {
-    pub(in super::super) fn new(limit: u64) -> Arena {
+    pub(crate) fn new(limit: u64) -> Arena {
         Arena {
             nodes: Vec::new(),
-            free: NO_SLOT,
-            groups: vec![NO_SLOT],
+            first_free: None,
+            buckets: vec![None],
             limit,
             used_weight: 0,
         }
     }
 
-    /// The total weight of the cached objects.
-    pub(in super::super) fn used_weight(&self) -> u64 {
+    /// The total weight of the cached objects. Ghosts do not count.
+    pub(crate) fn used_weight(&self) -> u64 {
         self.used_weight
     }
 
-    pub(in super::super) fn limit(&self) -> u64 {
-        self.limit
-    }
-
     /// Whether an object of this weight fits into the free space.
-    pub(in super::super) fn fits(&self, weight: u64) -> bool {
+    pub(crate) fn fits(&self, weight: u64) -> bool {
         self.used_weight + weight <= self.limit
     }
 
-    /// The slot of a cached object.
+    /// All cached objects, in arbitrary order.
+    pub(crate) fn objects(&self) -> impl Iterator<Item = Object> + '_ {
+        self.nodes
+            .iter()
+            .filter(|node| node.is_cached)
+            .map(ArenaNode::object)
+    }
+
+    /// The slot of an object, if it is cached.
     #[inline]
-    pub(in super::super) fn find(&self, object: Object) -> Option<Slot> {
-        self.slot_of(object).filter(|&at| self.node(at).is_cached)
+    pub(crate) fn find(&self, object: Object) -> Option<Slot> {
+        self.slot_of(object)
+            .filter(|&slot| self.node(slot).is_cached)
     }
 
-    /// Prefetches the first object in the group of an object.
+    /// The slot of an object, if it is a ghost.
+    pub(super) fn find_ghost(&self, object: Object) -> Option<Slot> {
+        self.slot_of(object)
+            .filter(|&slot| !self.node(slot).is_cached)
+    }
+
+    /// Loads the first node in the bucket of an object into the processor's cache.
     #[inline]
-    pub(in super::super) fn prefetch(&self, object: Object) -> u64 {
-        let at = (self.groups[self.group(object)].0 as usize).min(self.nodes.len().wrapping_sub(1));
-        self.nodes.get(at).map_or(0, |node| node.weight)
+    pub(crate) fn prefetch(&self, object: Object) -> u64 {
+        // For an empty bucket, load any node: a branch would have to wait for the bucket.
+        let index = self.buckets[self.bucket(object)].map_or(0, Slot::index);
+        self.nodes.get(index).map_or(0, |node| node.weight)
     }
 
-    /// The slot of a ghost.
-    pub(super) fn ghost(&self, object: Object) -> Option<Slot> {
-        self.slot_of(object).filter(|&at| !self.node(at).is_cached)
-    }
-
-    #[inline]
-    fn slot_of(&self, object: Object) -> Option<Slot> {
-        let mut at = self.groups[self.group(object)];
-        while at != NO_SLOT && self.object(at) != object {
-            at = self.node(at).next_in_group;
-        }
-        at.as_option()
-    }
-
-    /// The group of an object in the index.
-    fn group(&self, object: Object) -> usize {
-        let first_of_namespace = u32::from(object.namespace().0).wrapping_mul(0x9E37_79B1);
-        object.key().0.wrapping_add(first_of_namespace) as usize & (self.groups.len() - 1)
-    }
-
+    /// Adds an object that is neither cached nor a ghost. The caller puts it into a list.
     pub(super) fn add(&mut self, object: Object, weight: u64) -> Slot {
         debug_assert!(
             self.slot_of(object).is_none(),
             "an object has at most one slot"
         );
-        let node = Node {
+
+        let slot = self.allocate(ArenaNode {
             key: object.key(),
             namespace: object.namespace(),
-            list: 0,
+            list_id: 0,
             is_cached: true,
             weight,
-            newer: NO_SLOT,
-            older: NO_SLOT,
+            newer: None,
+            older: None,
             mark: 0,
-            next_in_group: NO_SLOT,
-        };
-        let at = match self.free {
-            NO_SLOT => {
-                self.nodes.push(node);
-                Slot(self.nodes.len() as u32 - 1)
-            }
-            free => {
-                self.free = self.node(free).newer;
-                *self.node_mut(free) = node;
-                free
-            }
-        };
-        if self.nodes.len() > self.groups.len() {
-            self.double_groups()
-        } else {
-            self.add_to_group(at)
-        }
+            next_in_bucket: None,
+        });
         self.used_weight += weight;
-        at
+
+        if self.nodes.len() > self.buckets.len() {
+            self.double_buckets();
+        } else {
+            self.add_to_bucket(slot);
+        }
+        slot
     }
 
-    /// Adds an object at the end of its group. Those that have stayed longest are used most, and
+    /// Turns a cached object into a ghost, which takes no space in the cache.
+    pub(super) fn make_ghost(&mut self, slot: Slot) {
+        self.node_mut(slot).is_cached = false;
+        self.used_weight -= self.weight(slot);
+    }
+
+    /// Frees the slot of an object or ghost that is in no list.
+    pub(super) fn release(&mut self, slot: Slot) {
+        if self.node(slot).is_cached {
+            self.make_ghost(slot);
+        }
+        self.remove_from_bucket(slot);
+
+        self.node_mut(slot).newer = self.first_free;
+        self.first_free = Some(slot);
+    }
+
+    pub(crate) fn object(&self, slot: Slot) -> Object {
+        self.node(slot).object()
+    }
+
+    pub(super) fn weight(&self, slot: Slot) -> u64 {
+        self.node(slot).weight
+    }
+
+    /// The number that the policy keeps for an object; 0 at first.
+    pub(super) fn mark(&self, slot: Slot) -> u32 {
+        self.node(slot).mark
+    }
+
+    pub(super) fn set_mark(&mut self, slot: Slot, mark: u32) {
+        self.node_mut(slot).mark = mark;
+    }
+
+    /// The id of the list that contains an object.
+    pub(super) fn list_id(&self, slot: Slot) -> u8 {
+        self.node(slot).list_id
+    }
+
+    /// The next newer object in the same list.
+    pub(super) fn newer(&self, slot: Slot) -> Option<Slot> {
+        self.node(slot).newer
+    }
+
+    fn node(&self, slot: Slot) -> &ArenaNode {
+        &self.nodes[slot.index()]
+    }
+
+    fn node_mut(&mut self, slot: Slot) -> &mut ArenaNode {
+        &mut self.nodes[slot.index()]
+    }
+
+    /// Puts a node into a free slot, or else into a new one.
+    fn allocate(&mut self, node: ArenaNode) -> Slot {
+        let Some(slot) = self.first_free else {
+            self.nodes.push(node);
+            return Slot::new(self.nodes.len() - 1);
+        };
+
+        self.first_free = self.node(slot).newer;
+        *self.node_mut(slot) = node;
+        slot
+    }
+
+    /// The hash function. It puts neighbouring keys into neighbouring buckets: keys are numbered by
+    /// popularity or first use, so the buckets of the objects in most use share cache lines.
+    fn bucket(&self, object: Object) -> usize {
+        // About 2³² divided by the golden ratio. It places the namespaces far from each other.
+        const NAMESPACE_STRIDE: u32 = 0x9E37_79B1;
+
+        let offset = u32::from(object.namespace().0).wrapping_mul(NAMESPACE_STRIDE);
+        let hash = object.key().0.wrapping_add(offset);
+        hash as usize & (self.buckets.len() - 1)
+    }
+
+    /// The slot of an object, cached or a ghost.
+    #[inline]
+    fn slot_of(&self, object: Object) -> Option<Slot> {
+        let mut slot = self.buckets[self.bucket(object)]?;
+        while self.object(slot) != object {
+            slot = self.node(slot).next_in_bucket?;
+        }
+        Some(slot)
+    }
+
+    /// Adds an object at the end of its bucket. Those that have stayed longest are used most, and
     /// are found first.
-    fn add_to_group(&mut self, at: Slot) {
-        self.node_mut(at).next_in_group = NO_SLOT;
-        *self.link_to(self.object(at), NO_SLOT) = at;
+    fn add_to_bucket(&mut self, slot: Slot) {
+        self.node_mut(slot).next_in_bucket = None;
+        let bucket = self.bucket(self.object(slot));
+        *self.link_to(bucket, None) = Some(slot);
     }
 
-    /// The link that leads to a slot in the group of an object.
-    fn link_to(&mut self, object: Object, to: Slot) -> &mut Slot {
-        let group = self.group(object);
-        let mut previous = self.groups[group];
-        if previous == to {
-            return &mut self.groups[group];
-        }
-        while self.node(previous).next_in_group != to {
-            previous = self.node(previous).next_in_group;
-        }
-        &mut self.node_mut(previous).next_in_group
+    fn remove_from_bucket(&mut self, slot: Slot) {
+        let next = self.node(slot).next_in_bucket;
+        let bucket = self.bucket(self.object(slot));
+        *self.link_to(bucket, Some(slot)) = next;
     }
 
-    /// Doubles the number of groups. No slot may be free.
+    /// The link in the chain of a bucket that points to `target`; for `None`, the last link.
+    fn link_to(&mut self, bucket: usize, target: Option<Slot>) -> &mut Option<Slot> {
+        let mut previous = None;
+        let mut current = self.buckets[bucket];
+        while current != target {
+            let slot = current.expect("the target is in the bucket");
+            previous = Some(slot);
+            current = self.node(slot).next_in_bucket;
+        }
+
+        match previous {
+            Some(slot) => &mut self.node_mut(slot).next_in_bucket,
+            None => &mut self.buckets[bucket],
+        }
+    }
+
+    /// Rebuilds the hash table with twice as many buckets. No slot may be free.
     #[cold]
-    fn double_groups(&mut self) {
-        self.groups = vec![NO_SLOT; self.groups.len() * 2];
-        (0..self.nodes.len() as u32).for_each(|at| self.add_to_group(Slot(at)));
-    }
-
-    /// Frees the slot of an object that is in no list.
-    pub(super) fn release(&mut self, at: Slot) {
-        if self.node(at).is_cached {
-            self.make_ghost(at);
+    fn double_buckets(&mut self) {
+        self.buckets = vec![None; self.buckets.len() * 2];
+        for index in 0..self.nodes.len() {
+            self.add_to_bucket(Slot::new(index));
         }
-        *self.link_to(self.object(at), at) = self.node(at).next_in_group;
-        self.node_mut(at).newer = self.free;
-        self.free = at;
-    }
-
-    /// Turns a cached object into a ghost.
-    pub(super) fn make_ghost(&mut self, at: Slot) {
-        let node = self.node_mut(at);
-        node.is_cached = false;
-        let weight = node.weight;
-        self.used_weight -= weight;
-    }
-
-    /// All cached objects.
-    pub(in super::super) fn objects(&self) -> impl Iterator<Item = Object> + '_ {
-        self.nodes
-            .iter()
-            .filter(|node| node.is_cached)
-            .map(Node::object)
-    }
-
-    pub(in super::super) fn object(&self, at: Slot) -> Object {
-        self.node(at).object()
-    }
-
-    pub(in super::super) fn weight(&self, at: Slot) -> u64 {
-        self.node(at).weight
-    }
-
-    pub(super) fn mark(&self, at: Slot) -> u32 {
-        self.node(at).mark
-    }
-
-    pub(super) fn set_mark(&mut self, at: Slot, mark: u32) {
-        self.node_mut(at).mark = mark;
-    }
-
-    /// The number of the list that contains the object.
-    pub(super) fn list(&self, at: Slot) -> u8 {
-        self.node(at).list
-    }
-
-    pub(super) fn newer(&self, at: Slot) -> Option<Slot> {
-        self.node(at).newer.as_option()
-    }
-
-    fn node(&self, at: Slot) -> &Node {
-        &self.nodes[at.0 as usize]
-    }
-
-    fn node_mut(&mut self, at: Slot) -> &mut Node {
-        &mut self.nodes[at.0 as usize]
     }
 }
 
-impl Node {
-    fn object(&self) -> Object {
-        Object::new(self.namespace, self.key)
-    }
-}
-
-impl Slot {
-    fn as_option(self) -> Option<Slot> {
-        (self != NO_SLOT).then_some(self)
-    }
-}
-
-/// A list of objects in order of insertion.
-#[derive(Debug)]
+/// A doubly linked list of objects in an [`Arena`], in order of insertion. An object is in at most
+/// one list.
+#[derive(Debug, Default)]
 pub(super) struct List {
-    number: u8,
-    newest: Slot,
-    oldest: Slot,
+    id: u8,
+    newest: Option<Slot>,
+    oldest: Option<Slot>,
     weight: u64,
 }
 
 impl List {
-    /// Creates the policy's list with this number.
-    pub(super) const fn new(number: u8) -> List {
+    /// An empty list whose objects [`Arena::list_id`] can distinguish from those of other lists.
+    pub(super) fn with_id(id: u8) -> List {
         List {
-            number,
-            newest: NO_SLOT,
-            oldest: NO_SLOT,
-            weight: 0,
+            id,
+            ..List::default()
         }
     }
 
     pub(super) fn oldest(&self) -> Option<Slot> {
-        self.oldest.as_option()
+        self.oldest
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.newest == NO_SLOT
+        self.newest.is_none()
     }
 
+    /// The total weight of the objects in the list.
     pub(super) fn weight(&self) -> u64 {
         self.weight
     }
 
-    pub(super) fn push(&mut self, arena: &mut Arena, at: Slot) {
-        let newest = self.newest;
-        let node = arena.node_mut(at);
-        (node.newer, node.older, node.list) = (NO_SLOT, newest, self.number);
+    /// Adds an object that is in no list, as the newest.
+    pub(super) fn push(&mut self, arena: &mut Arena, slot: Slot) {
+        let node = arena.node_mut(slot);
+        node.list_id = self.id;
+        node.newer = None;
+        node.older = self.newest;
         self.weight += node.weight;
-        match newest.as_option() {
-            Some(newest) => arena.node_mut(newest).newer = at,
-            None => self.oldest = at,
+
+        match self.newest {
+            Some(newest) => arena.node_mut(newest).newer = Some(slot),
+            None => self.oldest = Some(slot),
         }
-        self.newest = at;
+        self.newest = Some(slot);
     }
 
-    /// Removes an object from this list.
-    pub(super) fn unlink(&mut self, arena: &mut Arena, at: Slot) {
-        let Node {
-            newer,
-            older,
-            weight,
-            ..
-        } = *arena.node(at);
-        match newer.as_option() {
-            Some(newer) => arena.node_mut(newer).older = older,
-            None => self.newest = older,
+    /// Removes an object from this list. It stays in the arena.
+    pub(super) fn unlink(&mut self, arena: &mut Arena, slot: Slot) {
+        let node = *arena.node(slot);
+        self.weight -= node.weight;
+
+        match node.newer {
+            Some(newer) => arena.node_mut(newer).older = node.older,
+            None => self.newest = node.older,
         }
-        match older.as_option() {
-            Some(older) => arena.node_mut(older).newer = newer,
-            None => self.oldest = newer,
+        match node.older {
+            Some(older) => arena.node_mut(older).newer = node.newer,
+            None => self.oldest = node.newer,
         }
-        self.weight -= weight;
     }
 
-    /// Moves an object to the newest end of this list.
-    pub(super) fn move_to_newest(&mut self, arena: &mut Arena, at: Slot) {
-        if self.newest != at {
-            self.unlink(arena, at);
-            self.push(arena, at);
+    /// Moves an object of this list to its newest end.
+    pub(super) fn move_to_newest(&mut self, arena: &mut Arena, slot: Slot) {
+        if self.newest != Some(slot) {
+            self.unlink(arena, slot);
+            self.push(arena, slot);
         }
     }
 }

@@ -6,120 +6,131 @@ use super::Policy;
 use super::arena::{Arena, List, Object, Slot};
 
 /// Evicts the object with the fewest uses; ties go to the object whose count is the oldest.
-#[derive(Debug)]
-pub(in super::super) struct Lfu {
-    /// The nodes of the list of counts, including free ones.
-    counts: Vec<Count>,
-    /// The lowest count in use.
-    lowest: u32,
-    free: u32,
+///
+/// Objects with the same number of uses form a group, and the groups form a linked list in order of
+/// uses. The mark of an object is the index of its group.
+#[derive(Debug, Default)]
+pub(super) struct Lfu {
+    /// The groups in the list, none of which is empty, and unused ones.
+    groups: Vec<UseGroup>,
+    /// The group with the fewest uses.
+    lowest: Option<GroupIx>,
+    /// The beginning of the list of unused groups.
+    first_free: Option<GroupIx>,
 }
 
-/// All objects with the same number of uses. Each object's `mark` is the index of its count.
+/// An index into [`Lfu::groups`].
+type GroupIx = u32;
+
+/// All objects with the same number of uses, in the order in which they reached it.
 #[derive(Debug)]
-struct Count {
+struct UseGroup {
     uses: u64,
     objects: List,
-    lower: u32,
-    /// The next higher count; for a free node, the next free one.
-    higher: u32,
+    lower: Option<GroupIx>,
+    /// The group with the next higher number of uses; for an unused group, the next unused one.
+    higher: Option<GroupIx>,
 }
 
-const NONE: u32 = u32::MAX;
-
 impl Lfu {
-    pub(super) fn new() -> Lfu {
-        Lfu {
-            counts: Vec::new(),
-            lowest: NONE,
-            free: NONE,
-        }
+    fn group(&mut self, index: GroupIx) -> &mut UseGroup {
+        &mut self.groups[index as usize]
     }
 
-    /// The count with this number of uses; created if it does not follow `lower`.
-    fn count_with_uses(&mut self, lower: u32, uses: u64) -> u32 {
-        let higher = if lower == NONE {
-            self.lowest
-        } else {
-            self.counts[lower as usize].higher
+    /// The group with this number of uses, which comes right after `lower`, or first if that is
+    /// `None`. Creates the group if it does not exist.
+    fn group_after(&mut self, lower: Option<GroupIx>, uses: u64) -> GroupIx {
+        let higher = match lower {
+            Some(lower) => self.group(lower).higher,
+            None => self.lowest,
         };
-        if higher != NONE && self.counts[higher as usize].uses == uses {
+        if let Some(higher) = higher
+            && self.group(higher).uses == uses
+        {
             return higher;
         }
-        let count = Count {
+
+        let index = self.allocate(UseGroup {
             uses,
-            objects: List::new(0),
+            objects: List::default(),
             lower,
             higher,
-        };
-        let at = match self.free {
-            NONE => {
-                self.counts.push(count);
-                self.counts.len() as u32 - 1
-            }
-            free => {
-                self.free = self.counts[free as usize].higher;
-                self.counts[free as usize] = count;
-                free
-            }
-        };
-        self.link(lower, at);
-        self.link(at, higher);
-        at
+        });
+        self.link(lower, Some(index));
+        self.link(Some(index), higher);
+        index
     }
 
-    /// Makes two counts neighbours; either may be the end of the list.
-    fn link(&mut self, lower: u32, higher: u32) {
-        match self.counts.get_mut(lower as usize) {
-            Some(count) => count.higher = higher,
+    /// Stores a group in the place of an unused one, or else in a new place.
+    fn allocate(&mut self, group: UseGroup) -> GroupIx {
+        let Some(index) = self.first_free else {
+            self.groups.push(group);
+            return self.groups.len() as GroupIx - 1;
+        };
+
+        self.first_free = self.group(index).higher;
+        *self.group(index) = group;
+        index
+    }
+
+    /// Makes two groups neighbours; `None` is an end of the list.
+    fn link(&mut self, lower: Option<GroupIx>, higher: Option<GroupIx>) {
+        match lower {
+            Some(lower) => self.group(lower).higher = higher,
             None => self.lowest = higher,
         }
-        if let Some(count) = self.counts.get_mut(higher as usize) {
-            count.lower = lower;
+        if let Some(higher) = higher {
+            self.group(higher).lower = lower;
         }
     }
 
-    fn unlink(&mut self, arena: &mut Arena, at: Slot) {
-        let index = arena.mark(at);
-        let count = &mut self.counts[index as usize];
-        count.objects.unlink(arena, at);
-        if count.objects.is_empty() {
-            let (lower, higher) = (count.lower, count.higher);
-            count.higher = self.free;
-            self.free = index;
-            self.link(lower, higher);
-        }
+    fn join_group(&mut self, arena: &mut Arena, slot: Slot, index: GroupIx) {
+        arena.set_mark(slot, index);
+        self.group(index).objects.push(arena, slot);
     }
 
-    fn push(&mut self, arena: &mut Arena, at: Slot, count: u32) {
-        arena.set_mark(at, count);
-        self.counts[count as usize].objects.push(arena, at);
+    /// Removes an object from its group, and the group from the list if it becomes empty.
+    fn leave_group(&mut self, arena: &mut Arena, slot: Slot) {
+        let index = arena.mark(slot);
+        let group = self.group(index);
+        group.objects.unlink(arena, slot);
+        if !group.objects.is_empty() {
+            return;
+        }
+
+        let UseGroup { lower, higher, .. } = *group;
+        self.link(lower, higher);
+
+        self.group(index).higher = self.first_free;
+        self.first_free = Some(index);
     }
 }
 
 impl Policy for Lfu {
-    fn record_use(&mut self, arena: &mut Arena, at: Slot) {
-        let current = arena.mark(at);
-        let next = self.count_with_uses(current, self.counts[current as usize].uses + 1);
-        self.unlink(arena, at);
-        self.push(arena, at, next);
+    fn record_use(&mut self, arena: &mut Arena, slot: Slot) {
+        // Find the next group first: the current one disappears with its last object.
+        let current = arena.mark(slot);
+        let uses = self.group(current).uses + 1;
+        let next = self.group_after(Some(current), uses);
+
+        self.leave_group(arena, slot);
+        self.join_group(arena, slot, next);
     }
 
     fn victim(&mut self, _: &mut Arena) -> Slot {
-        let lowest = self.counts.get(self.lowest as usize);
-        lowest
-            .and_then(|count| count.objects.oldest())
-            .expect("the cache is not empty")
+        let lowest = self.lowest.expect("the cache is not empty");
+        let objects = &self.group(lowest).objects;
+        objects.oldest().expect("no group in the list is empty")
     }
 
     fn insert(&mut self, arena: &mut Arena, object: Object, weight: u64) {
-        let at = arena.add(object, weight);
-        let first = self.count_with_uses(NONE, 1);
-        self.push(arena, at, first);
+        let slot = arena.add(object, weight);
+        let used_once = self.group_after(None, 1);
+        self.join_group(arena, slot, used_once);
     }
 
-    fn remove(&mut self, arena: &mut Arena, at: Slot) {
-        self.unlink(arena, at);
-        arena.release(at);
+    fn remove(&mut self, arena: &mut Arena, slot: Slot) {
+        self.leave_group(arena, slot);
+        arena.release(slot);
     }
 }

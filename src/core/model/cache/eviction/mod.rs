@@ -14,6 +14,10 @@ use serde::Deserialize;
 
 pub use arena::Object;
 pub(super) use arena::{Arena, Slot};
+use lfu::Lfu;
+use queue::Queue;
+use s3_fifo::S3Fifo;
+use sieve::Sieve;
 
 /// Eviction policy: selects the objects that a full cache removes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
@@ -36,34 +40,37 @@ impl EvictionSpec {
     /// Creates the state for a cache with this weight limit.
     pub(super) fn policy(self, limit: u64) -> Box<dyn Policy> {
         match self {
-            EvictionSpec::Fifo => Box::new(queue::Queue::new(false)),
-            EvictionSpec::Lru => Box::new(queue::Queue::new(true)),
-            EvictionSpec::Lfu => Box::new(lfu::Lfu::new()),
-            EvictionSpec::Sieve => Box::new(sieve::Sieve::new()),
-            EvictionSpec::S3Fifo => Box::new(s3_fifo::S3Fifo::new(limit)),
+            EvictionSpec::Fifo => Box::new(Queue::fifo()),
+            EvictionSpec::Lru => Box::new(Queue::lru()),
+            EvictionSpec::Lfu => Box::new(Lfu::default()),
+            EvictionSpec::Sieve => Box::new(Sieve::default()),
+            EvictionSpec::S3Fifo => Box::new(S3Fifo::new(limit)),
         }
     }
 }
 
-/// An eviction policy. Except in `prepare` and `insert`, all objects in its arguments are cached.
+/// An eviction policy. The cache passes it only slots of cached objects.
+///
+/// To store an object, the cache calls `prepare`, then `victim` and `evict` until the object fits,
+/// and then `insert`.
 pub(super) trait Policy: Debug + Send {
     /// Records a hit on a cached object.
-    fn record_use(&mut self, arena: &mut Arena, at: Slot);
+    fn record_use(&mut self, arena: &mut Arena, slot: Slot);
 
-    /// Prepares to store an object that is not cached.
+    /// Announces an object that is not cached, before any eviction for it.
     fn prepare(&mut self, _arena: &mut Arena, _object: Object) {}
 
     /// Selects the next victim. The cache must not be empty.
     fn victim(&mut self, arena: &mut Arena) -> Slot;
 
-    /// Evicts the victim.
-    fn evict(&mut self, arena: &mut Arena, at: Slot) {
-        self.remove(arena, at);
+    /// Evicts the victim. Unlike after `remove`, a policy may keep its ghost.
+    fn evict(&mut self, arena: &mut Arena, slot: Slot) {
+        self.remove(arena, slot);
     }
 
     /// Stores the prepared object; there is enough free space.
     fn insert(&mut self, arena: &mut Arena, object: Object, weight: u64);
 
     /// Removes an object for a reason other than eviction, such as expiry.
-    fn remove(&mut self, arena: &mut Arena, at: Slot);
+    fn remove(&mut self, arena: &mut Arena, slot: Slot);
 }

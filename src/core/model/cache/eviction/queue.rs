@@ -4,27 +4,34 @@
 use super::Policy;
 use super::arena::{Arena, List, Object, Slot};
 
-/// Evicts the object whose last use is longest ago.
+/// Evicts the object that has been in the queue longest.
 #[derive(Debug)]
-pub(in super::super) struct Queue {
+pub(super) struct Queue {
     objects: List,
-    /// Whether a use makes an object the newest (LRU).
-    renews: bool,
+    /// Whether a use makes an object the newest.
+    renews_on_use: bool,
 }
 
 impl Queue {
-    pub(super) fn new(renews: bool) -> Queue {
+    pub(super) fn fifo() -> Queue {
         Queue {
-            objects: List::new(0),
-            renews,
+            objects: List::default(),
+            renews_on_use: false,
+        }
+    }
+
+    pub(super) fn lru() -> Queue {
+        Queue {
+            objects: List::default(),
+            renews_on_use: true,
         }
     }
 }
 
 impl Policy for Queue {
-    fn record_use(&mut self, arena: &mut Arena, at: Slot) {
-        if self.renews {
-            self.objects.move_to_newest(arena, at);
+    fn record_use(&mut self, arena: &mut Arena, slot: Slot) {
+        if self.renews_on_use {
+            self.objects.move_to_newest(arena, slot);
         }
     }
 
@@ -33,12 +40,12 @@ impl Policy for Queue {
     }
 
     fn insert(&mut self, arena: &mut Arena, object: Object, weight: u64) {
-        let at = arena.add(object, weight);
-        self.objects.push(arena, at);
+        let slot = arena.add(object, weight);
+        self.objects.push(arena, slot);
     }
 
-    fn remove(&mut self, arena: &mut Arena, at: Slot) {
-        self.objects.unlink(arena, at);
-        arena.release(at);
+    fn remove(&mut self, arena: &mut Arena, slot: Slot) {
+        self.objects.unlink(arena, slot);
+        arena.release(slot);
     }
 }

@@ -4,21 +4,7 @@
 use super::Policy;
 use super::arena::{Arena, List, Object, Slot};
 
-/// New objects enter the small queue. They move to the main queue if they are used twice or return
-/// soon after eviction.
-#[derive(Debug)]
-pub(in super::super) struct S3Fifo {
-    small: List,
-    main: List,
-    ghosts: List,
-    small_limit: u64,
-    main_limit: u64,
-    ghosts_limit: u64,
-    /// Whether the prepared object was in the ghost queue.
-    was_ghost: bool,
-    has_evicted: bool,
-}
-
+/// The ids of the three queues.
 const SMALL: u8 = 0;
 const MAIN: u8 = 1;
 const GHOSTS: u8 = 2;
@@ -28,123 +14,148 @@ const SMALL_SHARE: f64 = 0.1;
 const GHOSTS_SHARE: f64 = 0.9;
 
 /// Number of uses in the small queue that moves an object to the main queue.
-const TO_MAIN: u32 = 2;
+const USES_FOR_PROMOTION: u32 = 2;
 /// Use counts saturate here.
 const MAX_USES: u32 = 3;
 
+/// New objects enter the small queue. They move to the main queue if they are used twice or return
+/// soon after eviction. The mark of an object counts its uses.
+#[derive(Debug)]
+pub(super) struct S3Fifo {
+    small: List,
+    main: List,
+    /// The objects that were evicted from the small queue most recently.
+    ghosts: List,
+    small_limit: u64,
+    main_limit: u64,
+    ghosts_limit: u64,
+    /// Whether the prepared object was in the ghost queue.
+    was_ghost: bool,
+    /// Whether the cache has ever been full.
+    has_evicted: bool,
+}
+
 impl S3Fifo {
+    /// Creates the queues for a cache with this weight limit.
     pub(super) fn new(limit: u64) -> S3Fifo {
-        let share = |share: f64| (limit as f64 * share) as u64;
-        let small_limit = share(SMALL_SHARE).max(1);
+        let small_limit = ((limit as f64 * SMALL_SHARE) as u64).max(1);
         S3Fifo {
-            small: List::new(SMALL),
-            main: List::new(MAIN),
-            ghosts: List::new(GHOSTS),
+            small: List::with_id(SMALL),
+            main: List::with_id(MAIN),
+            ghosts: List::with_id(GHOSTS),
             small_limit,
             main_limit: limit.saturating_sub(small_limit),
-            ghosts_limit: share(GHOSTS_SHARE),
+            ghosts_limit: (limit as f64 * GHOSTS_SHARE) as u64,
             was_ghost: false,
             has_evicted: false,
         }
     }
 
-    fn list(&mut self, arena: &Arena, at: Slot) -> &mut List {
-        match arena.list(at) {
-            SMALL => &mut self.small,
-            MAIN => &mut self.main,
-            _ => &mut self.ghosts,
-        }
-    }
-
     /// Selects the victim in the small queue, and moves objects with enough uses to the main queue
-    /// on the way.
+    /// on the way. `None` if that empties the small queue.
     fn victim_of_small(&mut self, arena: &mut Arena) -> Option<Slot> {
-        while let Some(at) = self.small.oldest() {
-            if arena.mark(at) < TO_MAIN {
-                return Some(at);
+        while let Some(slot) = self.small.oldest() {
+            if arena.mark(slot) < USES_FOR_PROMOTION {
+                return Some(slot);
             }
-            self.small.unlink(arena, at);
-            arena.set_mark(at, 0);
-            self.main.push(arena, at);
+
+            self.small.unlink(arena, slot);
+            arena.set_mark(slot, 0);
+            self.main.push(arena, slot);
         }
         None
     }
 
+    /// Selects the victim in the main queue. Each use buys an object another round through it.
     fn victim_of_main(&mut self, arena: &mut Arena) -> Option<Slot> {
-        while let Some(at) = self.main.oldest() {
-            let uses = arena.mark(at);
+        while let Some(slot) = self.main.oldest() {
+            let uses = arena.mark(slot);
             if uses == 0 {
-                return Some(at);
+                return Some(slot);
             }
-            arena.set_mark(at, uses - 1);
-            self.main.move_to_newest(arena, at);
+
+            arena.set_mark(slot, uses - 1);
+            self.main.move_to_newest(arena, slot);
         }
         None
     }
 
-    fn remember(&mut self, arena: &mut Arena, at: Slot) {
-        let weight = arena.weight(at);
-        self.small.unlink(arena, at);
+    /// Evicts an object of the small queue, and keeps its ghost in the place of the oldest ones.
+    fn evict_to_ghosts(&mut self, arena: &mut Arena, slot: Slot) {
+        self.small.unlink(arena, slot);
+
+        let weight = arena.weight(slot);
         if weight > self.ghosts_limit {
-            return arena.release(at);
+            arena.release(slot);
+            return;
         }
+
         while self.ghosts.weight() + weight > self.ghosts_limit {
             let oldest = self.ghosts.oldest().expect("the queue exceeds its limit");
-            self.ghosts.unlink(arena, oldest);
-            arena.release(oldest);
+            self.remove(arena, oldest);
         }
-        arena.make_ghost(at);
-        self.ghosts.push(arena, at);
+        arena.make_ghost(slot);
+        self.ghosts.push(arena, slot);
     }
 }
 
 impl Policy for S3Fifo {
-    fn record_use(&mut self, arena: &mut Arena, at: Slot) {
-        arena.set_mark(at, (arena.mark(at) + 1).min(MAX_USES));
+    fn record_use(&mut self, arena: &mut Arena, slot: Slot) {
+        let uses = arena.mark(slot) + 1;
+        arena.set_mark(slot, uses.min(MAX_USES));
     }
 
     fn prepare(&mut self, arena: &mut Arena, object: Object) {
-        let ghost = arena.ghost(object);
+        // Look for the ghost now: the evictions for this object could push it out of its queue.
+        let ghost = arena.find_ghost(object);
         self.was_ghost = ghost.is_some();
         if let Some(ghost) = ghost {
-            self.ghosts.unlink(arena, ghost);
-            arena.release(ghost);
+            self.remove(arena, ghost);
         }
     }
 
     fn victim(&mut self, arena: &mut Arena) -> Slot {
         self.has_evicted = true;
+
         loop {
             let victim = if self.main.weight() > self.main_limit || self.small.is_empty() {
                 self.victim_of_main(arena)
             } else {
                 self.victim_of_small(arena)
             };
-            if let Some(at) = victim {
-                return at;
+            if let Some(slot) = victim {
+                return slot;
             }
         }
     }
 
-    fn evict(&mut self, arena: &mut Arena, at: Slot) {
-        match arena.list(at) {
-            SMALL => self.remember(arena, at),
-            _ => self.remove(arena, at),
+    fn evict(&mut self, arena: &mut Arena, slot: Slot) {
+        if arena.list_id(slot) == SMALL {
+            self.evict_to_ghosts(arena, slot);
+        } else {
+            self.remove(arena, slot);
         }
     }
 
     fn insert(&mut self, arena: &mut Arena, object: Object, weight: u64) {
-        let at = arena.add(object, weight);
-        let fills_main = !self.has_evicted && self.small.weight() >= self.small_limit;
-        if self.was_ghost || fills_main {
-            self.main.push(arena, at)
+        let slot = arena.add(object, weight);
+
+        // While the cache fills for the first time, the main queue takes what the small one cannot.
+        let overflows_small = !self.has_evicted && self.small.weight() >= self.small_limit;
+        if self.was_ghost || overflows_small {
+            self.main.push(arena, slot);
         } else {
-            self.small.push(arena, at)
+            self.small.push(arena, slot);
         }
     }
 
-    fn remove(&mut self, arena: &mut Arena, at: Slot) {
-        self.list(arena, at).unlink(arena, at);
-        arena.release(at);
+    fn remove(&mut self, arena: &mut Arena, slot: Slot) {
+        let queue = match arena.list_id(slot) {
+            SMALL => &mut self.small,
+            MAIN => &mut self.main,
+            _ => &mut self.ghosts,
+        };
+        queue.unlink(arena, slot);
+        arena.release(slot);
     }
 }

@@ -4,54 +4,48 @@
 use super::Policy;
 use super::arena::{Arena, List, Object, Slot};
 
+/// The marks of objects: whether they were used since the hand last passed them.
+const UNVISITED: u32 = 0;
+const VISITED: u32 = 1;
+
 /// A pointer, the hand, moves from the oldest to the newest object. It evicts objects that were not
 /// used since its last pass and leaves the others in place.
-#[derive(Debug)]
-pub(in super::super) struct Sieve {
+#[derive(Debug, Default)]
+pub(super) struct Sieve {
     queue: List,
     /// The next position of the hand; the oldest object if `None`.
     hand: Option<Slot>,
 }
 
-impl Sieve {
-    pub(super) fn new() -> Sieve {
-        Sieve {
-            queue: List::new(0),
-            hand: None,
-        }
-    }
-}
-
 impl Policy for Sieve {
-    fn record_use(&mut self, arena: &mut Arena, at: Slot) {
-        arena.set_mark(at, 1);
+    fn record_use(&mut self, arena: &mut Arena, slot: Slot) {
+        arena.set_mark(slot, VISITED);
     }
 
     fn victim(&mut self, arena: &mut Arena) -> Slot {
         loop {
-            let at = self
-                .hand
-                .or(self.queue.oldest())
-                .expect("the cache is not empty");
-            self.hand = Some(at);
-            if arena.mark(at) == 0 {
-                return at;
+            // After the newest object, the hand starts again at the oldest.
+            self.hand = self.hand.or(self.queue.oldest());
+            let slot = self.hand.expect("the cache is not empty");
+            if arena.mark(slot) == UNVISITED {
+                return slot;
             }
-            arena.set_mark(at, 0);
-            self.hand = arena.newer(at);
+
+            arena.set_mark(slot, UNVISITED);
+            self.hand = arena.newer(slot);
         }
     }
 
     fn insert(&mut self, arena: &mut Arena, object: Object, weight: u64) {
-        let at = arena.add(object, weight);
-        self.queue.push(arena, at);
+        let slot = arena.add(object, weight);
+        self.queue.push(arena, slot);
     }
 
-    fn remove(&mut self, arena: &mut Arena, at: Slot) {
-        if self.hand == Some(at) {
-            self.hand = arena.newer(at);
+    fn remove(&mut self, arena: &mut Arena, slot: Slot) {
+        if self.hand == Some(slot) {
+            self.hand = arena.newer(slot);
         }
-        self.queue.unlink(arena, at);
-        arena.release(at);
+        self.queue.unlink(arena, slot);
+        arena.release(slot);
     }
 }
