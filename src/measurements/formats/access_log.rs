@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use edgelag_core::model::workload::date_time;
+use jiff::Timestamp;
 
 use crate::{Input, Kind, Measured, Observation, Request, Requests};
 
@@ -128,9 +128,7 @@ fn is_hit(field: &str) -> Option<bool> {
 
 /// Seconds since 1970 of a date such as `21/Dec/2026:08:40:09 +0530`.
 fn seconds(date: &str) -> Option<f64> {
-    let (day, month, year) = (date.get(..2)?, date.get(3..6)?, date.get(7..11)?);
-    let month = "JanFebMarAprMayJunJulAugSepOctNovDec".find(month)? / 3 + 1;
-    let (time, hours, minutes) = (date.get(12..20)?, date.get(21..24)?, date.get(24..26)?);
-    date_time(format!("{year}-{month:02}-{day} {time}{hours}:{minutes}").as_bytes())
-        .map(|nanos| nanos as f64 / 1e9)
+    let timestamp = Timestamp::strptime("%d/%b/%Y:%H:%M:%S %z", date).ok()?;
+    let seconds = u64::try_from(timestamp.as_second()).ok()?;
+    Some(seconds as f64)
 }

@@ -1,113 +1,61 @@
 //! Parses dates in the format of RFC 3339, such as `2024-05-01T00:00:01.250Z`.
 
-/// Nanoseconds since 1970. A space may replace the `T`; without an offset, the time is UTC.
+use std::borrow::Cow;
+
+use jiff::fmt::temporal::Pieces;
+use jiff::tz::Offset;
+
+/// Parses a date with a time, as nanoseconds since 1970. A space may replace the `T`; without an
+/// offset, the time is UTC. `None` for other text, and for times before 1970 or after 2554.
 pub fn date_time(text: &[u8]) -> Option<u64> {
-    let number = |from: usize, to: usize| {
-        let digits = text.get(from..to)?;
-        digits.iter().try_fold(0i64, |number, &digit| {
-            digit
-                .is_ascii_digit()
-                .then(|| number * 10 + i64::from(digit - b'0'))
-        })
+    let text = truncate_to_nanoseconds(text);
+    let pieces = Pieces::parse(&*text).ok()?;
+
+    let offset = match pieces.to_numeric_offset() {
+        Some(offset) => offset,
+        // Only a database could give the offset of a zone such as `[Europe/Berlin]`.
+        None if pieces.time_zone_annotation().is_some() => return None,
+        None => Offset::UTC,
     };
-    let separators: [(usize, &[u8]); 5] =
-        [(4, b"-"), (7, b"-"), (10, b"Tt "), (13, b":"), (16, b":")];
-    if !separators
-        .iter()
-        .all(|(at, separators)| text.get(*at).is_some_and(|byte| separators.contains(byte)))
-    {
-        return None;
+    let local_time = pieces.date().to_datetime(pieces.time()?);
+    let mut nanos = offset.to_timestamp(local_time).ok()?.as_nanosecond();
+
+    // jiff reads a leap second as second 59, which would put its rows before earlier ones.
+    let after_minutes = text.get("2016-12-31T23:59".len()..);
+    if after_minutes.is_some_and(|rest| rest.starts_with(b":60")) {
+        nanos += 1_000_000_000;
     }
-    let (year, month, day) = (number(0, 4)?, number(5, 7)?, number(8, 10)?);
-    let (hour, minute, second) = (number(11, 13)?, number(14, 16)?, number(17, 19)?);
-    let is_valid = (1..=12).contains(&month)
-        && (1..=days_of(year, month)).contains(&day)
-        && hour < 24
-        && minute < 60
-        && second <= 60;
-    if !is_valid {
-        return None;
-    }
-    let (nanos, zone) = fraction(&text[19..])?;
-    let seconds =
-        days_until(year, month, day) * 86_400 + hour * 3_600 + minute * 60 + second - offset(zone)?;
-    u64::try_from(seconds)
-        .ok()?
-        .checked_mul(1_000_000_000)?
-        .checked_add(nanos)
+    u64::try_from(nanos).ok()
 }
 
-/// The nanoseconds after the decimal point, if there is one, and the remaining text.
-fn fraction(text: &[u8]) -> Option<(u64, &[u8])> {
-    let Some(digits) = text.strip_prefix(b".") else {
-        return Some((0, text));
+/// Removes the decimals after the ninth. RFC 3339 allows any number of them, but jiff does not.
+fn truncate_to_nanoseconds(text: &[u8]) -> Cow<'_, [u8]> {
+    const MAX_DECIMALS: usize = 9;
+
+    let Some(point) = text.iter().position(|&byte| byte == b'.') else {
+        return Cow::Borrowed(text);
     };
-    let length = digits
-        .iter()
-        .position(|digit| !digit.is_ascii_digit())
-        .unwrap_or(digits.len());
-    let (digits, zone) = digits.split_at(length);
-    let nine_digits = digits
-        .iter()
-        .copied()
-        .chain(std::iter::repeat(b'0'))
-        .take(9);
-    (length > 0).then(|| {
-        (
-            nine_digits.fold(0, |nanos, digit| nanos * 10 + u64::from(digit - b'0')),
-            zone,
-        )
-    })
-}
-
-/// The offset of a time zone from UTC, in seconds.
-fn offset(zone: &[u8]) -> Option<i64> {
-    match zone {
-        b"" | b"Z" | b"z" => Some(0),
-        [sign @ (b'+' | b'-'), h1, h2, b':', m1, m2] => {
-            let two_digits = |a: &u8, b: &u8| {
-                (a.is_ascii_digit() && b.is_ascii_digit())
-                    .then(|| i64::from(a - b'0') * 10 + i64::from(b - b'0'))
-            };
-            let (hours, minutes) = (two_digits(h1, h2)?, two_digits(m1, m2)?);
-            let seconds = hours * 3_600 + minutes * 60;
-            (hours < 24 && minutes < 60).then_some(if *sign == b'+' { seconds } else { -seconds })
-        }
-        _ => None,
+    let (until_point, rest) = text.split_at(point + 1);
+    let decimals = rest.iter().take_while(|byte| byte.is_ascii_digit()).count();
+    if decimals <= MAX_DECIMALS {
+        return Cow::Borrowed(text);
     }
-}
 
-fn is_leap(year: i64) -> bool {
-    year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
-}
-
-fn days_of(year: i64, month: i64) -> i64 {
-    match month {
-        2 => 28 + i64::from(is_leap(year)),
-        4 | 6 | 9 | 11 => 30,
-        _ => 31,
-    }
-}
-
-/// Days from 1970-01-01 to a day of the Gregorian calendar.
-fn days_until(year: i64, month: i64, day: i64) -> i64 {
-    let previous = year - 1;
-    let leap_days = previous / 4 - previous / 100 + previous / 400;
-    // Until 1969 there were 477 leap days.
-    let years = (year - 1970) * 365 + leap_days - 477;
-    years + (1..month).map(|month| days_of(year, month)).sum::<i64>() + day - 1
+    Cow::Owned([until_point, &rest[..MAX_DECIMALS], &rest[decimals..]].concat())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// Expected seconds from `date --date=… +%s` of GNU coreutils.
+    /// Expected seconds from `date --date=… +%s` of GNU coreutils. The leap second counts as the
+    /// first second of 2017, as in POSIX.
     #[test]
     fn dates_are_read() {
         for (text, nanos) in [
             ("1970-01-01T00:00:00Z", 0),
             ("2024-05-01T00:00:00Z", 1_714_521_600_000_000_000),
+            ("2024-05-01T00:00:00z", 1_714_521_600_000_000_000),
             ("2024-05-01T00:00:01.250Z", 1_714_521_601_250_000_000),
             ("2024-05-01 02:00:02+02:00", 1_714_521_602_000_000_000),
             (
@@ -115,9 +63,14 @@ mod tests {
                 1_709_252_999_123_456_789,
             ),
             ("2000-03-01T00:00:00", 951_868_800_000_000_000),
+            ("2016-12-31T23:59:60.5Z", 1_483_228_800_500_000_000),
         ] {
             assert_eq!(date_time(text.as_bytes()), Some(nanos), "{text}");
         }
+    }
+
+    #[test]
+    fn other_text_is_not_a_date() {
         for text in [
             "",
             "2024-05-01",
@@ -130,6 +83,7 @@ mod tests {
             "2024-05-01T00:00:00 UTC",
             "9999-05-01T00:00:00Z",
             "2026-01-01 00:00:10:123",
+            "2024-05-01T00:00:00[Europe/Berlin]",
         ] {
             assert_eq!(date_time(text.as_bytes()), None, "{text}");
         }

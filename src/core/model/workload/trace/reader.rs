@@ -1,8 +1,6 @@
 //! How to read a trace: a checked [`TraceSpec`].
 
-use std::time::{Duration, SystemTime};
-
-use humantime::{format_rfc3339_millis, format_rfc3339_seconds};
+use jiff::Timestamp;
 use rustc_hash::FxHashMap;
 
 use super::date_time::date_time;
@@ -110,17 +108,21 @@ impl TraceReader {
         self.time(text.trim().as_bytes()).is_some()
     }
 
-    /// A time of the file in its unit, and as a date if it is one.
+    /// A time of the file in its unit, and as a date if it probably is one.
     pub fn describe_time(&self, nanos: u64) -> String {
         let unit = self.spec.unit;
         let number = format!("{} {}", nanos as f64 / unit.nanos() as f64, unit.name());
-        let time = SystemTime::UNIX_EPOCH + Duration::from_nanos(nanos);
-        match nanos {
-            ..YEAR_2000 => number,
-            _ if nanos.is_multiple_of(1_000_000_000) => {
-                format!("{number} ({})", format_rfc3339_seconds(time))
-            }
-            _ => format!("{number} ({})", format_rfc3339_millis(time)),
+        if nanos < YEAR_2000 {
+            return number;
+        }
+        let Ok(date) = Timestamp::from_nanosecond(i128::from(nanos)) else {
+            return number;
+        };
+
+        if date.subsec_nanosecond() == 0 {
+            format!("{number} ({date})")
+        } else {
+            format!("{number} ({date:.3})")
         }
     }
 
