@@ -22,7 +22,7 @@ pub use popularity::{Popularity, PopularitySpec};
 pub use pulses::Pulses;
 pub use shuffle::Shuffle;
 pub use trace::{
-    BadRow, Column, ColumnsSpec, CompactReader, CompactRows, MANY_ROWS, ReplayedRow, RowBlock,
+    BadRow, ColumnRef, ColumnsSpec, CompactReader, CompactRows, MANY_ROWS, ReplayedRow, RowBlock,
     TimeUnit, TraceKeys, TraceReader, TraceRow, TraceRows, TraceSpec, TraceText, date_time,
     operation_kind,
 };

@@ -6,16 +6,19 @@ use crate::base::limits::COMPACT_TRACE_ROWS;
 use crate::base::{KeyId, LocationIx, Span, Time};
 use crate::model::workload::OpKind;
 
+/// Traces with fewer rows are probably written by hand. They cause fewer warnings.
+pub const MANY_ROWS: usize = 1_000;
+
 /// A row that a trial replays.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReplayedRow {
-    /// Start time.
+    /// When the operation begins, in the time of the trial.
     pub at: Time,
-    /// Location, if the trace contains it.
+    /// The location of the client, if the trace contains it.
     pub location: Option<LocationIx>,
-    /// Operation type.
+    /// What the client does with the key.
     pub kind: OpKind,
-    /// Number of the key.
+    /// The key, as numbered by [`TraceKeys`](super::TraceKeys).
     pub key: KeyId,
     /// Time to live in caches, if the trace contains it.
     pub ttl: Option<Span>,
@@ -23,29 +26,24 @@ pub struct ReplayedRow {
     pub expires: Option<Span>,
 }
 
-/// The replayed rows of a trace, in order of time.
-#[derive(PartialEq, Eq, Debug, Default)]
-pub struct CompactRows {
-    rows: Vec<CompactRow>,
-    /// The TTLs of the rows that have any: that for caches, then that of the value.
-    ttls: Vec<Span>,
-    /// The SHA-256 of the file.
-    sha256: [u8; 32],
-    /// Whether a write follows a read at the same instant.
-    has_reads_before_writes: bool,
-}
-
+/// A [`ReplayedRow`] in 16 bytes. Most traces have no TTLs, so those are stored separately.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct CompactRow {
     at: Time,
     key: KeyId,
-    /// [`NO_LOCATION`] if the trace does not contain it.
+    /// [`NO_LOCATION`] if the trace does not contain it; an `Option` would not fit.
     location: LocationIx,
     kind: OpKind,
     given_ttls: GivenTtls,
 }
 
-/// The TTLs that a row contains.
+const _: () = assert!(size_of::<CompactRow>() == 16);
+
+/// No scenario has a location with this index.
+const NO_LOCATION: LocationIx = LocationIx(u16::MAX);
+
+/// Which of [`ReplayedRow::ttl`] (for caches) and [`ReplayedRow::expires`] (for the value) a row
+/// has, in one byte.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum GivenTtls {
     None,
@@ -54,115 +52,122 @@ enum GivenTtls {
     Both,
 }
 
-const _: () = assert!(size_of::<CompactRow>() == 16);
-
-/// Traces with fewer rows are probably written by hand. They cause fewer warnings.
-pub const MANY_ROWS: usize = 1_000;
-
-const NO_LOCATION: LocationIx = LocationIx(u16::MAX);
-
 impl CompactRow {
+    fn new(row: &ReplayedRow) -> CompactRow {
+        let given_ttls = match (row.ttl, row.expires) {
+            (None, None) => GivenTtls::None,
+            (Some(_), None) => GivenTtls::Cache,
+            (None, Some(_)) => GivenTtls::Value,
+            (Some(_), Some(_)) => GivenTtls::Both,
+        };
+
+        CompactRow {
+            at: row.at,
+            key: row.key,
+            location: row.location.unwrap_or(NO_LOCATION),
+            kind: row.kind,
+            given_ttls,
+        }
+    }
+
     fn is_read(&self) -> bool {
         self.kind == OpKind::Read
     }
 
     #[inline]
-    fn with_ttls(&self, ttl: Option<Span>, expires: Option<Span>) -> ReplayedRow {
-        let &CompactRow {
-            at,
-            key,
-            location,
-            kind,
-            ..
-        } = self;
-        let location = (location != NO_LOCATION).then_some(location);
+    fn without_ttls(&self) -> ReplayedRow {
         ReplayedRow {
-            at,
-            location,
-            kind,
-            key,
-            ttl,
-            expires,
+            at: self.at,
+            location: (self.location != NO_LOCATION).then_some(self.location),
+            kind: self.kind,
+            key: self.key,
+            ttl: None,
+            expires: None,
         }
     }
 }
 
+/// The replayed rows of a trace, in order of time.
+#[derive(PartialEq, Eq, Debug, Default)]
+pub struct CompactRows {
+    rows: Vec<CompactRow>,
+    /// The TTLs of the rows that have any: that for caches, then that of the value.
+    ttls: Vec<Span>,
+    sha256: [u8; 32],
+    has_reads_before_writes: bool,
+}
+
 impl CompactRows {
-    /// Adds a row. Does nothing if there are already as many as may be kept in memory.
+    /// Adds a row. Does nothing if there are already as many as may be kept in memory;
+    /// [`CompactRows::finish`] notices that.
     pub fn push(&mut self, row: ReplayedRow) {
-        let ReplayedRow {
-            at,
-            location,
-            kind,
-            key,
-            ttl,
-            expires,
-        } = row;
-        if self.rows.len() < COMPACT_TRACE_ROWS {
-            let location = location.unwrap_or(NO_LOCATION);
-            let given_ttls = match (ttl, expires) {
-                (None, None) => GivenTtls::None,
-                (Some(_), None) => GivenTtls::Cache,
-                (None, Some(_)) => GivenTtls::Value,
-                (Some(_), Some(_)) => GivenTtls::Both,
-            };
-            self.rows.push(CompactRow {
-                at,
-                key,
-                location,
-                kind,
-                given_ttls,
-            });
-            self.ttls.extend(ttl.into_iter().chain(expires));
+        if self.rows.len() >= COMPACT_TRACE_ROWS {
+            return;
+        }
+
+        self.rows.push(CompactRow::new(&row));
+        if let Some(ttl) = row.ttl {
+            self.ttls.push(ttl);
+        }
+        if let Some(expires) = row.expires {
+            self.ttls.push(expires);
         }
     }
 
     /// Spreads rows with the same time evenly over `period`, in their order, but not beyond the
     /// next row or the horizon.
     pub fn spread(&mut self, period: Span, horizon: Time) {
-        let mut next = horizon;
-        for instant in self
-            .rows
-            .chunk_by_mut(|one, other| one.at == other.at)
-            .rev()
-        {
-            let at = instant[0].at;
-            let (count, period) = (instant.len() as u128, period.min(next.since(at)));
-            for (index, row) in (0..).zip(instant) {
-                row.at =
-                    at + Span::from_nanos((u128::from(period.as_nanos()) * index / count) as u64);
+        // Backwards, so that the original time of the next group is known.
+        let mut next_time = horizon;
+        for group in self.rows.chunk_by_mut(|a, b| a.at == b.at).rev() {
+            let time = group[0].at;
+            let available = period.min(next_time.since(time));
+
+            let count = group.len() as u128;
+            for (index, row) in group.iter_mut().enumerate() {
+                let delay = u128::from(available.as_nanos()) * index as u128 / count;
+                row.at = time + Span::from_nanos(delay as u64);
             }
-            next = at;
+            next_time = time;
         }
     }
 
-    /// Whether there are many rows, reads and writes, all at multiples of `period`, and some of
-    /// them at the same one.
-    pub fn coincide(&self, period: Span) -> bool {
-        let is_multiple =
-            |row: &CompactRow| row.at.as_nanos().is_multiple_of(period.as_nanos().max(1));
-        self.rows.len() >= MANY_ROWS
-            && self.rows.iter().all(is_multiple)
-            && self.rows.iter().any(CompactRow::is_read)
-            && !self.rows.iter().all(CompactRow::is_read)
-            && self.rows.windows(2).any(|rows| rows[0].at == rows[1].at)
+    /// Completes the rows of a file with this SHA-256, after `row_count` calls of
+    /// [`CompactRows::push`]. `None` if they were too many to keep.
+    pub fn finish(mut self, row_count: u64, sha256: [u8; 32]) -> Option<Arc<CompactRows>> {
+        if self.rows.len() as u64 != row_count {
+            return None;
+        }
+
+        self.rows.shrink_to_fit();
+        self.sha256 = sha256;
+        self.has_reads_before_writes = self
+            .rows
+            .array_windows()
+            .any(|[row, next]| row.at == next.at && row.is_read() && !next.is_read());
+        Some(Arc::new(self))
     }
 
-    /// The finished form of a file with this SHA-256; `None` unless it contains all `rows` rows.
-    pub fn finish(mut self, rows: u64, sha256: [u8; 32]) -> Option<Arc<CompactRows>> {
-        self.rows.shrink_to_fit();
-        let is_read_before_write = |rows: &[CompactRow]| {
-            rows[0].at == rows[1].at && rows[0].is_read() && !rows[1].is_read()
-        };
-        let has_reads_before_writes = self.rows.windows(2).any(is_read_before_write);
-        let is_complete = self.rows.len() as u64 == rows;
-        is_complete.then(|| {
-            Arc::new(CompactRows {
-                sha256,
-                has_reads_before_writes,
-                ..self
-            })
-        })
+    /// Whether the times look rounded to `period`, so that reads and writes coincide: there are
+    /// many rows of both kinds, all at multiples of `period`, and some of them at the same one.
+    pub fn coincide(&self, period: Span) -> bool {
+        if self.rows.len() < MANY_ROWS {
+            return false;
+        }
+
+        let period = period.as_nanos().max(1);
+        let are_rounded = self
+            .rows
+            .iter()
+            .all(|row| row.at.as_nanos().is_multiple_of(period));
+        if !are_rounded {
+            return false;
+        }
+
+        let has_reads = self.rows.iter().any(CompactRow::is_read);
+        let has_writes = self.rows.iter().any(|row| !row.is_read());
+        let has_ties = self.rows.array_windows().any(|[a, b]| a.at == b.at);
+        has_reads && has_writes && has_ties
     }
 
     /// Whether a write follows a read at the same instant.
@@ -170,38 +175,48 @@ impl CompactRows {
         self.has_reads_before_writes
     }
 
-    /// The number of rows.
+    /// The number of rows, at most [`COMPACT_TRACE_ROWS`].
     pub fn count(&self) -> usize {
         self.rows.len()
     }
 
-    /// The row with this number, from 0, without its TTLs.
+    /// The row with this index, without its TTLs. Only a [`CompactReader`] can find those.
+    ///
+    /// # Panics
+    /// The index is not below [`CompactRows::count`].
     #[inline]
-    pub fn without_ttls(&self, number: u32) -> ReplayedRow {
-        self.rows[number as usize].with_ttls(None, None)
+    pub fn without_ttls(&self, index: u32) -> ReplayedRow {
+        self.rows[index as usize].without_ttls()
     }
 
-    /// The SHA-256 of the file.
+    /// The SHA-256 of the file, by which a trial notices that it has changed.
     pub fn sha256(&self) -> [u8; 32] {
         self.sha256
     }
 }
 
-/// Iterates over compact rows.
+/// Iterates over compact rows, with their TTLs.
 pub struct CompactReader {
-    rows: Arc<CompactRows>,
-    next: usize,
+    trace: Arc<CompactRows>,
+    next_row: usize,
     next_ttl: usize,
 }
 
 impl CompactReader {
     /// Starts at the first row.
-    pub fn new(rows: Arc<CompactRows>) -> CompactReader {
+    pub fn new(trace: Arc<CompactRows>) -> CompactReader {
         CompactReader {
-            rows,
-            next: 0,
+            trace,
+            next_row: 0,
             next_ttl: 0,
         }
+    }
+
+    #[inline]
+    fn take_ttl(&mut self) -> Span {
+        let ttl = self.trace.ttls[self.next_ttl];
+        self.next_ttl += 1;
+        ttl
     }
 }
 
@@ -210,17 +225,17 @@ impl Iterator for CompactReader {
 
     #[inline]
     fn next(&mut self) -> Option<ReplayedRow> {
-        let row = self.rows.rows.get(self.next)?;
-        self.next += 1;
-        let given_ttls = row.given_ttls;
-        let mut next_ttl = |is_given: bool| {
-            let ttl = is_given.then(|| self.rows.ttls[self.next_ttl]);
-            self.next_ttl += usize::from(is_given);
-            ttl
-        };
-        let ttl = next_ttl(matches!(given_ttls, GivenTtls::Cache | GivenTtls::Both));
-        let expires = next_ttl(matches!(given_ttls, GivenTtls::Value | GivenTtls::Both));
-        Some(row.with_ttls(ttl, expires))
+        let compact = *self.trace.rows.get(self.next_row)?;
+        self.next_row += 1;
+
+        let mut row = compact.without_ttls();
+        if matches!(compact.given_ttls, GivenTtls::Cache | GivenTtls::Both) {
+            row.ttl = Some(self.take_ttl());
+        }
+        if matches!(compact.given_ttls, GivenTtls::Value | GivenTtls::Both) {
+            row.expires = Some(self.take_ttl());
+        }
+        Some(row)
     }
 }
 
@@ -228,43 +243,43 @@ impl Iterator for CompactReader {
 mod tests {
     use super::*;
 
+    fn millis(millis: u64) -> Span {
+        Span::from_nanos(millis * 1_000_000)
+    }
+
+    /// The times of reads after they were spread. All times are in milliseconds.
+    fn spread(times: &[u64], period: u64, horizon: u64) -> Vec<Time> {
+        let mut compact = CompactRows::default();
+        for &time in times {
+            compact.push(ReplayedRow {
+                at: at(time),
+                location: None,
+                kind: OpKind::Read,
+                key: KeyId(0),
+                ttl: None,
+                expires: None,
+            });
+        }
+
+        compact.spread(millis(period), at(horizon));
+        compact.rows.iter().map(|row| row.at).collect()
+    }
+
+    fn at(time: u64) -> Time {
+        Time::ZERO + millis(time)
+    }
+
     /// By hand: the third of four rows in a second begins after half a second. A period of ten
     /// seconds ends at the next row.
     #[test]
     fn rows_of_one_instant_are_spread_in_their_order() {
-        let millis = |ms: u64| Time::ZERO + Span::from_nanos(ms * 1_000_000);
-        let mut compact = CompactRows::default();
-        for at in [0, 1_000, 1_000, 1_000, 1_000, 3_000, 3_000] {
-            let (kind, key) = (OpKind::Read, KeyId(0));
-            compact.push(ReplayedRow {
-                at: millis(at),
-                location: None,
-                kind,
-                key,
-                ttl: None,
-                expires: None,
-            });
-        }
-        compact.spread(Span::from_nanos(1_000_000_000), millis(3_500));
-        let times =
-            |compact: &CompactRows| compact.rows.iter().map(|row| row.at).collect::<Vec<_>>();
         assert_eq!(
-            times(&compact),
-            [0, 1_000, 1_250, 1_500, 1_750, 3_000, 3_250].map(millis)
+            spread(&[0, 1_000, 1_000, 1_000, 1_000, 3_000, 3_000], 1_000, 3_500),
+            [0, 1_000, 1_250, 1_500, 1_750, 3_000, 3_250].map(at)
         );
-        let mut compact = CompactRows::default();
-        for at in [0, 0, 3_000] {
-            let (kind, key) = (OpKind::Read, KeyId(0));
-            compact.push(ReplayedRow {
-                at: millis(at),
-                location: None,
-                kind,
-                key,
-                ttl: None,
-                expires: None,
-            });
-        }
-        compact.spread(Span::from_nanos(10_000_000_000), millis(5_000));
-        assert_eq!(times(&compact), [0, 1_500, 3_000].map(millis));
+        assert_eq!(
+            spread(&[0, 0, 3_000], 10_000, 5_000),
+            [0, 1_500, 3_000].map(at)
+        );
     }
 }

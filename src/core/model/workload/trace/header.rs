@@ -1,8 +1,8 @@
 //! Interprets the first line of a trace: finds the columns or explains why the file is not a trace.
 
-use super::column::Column;
 use super::lines::fields;
 use super::reader::{TraceReader, operation_kind};
+use super::spec::ColumnRef;
 
 /// The positions of the columns.
 #[derive(Clone, Debug)]
@@ -129,7 +129,7 @@ impl TraceReader {
 impl Header<'_> {
     fn find_required(
         &self,
-        specified: &Option<Column>,
+        specified: &Option<ColumnRef>,
         default_name: &str,
     ) -> Result<usize, String> {
         self.find(specified, default_name)?
@@ -140,20 +140,20 @@ impl Header<'_> {
     /// neither exists.
     fn find(
         &self,
-        specified: &Option<Column>,
+        specified: &Option<ColumnRef>,
         default_name: &str,
     ) -> Result<Option<usize>, String> {
         let column_name = match specified {
-            Some(Column::Number(number)) if *number <= self.names.len() => {
+            Some(ColumnRef::Number(number)) if *number <= self.names.len() => {
                 return Ok(Some(number - 1));
             }
-            Some(Column::Number(number)) => {
+            Some(ColumnRef::Number(number)) => {
                 let count = self.names.len();
                 return Err(format!(
                     "it has no column {number}; its first line has {count} fields"
                 ));
             }
-            Some(Column::Name(name)) => name,
+            Some(ColumnRef::Name(name)) => name,
             None if !self.exists => return Ok(None),
             None => default_name,
         };

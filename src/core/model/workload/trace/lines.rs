@@ -2,7 +2,7 @@
 
 use std::io::{self, Read};
 
-use super::text::Text;
+use super::text::TraceText;
 use crate::base::limits::TRACE_LINE_BYTES;
 
 /// Size of a block in bytes: a line with its line break and a byte order mark always fits.
@@ -10,7 +10,7 @@ const BLOCK: usize = 4 * TRACE_LINE_BYTES;
 
 /// The lines of a file.
 pub(super) struct Lines {
-    text: Text,
+    text: TraceText,
     /// The current part of the text. Only `block[next..end]` has not been returned yet.
     block: Vec<u8>,
     next: usize,
@@ -31,7 +31,7 @@ impl Lines {
     /// # Errors
     /// The beginning of the file cannot be read.
     pub(super) fn of(file: Box<dyn Read + Send>) -> io::Result<Lines> {
-        let (text, block) = (Text::of(file)?, vec![0; BLOCK]);
+        let (text, block) = (TraceText::of(file)?, vec![0; BLOCK]);
         Ok(Lines {
             text,
             block,

@@ -1,84 +1,95 @@
-//! How to read a trace: a checked [`TraceSpec`].
+//! How to read the times, locations and operations of a trace: a checked [`TraceSpec`].
+
+use std::ops::Range;
 
 use jiff::Timestamp;
 use rustc_hash::FxHashMap;
 
 use super::date_time::date_time;
-use super::spec::{TimeUnit, TraceSpec};
+use super::spec::TraceSpec;
+use super::time_unit::TimeUnit;
 use crate::base::{LocationIx, Problem, Span, Time};
 use crate::model::workload::OpKind;
 
+/// Nanoseconds since 1970.
+const YEAR_2000: u64 = 946_684_800_000_000_000;
+const YEAR_2200: u64 = 7_258_118_400_000_000_000;
+/// Times in this range are probably counted from 1970, not from the start of a recording.
+const PLAUSIBLE_DATES: Range<u64> = YEAR_2000..YEAR_2200;
+
+/// The other format of times, for messages.
+const OR_DATE: &str = "or a date such as 2026-01-31T12:00:00Z";
+
+/// Maximum number of locations in a message.
+const LISTED_LOCATIONS: usize = 8;
+/// Maximum number of characters of a field in a message.
+const QUOTED_CHARACTERS: usize = 40;
+
 /// The settings for reading one trace.
+///
+/// A *time of the file* is a number of nanoseconds as the file counts them. Subtracting the start
+/// and applying `time_scale` turns it into a time of the trial.
 #[derive(Clone, PartialEq, Debug)]
 pub struct TraceReader {
     pub(super) spec: TraceSpec,
-    start: Option<u64>,
-    locations: FxHashMap<Vec<u8>, LocationIx>,
-    /// Their other names in lower case; `None` if several locations share a name.
-    other_names: FxHashMap<String, Option<LocationIx>>,
+    /// The time of the file at which trials start, if the scenario sets it.
+    pub(super) start: Option<u64>,
+    /// Whether the namespace has an edge cache, without which TTLs are not read.
     pub(super) has_cache: bool,
+    /// The locations of the clients, by their exact names.
+    locations: FxHashMap<Vec<u8>, LocationIx>,
+    /// The same by their other names, in lower case; `None` if several locations share a name.
+    aliases: FxHashMap<String, Option<LocationIx>>,
 }
 
 impl TraceReader {
     /// Checks the settings. Rows can contain the names of `locations` and, in upper or lower case,
-    /// those that `names_of` returns for them.
+    /// those that `aliases_of` returns for them.
     ///
     /// # Errors
     /// The start time or the time scale is invalid, or a TTL column is set without a cache.
-    pub fn new<'p>(
+    pub fn new<'a>(
         spec: &TraceSpec,
         has_cache: bool,
-        locations: impl Iterator<Item = (&'p str, LocationIx)>,
-        names_of: fn(&str) -> Vec<&'static str>,
+        locations: impl Iterator<Item = (&'a str, LocationIx)>,
+        aliases_of: fn(&str) -> Vec<&'static str>,
     ) -> Result<TraceReader, Problem> {
         if spec.columns.ttl.is_some() && !has_cache {
-            let help = "add one: cache.edge.ttl = \"60s\" (for rows without a TTL), or remove `columns.ttl`";
             let problem = Problem::new("`columns.ttl` needs an edge cache; the namespace has none");
-            return Err(problem.help(help));
+            return Err(problem.help(
+                "add one: cache.edge.ttl = \"60s\" (for rows without a TTL), \
+                 or remove `columns.ttl`",
+            ));
         }
-        let read = |start: &String| {
-            let time = read_time(spec.unit, start.trim().as_bytes());
-            time.ok_or_else(|| {
-                format!(
-                    "`start` is `{start}`; this is not a time in {} {OR_DATE}",
-                    spec.unit.name()
-                )
-            })
-        };
-        let start = spec
-            .start
-            .as_ref()
-            .map(read)
-            .transpose()
-            .map_err(Problem::new)?;
+        let start = parse_start(spec)?;
         if !(1e-9..=1e9).contains(&spec.time_scale) {
             return Err(Problem::new(format!(
                 "`time_scale` is {}; it must lie between 1e-9 and 1e9",
                 spec.time_scale
             )));
         }
-        let (mut by_name, mut other_names) = (FxHashMap::default(), FxHashMap::default());
+
+        let mut by_name = FxHashMap::default();
+        let mut aliases = FxHashMap::default();
         for (name, location) in locations {
             by_name.insert(name.as_bytes().to_vec(), location);
-            for other in names_of(name) {
-                let known = other_names
-                    .entry(other.to_lowercase())
+            for alias in aliases_of(name) {
+                let meaning = aliases
+                    .entry(alias.to_lowercase())
                     .or_insert(Some(location));
-                *known = known.filter(|known| *known == location);
+                if *meaning != Some(location) {
+                    *meaning = None;
+                }
             }
         }
+
         Ok(TraceReader {
             spec: spec.clone(),
             start,
-            locations: by_name,
-            other_names,
             has_cache,
+            locations: by_name,
+            aliases,
         })
-    }
-
-    /// The time in the file that corresponds to a simulated time, in seconds.
-    pub fn recorded_seconds(&self, simulated: Span) -> f64 {
-        simulated.as_secs_f64() / self.spec.time_scale
     }
 
     /// The path of the file, relative to the scenario.
@@ -88,19 +99,26 @@ impl TraceReader {
 
     /// The period over which rows with the same time are spread, in simulated time.
     pub fn resolution(&self) -> Option<Span> {
-        self.spec
-            .resolution
-            .map(|resolution| self.simulated(resolution))
+        let recorded = self.spec.resolution?;
+        Some(self.simulated(recorded))
     }
 
-    /// The simulated time that corresponds to a time in the file.
+    /// How long a period of the file takes in the simulation.
     pub fn simulated(&self, recorded: Span) -> Span {
         self.scaled(recorded.as_nanos()).since(Time::ZERO)
     }
 
-    /// The time in the trial of a time as written in the file, if trials start at `start`.
+    /// How many seconds of the file a simulated period covers.
+    pub fn recorded_seconds(&self, simulated: Span) -> f64 {
+        simulated.as_secs_f64() / self.spec.time_scale
+    }
+
+    /// The time in the trial of a time as written in the file, if trials begin at the file's time
+    /// `start`. `None` if the text is not a time, or an earlier one.
     pub fn time_in_trial(&self, text: &str, start: u64) -> Option<Time> {
-        Some(self.scaled(self.time(text.trim().as_bytes())?.checked_sub(start)?))
+        let time = self.time(text.trim().as_bytes())?;
+        let since_start = time.checked_sub(start)?;
+        Some(self.scaled(since_start))
     }
 
     /// Whether the text is a time as in the file.
@@ -126,127 +144,132 @@ impl TraceReader {
         }
     }
 
-    /// The unit in which a trace probably begins, if it is coarser: one in which this start time is
-    /// a time of our days since 1970.
+    /// The name of the unit that the scenario should probably have set: a coarser one, in which the
+    /// file's time `start` is a plausible date. `None` if it is one already, or in no such unit.
     pub fn probable_unit(&self, start: u64) -> Option<&'static str> {
-        let unit = self.spec.unit;
-        let is_recent = |nanos: u64| (YEAR_2000..YEAR_2200).contains(&nanos);
-        let is_probable = |other: &TimeUnit| {
-            other.nanos() > unit.nanos()
-                && (start / unit.nanos())
-                    .checked_mul(other.nanos())
-                    .is_some_and(is_recent)
-        };
-        let coarser = [TimeUnit::Seconds, TimeUnit::Millis, TimeUnit::Micros]
-            .into_iter()
-            .find(is_probable);
-        coarser.filter(|_| !is_recent(start)).map(TimeUnit::name)
+        if PLAUSIBLE_DATES.contains(&start) {
+            return None;
+        }
+
+        let number = start / self.spec.unit.nanos();
+        for unit in [TimeUnit::Seconds, TimeUnit::Millis, TimeUnit::Micros] {
+            if unit.nanos() > self.spec.unit.nanos()
+                && let Some(nanos) = number.checked_mul(unit.nanos())
+                && PLAUSIBLE_DATES.contains(&nanos)
+            {
+                return Some(unit.name());
+            }
+        }
+        None
     }
 
-    /// Parses a time of the file, in nanoseconds.
+    /// Parses a time of the file.
     #[inline]
     pub(super) fn time(&self, text: &[u8]) -> Option<u64> {
-        read_time(self.spec.unit, text)
+        parse_time(self.spec.unit, text)
     }
 
-    /// The message for an invalid time. It quotes the text only if the file is known to be a trace
-    /// or the text resembles a time, because a scenario can name any file of the user.
-    pub(super) fn invalid_time(&self, text: &[u8], is_known_trace: bool) -> String {
+    /// The problem of a field that is not a time. `description` stands for the field.
+    pub(super) fn invalid_time(&self, field: &[u8], description: &str) -> Problem {
         let unit = self.spec.unit;
-        let resembles_a_time = text
-            .iter()
-            .all(|byte| byte.is_ascii_digit() || b" .:+-TZ".contains(byte));
-        let shown = if is_known_trace || resembles_a_time {
-            quoted(text)
-        } else {
-            "this field".to_owned()
-        };
-        let problem = format!("{shown} is not a time in {}", unit.name());
+        let message = format!("{description} is not a time in {}", unit.name());
+
         // Times since 1970 in a finer unit exceed the range of this one.
-        let finer = [TimeUnit::Millis, TimeUnit::Micros, TimeUnit::Nanos];
-        let recent = |finer: &TimeUnit| finer.read(text).is_some_and(|nanos| nanos < YEAR_2200);
-        match finer.into_iter().find(recent) {
+        let fitting_unit = [TimeUnit::Millis, TimeUnit::Micros, TimeUnit::Nanos]
+            .into_iter()
+            .find(|finer| finer.parse(field).is_some_and(|nanos| nanos < YEAR_2200));
+        match fitting_unit {
             Some(finer) if finer != unit => {
-                format!(
-                    "{problem}; it may be in {0}; set unit = \"{0}\"",
-                    finer.name()
-                )
+                let name = finer.name();
+                Problem::new(format!(
+                    "{message}; it may be in {name}; set unit = \"{name}\""
+                ))
             }
-            _ => format!("{problem} {OR_DATE}"),
+            _ => Problem::new(format!("{message} {OR_DATE}")),
         }
     }
 
-    /// The start time of the trial within the file, if the scenario sets it.
-    pub(super) fn start(&self) -> Option<u64> {
-        self.start
-    }
-
-    /// Converts a time after the start in the file to a time in the trial.
+    /// Converts nanoseconds of the file after the start to a time of the trial.
     #[inline]
     pub(super) fn scaled(&self, nanos: u64) -> Time {
-        let span = match self.spec.time_scale {
-            1.0 => Span::from_nanos(nanos),
-            scale => Span::from_nanos_f64(nanos as f64 * scale),
-        };
-        Time::ZERO + span
-    }
-
-    pub(super) fn location(&self, name: &[u8]) -> Result<LocationIx, String> {
-        let other_name = || {
-            let name = std::str::from_utf8(name).ok()?.to_lowercase();
-            self.other_names.get(&name).copied().flatten()
-        };
-        let location = self.locations.get(name).copied().or_else(other_name);
-        location.ok_or_else(|| self.unknown_location(name))
-    }
-
-    /// The message for an unknown location.
-    fn unknown_location(&self, name: &[u8]) -> String {
-        if name.is_empty() {
-            return "the location is missing".to_owned();
+        // A float would lose the last digits of long times.
+        if self.spec.time_scale == 1.0 {
+            return Time::ZERO + Span::from_nanos(nanos);
         }
-        let lower = |name: &[u8]| String::from_utf8_lossy(name).to_lowercase();
+        Time::ZERO + Span::from_nanos_f64(nanos as f64 * self.spec.time_scale)
+    }
+
+    /// The location of the clients that a field names.
+    pub(super) fn location(&self, name: &[u8]) -> Result<LocationIx, Problem> {
+        if let Some(&location) = self.locations.get(name) {
+            return Ok(location);
+        }
+        if let Ok(alias) = str::from_utf8(name)
+            && let Some(&Some(location)) = self.aliases.get(&alias.to_lowercase())
+        {
+            return Ok(location);
+        }
+
+        if name.is_empty() {
+            return Err(Problem::new("the location is missing"));
+        }
+        Err(Problem::new(format!(
+            "{} is not a location of the clients; {}",
+            quoted(name),
+            self.suggest_location(name)
+        )))
+    }
+
+    /// Suggests a location that differs from `name` only in case, or else lists the locations.
+    fn suggest_location(&self, name: &[u8]) -> String {
         let mut known: Vec<&[u8]> = self.locations.keys().map(Vec::as_slice).collect();
         known.sort_unstable();
-        let hint = if let Some(similar) = known.iter().find(|known| lower(known) == lower(name)) {
-            format!("did you mean {}?", quoted(similar))
-        } else {
-            let listed: Vec<String> = known
-                .iter()
-                .take(LISTED_LOCATIONS)
-                .map(|known| quoted(known))
-                .collect();
-            let more = known.len() - listed.len();
-            let more = if more > 0 {
-                format!(" and {more} more")
-            } else {
-                String::new()
-            };
-            format!("their locations are {}{more}", listed.join(", "))
-        };
-        format!("{} is not a location of the clients; {hint}", quoted(name))
+
+        let lowercase = String::from_utf8_lossy(name).to_lowercase();
+        for candidate in &known {
+            if String::from_utf8_lossy(candidate).to_lowercase() == lowercase {
+                return format!("did you mean {}?", quoted(candidate));
+            }
+        }
+
+        let listed: Vec<String> = known
+            .iter()
+            .take(LISTED_LOCATIONS)
+            .map(|name| quoted(name))
+            .collect();
+        let mut text = format!("their locations are {}", listed.join(", "));
+        if known.len() > listed.len() {
+            text += &format!(" and {} more", known.len() - listed.len());
+        }
+        text
     }
 }
 
-/// The other format of times, for messages.
-const OR_DATE: &str = "or a date such as 2026-01-31T12:00:00Z";
+/// The time of the file that `start` sets, if any.
+fn parse_start(spec: &TraceSpec) -> Result<Option<u64>, Problem> {
+    let Some(text) = &spec.start else {
+        return Ok(None);
+    };
 
-/// Nanoseconds since 1970.
-const YEAR_2000: u64 = 946_684_800_000_000_000;
-const YEAR_2200: u64 = 7_258_118_400_000_000_000;
-
-/// Parses a number in this unit, or a date with a time.
-fn read_time(unit: TimeUnit, text: &[u8]) -> Option<u64> {
-    unit.read(text).or_else(|| date_time(text))
+    match parse_time(spec.unit, text.trim().as_bytes()) {
+        Some(start) => Ok(Some(start)),
+        None => Err(Problem::new(format!(
+            "`start` is `{text}`; this is not a time in {} {OR_DATE}",
+            spec.unit.name()
+        ))),
+    }
 }
 
-/// Maximum number of locations in a message.
-const LISTED_LOCATIONS: usize = 8;
+/// Parses a number in this unit, or a date with a time, as nanoseconds.
+fn parse_time(unit: TimeUnit, text: &[u8]) -> Option<u64> {
+    unit.parse(text).or_else(|| date_time(text))
+}
 
 /// Formats a field for a message: truncated and escaped.
 pub(super) fn quoted(field: &[u8]) -> String {
-    let text: String = String::from_utf8_lossy(field).chars().take(40).collect();
-    format!("`{}`", text.escape_debug())
+    let text = String::from_utf8_lossy(field);
+    let beginning: String = text.chars().take(QUOTED_CHARACTERS).collect();
+    format!("`{}`", beginning.escape_debug())
 }
 
 /// The operation type for a word in the operation column. Accepts the names of edgelag, memcached's
@@ -276,13 +299,14 @@ pub fn operation_kind(word: &[u8]) -> Option<OpKind> {
         ),
         (OpKind::Delete, &["delete", "del", "remove"]),
     ];
-    let contains = |words: &[&str]| {
-        words
+
+    for (kind, names) in WORDS {
+        if names
             .iter()
-            .any(|known| word.eq_ignore_ascii_case(known.as_bytes()))
-    };
-    WORDS
-        .iter()
-        .find(|(_, words)| contains(words))
-        .map(|&(kind, _)| kind)
+            .any(|name| word.eq_ignore_ascii_case(name.as_bytes()))
+        {
+            return Some(kind);
+        }
+    }
+    None
 }

@@ -5,7 +5,7 @@ use std::io;
 use super::header::Columns;
 use super::lines::{Line, Lines, fields};
 use super::reader::{TraceReader, operation_kind, quoted};
-use super::spec::{TimeUnit, number};
+use super::time_unit::{TimeUnit, parse_digits};
 use crate::base::{Bytes, LocationIx, Problem, SourceFile, Span, Time};
 use crate::model::workload::OpKind;
 
@@ -70,7 +70,7 @@ impl TraceRows {
             lines.repeat();
         }
         Ok(TraceRows {
-            start: reader.start(),
+            start: reader.start,
             reader: reader.clone(),
             lines,
             columns,
@@ -179,9 +179,17 @@ fn row<'r>(
     is_known_trace: bool,
 ) -> Result<(u64, TraceRow<'r>), String> {
     let time = field(columns.time);
-    let time = reader
-        .time(time)
-        .ok_or_else(|| reader.invalid_time(time, is_known_trace))?;
+    let time = reader.time(time).ok_or_else(|| {
+        let resembles_a_time = time
+            .iter()
+            .all(|byte| byte.is_ascii_digit() || b" .:+-TZ".contains(byte));
+        let description = if is_known_trace || resembles_a_time {
+            quoted(time)
+        } else {
+            "this field".to_owned()
+        };
+        reader.invalid_time(time, &description).message
+    })?;
     let key = field(columns.key);
     if key.is_empty() {
         return Err("it has no key".to_owned());
@@ -197,12 +205,12 @@ fn row<'r>(
     };
     let location = match columns.location.map(&field) {
         None => None,
-        Some(name) => Some(reader.location(name)?),
+        Some(name) => Some(reader.location(name).map_err(|problem| problem.message)?),
     };
     let size = match columns.size.map(&field).filter(|size| !size.is_empty()) {
         None => None,
         Some(size) => {
-            let bytes = number(size).filter(|&bytes| bytes <= 1 << 50);
+            let bytes = parse_digits(size).filter(|&bytes| bytes <= 1 << 50);
             Some(Bytes::new(bytes.ok_or_else(|| {
                 format!("{} is not a size in bytes", quoted(size))
             })?))
@@ -236,7 +244,7 @@ fn seconds(ttl: &[u8]) -> Result<Option<Span>, String> {
     if ttl.is_empty() {
         return Ok(None);
     }
-    let nanos = TimeUnit::Seconds.read(ttl);
+    let nanos = TimeUnit::Seconds.parse(ttl);
     let nanos = nanos.ok_or_else(|| format!("{} is not a TTL in seconds", quoted(ttl)))?;
     // A positive TTL that rounds to 0 must remain positive.
     let seconds = std::str::from_utf8(ttl)

@@ -1,0 +1,139 @@
+//! Numeric times in traces. They are parsed as decimals, because a float cannot hold the
+//! nanoseconds since 1970.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+/// Unit of numeric times.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+pub enum TimeUnit {
+    /// Seconds.
+    #[default]
+    #[serde(rename = "s")]
+    Seconds,
+    /// Milliseconds.
+    #[serde(rename = "ms")]
+    Millis,
+    /// Microseconds.
+    #[serde(rename = "us")]
+    Micros,
+    /// Nanoseconds.
+    #[serde(rename = "ns")]
+    Nanos,
+}
+
+impl TimeUnit {
+    /// The length of the unit in nanoseconds.
+    pub(super) const fn nanos(self) -> u64 {
+        match self {
+            TimeUnit::Seconds => 1_000_000_000,
+            TimeUnit::Millis => 1_000_000,
+            TimeUnit::Micros => 1_000,
+            TimeUnit::Nanos => 1,
+        }
+    }
+
+    /// The name in scenarios.
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            TimeUnit::Seconds => "s",
+            TimeUnit::Millis => "ms",
+            TimeUnit::Micros => "us",
+            TimeUnit::Nanos => "ns",
+        }
+    }
+
+    /// Parses an unsigned number of this unit as whole nanoseconds. `None` for other text, and if
+    /// the result exceeds 64 bits.
+    #[inline]
+    pub(super) fn parse(self, text: &[u8]) -> Option<u64> {
+        self.parse_decimal(text)
+            .or_else(|| self.parse_scientific(text))
+    }
+
+    /// Parses a number such as `12.5` exactly. Digits below a nanosecond are truncated.
+    #[inline]
+    fn parse_decimal(self, text: &[u8]) -> Option<u64> {
+        let mut parts = text.splitn(2, |&byte| byte == b'.');
+        let whole = parts.next().unwrap_or_default();
+        let decimals = parts.next().unwrap_or_default();
+        if whole.is_empty() && decimals.is_empty() {
+            return None;
+        }
+
+        let mut nanos = parse_digits(whole)?.checked_mul(self.nanos())?;
+        let mut place_value = self.nanos();
+        for &byte in decimals {
+            place_value /= 10;
+            nanos = nanos.checked_add(digit(byte)? * place_value)?;
+        }
+        Some(nanos)
+    }
+
+    /// Parses a number such as `1.7e9`, with the precision of a float.
+    fn parse_scientific(self, text: &[u8]) -> Option<u64> {
+        // Without this test, signs, `inf` and `NaN` would pass as floats.
+        let has_exponent = text.contains(&b'e') || text.contains(&b'E');
+        if !has_exponent || !text.first()?.is_ascii_digit() {
+            return None;
+        }
+
+        let number: f64 = str::from_utf8(text).ok()?.parse().ok()?;
+        let nanos = (number * self.nanos() as f64).round();
+        (nanos < u64::MAX as f64).then_some(nanos as u64)
+    }
+}
+
+/// Parses an integer that consists only of digits; no digits give 0.
+pub(super) fn parse_digits(text: &[u8]) -> Option<u64> {
+    let mut number: u64 = 0;
+    for &byte in text {
+        number = number.checked_mul(10)?.checked_add(digit(byte)?)?;
+    }
+    Some(number)
+}
+
+fn digit(byte: u8) -> Option<u64> {
+    char::from(byte).to_digit(10).map(u64::from)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::TimeUnit::{Micros, Millis, Nanos, Seconds};
+
+    /// Computed by hand.
+    #[test]
+    fn times_are_read_to_the_nanosecond() {
+        for (unit, text, nanos) in [
+            (Seconds, "1700000000.123456789", 1_700_000_000_123_456_789),
+            (Seconds, "0.0000000019", 1),
+            (Millis, "12.5", 12_500_000),
+            (Micros, ".25", 250),
+            (Nanos, "7", 7),
+            (Seconds, "1.7e9", 1_700_000_000_000_000_000),
+            (Seconds, "12.5E-3", 12_500_000),
+            (Millis, "1e+3", 1_000_000_000),
+        ] {
+            assert_eq!(unit.parse(text.as_bytes()), Some(nanos), "{text}");
+        }
+    }
+
+    #[test]
+    fn invalid_text_and_numbers_out_of_range_are_not_times() {
+        for text in [
+            "",
+            ".",
+            "-1",
+            "1e",
+            "e3",
+            ".e3",
+            "1e3e3",
+            "1e99",
+            "1 2",
+            "99999999999999",
+            "NaN",
+        ] {
+            assert_eq!(Seconds.parse(text.as_bytes()), None, "{text}");
+        }
+    }
+}
