@@ -1,24 +1,9 @@
 //! Interprets the first line of a trace: finds the columns or explains why the file is not a trace.
 
-use super::lines::fields;
+use super::lines::FieldSplitter;
 use super::reader::{TraceReader, operation_kind};
 use super::spec::ColumnRef;
-
-/// The positions of the columns.
-#[derive(Clone, Debug)]
-pub(super) struct Columns {
-    pub(super) time: usize,
-    pub(super) key: usize,
-    pub(super) location: Option<usize>,
-    pub(super) operation: Option<usize>,
-    pub(super) size: Option<usize>,
-    pub(super) ttl: Option<usize>,
-    pub(super) expires: Option<usize>,
-    /// The names of unused columns; empty if the file has no recognisable header.
-    pub(super) unread: Vec<String>,
-    /// The total number of columns.
-    pub(super) count: usize,
-}
+use crate::base::Problem;
 
 /// The first bytes of files compressed by zstd, xz, bzip2 and zip.
 const COMPRESSED_MAGIC: [&[u8]; 4] = [b"\x28\xB5\x2F\xFD", b"\xFD7zXZ", b"BZh", b"PK\x03\x04"];
@@ -43,76 +28,63 @@ const COMMON_NAMES: [&str; 16] = [
     "ttl",
 ];
 
-/// The first line, split into fields.
-struct Header<'l> {
-    line: &'l [u8],
-    names: Vec<String>,
-    exists: bool,
+/// Longer fields are not taken for column names.
+const MAX_NAME_BYTES: usize = 40;
+
+/// Maximum number of column names in a message.
+const LISTED_COLUMNS: usize = 20;
+
+/// Where the columns of a trace are: indices of fields, from 0.
+#[derive(Clone, Debug)]
+pub(super) struct ColumnLayout {
+    pub(super) time: usize,
+    pub(super) key: usize,
+    pub(super) location: Option<usize>,
+    pub(super) operation: Option<usize>,
+    pub(super) size: Option<usize>,
+    pub(super) ttl: Option<usize>,
+    pub(super) expires: Option<usize>,
+    /// The number of fields that each row must have.
+    pub(super) count: usize,
+    /// The names of unused columns; empty if the file has no recognisable header.
+    pub(super) unread: Vec<String>,
 }
 
-impl TraceReader {
+impl ColumnLayout {
     /// Finds the columns by the first line of a file. Without a header, this line is a row.
     ///
     /// # Errors
-    /// A required column is missing; the message lists the existing ones.
-    pub(super) fn columns(&self, line: &[u8]) -> Result<Columns, String> {
-        let line = line.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(line);
-        check_kind(line)?;
-        let (mut unquoted, mut field_ranges) = (csv::ByteRecord::new(), Vec::new());
-        let text = fields(line, &mut unquoted, &mut field_ranges)
-            .map_err(|problem| format!("in its first line, {problem}"))?;
-        let name = |&(from, to): &(u32, u32)| {
-            String::from_utf8_lossy(&text[from as usize..to as usize]).into_owned()
+    /// The file is not CSV, or a column is missing or ambiguous.
+    pub(super) fn new(line: &[u8], reader: &TraceReader) -> Result<ColumnLayout, Problem> {
+        check_file_type(line)?;
+        let first_line = FirstLine {
+            text: line,
+            fields: split_fields(line)?,
+            is_header: reader.spec.header,
         };
-        let header = Header {
-            line,
-            names: field_ranges.iter().map(name).collect(),
-            exists: self.spec.header,
-        };
-        let specified = &self.spec.columns;
-        let (time, key) = (
-            header.find_required(&specified.time, "time")?,
-            header.find_required(&specified.key, "key")?,
-        );
-        let is_time = |at: usize| self.time(header.names[at].as_bytes()).is_some();
-        if header.exists && is_time(time) {
-            return Err(header.missing_header());
+        let selected = &reader.spec.columns;
+
+        let time = first_line.require(selected.time.as_ref(), "time")?;
+        let key = first_line.require(selected.key.as_ref(), "key")?;
+        if first_line.is_header && reader.time(first_line.fields[time].as_bytes()).is_some() {
+            return Err(first_line.missing_header());
         }
-        let location = header.find(&specified.location, "location")?;
-        let operation = match &specified.operation {
-            None => header
-                .find(&None, "operation")?
-                .or(header.find(&None, "op")?),
-            column => header.find(column, "operation")?,
-        };
-        let size = header.find(&specified.size, "size")?;
+
+        let location = first_line.find(selected.location.as_ref(), "location")?;
+        let mut operation = first_line.find(selected.operation.as_ref(), "operation")?;
+        if selected.operation.is_none() {
+            operation = operation.or(first_line.find(None, "op")?);
+        }
+        let size = first_line.find(selected.size.as_ref(), "size")?;
         // A TTL is only useful for a namespace with caches.
-        let ttl = if self.has_cache {
-            header.find(&specified.ttl, "ttl")?
+        let ttl = if reader.has_cache {
+            first_line.find(selected.ttl.as_ref(), "ttl")?
         } else {
             None
         };
-        let expires = header.find(&specified.expires, "expires")?;
-        let used = [
-            Some(time),
-            Some(key),
-            location,
-            operation,
-            size,
-            ttl,
-            expires,
-        ];
-        let unused = header
-            .names
-            .iter()
-            .enumerate()
-            .filter(|(at, _)| !used.contains(&Some(*at)));
-        let unread = unused
-            .filter(|_| header.exists && header.is_safe_to_quote())
-            .map(|(_, name)| name.clone())
-            .collect();
-        let count = header.names.len();
-        Ok(Columns {
+        let expires = first_line.find(selected.expires.as_ref(), "expires")?;
+
+        let mut layout = ColumnLayout {
             time,
             key,
             location,
@@ -120,152 +92,219 @@ impl TraceReader {
             size,
             ttl,
             expires,
-            unread,
-            count,
-        })
+            count: first_line.fields.len(),
+            unread: Vec::new(),
+        };
+        if first_line.is_header && first_line.is_safe_to_quote() {
+            for (index, name) in first_line.fields.into_iter().enumerate() {
+                if !layout.uses(index) {
+                    layout.unread.push(name);
+                }
+            }
+        }
+        Ok(layout)
+    }
+
+    fn uses(&self, index: usize) -> bool {
+        let optional = [
+            self.location,
+            self.operation,
+            self.size,
+            self.ttl,
+            self.expires,
+        ];
+        index == self.time || index == self.key || optional.contains(&Some(index))
     }
 }
 
-impl Header<'_> {
-    fn find_required(
-        &self,
-        specified: &Option<ColumnRef>,
-        default_name: &str,
-    ) -> Result<usize, String> {
-        self.find(specified, default_name)?
-            .ok_or_else(|| self.missing_column(default_name, default_name))
+/// The first line of a file.
+struct FirstLine<'a> {
+    text: &'a [u8],
+    fields: Vec<String>,
+    /// Whether the scenario says that the fields are column names.
+    is_header: bool,
+}
+
+impl FirstLine<'_> {
+    /// As [`FirstLine::find`], for a column that every trace needs.
+    fn require(&self, selected: Option<&ColumnRef>, setting: &str) -> Result<usize, Problem> {
+        self.find(selected, setting)?
+            .ok_or_else(|| self.missing_column(setting, setting))
     }
 
-    /// The column that the scenario specifies, or else the one with the default name; `None` if
-    /// neither exists.
-    fn find(
-        &self,
-        specified: &Option<ColumnRef>,
-        default_name: &str,
-    ) -> Result<Option<usize>, String> {
-        let column_name = match specified {
-            Some(ColumnRef::Number(number)) if *number <= self.names.len() => {
-                return Ok(Some(number - 1));
-            }
-            Some(ColumnRef::Number(number)) => {
-                let count = self.names.len();
-                return Err(format!(
-                    "it has no column {number}; its first line has {count} fields"
-                ));
-            }
-            Some(ColumnRef::Name(name)) => name,
-            None if !self.exists => return Ok(None),
-            None => default_name,
+    /// The column that the scenario selects by `columns.SETTING`, which must exist. If it selects
+    /// none, the column with the name of the setting, if there is one.
+    fn find(&self, selected: Option<&ColumnRef>, setting: &str) -> Result<Option<usize>, Problem> {
+        match selected {
+            Some(&ColumnRef::Number(number)) => self.find_by_number(number).map(Some),
+            Some(ColumnRef::Name(name)) => match self.find_by_name(name, setting)? {
+                Some(index) => Ok(Some(index)),
+                None => Err(self.missing_column(name, setting)),
+            },
+            None if self.is_header => self.find_by_name(setting, setting),
+            None => Ok(None),
+        }
+    }
+
+    fn find_by_number(&self, number: usize) -> Result<usize, Problem> {
+        let count = self.fields.len();
+        if number > count {
+            return Err(Problem::new(format!(
+                "it has no column {number}; its first line has {count} fields"
+            )));
+        }
+        Ok(number - 1)
+    }
+
+    fn find_by_name(&self, name: &str, setting: &str) -> Result<Option<usize>, Problem> {
+        if !self.is_header {
+            let problem = Problem::new(format!(
+                "it has no header, so column `{name}` cannot be found by name"
+            ));
+            return Err(problem.help(format!("use the column number: columns.{setting} = 1")));
+        }
+
+        let mut matching = (0..self.fields.len()).filter(|&index| self.fields[index] == name);
+        let Some(first) = matching.next() else {
+            return Ok(None);
         };
-        if !self.exists {
-            return Err(format!(
-                "it has no header, so column `{column_name}` cannot be found by name\n\
-                 help: use the column number: columns.{default_name} = 1"
+        let Some(second) = matching.next() else {
+            return Ok(Some(first));
+        };
+
+        // Two equal numbers are values in a row rather than names.
+        if is_number(name) {
+            return Err(self.missing_header());
+        }
+        let problem = Problem::new(format!("it has two columns named `{name}`"));
+        Err(problem.help(format!(
+            "use the column number: columns.{setting} = {} or {}",
+            first + 1,
+            second + 1
+        )))
+    }
+
+    /// The problem that the column `name` is missing, with help for the most probable reason.
+    fn missing_column(&self, name: &str, setting: &str) -> Problem {
+        if !self.is_header {
+            return Problem::new("it has no header")
+                .help(format!("use the column number: columns.{setting} = 1"));
+        }
+
+        let problem = Problem::new(format!("it has no column `{name}`"));
+        if let Some(separators) = self.wrong_separators() {
+            return problem.help(format!(
+                "separate columns by commas; the first line contains {separators}"
             ));
         }
-        let mut matching = (1..)
-            .zip(&self.names)
-            .filter(|(_, name)| *name == column_name)
-            .map(|(number, _)| number);
-        match (matching.next(), matching.next()) {
-            (Some(_), Some(_)) if column_name.parse::<f64>().is_ok() => Err(self.missing_header()),
-            (Some(first), Some(second)) => Err(format!(
-                "it has two columns named `{column_name}`\nhelp: use the column number: \
-                 columns.{default_name} = {first} or {second}"
-            )),
-            (Some(number), None) => Ok(Some(number - 1)),
-            (None, _) if specified.is_some() => Err(self.missing_column(column_name, default_name)),
-            (None, _) => Ok(None),
-        }
-    }
-
-    /// The message for a missing column.
-    fn missing_column(&self, name: &str, field: &str) -> String {
-        if !self.exists {
-            return format!("it has no header\nhelp: use the column number: columns.{field} = 1");
-        }
-        let separators = [(b';', "semicolons"), (b'\t', "tabs")];
-        let separator = separators
-            .into_iter()
-            .find(|(found, _)| self.line.contains(found));
-        if let ([_], Some((_, description))) = (&self.names[..], separator) {
-            return format!(
-                "it has no column `{name}`\nhelp: separate columns by commas; the first line contains {description}"
-            );
-        }
-        if self.names.iter().any(|name| name.parse::<f64>().is_ok()) {
+        if self.fields.iter().any(|field| is_number(field)) {
             return self.missing_header();
         }
         if !self.is_safe_to_quote() {
-            return format!(
-                "it has no column `{name}`\n\
-                 help: the first line of a trace must contain the column names, such as time,key,location"
+            return problem.help(
+                "the first line of a trace must contain the column names, \
+                 such as time,key,location",
             );
         }
-        let names = self.names[..self.names.len().min(20)].join("`, `");
-        format!(
-            "it has no column `{name}`\nhelp: its columns are `{names}`; select one: columns.{field} = \"…\""
-        )
+
+        let listed = &self.fields[..self.fields.len().min(LISTED_COLUMNS)];
+        problem.help(format!(
+            "its columns are `{}`; select one: columns.{setting} = \"…\"",
+            listed.join("`, `")
+        ))
     }
 
-    /// Whether the fields may appear in messages. A file that is not a trace may contain
-    /// confidential data.
-    fn is_safe_to_quote(&self) -> bool {
-        let is_name = |name: &String| {
-            name.len() <= 40
-                && name
-                    .chars()
-                    .all(|c| c.is_ascii_alphanumeric() || matches!(c, ' ' | '_' | '-' | '.'))
-        };
-        let is_common = |name: &String| {
-            COMMON_NAMES
-                .iter()
-                .any(|common| name.eq_ignore_ascii_case(common))
-        };
-        self.names.iter().all(is_name) && self.names.iter().any(is_common)
+    /// What seems to separate the columns, if commas do not.
+    fn wrong_separators(&self) -> Option<&'static str> {
+        if self.fields.len() != 1 {
+            None
+        } else if self.text.contains(&b';') {
+            Some("semicolons")
+        } else if self.text.contains(&b'\t') {
+            Some("tabs")
+        } else {
+            None
+        }
     }
 
-    /// The message for a first line that contains data.
-    fn missing_header(&self) -> String {
+    /// The problem that the line contains data instead of names.
+    fn missing_header(&self) -> Problem {
         // Columns of Twitter's cache traces: time, key, key size, value size, client, operation,
         // TTL.
         let is_twitter =
-            self.names.len() == 7 && operation_kind(self.names[5].as_bytes()).is_some();
+            self.fields.len() == 7 && operation_kind(self.fields[5].as_bytes()).is_some();
         let columns = if is_twitter {
             "time = 1, key = 2, size = 4, operation = 6, ttl = 7"
         } else {
             "time = 1, key = 2"
         };
-        format!(
-            "it has no header; its first line is a row\nhelp: set header = false and select columns by number: \
-             columns = {{ {columns} }}"
-        )
+
+        Problem::new("it has no header; its first line is a row").help(format!(
+            "set header = false and select columns by number: columns = {{ {columns} }}"
+        ))
+    }
+
+    /// Whether the fields may appear in messages. A file that is not a trace may contain
+    /// confidential data.
+    fn is_safe_to_quote(&self) -> bool {
+        self.fields.iter().all(|field| looks_like_name(field))
+            && self.fields.iter().any(|field| is_common_name(field))
     }
 }
 
-/// Detects common file types that are not traces.
-fn check_kind(line: &[u8]) -> Result<(), String> {
-    let contains = |text: &str| line.windows(text.len()).any(|part| part == text.as_bytes());
-    if COMPRESSED_MAGIC.iter().any(|magic| line.starts_with(magic)) {
-        return Err("it is compressed\nhelp: decompress it, or compress it with gzip".to_owned());
-    }
-    if line
+/// The fields of the first line, as trimmed text.
+fn split_fields(line: &[u8]) -> Result<Vec<String>, Problem> {
+    let mut splitter = FieldSplitter::new();
+    let record = splitter
+        .split(line)
+        .map_err(|problem| Problem::new(format!("in its first line, {}", problem.message)))?;
+
+    let fields = record
         .iter()
-        .any(|byte| byte.is_ascii_control() && *byte != b'\t')
-    {
-        return Err("it is not CSV; its first line is not text".to_owned());
+        .map(|field| String::from_utf8_lossy(field.trim_ascii()).into_owned());
+    Ok(fields.collect())
+}
+
+fn is_number(field: &str) -> bool {
+    field.parse::<f64>().is_ok()
+}
+
+fn looks_like_name(field: &str) -> bool {
+    field.len() <= MAX_NAME_BYTES
+        && field
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || matches!(c, ' ' | '_' | '-' | '.'))
+}
+
+fn is_common_name(field: &str) -> bool {
+    COMMON_NAMES
+        .iter()
+        .any(|name| field.eq_ignore_ascii_case(name))
+}
+
+/// Refuses common types of files that are not traces, by their first line.
+fn check_file_type(line: &[u8]) -> Result<(), Problem> {
+    if COMPRESSED_MAGIC.iter().any(|magic| line.starts_with(magic)) {
+        let problem = Problem::new("it is compressed");
+        return Err(problem.help("decompress it, or compress it with gzip"));
     }
-    if line.starts_with(b"{") || line.starts_with(b"[{") {
-        return Err("it is JSON or NDJSON, not CSV\nhelp: convert it to CSV, \
-                    for example: jq -r '[.time, .key] | @csv'"
-            .to_owned());
+
+    let is_binary = line
+        .iter()
+        .any(|&byte| byte.is_ascii_control() && byte != b'\t');
+    if is_binary {
+        return Err(Problem::new("it is not CSV; its first line is not text"));
     }
-    if contains("current ops/sec") || contains("[OVERALL]") {
-        return Err(
-            "it is a YCSB report, not CSV; it contains no individual operations\n\
-                    help: to simulate the same workload, replace `trace` by mix.ycsb = \"A\""
-                .to_owned(),
-        );
+
+    let text = String::from_utf8_lossy(line);
+    if text.starts_with('{') || text.starts_with("[{") {
+        let problem = Problem::new("it is JSON or NDJSON, not CSV");
+        return Err(problem.help("convert it to CSV, for example: jq -r '[.time, .key] | @csv'"));
+    }
+    if text.contains("current ops/sec") || text.contains("[OVERALL]") {
+        let message = "it is a YCSB report, not CSV; it contains no individual operations";
+        let help = "to simulate the same workload, replace `trace` by mix.ycsb = \"A\"";
+        return Err(Problem::new(message).help(help));
     }
     Ok(())
 }

@@ -1,238 +1,239 @@
-//! Reads a CSV file line by line, with only one block of it in memory.
+//! Reads a CSV file line by line, and splits the lines into fields.
+//!
+//! In CSV, a quoted field can span lines. In a trace it cannot: one stray quote would swallow all
+//! following rows, unnoticed and without a limit. So the CSV reader receives one line at a time.
 
-use std::io::{self, Read};
+use std::collections::VecDeque;
+use std::io::{self, BufRead, BufReader, ErrorKind, Read};
+
+use csv::{ByteRecord, Terminator};
 
 use super::text::TraceText;
+use crate::base::Problem;
 use crate::base::limits::TRACE_LINE_BYTES;
 
-/// Size of a block in bytes: a line with its line break and a byte order mark always fits.
-const BLOCK: usize = 4 * TRACE_LINE_BYTES;
+const BYTE_ORDER_MARK: &[u8] = b"\xEF\xBB\xBF";
 
-/// The lines of a file.
-pub(super) struct Lines {
-    text: TraceText,
-    /// The current part of the text. Only `block[next..end]` has not been returned yet.
-    block: Vec<u8>,
-    next: usize,
-    end: usize,
-    is_at_end_of_file: bool,
-    /// Where the current line begins and ends, without its line break.
-    line: (usize, usize),
+/// Bytes of text that are read at once.
+const BUFFER_BYTES: usize = 1 << 16;
+
+/// A cursor over the lines of a file that are not blank.
+pub(super) struct LineReader {
+    text: BufReader<TraceText>,
+    /// The current line, without a byte order mark, and without white space at its end.
+    line: Vec<u8>,
+    /// The number of the current line, from 1. Blank lines count.
     number: u64,
 }
 
-/// A line without its line break.
-pub(super) struct Line<'l> {
-    pub(super) number: u64,
-    pub(super) text: &'l [u8],
-}
-
-impl Lines {
-    /// # Errors
-    /// The beginning of the file cannot be read.
-    pub(super) fn of(file: Box<dyn Read + Send>) -> io::Result<Lines> {
-        let (text, block) = (TraceText::of(file)?, vec![0; BLOCK]);
-        Ok(Lines {
-            text,
-            block,
-            next: 0,
-            end: 0,
-            is_at_end_of_file: false,
-            line: (0, 0),
+impl LineReader {
+    /// Starts before the first line.
+    pub(super) fn new(file: Box<dyn Read + Send>) -> io::Result<LineReader> {
+        Ok(LineReader {
+            text: BufReader::with_capacity(BUFFER_BYTES, TraceText::of(file)?),
+            line: Vec::new(),
             number: 0,
         })
     }
 
-    /// Makes the next call return the current line again, without a byte order mark.
-    pub(super) fn repeat(&mut self) {
-        let (start, end) = self.line;
-        let has_mark = self.block[start..end].starts_with(b"\xEF\xBB\xBF");
-        self.next = start + if has_mark { 3 } else { 0 };
-        self.number -= 1;
+    pub(super) fn line(&self) -> &[u8] {
+        &self.line
+    }
+
+    pub(super) fn number(&self) -> u64 {
+        self.number
     }
 
     /// The SHA-256 of the file, after its last line has been read.
     pub(super) fn sha256(&self) -> [u8; 32] {
-        self.text.sha256()
+        self.text.get_ref().sha256()
     }
 
-    /// The current line.
-    pub(super) fn current(&self) -> Line<'_> {
-        Line {
-            number: self.number,
-            text: &self.block[self.line.0..self.line.1],
-        }
-    }
-
-    /// Goes to the next line and finds its fields, if it is simple: it lies in the current block,
-    /// is not empty, and contains neither quotes nor white space. Otherwise returns `false` and
-    /// changes nothing but `ranges`.
-    #[inline]
-    pub(super) fn next_simple(&mut self, ranges: &mut Vec<(u32, u32)>) -> bool {
-        ranges.clear();
-        let mut from = 0;
-        for (at, &byte) in self.block[self.next..self.end].iter().enumerate() {
-            match byte {
-                // Digits, letters, points, and characters beyond ASCII.
-                b'-'.. => {}
-                b',' => {
-                    ranges.push((from, at as u32));
-                    from = at as u32 + 1;
-                }
-                b'\n' if (1..=TRACE_LINE_BYTES).contains(&at) => {
-                    ranges.push((from, at as u32));
-                    self.line = (self.next, self.next + at);
-                    self.next += at + 1;
-                    self.number += 1;
-                    return true;
-                }
-                b'!' | b'#'..=b'+' => {}
-                _ => return false,
-            }
-        }
-        false
-    }
-
-    /// The next line that is not empty; `None` at the end.
+    /// Moves to the next line that is not blank. Returns `false` at the end of the file.
     ///
     /// # Errors
     /// The line cannot be read or exceeds the length limit. The rest of a long line is not read,
     /// because it may be endless.
-    pub(super) fn next(&mut self) -> io::Result<Option<Line<'_>>> {
+    pub(super) fn advance(&mut self) -> io::Result<bool> {
         loop {
+            self.line.clear();
             self.number += 1;
-            let Some(end) = self.end_of_line()? else {
-                return Ok(None);
-            };
-            let start = self.next;
-            self.next = (end + 1).min(self.end);
-            let text = self.block[start..end].trim_ascii_end();
-            if !text.is_empty() {
-                self.line = (start, start + text.len());
-                return Ok(Some(self.current()));
+
+            // One byte beyond the limit is the line break, or shows that the line is too long.
+            let mut limited = self.text.by_ref().take(TRACE_LINE_BYTES as u64 + 1);
+            if limited.read_until(b'\n', &mut self.line)? == 0 {
+                return Ok(false);
+            }
+            if self.line.len() > TRACE_LINE_BYTES && !self.line.ends_with(b"\n") {
+                let message = format!(
+                    "line {} exceeds the limit of {} KiB",
+                    self.number,
+                    TRACE_LINE_BYTES / 1024
+                );
+                return Err(io::Error::new(ErrorKind::InvalidData, message));
+            }
+
+            // Not only in the first line: a trace may consist of files that were joined.
+            if self.line.starts_with(BYTE_ORDER_MARK) {
+                self.line.drain(..BYTE_ORDER_MARK.len());
+            }
+            self.line.truncate(self.line.trim_ascii_end().len());
+            if !self.line.is_empty() {
+                return Ok(true);
             }
         }
-    }
-
-    /// Where the next line ends in the block; `None` at the end of the file.
-    fn end_of_line(&mut self) -> io::Result<Option<usize>> {
-        let mut searched = 0;
-        loop {
-            let rest = &self.block[self.next..self.end];
-            let line_break = memchr::memchr(b'\n', &rest[searched..]).map(|at| searched + at);
-            if line_break.unwrap_or(rest.len()) > TRACE_LINE_BYTES {
-                let limit = TRACE_LINE_BYTES >> 10;
-                let problem = format!("line {} exceeds the limit of {limit} KiB", self.number);
-                return Err(io::Error::new(io::ErrorKind::InvalidData, problem));
-            }
-            match line_break {
-                Some(length) => return Ok(Some(self.next + length)),
-                None if self.is_at_end_of_file => return Ok((!rest.is_empty()).then_some(self.end)),
-                None => searched = rest.len(),
-            }
-            self.read_block()?;
-        }
-    }
-
-    /// Moves the rest to the beginning of the block and reads more of the file behind it.
-    fn read_block(&mut self) -> io::Result<()> {
-        self.block.copy_within(self.next..self.end, 0);
-        (self.next, self.end) = (0, self.end - self.next);
-        let read = self.text.read(&mut self.block[self.end..])?;
-        self.end += read;
-        self.is_at_end_of_file = read == 0;
-        Ok(())
     }
 }
 
-/// Finds the fields of a line and trims white space.
-///
-/// # Errors
-/// A quoted field is not closed. Fields of a trace cannot contain line breaks.
-pub(super) fn fields<'l>(
-    line: &'l [u8],
-    unquoted: &'l mut csv::ByteRecord,
-    ranges: &mut Vec<(u32, u32)>,
-) -> Result<&'l [u8], String> {
-    ranges.clear();
-    if memchr::memchr(b'"', line).is_none() {
-        let mut from = 0;
-        for field in line.split(|&byte| byte == b',') {
-            let trimmed = field.trim_ascii_start();
-            let start = from + field.len() - trimmed.len();
-            ranges.push((
-                start as u32,
-                (start + trimmed.trim_ascii_end().len()) as u32,
-            ));
-            from += field.len() + 1;
+/// Splits lines into fields. It keeps its CSV reader, because building one takes as long as reading
+/// many lines.
+pub(super) struct FieldSplitter {
+    csv: csv::Reader<VecDeque<u8>>,
+    record: ByteRecord,
+}
+
+impl FieldSplitter {
+    pub(super) fn new() -> FieldSplitter {
+        FieldSplitter {
+            csv: new_csv_reader(),
+            record: ByteRecord::new(),
         }
-        return Ok(line);
     }
-    if let Some(open) = open_quote(line) {
-        return Err(format!(
-            "the quote at character {} is not closed on this line",
-            open + 1
-        ));
+
+    /// The fields of a line, without their quotes. The caller trims the fields that it needs:
+    /// the CSV reader would allocate a new record for that.
+    ///
+    /// # Errors
+    /// A quoted field is not closed.
+    pub(super) fn split(&mut self, line: &[u8]) -> Result<&ByteRecord, Problem> {
+        let input = self.csv.get_mut();
+        input.extend(line);
+        input.push_back(b'\n');
+        let has_record = self
+            .csv
+            .read_byte_record(&mut self.record)
+            .expect("a flexible reader of bytes in memory cannot fail");
+
+        // Only an open quote turns the line break into a part of the last field.
+        let last_field = self.record.iter().next_back().unwrap_or_default();
+        let unclosed_field = last_field.strip_suffix(b"\n");
+
+        // A reader that has asked for more than the line believes that its input has ended.
+        if !has_record || unclosed_field.is_some() {
+            self.csv = new_csv_reader();
+        }
+
+        match unclosed_field {
+            Some(field) => Err(unclosed_quote(line, field)),
+            None => Ok(&self.record),
+        }
     }
-    let mut reader = csv::ReaderBuilder::new()
+}
+
+fn new_csv_reader() -> csv::Reader<VecDeque<u8>> {
+    csv::ReaderBuilder::new()
         .has_headers(false)
-        .trim(csv::Trim::All)
-        .from_reader(line);
-    if reader.read_byte_record(unquoted).is_ok() {
-        let mut from = 0;
-        for field in unquoted.iter() {
-            ranges.push((from as u32, (from + field.len()) as u32));
-            from += field.len();
-        }
-    }
-    Ok(unquoted.as_slice())
+        // A wrong number of fields makes a bad row, with a message of our own.
+        .flexible(true)
+        .terminator(Terminator::Any(b'\n'))
+        .from_reader(VecDeque::new())
 }
 
-/// The position, in characters, of a quote that begins a field and is not closed.
-fn open_quote(line: &[u8]) -> Option<usize> {
-    enum State {
-        Beginning,
-        Plain,
-        Quotes(usize),
-        /// After a quote inside a quoted field: it closes the field or is the first of an escaped
-        /// pair.
-        Quote(usize),
-    }
-    let mut state = State::Beginning;
-    for (at, &byte) in line.iter().enumerate() {
-        state = match (state, byte) {
-            (State::Beginning, b'"') => State::Quotes(at),
-            (State::Quotes(from), b'"') => State::Quote(from),
-            (State::Quotes(from), _) | (State::Quote(from), b'"') => State::Quotes(from),
-            (_, b',') => State::Beginning,
-            _ => State::Plain,
-        };
-    }
-    match state {
-        State::Quotes(from) => Some(String::from_utf8_lossy(&line[..from]).chars().count()),
-        _ => None,
-    }
+/// The problem of a line that ends in a quoted field with this content.
+fn unclosed_quote(line: &[u8], content: &[u8]) -> Problem {
+    // In the line, each quote of the content is written twice.
+    let written_length: usize = content
+        .iter()
+        .map(|&byte| if byte == b'"' { 2 } else { 1 })
+        .sum();
+    let through_opening_quote = &line[..line.len() - written_length];
+    let position = String::from_utf8_lossy(through_opening_quote)
+        .chars()
+        .count();
+
+    Problem::new(format!(
+        "the quote at character {position} is not closed on this line"
+    ))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// By hand: only a quote that begins a field opens one.
+    /// The lines of a text, each after its number.
+    fn numbered_lines(text: String) -> io::Result<Vec<String>> {
+        let mut reader = LineReader::new(Box::new(io::Cursor::new(text)))?;
+        let mut lines = Vec::new();
+        while reader.advance()? {
+            let line = String::from_utf8_lossy(reader.line());
+            lines.push(format!("{}:{line}", reader.number()));
+        }
+        Ok(lines)
+    }
+
+    #[test]
+    fn blank_lines_are_skipped_but_counted() {
+        let lines = numbered_lines("\na\r\n \t\r\n\n b \nc".to_owned()).unwrap();
+        assert_eq!(lines, ["2:a", "5: b", "6:c"]);
+    }
+
+    #[test]
+    fn byte_order_marks_are_removed() {
+        let lines = numbered_lines("\u{feff}a\n\u{feff}b\n".to_owned()).unwrap();
+        assert_eq!(lines, ["1:a", "2:b"]);
+    }
+
+    #[test]
+    fn the_limit_of_a_line_excludes_its_line_break() {
+        let longest = "x".repeat(TRACE_LINE_BYTES);
+        for end in ["", "\n"] {
+            let lines = numbered_lines(format!("a\n{longest}{end}")).unwrap();
+            assert_eq!(lines.len(), 2);
+
+            let error = numbered_lines(format!("a\n{longest}x{end}")).unwrap_err();
+            assert_eq!(error.to_string(), "line 2 exceeds the limit of 64 KiB");
+        }
+    }
+
+    /// By hand: only a quote that begins a field opens one. An open one does not affect the next
+    /// line.
     #[test]
     fn quotes_end_with_their_line() {
-        for (line, open) in [
-            ("1,\"a\",b", None),
-            ("1,\"a, \"\"b\"\"\",c", None),
-            ("1,5\" pipe,c", None),
-            ("1,5\"\" pipe,c", None),
-            ("1,\"5\" \"pipe,c", None),
-            ("1,\"\",c", None),
-            ("é,\"a,b", Some(2)),
-            ("1,a,\"", Some(4)),
-            ("1,\"a\"\",b", Some(2)),
+        let mut splitter = FieldSplitter::new();
+
+        for (line, fields) in [
+            (r#"1,"a",b"#, ["1", "a", "b"]),
+            (r#"1,"a, ""b""",c"#, ["1", r#"a, "b""#, "c"]),
+            (r#"1,5" pipe,c"#, ["1", r#"5" pipe"#, "c"]),
+            (r#"1,5"" pipe,c"#, ["1", r#"5"" pipe"#, "c"]),
+            (r#"1,"5" "pipe,c"#, ["1", r#"5 "pipe"#, "c"]),
+            (r#"1,"",c"#, ["1", "", "c"]),
+            ("1,a\rb,", ["1", "a\rb", ""]),
         ] {
-            assert_eq!(open_quote(line.as_bytes()), open, "{line}");
+            assert_eq!(splitter.split(line.as_bytes()).unwrap(), &fields[..]);
         }
+
+        for (line, position) in [(r#"é,"a,b"#, 3), (r#"1,a,""#, 5), (r#"1,"a"",b"#, 3)] {
+            let problem = splitter.split(line.as_bytes()).unwrap_err();
+            assert_eq!(
+                problem.message,
+                format!("the quote at character {position} is not closed on this line")
+            );
+            assert_eq!(splitter.split(b"2,b").unwrap(), &["2", "b"][..]);
+        }
+    }
+
+    /// The line is longer than the buffer of the CSV reader.
+    #[test]
+    fn long_lines_are_split_as_a_whole() {
+        let mut splitter = FieldSplitter::new();
+        let key = "x".repeat(60_000);
+
+        let closed = format!("1,\"{key}\"");
+        assert_eq!(splitter.split(closed.as_bytes()).unwrap(), &["1", &key][..]);
+
+        let unclosed = format!("1,\"{key}");
+        assert!(splitter.split(unclosed.as_bytes()).is_err());
+        assert_eq!(splitter.split(b"2,b").unwrap(), &["2", "b"][..]);
     }
 }

@@ -1,40 +1,29 @@
-//! Iterates over the rows of a trace.
+//! Reads the rows of a trace file, one after another.
 
 use std::io;
 
-use super::header::Columns;
-use super::lines::{Line, Lines, fields};
+use csv::ByteRecord;
+
+use super::header::ColumnLayout;
+use super::lines::{FieldSplitter, LineReader};
 use super::reader::{TraceReader, operation_kind, quoted};
 use super::time_unit::{TimeUnit, parse_digits};
 use crate::base::{Bytes, LocationIx, Problem, SourceFile, Span, Time};
 use crate::model::workload::OpKind;
-
-/// The rows of a trace file.
-pub struct TraceRows {
-    reader: TraceReader,
-    lines: Lines,
-    columns: Columns,
-    /// The start time of the trial within the file.
-    start: Option<u64>,
-    /// The time in the file of the last valid row.
-    last: Option<u64>,
-    first_unsorted: Option<u64>,
-    unquoted: csv::ByteRecord,
-    field_ranges: Vec<(u32, u32)>,
-}
+use crate::model::workload::keys::MAX_VALUE_SIZE;
 
 /// One operation of a trace.
 #[derive(Clone, Copy, Debug)]
-pub struct TraceRow<'r> {
-    /// Start time; `None` if it is before the start of the trial.
+pub struct TraceRow<'a> {
+    /// When the operation begins; `None` if that is before the start of the trial.
     pub at: Option<Time>,
-    /// Location, if the trace contains it.
+    /// The location of the client, if the trace contains it.
     pub location: Option<LocationIx>,
-    /// Operation type.
+    /// What the client does with the key; a read if the trace does not say.
     pub kind: OpKind,
-    /// Name of the key.
-    pub key: &'r [u8],
-    /// Value size, if the trace contains it.
+    /// The name of the key. It need not be UTF-8.
+    pub key: &'a [u8],
+    /// The size of the value, if the trace contains it.
     pub size: Option<Bytes>,
     /// Time to live in caches, if the trace contains it.
     pub ttl: Option<Span>,
@@ -42,214 +31,254 @@ pub struct TraceRow<'r> {
     pub expires: Option<Span>,
 }
 
-/// An invalid row.
+/// A row that cannot be replayed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BadRow {
     /// Line number in the file, from 1.
     pub line: u64,
-    /// The problem.
+    /// What is wrong, in one line. Rows with the same mistake have the same text.
     pub problem: String,
+}
+
+/// An open trace file.
+pub struct TraceRows {
+    lines: LineReader,
+    splitter: FieldSplitter,
+    parser: RowParser,
+    /// Whether the current line still has to be returned: a first line that is no header.
+    is_line_pending: bool,
 }
 
 impl TraceRows {
     /// Opens a trace and finds its columns.
     ///
     /// # Errors
-    /// The file cannot be read or a column is missing. The error is a message for the user.
+    /// The file cannot be read, is not CSV, or lacks a column. The message calls the file "it".
     pub fn open(file: &SourceFile, reader: &TraceReader) -> Result<TraceRows, Problem> {
-        let reason = |error: io::Error| Problem::new(error.to_string());
-        let mut lines = file.open().and_then(Lines::of).map_err(reason)?;
-        let first = lines.next().map_err(reason)?;
-        let first = first.map(|line| line.text).ok_or_else(|| {
-            Problem::new("it is empty; the first line must contain the column names")
-        })?;
-        let columns = reader
-            .columns(first)
-            .map_err(|text| Problem::from_displayed(&text))?;
-        if !reader.spec.header {
-            lines.repeat();
+        let unreadable = |error: io::Error| Problem::new(error.to_string());
+        let mut lines = file.open().and_then(LineReader::new).map_err(unreadable)?;
+        if !lines.advance().map_err(unreadable)? {
+            return Err(Problem::new(
+                "it is empty; the first line must contain the column names",
+            ));
         }
-        Ok(TraceRows {
-            start: reader.start,
+
+        let parser = RowParser {
+            columns: ColumnLayout::new(lines.line(), reader)?,
             reader: reader.clone(),
-            lines,
-            columns,
-            last: None,
+            start: reader.start,
+            previous_time: None,
             first_unsorted: None,
-            unquoted: csv::ByteRecord::new(),
-            field_ranges: Vec::new(),
+        };
+        Ok(TraceRows {
+            lines,
+            splitter: FieldSplitter::new(),
+            parser,
+            is_line_pending: !reader.spec.header,
         })
     }
 
-    /// Whether the trace contains locations.
+    /// The next row, valid or not; `None` at the end. Reading can continue after a bad row.
+    ///
+    /// # Errors
+    /// The rest of the file cannot be read.
+    pub fn read(&mut self) -> io::Result<Option<Result<TraceRow<'_>, BadRow>>> {
+        if self.is_line_pending {
+            self.is_line_pending = false;
+        } else if !self.lines.advance()? {
+            return Ok(None);
+        }
+
+        let line = self.lines.number();
+        let row = self
+            .splitter
+            .split(self.lines.line())
+            .and_then(|record| self.parser.parse(record, line));
+        Ok(Some(row.map_err(|problem| BadRow {
+            line,
+            problem: problem.message,
+        })))
+    }
+
+    /// Whether the trace has a column of locations.
     pub fn has_locations(&self) -> bool {
-        self.columns.location.is_some()
+        self.parser.columns.location.is_some()
     }
 
     /// The names of the unused columns.
     pub fn unread(&self) -> &[String] {
-        &self.columns.unread
+        &self.parser.columns.unread
     }
 
-    /// The time of the file at which trials start, after the first row has been read.
+    /// The time of the file at which trials start, in nanoseconds. Unless the scenario sets it, it
+    /// is known after the first valid row.
     pub fn start(&self) -> Option<u64> {
-        self.start
+        self.parser.start
+    }
+
+    /// The number of the first line whose time is earlier than that of a row before it, if any.
+    pub fn first_unsorted(&self) -> Option<u64> {
+        self.parser.first_unsorted
     }
 
     /// The SHA-256 of the file, after its last row has been read.
     pub fn sha256(&self) -> [u8; 32] {
         self.lines.sha256()
     }
-
-    /// The number of the first line whose time is earlier than that of a row before it, if any.
-    pub fn first_unsorted(&self) -> Option<u64> {
-        self.first_unsorted
-    }
-
-    /// The next row, valid or invalid; `None` at the end.
-    ///
-    /// # Errors
-    /// The rest of the file cannot be read.
-    pub fn read(&mut self) -> io::Result<Option<Result<TraceRow<'_>, BadRow>>> {
-        let is_simple = self.lines.next_simple(&mut self.field_ranges);
-        if !is_simple && self.lines.next()?.is_none() {
-            return Ok(None);
-        }
-        let Line { number, text } = self.lines.current();
-        let invalid = |problem: String| BadRow {
-            line: number,
-            problem,
-        };
-        let text = if is_simple {
-            text
-        } else {
-            match fields(text, &mut self.unquoted, &mut self.field_ranges) {
-                Ok(text) => text,
-                Err(problem) => return Ok(Some(Err(invalid(problem)))),
-            }
-        };
-        let columns = &self.columns;
-        if self.field_ranges.len() != columns.count {
-            let s = if self.field_ranges.len() == 1 {
-                ""
-            } else {
-                "s"
-            };
-            let problem = format!(
-                "it has {} field{s}, but the first line has {}",
-                self.field_ranges.len(),
-                columns.count
-            );
-            return Ok(Some(Err(invalid(problem))));
-        }
-        let field_ranges = &self.field_ranges;
-        let field = |at: usize| &text[field_ranges[at].0 as usize..field_ranges[at].1 as usize];
-        let is_known_trace = self.last.is_some();
-        Ok(Some(
-            match row(
-                &self.reader,
-                columns,
-                field,
-                &mut self.start,
-                is_known_trace,
-            ) {
-                Err(problem) => Err(invalid(problem)),
-                Ok((time, _)) if self.last.is_some_and(|last| time < last) => {
-                    self.first_unsorted.get_or_insert(number);
-                    let time = quoted(field(columns.time));
-                    Err(invalid(format!(
-                        "the time {time} is earlier than in the previous row"
-                    )))
-                }
-                Ok((time, row)) => {
-                    self.last = Some(time);
-                    Ok(row)
-                }
-            },
-        ))
-    }
 }
 
-/// Parses a row. Returns it with its time in the file. `is_known_trace`: earlier rows were valid.
-fn row<'r>(
-    reader: &TraceReader,
-    columns: &Columns,
-    field: impl Fn(usize) -> &'r [u8],
-    start: &mut Option<u64>,
-    is_known_trace: bool,
-) -> Result<(u64, TraceRow<'r>), String> {
-    let time = field(columns.time);
-    let time = reader.time(time).ok_or_else(|| {
-        let resembles_a_time = time
+/// Turns records into rows, and checks that their times do not decrease.
+struct RowParser {
+    reader: TraceReader,
+    columns: ColumnLayout,
+    /// The time of the file at which trials start.
+    start: Option<u64>,
+    /// The time in the file of the last valid row.
+    previous_time: Option<u64>,
+    first_unsorted: Option<u64>,
+}
+
+impl RowParser {
+    /// Parses the record on this line of the file.
+    fn parse<'a>(&mut self, record: &'a ByteRecord, line: u64) -> Result<TraceRow<'a>, Problem> {
+        self.check_field_count(record)?;
+        let time_field = record[self.columns.time].trim_ascii();
+        let time = self.parse_time(time_field)?;
+        let mut row = self.parse_operation(record)?;
+
+        if self.previous_time.is_some_and(|previous| time < previous) {
+            self.first_unsorted.get_or_insert(line);
+            return Err(Problem::new(format!(
+                "the time {} is earlier than in the previous row",
+                quoted(time_field)
+            )));
+        }
+        self.previous_time = Some(time);
+
+        let start = *self.start.get_or_insert(time);
+        if let Some(since_start) = time.checked_sub(start) {
+            row.at = Some(self.reader.scaled(since_start));
+        }
+        Ok(row)
+    }
+
+    fn check_field_count(&self, record: &ByteRecord) -> Result<(), Problem> {
+        let count = record.len();
+        let expected = self.columns.count;
+        if count == expected {
+            return Ok(());
+        }
+
+        let fields = if count == 1 { "field" } else { "fields" };
+        Err(Problem::new(format!(
+            "it has {count} {fields}, but the first line has {expected}"
+        )))
+    }
+
+    fn parse_time(&self, field: &[u8]) -> Result<u64, Problem> {
+        if let Some(time) = self.reader.time(field) {
+            return Ok(time);
+        }
+
+        // A scenario can name any file of the user. So quote the field only if a valid row has
+        // shown that this file is a trace, or if the field cannot hold a secret.
+        let is_known_trace = self.previous_time.is_some();
+        let resembles_a_time = field
             .iter()
             .all(|byte| byte.is_ascii_digit() || b" .:+-TZ".contains(byte));
         let description = if is_known_trace || resembles_a_time {
-            quoted(time)
+            quoted(field)
         } else {
             "this field".to_owned()
         };
-        reader.invalid_time(time, &description).message
-    })?;
-    let key = field(columns.key);
-    if key.is_empty() {
-        return Err("it has no key".to_owned());
+        Err(self.reader.invalid_time(field, &description))
     }
-    let kind = match columns.operation.map(&field) {
-        None => OpKind::Read,
-        Some(word) => operation_kind(word).ok_or_else(|| {
-            format!(
-                "{} is not an operation; use read, write, update or delete, or names such as get, set, incr or del",
-                quoted(word)
-            )
-        })?,
-    };
-    let location = match columns.location.map(&field) {
-        None => None,
-        Some(name) => Some(reader.location(name).map_err(|problem| problem.message)?),
-    };
-    let size = match columns.size.map(&field).filter(|size| !size.is_empty()) {
-        None => None,
-        Some(size) => {
-            let bytes = parse_digits(size).filter(|&bytes| bytes <= 1 << 50);
-            Some(Bytes::new(bytes.ok_or_else(|| {
-                format!("{} is not a size in bytes", quoted(size))
-            })?))
+
+    /// Parses all fields but the time.
+    fn parse_operation<'a>(&self, record: &'a ByteRecord) -> Result<TraceRow<'a>, Problem> {
+        let columns = &self.columns;
+
+        let key = record[columns.key].trim_ascii();
+        if key.is_empty() {
+            return Err(Problem::new("it has no key"));
         }
-    };
-    let ttl = columns
-        .ttl
-        .map_or(Ok(None), |column| seconds(field(column)))?;
-    let expires = columns
-        .expires
-        .map_or(Ok(None), |column| seconds(field(column)))?;
-    let expires = expires.filter(|_| matches!(kind, OpKind::Write | OpKind::Update));
-    let start = *start.get_or_insert(time);
-    let at = time.checked_sub(start).map(|nanos| reader.scaled(nanos));
-    Ok((
-        time,
-        TraceRow {
-            at,
+        let kind = match columns.operation {
+            Some(column) => parse_kind(record[column].trim_ascii())?,
+            None => OpKind::Read,
+        };
+        let location = match columns.location {
+            Some(column) => Some(self.reader.location(record[column].trim_ascii())?),
+            None => None,
+        };
+
+        let size = parse_size(optional_field(record, columns.size))?;
+        let ttl = parse_ttl(optional_field(record, columns.ttl))?;
+        let expires = parse_ttl(optional_field(record, columns.expires))?;
+        let writes_a_value = matches!(kind, OpKind::Write | OpKind::Update);
+
+        Ok(TraceRow {
+            at: None,
             location,
             kind,
             key,
             size,
             ttl,
-            expires,
-        },
-    ))
+            expires: if writes_a_value { expires } else { None },
+        })
+    }
 }
 
-/// Parses a time to live; `None` if the field is empty or 0.
-fn seconds(ttl: &[u8]) -> Result<Option<Span>, String> {
-    if ttl.is_empty() {
+/// A trimmed field; empty if the trace does not have the column.
+fn optional_field(record: &ByteRecord, column: Option<usize>) -> &[u8] {
+    match column {
+        Some(column) => record[column].trim_ascii(),
+        None => &[],
+    }
+}
+
+fn parse_kind(field: &[u8]) -> Result<OpKind, Problem> {
+    operation_kind(field).ok_or_else(|| {
+        Problem::new(format!(
+            "{} is not an operation; use read, write, update or delete, \
+             or names such as get, set, incr or del",
+            quoted(field)
+        ))
+    })
+}
+
+/// Parses a size in bytes; `None` if the field is empty.
+fn parse_size(field: &[u8]) -> Result<Option<Bytes>, Problem> {
+    if field.is_empty() {
         return Ok(None);
     }
-    let nanos = TimeUnit::Seconds.parse(ttl);
-    let nanos = nanos.ok_or_else(|| format!("{} is not a TTL in seconds", quoted(ttl)))?;
-    // A positive TTL that rounds to 0 must remain positive.
-    let seconds = std::str::from_utf8(ttl)
-        .ok()
-        .and_then(|ttl| ttl.trim().parse::<f64>().ok());
-    let is_positive = seconds.is_some_and(|seconds| seconds > 0.0);
-    Ok(is_positive.then(|| Span::from_nanos(nanos.max(1))))
+
+    match parse_digits(field) {
+        Some(bytes) if bytes <= MAX_VALUE_SIZE.as_u64() => Ok(Some(Bytes::new(bytes))),
+        _ => Err(Problem::new(format!(
+            "{} is not a size in bytes",
+            quoted(field)
+        ))),
+    }
+}
+
+/// Parses a time to live in seconds; `None` if the field is empty or 0.
+fn parse_ttl(field: &[u8]) -> Result<Option<Span>, Problem> {
+    if field.is_empty() {
+        return Ok(None);
+    }
+    let Some(nanos) = TimeUnit::Seconds.parse(field) else {
+        return Err(Problem::new(format!(
+            "{} is not a TTL in seconds",
+            quoted(field)
+        )));
+    };
+    if nanos > 0 {
+        return Ok(Some(Span::from_nanos(nanos)));
+    }
+
+    // A positive TTL that rounds to 0 must remain positive: 0 would select the default.
+    match String::from_utf8_lossy(field).parse::<f64>() {
+        Ok(seconds) if seconds > 0.0 => Ok(Some(Span::from_nanos(1))),
+        _ => Ok(None),
+    }
 }
