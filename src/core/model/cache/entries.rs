@@ -2,7 +2,7 @@
 //! (Knuth, TAOCP 3, section 6.4, algorithm L). A slot takes half a cache line of the processor, so
 //! that most lookups access one line.
 
-use super::snapshot::{CacheEntry, Snapshot};
+use super::snapshot::{Snapshot, TierEntry};
 use crate::base::{KeyId, Time, Version};
 
 const SLOTS_PER_LINE: usize = 2;
@@ -35,7 +35,7 @@ impl SlotLine {
     };
 }
 
-/// A key and its [`CacheEntry`] in 32 bytes. There is no room for the tags of `Option`s, so two
+/// A key and its [`TierEntry`] in 32 bytes. There is no room for the tags of `Option`s, so two
 /// impossible values mark what is missing.
 #[derive(Clone, Copy, Debug)]
 struct EntrySlot {
@@ -59,8 +59,8 @@ const MAX_ORDINAL: u64 = (NO_ENTRY >> 1) - 1;
 impl EntrySlot {
     const EMPTY: EntrySlot = EntrySlot::reserved(NO_KEY);
 
-    fn new(key: KeyId, entry: CacheEntry) -> EntrySlot {
-        let CacheEntry { snapshot, expires } = entry;
+    fn new(key: KeyId, entry: TierEntry) -> EntrySlot {
+        let TierEntry { snapshot, expires } = entry;
         let relayed_at = snapshot.relayed_at.ordinal().min(MAX_ORDINAL);
 
         EntrySlot {
@@ -92,13 +92,13 @@ impl EntrySlot {
     }
 
     /// Unpacks the entry, which must exist.
-    fn entry(&self) -> CacheEntry {
+    fn entry(&self) -> TierEntry {
         let snapshot = Snapshot {
             relayed_at: Time::from_ordinal(self.relay >> 1),
             past_ttl: self.relay & 1 == 1,
             ..Snapshot::of_replica(self.version, self.read_at)
         };
-        CacheEntry {
+        TierEntry {
             snapshot,
             expires: self.expires,
         }
@@ -108,7 +108,7 @@ impl EntrySlot {
 impl EntryTable {
     #[expect(clippy::inline_always, reason = "every read of a cache runs this")]
     #[inline(always)]
-    pub(super) fn get(&self, key: KeyId) -> Option<CacheEntry> {
+    pub(super) fn get(&self, key: KeyId) -> Option<TierEntry> {
         if self.lines.is_empty() {
             return None;
         }
@@ -122,7 +122,7 @@ impl EntryTable {
     }
 
     #[inline]
-    pub(super) fn insert(&mut self, key: KeyId, entry: CacheEntry) {
+    pub(super) fn insert(&mut self, key: KeyId, entry: TierEntry) {
         // The load factor is at most 5/8, so the search for a missing key reads about one
         // additional line.
         let is_full = self.used_slots * 8 >= self.slot_count() * 5;
@@ -295,8 +295,8 @@ mod tests {
     use super::*;
     use crate::base::RngStream;
 
-    fn entry_with_version(number: u32) -> CacheEntry {
-        CacheEntry {
+    fn entry_with_version(number: u32) -> TierEntry {
+        TierEntry {
             snapshot: Snapshot::of_replica(Version::new(number, false), Time::ZERO),
             expires: Time::ZERO,
         }

@@ -28,7 +28,7 @@ pub struct LocalSpec {
 
 /// What a local cache holds for a key.
 #[derive(Clone, Copy, Debug)]
-pub struct LocalEntry<V> {
+pub struct LocalCacheEntry<V> {
     /// What the cache answers with.
     pub value: V,
     /// The first instant at which it no longer answers.
@@ -38,7 +38,7 @@ pub struct LocalEntry<V> {
 /// The local cache of one process. `V` is what it stores for a key.
 #[derive(Debug)]
 pub struct LocalCache<V> {
-    entries: FxHashMap<KeyId, LocalEntry<V>>,
+    entries: FxHashMap<KeyId, LocalCacheEntry<V>>,
     /// Selects the entry to evict; `None` if the number of entries is unlimited.
     lru: Option<BoundedCache>,
 }
@@ -61,7 +61,7 @@ impl<V: Copy> LocalCache<V> {
     }
 
     /// The entry of a key, if it has not expired. This does not count as a use.
-    pub fn entry(&self, key: KeyId, now: Time) -> Option<LocalEntry<V>> {
+    pub fn entry(&self, key: KeyId, now: Time) -> Option<LocalCacheEntry<V>> {
         let entry = *self.entries.get(&key)?;
         (now < entry.expires).then_some(entry)
     }
@@ -75,7 +75,7 @@ impl<V: Copy> LocalCache<V> {
 
     /// Stores a value in place of the previous one. Returns the key that this evicts, if any.
     pub fn store(&mut self, key: KeyId, value: V, expires: Time) -> Option<KeyId> {
-        self.entries.insert(key, LocalEntry { value, expires });
+        self.entries.insert(key, LocalCacheEntry { value, expires });
         let lru = self.lru.as_mut()?;
 
         // The limit counts entries and all are admitted, so neither a size nor random bits matter,

@@ -13,7 +13,7 @@ mod ttl_cache;
 
 pub use capacity::{AdmissionSpec, BoundedCache, Capacity, Limit};
 pub use eviction::{EvictionSpec, Object};
-pub use local::{LocalCache, LocalEntry, LocalSpec};
-pub use snapshot::{CacheEntry, Lookup, Snapshot};
+pub use local::{LocalCache, LocalCacheEntry, LocalSpec};
+pub use snapshot::{Lookup, Snapshot, TierEntry};
 pub use spec::{PurgeBy, PurgeSpec, TierSpec, Ttl, TtlFrom};
 pub use ttl_cache::Cache;

@@ -83,7 +83,7 @@ impl Lookup {
 
 /// What an edge cache or an upper cache holds for a key.
 #[derive(Clone, Copy, Debug)]
-pub struct CacheEntry {
+pub struct TierEntry {
     /// The result of the fetch or the write that filled the entry.
     pub snapshot: Snapshot,
     /// The first instant at which the entry is no longer fresh. It may still be served afterwards,

@@ -4,7 +4,7 @@
 use rustc_hash::FxHashMap;
 
 use super::entries::EntryTable;
-use super::snapshot::{CacheEntry, Lookup, Snapshot};
+use super::snapshot::{Lookup, Snapshot, TierEntry};
 use super::spec::{PurgeSpec, TierSpec};
 use crate::base::{KeyId, RngStream, Span, Time};
 
@@ -59,7 +59,7 @@ impl<F: Copy + PartialEq> Cache<F> {
 
     /// The entry of a key, fresh or expired.
     #[inline]
-    pub fn entry(&self, key: KeyId) -> Option<CacheEntry> {
+    pub fn entry(&self, key: KeyId) -> Option<TierEntry> {
         self.entries.get(key)
     }
 
@@ -121,7 +121,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         if let Some(expires) = rules.expiry(snapshot, now, ttl)
             && now < expires + rules.longest_stale()
         {
-            self.entries.insert(key, CacheEntry { snapshot, expires });
+            self.entries.insert(key, TierEntry { snapshot, expires });
         } else {
             self.entries.remove(key);
         }
@@ -130,7 +130,7 @@ impl<F: Copy + PartialEq> Cache<F> {
     /// Sets the expiry of an entry, if it exists.
     pub fn expire(&mut self, key: KeyId, expires: Time) {
         if let Some(entry) = self.entries.get(key) {
-            self.entries.insert(key, CacheEntry { expires, ..entry });
+            self.entries.insert(key, TierEntry { expires, ..entry });
         }
     }
 

@@ -7,7 +7,7 @@ use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::day::{DailyArrivals, DailyVariation, NextArrival};
+use super::day::{ArrivalSearch, DailyArrivals, DailyVariation};
 use super::pulses::{PulsedArrivals, Pulses};
 use crate::base::{Rate, Rng, RngStream, Span, Time};
 use crate::dist::standard_exponential;
@@ -190,12 +190,12 @@ impl ArrivalGenerator {
             }
             Spacing::Periodic(period) => self.next + *period,
             Spacing::Daily(daily) => match daily.next_after(self.next, &mut self.rng) {
-                NextArrival::At(time) => time,
-                NextArrival::After(time) => {
+                ArrivalSearch::At(time) => time,
+                ArrivalSearch::After(time) => {
                     self.next_is_arrival = false;
                     time
                 }
-                NextArrival::Never => Time::NEVER,
+                ArrivalSearch::Never => Time::NEVER,
             },
             Spacing::Pulsed(pulsed) => pulsed.next(&mut self.rng),
             Spacing::NoArrivals => Time::NEVER,

@@ -220,7 +220,7 @@ pub(super) struct DailyArrivals {
 
 /// How far the search for the next arrival has come.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum NextArrival {
+pub(super) enum ArrivalSearch {
     /// An operation begins at this time.
     At(Time),
     /// No operation begins until this time. The search must continue from there.
@@ -231,23 +231,23 @@ pub(super) enum NextArrival {
 
 impl DailyArrivals {
     /// Searches for the first arrival after `now`, among at most [`MAX_CANDIDATES`] candidates.
-    pub(super) fn next_after(&self, now: Time, rng: &mut Rng) -> NextArrival {
+    pub(super) fn next_after(&self, now: Time, rng: &mut Rng) -> ArrivalSearch {
         let max_factor = self.day.max_factor();
         let mean_gap_nanos = 1e9 / (self.rate * max_factor);
 
         let mut candidate = now;
         for _ in 0..MAX_CANDIDATES {
             if candidate >= self.horizon {
-                return NextArrival::Never;
+                return ArrivalSearch::Never;
             }
 
             let gap = Span::from_nanos_f64(mean_gap_nanos * standard_exponential(rng));
             candidate = candidate + gap;
             if candidate < Time::NEVER && rng.random::<f64>() * max_factor < self.day.at(candidate)
             {
-                return NextArrival::At(candidate);
+                return ArrivalSearch::At(candidate);
             }
         }
-        NextArrival::After(candidate)
+        ArrivalSearch::After(candidate)
     }
 }
