@@ -3,6 +3,7 @@
 use divan::counter::ItemsCount;
 use divan::{Bencher, black_box};
 use edgelag_scenario as scenario;
+use edgelag_scenario::Setting;
 use edgelag_world::{Execution, run_trial};
 
 const EXPONENTIAL: &str = include_str!("../scenarios/bench/pbs.toml");
@@ -21,7 +22,7 @@ fn trial(bencher: Bencher, text: &str, [r, w]: [u16; 2]) {
         format!("namespace.pbs.replication.quorum.r={r}"),
         format!("namespace.pbs.replication.quorum.w={w}"),
     ];
-    let settings = settings.map(|setting| ("bench".to_owned(), setting));
+    let settings = settings.map(|setting| Setting::new("bench", setting));
     let no_files = |_: &str| Err("there are no files here".to_owned());
     let scenario = scenario::load("bench", text.as_bytes(), &settings, &no_files)
         .expect("it is checked by tests");

@@ -3,7 +3,7 @@
 use divan::counter::ItemsCount;
 use divan::{Bencher, black_box};
 use edgelag_core::case::Case;
-use edgelag_scenario::{self as scenario, Scenario};
+use edgelag_scenario::{self as scenario, Scenario, Setting};
 use edgelag_world::{Execution, run_trial};
 
 const GLOBAL_KV: &str = include_str!("../scenarios/bench/global-kv.toml");
@@ -17,9 +17,9 @@ fn main() {
 }
 
 fn load(text: &str, settings: &[&str]) -> Scenario {
-    let settings: Vec<(String, String)> = settings
+    let settings: Vec<_> = settings
         .iter()
-        .map(|setting| ("bench".to_owned(), (*setting).to_owned()))
+        .map(|&setting| Setting::new("bench", setting))
         .collect();
     let no_files = |_: &str| Err("there are no files here".to_owned());
     scenario::load("bench", text.as_bytes(), &settings, &no_files).expect("it is checked by tests")

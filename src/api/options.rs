@@ -8,6 +8,7 @@ use std::{fmt, io};
 use edgelag_core::base::SourceFile;
 use edgelag_core::model::replication::{CustomPolicies, ReplicationPolicy};
 use edgelag_scenario::Scenario;
+use edgelag_scenario::Setting;
 use edgelag_scenario::text::escape;
 
 type ReadFile<'a> = dyn Fn(&str) -> io::Result<Vec<u8>> + Send + Sync + 'a;
@@ -155,17 +156,14 @@ impl<'a> Options<'a> {
     }
 
     /// All edits, each with the name that error messages give it.
-    pub(super) fn settings(&self) -> Vec<(String, String)> {
-        let edits = self
-            .edits
-            .iter()
-            .map(|edit| ("edit".to_owned(), edit.clone()));
+    pub(super) fn settings(&self) -> Vec<Setting> {
+        let edits = self.edits.iter().map(|edit| Setting::new("edit", edit));
         let seed = self
             .seed
-            .map(|seed| ("seed".to_owned(), format!("seed={seed}")));
+            .map(|seed| Setting::new("seed", format!("seed={seed}")));
         let trials = self
             .trials
-            .map(|trials| ("trials".to_owned(), format!("trials={trials}")));
+            .map(|trials| Setting::new("trials", format!("trials={trials}")));
         edits.chain(seed).chain(trials).collect()
     }
 

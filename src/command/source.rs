@@ -17,7 +17,8 @@ use edgelag_core::base::limits::SCENARIO_BYTES;
 use edgelag_report::{InputContent, ScenarioInput};
 use edgelag_scenario::text::{Failure as ScenarioErrors, escape};
 use edgelag_scenario::{
-    Files, Scenario, SourceText, Workloads, load, presets, resolved_with_sources, side_by_side,
+    Files, Scenario, Setting, SourceText, Workloads, load, presets, resolved_with_sources,
+    side_by_side,
 };
 
 /// A scenario and the name of its results.
@@ -190,23 +191,19 @@ fn to_error(errors: ScenarioErrors, is_io_failure: bool) -> CliError {
     ))
 }
 
-fn settings(edits: &OverrideArgs) -> Vec<(String, String)> {
-    let mut settings: Vec<(String, String)> = edits
-        .set
-        .iter()
-        .map(|setting| ("--set".to_owned(), setting.clone()))
-        .collect();
+fn settings(edits: &OverrideArgs) -> Vec<Setting> {
+    let mut settings: Vec<Setting> = edits.set.iter().map(Setting::from_set).collect();
     settings.extend(
         edits
             .seed
-            .map(|seed| ("--seed".to_owned(), format!("seed={seed}"))),
+            .map(|seed| Setting::new("--seed", format!("seed={seed}"))),
     );
     let skips = edits.skip_bad_rows.then(|| "skip_bad_rows=true".to_owned());
-    settings.extend(skips.map(|setting| ("--skip-bad-rows".to_owned(), setting)));
+    settings.extend(skips.map(|setting| Setting::new("--skip-bad-rows", setting)));
     settings.extend(
         edits
             .trials
-            .map(|trials| ("--trials".to_owned(), format!("trials={trials}"))),
+            .map(|trials| Setting::new("--trials", format!("trials={trials}"))),
     );
     settings
 }
@@ -271,7 +268,7 @@ impl Source {
         .map_err(|errors| to_error(errors, self.io_failure.is_set()))
     }
 
-    fn load_with_settings(&self, settings: &[(String, String)]) -> Result<Loaded, CliError> {
+    fn load_with_settings(&self, settings: &[Setting]) -> Result<Loaded, CliError> {
         let files: &Files = &|name| self.open_file(name);
         let loaded = load(&self.origin, &self.bytes, settings, files);
         let loaded = Loaded::new(self.name.clone(), loaded, self.io_failure.is_set())?;
@@ -286,7 +283,7 @@ impl Source {
         &self,
         systems: &[String],
         edits: &OverrideArgs,
-    ) -> Result<Vec<(String, String)>, CliError> {
+    ) -> Result<Vec<Setting>, CliError> {
         if systems.len() < 2 {
             let own = if self.origin.ends_with(".toml") {
                 display_path(Path::new(&self.origin))
@@ -315,8 +312,8 @@ impl Source {
             .collect::<Result<_, _>>()
             .map_err(|error| CliError::io("finding the current folder", &error))?;
         let mut settings = settings(edits);
-        settings.push((
-            "--on".to_owned(),
+        settings.push(Setting::new(
+            "--on",
             format!("compare.systems={}", serde_json::json!(systems)),
         ));
         Ok(settings)

@@ -14,13 +14,13 @@ pub struct Lesson {
     /// The scenario, without the comments that give the result away.
     #[serde(skip_deserializing)]
     pub scenario: &'static str,
-    /// The title.
+    /// The heading in lists and slides, in one line.
     pub title: String,
     /// Duration in minutes.
     pub minutes: u8,
     /// The guarantee that the story breaks or claims, from the map of consistency models.
     pub guarantee: String,
-    /// The situation.
+    /// The situation that leads to the question.
     pub story: String,
     /// The question; the learner predicts the answer.
     pub question: String,
@@ -48,7 +48,7 @@ pub struct Lesson {
     pub prediction: Prediction,
     /// The estimates that answer the question. The first is compared with the prediction.
     #[serde(rename = "figure")]
-    pub figures: Vec<Figure>,
+    pub figures: Vec<LessonFigure>,
     /// Common wrong answers.
     #[serde(rename = "wrong")]
     pub wrong_answers: Vec<WrongAnswer>,
@@ -58,18 +58,18 @@ pub struct Lesson {
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Prediction {
-    /// A number.
+    /// A number that the learner types.
     Number {
         /// Its unit: `%`, `s`, `ms`, or empty for a plain number.
         unit: String,
         /// The right answer.
         right: f64,
-        /// The range of answers that count as right.
+        /// The range of answers that count as right, including both ends.
         accept: [f64; 2],
     },
     /// One of several answers.
     Choice {
-        /// The answers.
+        /// The answers, in the order in which they are shown.
         options: Vec<String>,
         /// The number of the right one, from 1.
         right: usize,
@@ -79,23 +79,23 @@ pub enum Prediction {
 /// An estimate, by its row in `summary.csv`.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
-pub struct Figure {
+pub struct LessonFigure {
     /// What it means in the story.
     pub label: String,
-    /// The metric.
+    /// The column `metric`, such as `stale_rate`.
     pub metric: String,
-    /// The operation.
+    /// The column `op`, such as `read`.
     pub op: String,
-    /// The statistic.
+    /// The column `stat`, such as `p99`.
     pub stat: String,
     /// The namespace; the only one by default.
     pub namespace: Option<String>,
     /// The location; all together by default.
-    #[serde(default = "everywhere")]
+    #[serde(default = "all_locations")]
     pub location: String,
 }
 
-fn everywhere() -> String {
+fn all_locations() -> String {
     "*".to_owned()
 }
 
@@ -109,15 +109,35 @@ pub struct WrongAnswer {
     pub because: String,
 }
 
+/// The files of a lesson, as they are built into the program.
+struct LessonFiles {
+    folder: &'static str,
+    lesson: &'static str,
+    scenario: &'static str,
+}
+
+impl LessonFiles {
+    fn parse(&self) -> Lesson {
+        let lesson: Lesson = toml::from_str(self.lesson).expect("a test parses all lessons");
+        Lesson {
+            name: self.folder,
+            scenario: without_top_comment(self.scenario),
+            ..lesson
+        }
+    }
+}
+
+/// Defines `LESSON_FILES` from the names of the folders in `scenarios/lessons`.
 macro_rules! lessons {
     ($($name:literal,)*) => {
-        /// Name, text and scenario of each lesson.
-        const LESSONS: &[[&str; 3]] = &[
-            $([
-                $name,
-                include_str!(concat!("../../scenarios/lessons/", $name, "/lesson.toml")),
-                include_str!(concat!("../../scenarios/lessons/", $name, "/scenario.toml")),
-            ],)*
+        const LESSON_FILES: &[LessonFiles] = &[
+            $(LessonFiles {
+                folder: $name,
+                lesson: include_str!(concat!("../../scenarios/lessons/", $name, "/lesson.toml")),
+                scenario: include_str!(
+                    concat!("../../scenarios/lessons/", $name, "/scenario.toml")
+                ),
+            },)*
         ];
     };
 }
@@ -139,25 +159,15 @@ lessons! {
 
 /// All lessons, in order.
 pub fn lessons() -> &'static [Lesson] {
-    static PARSED: OnceLock<Vec<Lesson>> = OnceLock::new();
-    PARSED.get_or_init(|| {
-        let parse = |&[name, text, scenario]: &[&'static str; 3]| {
-            let lesson: Lesson = toml::from_str(text).expect("a test parses all lessons");
-            Lesson {
-                name,
-                scenario: without_head(scenario),
-                ..lesson
-            }
-        };
-        LESSONS.iter().map(parse).collect()
-    })
+    static LESSONS: OnceLock<Vec<Lesson>> = OnceLock::new();
+    LESSONS.get_or_init(|| LESSON_FILES.iter().map(LessonFiles::parse).collect())
 }
 
-/// The text after the comments at its start.
-fn without_head(text: &'static str) -> &'static str {
-    let head = text
-        .lines()
-        .take_while(|line| line.starts_with('#'))
-        .map(|line| line.len() + 1);
-    &text[head.sum::<usize>()..]
+/// The text from its first line that is not a comment.
+fn without_top_comment(text: &str) -> &str {
+    let mut rest = text;
+    while rest.starts_with('#') {
+        rest = rest.split_once('\n').map_or("", |(_, after)| after);
+    }
+    rest
 }

@@ -13,12 +13,11 @@ pub mod text;
 
 pub use check::missing_results::why_no_rows;
 pub use check::system_limits::{ExceededLimit, exceeded_limits};
-pub use lessons::{Figure, Lesson, Prediction, WrongAnswer, lessons};
-pub use load::content::ContentHash;
-pub use load::play::PlaySetting;
-pub use load::provenance::resolved_with_sources;
-pub use load::single_case::SingleCase;
-pub use load::{Scenario, SourceText, Variant, Workloads, load, load_with_policies, side_by_side};
+pub use lessons::{Lesson, LessonFigure, Prediction, WrongAnswer, lessons};
+pub use load::{
+    ContentHash, PlaySetting, Scenario, Setting, SingleCase, SourceText, Variant, Workloads, load,
+    load_with_policies, resolved_with_sources, side_by_side,
+};
 pub use presets::{Preset, compositions, preset_named, presets, suggest_preset};
 pub use resolve::gates::precision;
 pub use schema::schema;

@@ -1,15 +1,19 @@
 //! How trials start: with caches as in a long run, or with empty caches.
 //!
-//! Clients of a namespace with caches start before time zero. This part is not reported. It is long
+//! Clients of a namespace with caches start before time zero. This lead is not reported. It is long
 //! enough that nothing in the caches at time zero depends on their empty start.
 
-use crate::spec::run::StartSpec;
+use std::collections::BTreeMap;
+
 use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
 use edgelag_core::case::client_keys::KeyMix;
 use edgelag_core::case::{Case, Namespace, Population, Stream};
-use edgelag_core::model::cache::{Capacity, EvictionSpec, PurgeSpec, TierSpec};
+use edgelag_core::model::cache::{Capacity, EvictionSpec, PurgeSpec};
 use edgelag_core::model::faults::Schedule;
 use edgelag_core::model::workload::{ArrivalProcess, OpKind};
+
+use crate::check::warnings::Warning;
+use crate::spec::run::StartSpec;
 
 /// Time after which the lag of replicas has usually reached its long-run distribution.
 const LAG_SETTLING_TIME: Span = Span::from_nanos(1_000_000_000);
@@ -20,303 +24,388 @@ pub const TURNOVERS: f64 = 2.0;
 const MAX_FIRST_READS: f64 = 0.01;
 /// Clients start at most this many times the horizon before time zero.
 const MAX_LEAD_FACTOR: u64 = 2;
+/// After this many writes for each key, later purges have usually made up for a lost one.
+const WRITES_TO_CORRECT_LOSSES: f64 = 3.0;
 
-/// Sets the start of the clients as early as caches need, within [`MAX_LEAD_FACTOR`]. Traces have
-/// no earlier operations.
+/// Sets the start of the clients as early as caches need, within [`MAX_LEAD_FACTOR`].
 pub(crate) fn set_start(case: &mut Case, start: StartSpec) {
-    let max_lead = Span::from_nanos(case.horizon.as_nanos().saturating_mul(MAX_LEAD_FACTOR));
-    let checked = &*case;
-    let lead = |at: NamespaceIx| match time_to_steady_state(checked, at) {
-        needed
-            if needed > Span::ZERO
-                && start == StartSpec::Stationary
-                && has_earlier_operations(checked, at) =>
-        {
-            (needed + kept_after_errors(checked, at) + LAG_SETTLING_TIME).min(max_lead)
-        }
-        _ => Span::ZERO,
-    };
-    let lead: Vec<Span> = namespace_indices(checked).map(lead).collect();
-    for (namespace, lead) in case.namespaces.iter_mut().zip(lead) {
+    let leads: Vec<Span> = namespace_indices(case)
+        .map(|index| lead(case, index, start))
+        .collect();
+    for (namespace, lead) in case.namespaces.iter_mut().zip(leads) {
         namespace.begins = Time::ZERO.before(lead);
     }
-    for at in 0..case.namespaces.len() {
-        let begins = case.namespaces[at].begins;
-        let mut next = case.namespaces[at]
-            .change_stream
-            .as_ref()
-            .map(|stream| stream.source);
-        while let Some(source) = next {
-            let source = &mut case.namespaces[source];
+
+    // A namespace that is fed by a change stream needs the writes of its sources from its start.
+    for index in namespace_indices(case) {
+        let begins = case.namespaces[index].begins;
+        let mut fed = index;
+        while let Some(stream) = &case.namespaces[fed].change_stream {
+            fed = stream.source;
+            let source = &mut case.namespaces[fed];
             source.begins = source.begins.min(begins);
-            next = source.change_stream.as_ref().map(|stream| stream.source);
         }
     }
 }
 
-/// Whether any clients of a namespace start operations on their own, without a trace.
-fn has_earlier_operations(case: &Case, at: NamespaceIx) -> bool {
-    case.clients(at).any(|clients| clients.trace.is_none())
+/// How long before time zero the clients of a namespace start.
+fn lead(case: &Case, index: NamespaceIx, start: StartSpec) -> Span {
+    if start != StartSpec::Stationary || !can_start_early(case, index) {
+        return Span::ZERO;
+    }
+    let settling_time = settling_time(case, index);
+    if settling_time == Span::ZERO {
+        return Span::ZERO;
+    }
+
+    let max_lead = Span::from_nanos(case.horizon.as_nanos().saturating_mul(MAX_LEAD_FACTOR));
+    (settling_time + kept_after_errors(case, index) + LAG_SETTLING_TIME).min(max_lead)
+}
+
+/// Whether any clients of a namespace generate their operations. A trace has none before time zero.
+fn can_start_early(case: &Case, index: NamespaceIx) -> bool {
+    case.clients(index).any(|clients| clients.trace.is_none())
 }
 
 fn namespace_indices(case: &Case) -> impl Iterator<Item = NamespaceIx> + use<> {
     (0..case.namespaces.len()).map(NamespaceIx::from_position)
 }
 
+fn location_indices(case: &Case) -> impl Iterator<Item = LocationIx> + use<> {
+    (0..case.locations.len()).map(LocationIx::from_position)
+}
+
 /// How much longer entries can be used if fetches may fail.
-fn kept_after_errors(case: &Case, at: NamespaceIx) -> Span {
-    let kept = case.namespaces[at]
-        .tiers()
-        .map(|rules| rules.stale_if_error)
-        .max();
+fn kept_after_errors(case: &Case, index: NamespaceIx) -> Span {
     if case.faults.is_empty() {
-        Span::ZERO
-    } else {
-        kept.unwrap_or_default()
+        return Span::ZERO;
     }
+    case.namespaces[index]
+        .tiers()
+        .map(|tier| tier.stale_if_error)
+        .max()
+        .unwrap_or_default()
 }
 
 /// Time that the caches and replicas of a namespace need to reach their long-run state.
-fn time_to_steady_state(case: &Case, at: NamespaceIx) -> Span {
-    let namespace = &case.namespaces[at];
+fn settling_time(case: &Case, index: NamespaceIx) -> Span {
+    let namespace = &case.namespaces[index];
     let lag = namespace
         .policy
         .typical_lag(namespace.placement.count(), case.horizon.since(Time::ZERO));
-    let lists = case
-        .clients(at)
-        .any(edgelag_core::case::Population::list_keys);
-    let kept = longest_kept(namespace).max(if lists {
-        namespace.list_ttl
-    } else {
-        Span::ZERO
-    });
-    let turnover = cache_turnover_time(case, at);
-    if turnover < kept && forgets_within_turnover(case, at) {
-        turnover + lag
-    } else {
-        kept.max(turnover.min(kept + kept)) + lag
+
+    let mut lifetime = longest_lifetime(namespace);
+    if case.clients(index).any(Population::list_keys) {
+        lifetime = lifetime.max(namespace.list_ttl);
     }
+
+    let turnover = cache_turnover_time(case, index);
+    if turnover < lifetime && forgets_within_turnover(case, index) {
+        return turnover + lag;
+    }
+    // However slowly a cache fills, expiry renews all its entries twice in two lifetimes.
+    turnover.clamp(lifetime, lifetime + lifetime) + lag
+}
+
+/// The longest time that a value is served from caches, through all tiers, after a replica has sent
+/// it. It can be longer only if fetches fail.
+fn longest_lifetime(namespace: &Namespace) -> Span {
+    let mut lifetime = namespace.local_ttl();
+    for tier in namespace.tiers() {
+        lifetime += tier.longest_use();
+    }
+    lifetime
 }
 
 /// Whether the start has no effect after [`cache_turnover_time`], whatever the TTL. An LRU cache
 /// holds the keys that were read last; other policies remember for longer. And the time is only
 /// right for one namespace with plain traffic.
-fn forgets_within_turnover(case: &Case, at: NamespaceIx) -> bool {
-    let is_lru = |it: Capacity| it.eviction == EvictionSpec::Lru && it.admission.is_none();
-    let is_steady =
-        |it: &Stream| matches!(it.process, ArrivalProcess::Steady(_)) && it.key().is_none();
-    let is_plain =
-        |it: &Population| it.own_keys(OpKind::Read).is_none() && it.streams.iter().all(is_steady);
-    let mut edges =
-        (0..case.locations.len()).map(|at| case.limited_edge(LocationIx::from_position(at)));
-    (case.namespaces.len() == 1
-        && case.session_clients().next().is_none()
-        && needs_only_hits(case, at))
-        && case.clients(at).all(is_plain)
-        && edges.all(|edge| edge.is_none_or(|edge| is_lru(edge.capacity)))
+fn forgets_within_turnover(case: &Case, index: NamespaceIx) -> bool {
+    let has_sessions = case.session_clients().next().is_some();
+    let mut limited_edges = location_indices(case).filter_map(|at| case.limited_edge(at));
+
+    case.namespaces.len() == 1
+        && !has_sessions
+        && is_governed_by_eviction(case, index)
+        && case.clients(index).all(has_plain_traffic)
+        && limited_edges.all(|edge| is_plain_lru(edge.capacity))
 }
 
-/// Caches the last result of a function: most locations have the same value.
-fn memoize_last(function: impl Fn(f64) -> f64) -> impl FnMut(f64) -> f64 {
-    let mut last = (f64::NAN, 0.0);
-    move |value| {
-        if last.0 != value {
-            last = (value, function(value));
-        }
-        last.1
-    }
+fn is_plain_lru(capacity: Capacity) -> bool {
+    capacity.eviction == EvictionSpec::Lru && capacity.admission.is_none()
+}
+
+/// Whether clients read at steady rates, and choose keys by the popularity of their namespace.
+fn has_plain_traffic(clients: &Population) -> bool {
+    let is_steady = |stream: &Stream| {
+        matches!(stream.process, ArrivalProcess::Steady(_)) && stream.key().is_none()
+    };
+    clients.own_keys(OpKind::Read).is_none() && clients.streams.iter().all(is_steady)
 }
 
 /// Time until the slowest cache that cannot hold all keys has replaced its contents. The time in
 /// which as many different keys are requested as fit is the cache's characteristic time (H. Che, Y.
 /// Tung, Z. Wang, Hierarchical web caching systems, IEEE JSAC 20(7), 2002).
-fn cache_turnover_time(case: &Case, at: NamespaceIx) -> Span {
-    let catalogue = &case.namespaces[at].catalogue;
-    let keys = KeyMix::of_reads(case, at);
-    let mut requests = memoize_last(|entries| {
-        // The last few keys may take extremely long.
-        let fit = entries.min(0.9 * catalogue.count() as f64);
-        let grow = |requests: &f64| Some(requests * 1.25).filter(|requests| *requests < 1e12);
-        let mut requests = std::iter::successors(Some(fit), grow);
-        requests
-            .find(|&requests| keys.distinct(requests, Span::ZERO) >= fit)
-            .unwrap_or(1e12)
-    });
-    let seconds = |location: LocationIx| {
-        let limited = case
-            .limited_edge(location)
-            .filter(|caches| caches.entries < catalogue.count() as f64)?;
-        let rate = gets_at(case, at, location) / f64::from(limited.count);
-        (rate > 0.0).then(|| requests(limited.entries) / rate)
-    };
-    let locations = (0..case.capacities.len()).map(LocationIx::from_position);
-    Span::from_nanos_f64(TURNOVERS * 1e9 * locations.filter_map(seconds).fold(0.0, f64::max))
+fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Span {
+    let key_count = case.namespaces[index].catalogue.count() as f64;
+    let keys = KeyMix::of_reads(case, index);
+
+    // The search is slow, and most locations have the same capacity.
+    let mut requests_by_capacity = BTreeMap::new();
+    let mut longest_seconds: f64 = 0.0;
+    for location in (0..case.capacities.len()).map(LocationIx::from_position) {
+        let Some(edge) = case.limited_edge(location) else {
+            continue;
+        };
+        let rate_per_cache = gets_per_second_at(case, index, location) / f64::from(edge.count);
+
+        if edge.entries < key_count && rate_per_cache > 0.0 {
+            let requests = *requests_by_capacity
+                .entry(edge.entries.to_bits())
+                .or_insert_with(|| requests_to_fill(edge.entries, &keys, key_count));
+            longest_seconds = longest_seconds.max(requests / rate_per_cache);
+        }
+    }
+    Span::from_nanos_f64(TURNOVERS * 1e9 * longest_seconds)
+}
+
+/// About how many requests fill a cache of `entries` with different keys, of which there are
+/// `key_count`.
+fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f64 {
+    /// The last few keys may take extremely long.
+    const MAX_SHARE_OF_KEYS: f64 = 0.9;
+    /// The result is too large by at most this factor.
+    const SEARCH_STEP: f64 = 1.25;
+    const MAX_REQUESTS: f64 = 1e12;
+
+    let wanted = entries.min(MAX_SHARE_OF_KEYS * key_count);
+    let mut requests = wanted;
+    loop {
+        if keys.distinct(requests, Span::ZERO) >= wanted {
+            return requests;
+        }
+        requests *= SEARCH_STEP;
+        if requests >= MAX_REQUESTS {
+            return MAX_REQUESTS;
+        }
+    }
 }
 
 /// Whether only the hits of edge caches count, and no edge cache can hold all keys. Then entries
 /// are evicted long before their TTL ends.
-fn needs_only_hits(case: &Case, at: NamespaceIx) -> bool {
-    let namespace = &case.namespaces[at];
-    let mut clients = case.clients(at);
-    let only_edges = namespace.upper.is_none() && namespace.local.is_none();
-    let writes_or_lists =
-        clients.any(|clients| clients.writes_per_second() > 0.0 || clients.list_keys());
-    if !only_edges || writes_or_lists || namespace.change_stream.is_some() {
+fn is_governed_by_eviction(case: &Case, index: NamespaceIx) -> bool {
+    let namespace = &case.namespaces[index];
+    let has_other_caches = namespace.upper.is_some() || namespace.local.is_some();
+    let writes_or_lists = case
+        .clients(index)
+        .any(|clients| clients.writes_per_second() > 0.0 || clients.list_keys());
+    if has_other_caches || writes_or_lists || namespace.change_stream.is_some() {
         return false;
     }
-    let keys = namespace.catalogue.count() as f64;
-    let locations = (0..case.locations.len()).map(LocationIx::from_position);
-    let mut reading = locations.filter(|&location| gets_at(case, at, location) > 0.0);
-    reading.all(|location| {
-        case.limited_edge(location)
-            .is_some_and(|caches| caches.entries < keys)
-    })
+
+    let key_count = namespace.catalogue.count() as f64;
+    location_indices(case)
+        .filter(|&location| gets_per_second_at(case, index, location) > 0.0)
+        .all(|location| {
+            let edge = case.limited_edge(location);
+            edge.is_some_and(|edge| edge.entries < key_count)
+        })
 }
 
 /// Mean reads, including those of updates, that start per second at a location in a namespace.
-fn gets_at(case: &Case, namespace: NamespaceIx, location: LocationIx) -> f64 {
-    let streams = case.clients(namespace).flat_map(|clients| &clients.streams);
-    streams
+fn gets_per_second_at(case: &Case, index: NamespaceIx, location: LocationIx) -> f64 {
+    case.clients(index)
+        .flat_map(|clients| &clients.streams)
         .filter(|stream| stream.location == location)
-        .map(edgelag_core::case::Stream::gets_per_second)
+        .map(Stream::gets_per_second)
         .sum()
 }
 
-/// Warnings about caches or replicas that do not reach their long-run state: the subject of each
-/// warning, its text, and the time that they need.
-pub(crate) fn steady_state_warnings(case: &Case) -> impl Iterator<Item = (String, String, Span)> {
-    namespace_indices(case).filter_map(|at| steady_state_warning(case, at))
+/// A warning about caches or replicas that do not reach their long-run state before the
+/// measurement.
+pub(crate) struct UnsettledWarning {
+    pub(crate) warning: Warning,
+    /// The time that they would need.
+    pub(crate) settling_time: Span,
 }
 
-fn steady_state_warning(case: &Case, at: NamespaceIx) -> Option<(String, String, Span)> {
-    let namespace = &case.namespaces[at];
-    let Namespace { name, begins, .. } = namespace;
-    let (needed, lead) = (time_to_steady_state(case, at), Time::ZERO.since(*begins));
-    let seconds = needed.as_secs_f64().ceil();
-    let is_cold = lead == Span::ZERO;
-    let is_long_enough = case.warmup.since(*begins) >= needed;
-    // A cold start without a warm-up is intentional.
-    let is_intentional = is_cold && case.warmup == Time::ZERO && has_earlier_operations(case, at);
-    let has_settled = is_purged(namespace)
-        && if is_cold {
-            has_few_first_reads(case, at)
-        } else {
-            has_settled_by_purges(case, at, lead)
+/// Warns of each namespace whose measurement starts too early.
+pub(crate) fn steady_state_warnings(case: &Case) -> Vec<UnsettledWarning> {
+    let mut warnings = Vec::new();
+    for index in namespace_indices(case) {
+        let settling_time = settling_time(case, index);
+        if is_cold_on_purpose(case, index) || has_settled(case, index, settling_time) {
+            continue;
+        }
+
+        let namespace = &case.namespaces[index];
+        let warning = Warning {
+            subject: format!("caches of {}", namespace.name),
+            text: unsettled_text(case, namespace, settling_time),
         };
-    if needs_only_hits(case, at) && case.warmup.since(*begins) >= cache_turnover_time(case, at) {
-        return None;
+        warnings.push(UnsettledWarning {
+            warning,
+            settling_time,
+        });
     }
-    if is_long_enough || is_intentional || has_settled {
-        return None;
-    }
-    let subject = if namespace.tiers().next().is_some() {
-        "caches"
-    } else {
-        "replicas"
-    };
-    let text = if !is_cold {
-        format!(
-            "{subject} of `{name}` need {seconds} s to reach their long-run state, but only {} s are simulated \
-             before the measurement; rarely read keys miss too often, and reads are less stale than in a long \
-             run; set horizon = \"{}s\" or longer",
-            case.warmup.since(*begins).as_secs_f64().floor(),
-            (seconds / MAX_LEAD_FACTOR as f64).ceil()
-        )
-    } else if seconds >= case.horizon.since(Time::ZERO).as_secs_f64() {
-        format!(
-            "caches of `{name}` start empty and need {seconds} s to reach their long-run state, at least as long as the trial; \
-             reads miss more often than in a long run"
-        )
-    } else {
-        format!(
-            "caches of `{name}` start empty and need {seconds} s to reach their long-run state; to exclude this \
-             phase, set warmup = \"{seconds}s\""
-        )
-    };
-    Some((format!("caches of {name}"), text, needed))
+    warnings
 }
 
-/// Whether caches that writes purge reach their long-run state within `lead`. This requires that
+fn starts_cold(namespace: &Namespace) -> bool {
+    Time::ZERO.since(namespace.begins) == Span::ZERO
+}
+
+/// Whoever chooses empty caches and no warm-up wants to measure how they fill.
+fn is_cold_on_purpose(case: &Case, index: NamespaceIx) -> bool {
+    starts_cold(&case.namespaces[index])
+        && case.warmup == Time::ZERO
+        && can_start_early(case, index)
+}
+
+/// Whether a namespace is in its long-run state when the measurement starts. Eviction and purges
+/// can bring it there before its `settling_time`.
+fn has_settled(case: &Case, index: NamespaceIx, settling_time: Span) -> bool {
+    let namespace = &case.namespaces[index];
+    let before_measurement = case.warmup.since(namespace.begins);
+    if before_measurement >= settling_time {
+        return true;
+    }
+    if is_governed_by_eviction(case, index)
+        && before_measurement >= cache_turnover_time(case, index)
+    {
+        return true;
+    }
+
+    if !is_purged(namespace) {
+        return false;
+    }
+    if starts_cold(namespace) {
+        has_few_first_reads(case, index)
+    } else {
+        has_settled_by_purges(case, index)
+    }
+}
+
+fn unsettled_text(case: &Case, namespace: &Namespace, settling_time: Span) -> String {
+    let name = &namespace.name;
+    let needed = settling_time.as_secs_f64().ceil();
+
+    if !starts_cold(namespace) {
+        let has_caches = namespace.tiers().next().is_some();
+        let parts = if has_caches { "caches" } else { "replicas" };
+        let simulated = case.warmup.since(namespace.begins).as_secs_f64().floor();
+        let horizon = (needed / MAX_LEAD_FACTOR as f64).ceil();
+        return format!(
+            "{parts} of `{name}` need {needed} s to reach their long-run state, but only \
+             {simulated} s are simulated before the measurement; rarely read keys miss too often, \
+             and reads are less stale than in a long run; set horizon = \"{horizon}s\" or longer"
+        );
+    }
+
+    if needed >= case.horizon.since(Time::ZERO).as_secs_f64() {
+        return format!(
+            "caches of `{name}` start empty and need {needed} s to reach their long-run state, at \
+             least as long as the trial; reads miss more often than in a long run"
+        );
+    }
+    format!(
+        "caches of `{name}` start empty and need {needed} s to reach their long-run state; to \
+         exclude this phase, set warmup = \"{needed}s\""
+    )
+}
+
+/// Whether caches that writes purge reach their long-run state within the lead. This requires that
 /// few reads are the first of their key, which would miss although an older entry could exist. If
 /// purges can be lost, later writes must also have had time to correct that.
-fn has_settled_by_purges(case: &Case, at: NamespaceIx, lead: Span) -> bool {
-    let Namespace {
-        catalogue, edge, ..
-    } = &case.namespaces[at];
-    let sub_caches = edge.as_ref().map_or(1.0, |edge| f64::from(edge.sub_caches));
-    let keys = KeyMix::of_reads(case, at);
-    let first_of_their_key = |location: usize| {
-        let reads = gets_at(case, at, LocationIx::from_position(location)) * lead.as_secs_f64()
-            / sub_caches;
-        let new = keys.distinct(reads + 1.0, Span::ZERO) - keys.distinct(reads, Span::ZERO);
-        if reads > 0.0 { new } else { 0.0 }
-    };
-    let written = case
-        .clients(at)
-        .map(Population::writes_per_second)
-        .sum::<f64>()
-        * lead.as_secs_f64();
-    let losses_are_corrected =
-        !loses_purges(&case.namespaces[at]) || written > 3.0 * catalogue.count() as f64;
-    losses_are_corrected
-        && (0..case.locations.len()).all(|location| first_of_their_key(location) < MAX_FIRST_READS)
+fn has_settled_by_purges(case: &Case, index: NamespaceIx) -> bool {
+    let namespace = &case.namespaces[index];
+    let lead_seconds = Time::ZERO.since(namespace.begins).as_secs_f64();
+
+    let write_rate: f64 = case.clients(index).map(Population::writes_per_second).sum();
+    let writes_needed = WRITES_TO_CORRECT_LOSSES * namespace.catalogue.count() as f64;
+    if loses_purges(namespace) && write_rate * lead_seconds <= writes_needed {
+        return false;
+    }
+
+    let keys = KeyMix::of_reads(case, index);
+    let sub_caches = sub_caches(namespace) as f64;
+    location_indices(case).all(|location| {
+        let reads = gets_per_second_at(case, index, location) * lead_seconds / sub_caches;
+        reads <= 0.0 || probability_of_new_key(&keys, reads) < MAX_FIRST_READS
+    })
+}
+
+/// The probability that the next read, after this many, is the first of its key.
+fn probability_of_new_key(keys: &KeyMix, reads: f64) -> f64 {
+    keys.distinct(reads + 1.0, Span::ZERO) - keys.distinct(reads, Span::ZERO)
 }
 
 /// Whether hardly any reads can be the first of their key at a location. Where purges renew
 /// entries, only these miss more often in empty caches than in a long run.
-fn has_few_first_reads(case: &Case, at: NamespaceIx) -> bool {
-    let measured = case.horizon.since(case.warmup).as_secs_f64();
-    let reads = case.clients(at).map(|clients| match &clients.trace {
-        Some(trace) => trace.counts.rows as f64 * clients.mix.share(OpKind::Read),
-        None => {
-            clients
-                .streams
-                .iter()
-                .map(edgelag_core::case::Stream::gets_per_second)
-                .sum::<f64>()
-                * measured
-        }
-    });
-    let namespace = &case.namespaces[at];
-    let caches = case.locations.len()
-        * usize::from(namespace.edge.as_ref().map_or(1, |edge| edge.sub_caches));
+fn has_few_first_reads(case: &Case, index: NamespaceIx) -> bool {
+    let namespace = &case.namespaces[index];
+    if loses_purges(namespace) {
+        return false;
+    }
+
+    let caches = case.locations.len() * sub_caches(namespace);
     let first_reads = (namespace.catalogue.count() * caches) as f64;
-    !loses_purges(namespace) && first_reads <= MAX_FIRST_READS * reads.sum::<f64>()
+    let all_reads: f64 = case
+        .clients(index)
+        .map(|clients| expected_reads(case, clients))
+        .sum();
+    first_reads <= MAX_FIRST_READS * all_reads
 }
 
-/// Warnings about faults without a baseline: the subject of each warning, and its text.
-pub(crate) fn fault_warnings(case: &Case) -> impl Iterator<Item = (String, String)> {
-    let warmup = case.warmup;
-    case.faults.iter().filter_map(move |fault| {
-        let Schedule::At { from, .. } = fault.schedule else { return None };
-        let text = format!(
-            "fault `{}` starts at {} s, but the warm-up ends at {} s; its start is not measured, and there is no \
-             baseline before it",
-            fault.name,
-            from.as_secs_f64(),
-            warmup.as_secs_f64()
-        );
-        (from < warmup).then(|| (format!("begin of {}", fault.name), text))
-    })
+/// The reads of a whole trace, or the mean number of generated reads during the measurement.
+fn expected_reads(case: &Case, clients: &Population) -> f64 {
+    if let Some(trace) = &clients.trace {
+        return trace.counts.rows as f64 * clients.mix.share(OpKind::Read);
+    }
+
+    let rate: f64 = clients.streams.iter().map(Stream::gets_per_second).sum();
+    rate * case.horizon.since(case.warmup).as_secs_f64()
 }
 
-/// The longest time that a value is served from caches, through all tiers, after a replica has sent
-/// it. It can be longer only if fetches fail.
-fn longest_kept(namespace: &Namespace) -> Span {
-    namespace
-        .tiers()
-        .map(TierSpec::longest_use)
-        .fold(namespace.local_ttl(), |sum, kept| sum + kept)
+/// The number of separate edge caches at each location.
+fn sub_caches(namespace: &Namespace) -> usize {
+    match &namespace.edge {
+        Some(edge) => usize::from(edge.sub_caches),
+        None => 1,
+    }
 }
 
 /// Whether each write purges the key from all caches.
 fn is_purged(namespace: &Namespace) -> bool {
-    let is_purged = |rules: &TierSpec| rules.purge.as_ref().is_some_and(PurgeSpec::arrives);
-    namespace.edge.is_some() && namespace.local.is_none() && namespace.tiers().all(is_purged)
+    let all_tiers_are_purged = namespace
+        .tiers()
+        .all(|tier| tier.purge.as_ref().is_some_and(PurgeSpec::arrives));
+    namespace.edge.is_some() && namespace.local.is_none() && all_tiers_are_purged
 }
 
 fn loses_purges(namespace: &Namespace) -> bool {
     namespace
         .tiers()
-        .any(|rules| rules.purge.as_ref().is_some_and(PurgeSpec::may_be_lost))
+        .any(|tier| tier.purge.as_ref().is_some_and(PurgeSpec::may_be_lost))
+}
+
+/// Warns of faults that start before the measurement, and so have no baseline.
+pub(crate) fn fault_warnings(case: &Case) -> Vec<Warning> {
+    let mut warnings = Vec::new();
+    for fault in &case.faults {
+        if let Schedule::At { from, .. } = fault.schedule
+            && from < case.warmup
+        {
+            let text = format!(
+                "fault `{}` starts at {} s, but the warm-up ends at {} s; its start is not \
+                 measured, and there is no baseline before it",
+                fault.name,
+                from.as_secs_f64(),
+                case.warmup.as_secs_f64()
+            );
+            let subject = format!("begin of {}", fault.name);
+            warnings.push(Warning { subject, text });
+        }
+    }
+    warnings
 }

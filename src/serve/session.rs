@@ -10,7 +10,7 @@ use edgelag_command::source;
 use edgelag_command::source::Loaded;
 use edgelag_core::base::{LocationIx, NamespaceIx, PopulationIx, SourceFile};
 use edgelag_core::case::{Case, Population};
-use edgelag_scenario::{Scenario, load, quoted};
+use edgelag_scenario::{Scenario, Setting, load, quoted};
 
 /// The number of keys in a session without traffic, unless the scenario has more.
 const KEYS: usize = 100_000;
@@ -100,7 +100,7 @@ pub(super) fn load_text(
 ) -> Result<Scenario, CliError> {
     let settings: Vec<_> = settings
         .iter()
-        .map(|setting| ("serve".to_owned(), setting.clone()))
+        .map(|setting| Setting::new("serve", setting))
         .collect();
     load("session", text.as_bytes(), &settings, &|name| {
         find_file(files, name)

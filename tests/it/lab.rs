@@ -5,7 +5,7 @@ use edgelag_core::observe::{NamespaceTally, Observations, SiteTally};
 use edgelag_core::stats;
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{self as experiment, CaseTrials, CurvePoint, Curves, Row, Summary};
-use edgelag_scenario::{self as scenario, Scenario};
+use edgelag_scenario::{self as scenario, Scenario, Setting};
 use edgelag_world::Execution;
 
 /// Number of trials for comparisons with expected values.
@@ -43,10 +43,7 @@ pub(crate) fn load_with_file(text: &str, file: &str) -> Scenario {
 /// As [`load`], with settings such as `trials=5`.
 #[track_caller]
 pub(crate) fn load_with(text: &str, settings: &[String]) -> Scenario {
-    let settings: Vec<(String, String)> = settings
-        .iter()
-        .map(|s| ("--set".to_owned(), s.clone()))
-        .collect();
+    let settings: Vec<_> = settings.iter().map(Setting::from_set).collect();
     match scenario::load("case.toml", text.as_bytes(), &settings, &|_| {
         Ok(RTT_CSV.into())
     }) {

@@ -1,7 +1,7 @@
 //! The lessons: every number in their texts, and their tasks.
 
 use edgelag_experiment::{self as experiment, GateVerdict, Row};
-use edgelag_scenario::{Lesson, Prediction, lessons, load};
+use edgelag_scenario::{Lesson, Prediction, Setting, lessons, load};
 use edgelag_world::Execution;
 use serde_json::{Value, json};
 
@@ -13,15 +13,11 @@ struct Lab {
 }
 
 fn run(lesson: &Lesson, settings: &[String]) -> Lab {
-    let settings: Vec<(String, String)> = settings
-        .iter()
-        .map(|s| ("--set".to_owned(), s.clone()))
-        .collect();
+    let settings: Vec<_> = settings.iter().map(Setting::from_set).collect();
     let loaded = load(lesson.name, lesson.scenario.as_bytes(), &settings, &|_| {
         Err("no files".to_owned())
     });
-    let scenario =
-        loaded.unwrap_or_else(|error| panic!("{}: {}", lesson.name, error.render(false)));
+    let scenario = loaded.unwrap_or_else(|error| panic!("{}: {error}", lesson.name));
     let outcomes =
         experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).expect("it runs");
     Lab {

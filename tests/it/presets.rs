@@ -8,16 +8,16 @@ use std::collections::BTreeMap;
 
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment as experiment;
-use edgelag_scenario::{self as scenario, Preset, Scenario};
+use edgelag_scenario::{self as scenario, Preset, Scenario, Setting};
 use edgelag_world::{Execution, Obstacle};
 
 use crate::edgelag::{Folder, SMALL};
 use crate::lab::{self, Finding};
 
 fn load(preset: &Preset, settings: &[&str]) -> Scenario {
-    let settings: Vec<(String, String)> = settings
+    let settings: Vec<_> = settings
         .iter()
-        .map(|setting| ("test".to_owned(), (*setting).to_owned()))
+        .map(|&setting| Setting::new("test", setting))
         .collect();
     scenario::load(preset.name, preset.text.as_bytes(), &settings, &|_| {
         panic!("a preset reads no file")

@@ -2,6 +2,7 @@
 
 use edgelag_core::model::workload::OpKind;
 use edgelag_scenario as scenario;
+use edgelag_scenario::Setting;
 use serde_json::Value;
 
 use crate::edgelag::{Folder, SMALL};
@@ -22,9 +23,9 @@ sessions = { users = 5 }
 "#;
 
 fn load(text: &str, settings: &[&str]) -> Result<scenario::Scenario, scenario::text::Failure> {
-    let settings: Vec<(String, String)> = settings
+    let settings: Vec<_> = settings
         .iter()
-        .map(|setting| ("test".to_owned(), (*setting).to_owned()))
+        .map(|&setting| Setting::new("test", setting))
         .collect();
     scenario::load("app.toml", text.as_bytes(), &settings, &|_| {
         Err("there are no files here".to_owned())

@@ -125,7 +125,7 @@ fn a_short_ttl_is_reported_where_the_user_set_it() {
         let loaded = edgelag_scenario::load("case.toml", text.as_bytes(), &[], &|_| {
             Err("no files".to_owned())
         });
-        let error = loaded.unwrap_err().render(false);
+        let error = loaded.unwrap_err().to_string();
         assert!(error.starts_with("error: `refresh_ahead` is "), "{error}");
         assert!(error.lines().nth(1).unwrap().contains(line), "{error}");
     }

@@ -12,7 +12,7 @@ use edgelag_core::model::topology;
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{self as experiment, GateResult, Results};
 use edgelag_report::with_unit;
-use edgelag_scenario::{Preset, Scenario};
+use edgelag_scenario::{Preset, Scenario, Setting};
 use edgelag_world::Execution;
 use published::{PublishedFigure, published_for};
 
@@ -93,13 +93,13 @@ fn measure(
 }
 
 fn load(preset: &Preset, settings: &[String]) -> Result<Scenario, CliError> {
-    let settings: Vec<(String, String)> = settings
+    let settings: Vec<_> = settings
         .iter()
-        .map(|setting| ("cards.toml".to_owned(), setting.clone()))
+        .map(|setting| Setting::new("cards.toml", setting))
         .collect();
     let no_files = |_: &str| Err("presets have no files".to_owned());
     edgelag_scenario::load(preset.name, preset.text.as_bytes(), &settings, &no_files)
-        .map_err(|errors| CliError::user(errors.render(false)))
+        .map_err(|errors| CliError::user(errors.to_string()))
 }
 
 /// The setting that leaves only the clients in a region.

@@ -8,7 +8,7 @@ use std::time::Duration;
 use edgelag_core::base::SourceFile;
 use edgelag_core::case::Case;
 use edgelag_experiment::{run, summarise};
-use edgelag_scenario::{Scenario, load};
+use edgelag_scenario::{Scenario, Setting, load};
 use edgelag_world::Execution;
 
 use crate::corpus::Input;
@@ -90,11 +90,7 @@ impl Judge {
 
     /// Loads a scenario as `edgelag check` does.
     pub(crate) fn check(&mut self, input: &Input) -> (Option<Scenario>, Option<Finding>) {
-        let settings: Vec<(String, String)> = input
-            .settings
-            .iter()
-            .map(|setting| ("--set".to_owned(), setting.clone()))
-            .collect();
+        let settings: Vec<_> = input.settings.iter().map(Setting::from_set).collect();
         let files = |name: &str| match input.files.get(name) {
             Some(bytes) => Ok(SourceFile::from(bytes.clone())),
             None => Err("there is no such file".to_owned()),
@@ -108,7 +104,7 @@ impl Judge {
                 Some(scenario)
             }
             Err(failure) => {
-                failure.render(true);
+                failure.render_for_terminal(None);
                 None
             }
         });

@@ -1,158 +1,214 @@
 //! Checks that compared scenarios have the same workload, however it is written: `22/s` is
 //! `1320/min`, and `IAD` is `Washington`.
+//!
+//! Two ways to write a value are equal if one can replace the other without changing the resolved
+//! case.
 
+use edgelag_core::model::replication::CustomPolicies;
+use edgelag_core::model::topology::locations_named;
 use indexmap::IndexSet;
 
+use super::base::CHOICES;
+use super::comparison::{COMPARE_ON_HELP, VariantDraft};
+use super::workloads::{common_namespaces, workload_paths};
 use crate::check::size_limits::check_counts;
-use crate::load::variants::{Draft, USE_ON};
-use crate::load::workloads::{common_namespaces, workload_paths};
-use crate::load::{CHOICES, failure};
 use crate::resolve::{Common, resolve};
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document, Entry, Failure, Files, Node, Value};
-use edgelag_core::case::Case;
-use edgelag_core::model::topology::locations_named;
 
 /// The most differences that an error lists.
 const MAX_LISTED: usize = 6;
 
 /// Checks that all scenarios have the workload of the first one.
-pub(crate) fn check_equal(drafts: &[Draft]) -> Result<(), Failure> {
-    let Some((first, others)) = drafts.split_first() else {
+pub(super) fn check_equal(drafts: &[VariantDraft]) -> Result<(), Failure> {
+    let Some((baseline, variants)) = drafts.split_first() else {
         return Ok(());
     };
-    for other in others {
-        let differences = differences(first, other);
+
+    for variant in variants {
+        let differences = differences(baseline, variant);
         if !differences.is_empty() {
-            return Err(failure(
-                &other.document,
-                problem(first, other, &differences),
-            ));
+            let error = different_workloads(baseline, variant, &differences);
+            return Err(variant.document.failure(error));
         }
     }
     Ok(())
 }
 
-fn problem(first: &Draft, other: &Draft, differences: &[String]) -> Diagnostic {
-    let problem = format!(
+/// The error for a variant that differs from the baseline at one or more paths.
+fn different_workloads(
+    baseline: &VariantDraft,
+    variant: &VariantDraft,
+    differences: &[String],
+) -> Diagnostic {
+    let message = format!(
         "`{}` and `{}` have different workloads",
-        other.name, first.name
+        variant.name, baseline.name
     );
-    let place = other
-        .document
-        .get(&differences[0])
-        .or_else(|| other.document.get("client"));
-    let problem = Diagnostic::new(problem, place.map_or(0..0, |node| node.span.clone()), "");
-    let value = |draft: &Draft, path: &str| {
-        let value = draft
-            .document
-            .get(path)
-            .map(|value| format!("`{}`", value.to_inline()));
-        format!(
-            "{} in `{}`",
-            value.unwrap_or_else(|| "not set".to_owned()),
-            draft.name
-        )
+    let place = match variant.document.get(&differences[0]) {
+        Some(value) => value.span.clone(),
+        None => variant.document.place_of("client"),
     };
-    let listed = differences.iter().take(MAX_LISTED);
-    let listed =
-        listed.map(|path| format!("{path}: {}, {}", value(other, path), value(first, path)));
-    let more = differences.len().saturating_sub(MAX_LISTED);
-    let more = (more > 0).then(|| format!("and {more} more differences"));
-    listed
-        .chain(more)
-        .fold(problem, Diagnostic::with_help)
-        .with_help(USE_ON)
+    let mut error = Diagnostic::unlabelled(message, place);
+
+    for path in differences.iter().take(MAX_LISTED) {
+        let in_variant = describe_value(variant, path);
+        let in_baseline = describe_value(baseline, path);
+        error = error.with_help(format!("{path}: {in_variant}, {in_baseline}"));
+    }
+    if differences.len() > MAX_LISTED {
+        let unlisted = differences.len() - MAX_LISTED;
+        error = error.with_help(format!("and {unlisted} more differences"));
+    }
+
+    error
+        .with_help(COMPARE_ON_HELP)
         .with_help("to compare them anyway: --allow-different-workloads")
 }
 
-/// The keys by which the workloads of two scenarios differ. A key that is written differently is
-/// equal if its value can be replaced by that of the other scenario without any effect.
-fn differences(first: &Draft, other: &Draft) -> Vec<String> {
-    let common = common_namespaces(&first.document, &other.document);
-    let mut paths = workload_paths(&first.document, &common);
-    paths.extend(workload_paths(&other.document, &common));
-    let text = |draft: &Draft, path: &String| draft.document.get(path).map(Node::to_inline);
-    paths.retain(|path| text(first, path) != text(other, path));
-    // Scenarios without a common namespace, and invalid ones, are rejected for that reason.
-    if common.is_empty() || paths.is_empty() || resolved(first, first, |_| false, &paths).is_none()
-    {
-        return Vec::new();
-    }
-    let with = |is_replaced: &dyn Fn(&String) -> bool| resolved(other, first, is_replaced, &paths);
-    let (own, replaced) = (with(&|_| false), with(&|_| true));
-    if own.is_none() || own == replaced {
-        return Vec::new();
-    }
-    let has_effect =
-        |path: &&String| with(&|it| it == *path) != own || with(&|it| it != *path) != replaced;
-    let differences: Vec<String> = paths.iter().filter(has_effect).cloned().collect();
-    // Several keys may differ only together.
-    if differences.is_empty() {
-        paths.into_iter().collect()
-    } else {
-        differences
+fn describe_value(draft: &VariantDraft, path: &str) -> String {
+    match written_value(draft, path) {
+        Some(value) => format!("`{value}` in `{}`", draft.name),
+        None => format!("not set in `{}`", draft.name),
     }
 }
 
-/// The text of the case that results from a scenario if some of the values at `paths` are replaced
-/// by those of another scenario; `None` if it is invalid. Numbers are rounded, because 0.1 + 0.2 is
-/// not exactly 0.3.
-fn resolved(
-    own: &Draft,
-    other: &Draft,
-    is_replaced: impl Fn(&String) -> bool,
-    paths: &IndexSet<String>,
-) -> Option<String> {
-    let mut document = own.document.clone();
-    for path in paths {
-        let source = if is_replaced(path) { other } else { own };
-        match source.document.get(path) {
-            Some(value) => document
-                .set_value(path, &(0..0), in_order(value), CHOICES)
-                .ok()?,
-            None => drop(document.take(path)),
+fn written_value(draft: &VariantDraft, path: &str) -> Option<String> {
+    draft.document.get(path).map(Node::to_inline)
+}
+
+/// The paths at which the workloads of two scenarios really differ.
+///
+/// Scenarios without a common namespace, and invalid ones, have no differences: they are rejected
+/// later, for the better reason.
+fn differences(baseline: &VariantDraft, variant: &VariantDraft) -> Vec<String> {
+    let namespaces = common_namespaces(&baseline.document, &variant.document);
+    let mut paths = workload_paths(&baseline.document, &namespaces);
+    paths.extend(workload_paths(&variant.document, &namespaces));
+    paths.retain(|path| written_value(baseline, path) != written_value(variant, path));
+    if namespaces.is_empty() || paths.is_empty() {
+        return Vec::new();
+    }
+
+    let baseline_alone = Substitution {
+        target: baseline,
+        source: baseline,
+        paths: &paths,
+    };
+    if baseline_alone.outcome(Replace::Nothing).is_none() {
+        return Vec::new();
+    }
+
+    let substitution = Substitution {
+        target: variant,
+        source: baseline,
+        paths: &paths,
+    };
+    let unchanged = substitution.outcome(Replace::Nothing);
+    let all_replaced = substitution.outcome(Replace::All);
+    if unchanged.is_none() || unchanged == all_replaced {
+        return Vec::new();
+    }
+
+    let mut differences = Vec::new();
+    for path in &paths {
+        let has_effect = substitution.outcome(Replace::Only(path)) != unchanged
+            || substitution.outcome(Replace::AllExcept(path)) != all_replaced;
+        if has_effect {
+            differences.push(path.clone());
         }
     }
-    let files = |name: &str| (own.files)(name).or_else(|_| (other.files)(name));
-    let case = case(&document, &files)?;
+
+    // Several keys may differ only together.
+    if differences.is_empty() {
+        return paths.into_iter().collect();
+    }
+    differences
+}
+
+/// Replaces values of one scenario by those of another, to see whether that has an effect.
+struct Substitution<'a> {
+    target: &'a VariantDraft<'a>,
+    source: &'a VariantDraft<'a>,
+    /// The paths at which the values are written differently.
+    paths: &'a IndexSet<String>,
+}
+
+/// Which of the paths of a [`Substitution`] get the value of its source.
+#[derive(Clone, Copy)]
+enum Replace<'a> {
+    Nothing,
+    Only(&'a str),
+    AllExcept(&'a str),
+    All,
+}
+
+impl Replace<'_> {
+    fn includes(self, path: &str) -> bool {
+        match self {
+            Replace::Nothing => false,
+            Replace::Only(only) => path == only,
+            Replace::AllExcept(exception) => path != exception,
+            Replace::All => true,
+        }
+    }
+}
+
+impl Substitution<'_> {
+    /// The resulting case as a text that can be compared; `None` if the scenario is invalid.
+    fn outcome(&self, replace: Replace) -> Option<String> {
+        let mut document = self.target.document.clone();
+        for path in self.paths {
+            let origin = if replace.includes(path) {
+                self.source
+            } else {
+                self.target
+            };
+
+            // Values that stay are set, too, so that their lists are sorted. No error is shown, so
+            // places do not matter.
+            if let Some(value) = origin.document.get(path) {
+                let value = with_sorted_lists(value);
+                document.set_value(path, &(0..0), value, CHOICES).ok()?;
+            } else {
+                document.take(path);
+            }
+        }
+
+        // A value of the source may name a file that only the source has.
+        let files = |name: &str| (self.target.files)(name).or_else(|_| (self.source.files)(name));
+        case_as_text(&document, &files)
+    }
+}
+
+/// The debug text of the resolved case. Numbers are rounded, because 0.1 + 0.2 is not exactly 0.3.
+fn case_as_text(document: &Document, files: &Files) -> Option<String> {
+    check_counts(document).ok()?;
+    let file: ScenarioFile = document.deserialize(None).ok()?;
+
+    let policies = CustomPolicies::new();
+    let case = resolve(&file, document, "", &mut Common::new(files, &policies)).ok()?;
     Some(format!("{case:.12?}"))
 }
 
-fn case(document: &Document, files: &Files) -> Option<Case> {
-    check_counts(document).ok()?;
-    let file: ScenarioFile = document.deserialize(None).ok()?;
-    resolve(
-        &file,
-        document,
-        "",
-        &mut Common::new(files, &Default::default()),
-    )
-    .ok()
-}
-
 /// The value with its lists of locations in alphabetical order: their order has no meaning.
-fn in_order(node: &Node) -> Node {
+fn with_sorted_lists(node: &Node) -> Node {
     let value = match &node.value {
         Value::Array(items) => {
-            let mut items: Vec<Node> = items.iter().map(in_order).collect();
+            let mut items: Vec<Node> = items.iter().map(with_sorted_lists).collect();
             if items.iter().all(|item| item.as_str().is_some()) {
-                items.sort_by(|a, b| {
-                    a.as_str()
-                        .map(location_code)
-                        .cmp(&b.as_str().map(location_code))
-                });
+                items.sort_by(|left, right| location_code(left).cmp(location_code(right)));
             }
             Value::Array(items)
         }
         Value::Table(table) => {
-            let in_order = |entry: &Entry| Entry {
-                node: in_order(&entry.node),
+            let entries = table.iter().map(|entry| Entry {
+                node: with_sorted_lists(&entry.node),
                 ..entry.clone()
-            };
-            Value::Table(table.iter().map(in_order).collect())
+            });
+            Value::Table(entries.collect())
         }
-        other => other.clone(),
+        scalar => scalar.clone(),
     };
     Node {
         span: node.span.clone(),
@@ -161,7 +217,8 @@ fn in_order(node: &Node) -> Node {
 }
 
 /// The code of a location that may be written as a city.
-fn location_code(name: &str) -> &str {
+fn location_code(location: &Node) -> &str {
+    let name = location.as_str().unwrap_or_default();
     match locations_named(name)[..] {
         [city] => city.name,
         _ => name,

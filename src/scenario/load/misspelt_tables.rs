@@ -7,60 +7,83 @@ use crate::spec::file::{ClientSpec, NamespaceSpec};
 use crate::spec::sites::SiteSpec;
 use crate::text::{Diagnostic, Diagnostics, Document, Entry, Node, suggestion};
 
-/// The tables whose entries have names of the user.
-const SECTIONS: [&str; 4] = ["namespace", "client", "fault", "site"];
+/// A top-level table whose entries have names that the user chose.
+#[derive(Clone, Copy)]
+enum NamedSection {
+    Namespace,
+    Client,
+    Fault,
+    Site,
+}
 
-/// The names of the tables before a change.
-pub(crate) struct TableNames([Vec<String>; SECTIONS.len()]);
+impl NamedSection {
+    const ALL: [NamedSection; 4] = [Self::Namespace, Self::Client, Self::Fault, Self::Site];
 
-impl TableNames {
-    pub(crate) fn of(document: &Document) -> TableNames {
-        let names = |section| {
-            document
-                .entries(section)
-                .map(|entry| entry.key.clone())
-                .collect()
-        };
-        TableNames(SECTIONS.map(names))
+    fn key(self) -> &'static str {
+        match self {
+            Self::Namespace => "namespace",
+            Self::Client => "client",
+            Self::Fault => "fault",
+            Self::Site => "site",
+        }
     }
 
-    /// Checks that paths have not created incomplete tables.
-    ///
-    /// # Errors
-    /// One error for each such table, at its name in the path.
-    pub(crate) fn check(&self, changed: &Document) -> Result<(), Diagnostics> {
-        self.check_new(changed, |section, entry| {
-            is_created_by_path(entry) && is_incomplete(section, &entry.node)
+    /// Whether a table is a valid entry of this section on its own.
+    fn accepts(self, table: &Node) -> bool {
+        match self {
+            Self::Namespace => table.deserialize::<NamespaceSpec>().is_ok(),
+            Self::Client => table.deserialize::<ClientSpec>().is_ok(),
+            Self::Fault => table.deserialize::<FaultSpec>().is_ok(),
+            Self::Site => table.deserialize::<SiteSpec>().is_ok(),
+        }
+    }
+}
+
+/// The names of the namespaces, clients, faults and sites of a document before a change.
+pub(super) struct TableNames {
+    /// Only sections that have entries: without them, there is no name to misspell.
+    by_section: Vec<(NamedSection, Vec<String>)>,
+}
+
+impl TableNames {
+    pub(super) fn of(document: &Document) -> TableNames {
+        let mut by_section = Vec::new();
+        for section in NamedSection::ALL {
+            let entries = document.entries(section.key());
+            let names: Vec<String> = entries.map(|entry| entry.key.clone()).collect();
+            if !names.is_empty() {
+                by_section.push((section, names));
+            }
+        }
+        TableNames { by_section }
+    }
+
+    /// Checks that paths have not created incomplete tables. Each error is at the name in the path.
+    pub(super) fn check_created(&self, changed: &Document) -> Result<(), Diagnostics> {
+        self.check_new_entries(changed, |section, entry| {
+            is_created_by_path(entry) && !section.accepts(&entry.node)
         })
     }
 
-    /// Checks that only existing tables have been switched off. A sweep may switch off a table that
-    /// only some of its points have.
-    ///
-    /// # Errors
-    /// As for [`TableNames::check`].
-    pub(crate) fn check_switched_off(&self, changed: &Document) -> Result<(), Diagnostics> {
-        self.check_new(changed, |_, entry| entry.node.is_off())
+    /// Checks that only existing tables have been switched off. This is not for sweeps, which may
+    /// switch off a table that only some of their points have.
+    pub(super) fn check_switched_off(&self, changed: &Document) -> Result<(), Diagnostics> {
+        self.check_new_entries(changed, |_, entry| entry.node.is_off())
     }
 
-    fn check_new(
+    fn check_new_entries(
         &self,
         changed: &Document,
-        is_misspelt: impl Fn(&str, &Entry) -> bool,
+        is_misspelt: impl Fn(NamedSection, &Entry) -> bool,
     ) -> Result<(), Diagnostics> {
         let mut errors = Vec::new();
-        for (section, known) in SECTIONS
-            .into_iter()
-            .zip(&self.0)
-            .filter(|(_, known)| !known.is_empty())
-        {
-            let new = changed
-                .entries(section)
-                .filter(|entry| !known.contains(&entry.key));
-            for entry in new.filter(|entry| is_misspelt(section, entry)) {
-                let problem = format!("the scenario has no {section} `{}`", entry.key);
-                let help = suggestion(&entry.key, known, "names");
-                errors.push(Diagnostic::at(problem, entry.key_span.clone(), help));
+        for (section, known) in &self.by_section {
+            for entry in changed.entries(section.key()) {
+                if !known.contains(&entry.key) && is_misspelt(*section, entry) {
+                    let message = format!("the scenario has no {} `{}`", section.key(), entry.key);
+                    let help = suggestion(&entry.key, known, "names");
+                    errors.push(Diagnostic::at(message, entry.key_span.clone(), help));
+                }
             }
         }
         Diagnostics::check(errors)
@@ -70,13 +93,4 @@ impl TableNames {
 /// A table that a path has created has no text of its own, so its place is its key.
 fn is_created_by_path(entry: &Entry) -> bool {
     entry.node.span == entry.key_span
-}
-
-fn is_incomplete(section: &str, node: &Node) -> bool {
-    match section {
-        "namespace" => node.deserialize::<NamespaceSpec>().is_err(),
-        "client" => node.deserialize::<ClientSpec>().is_err(),
-        "fault" => node.deserialize::<FaultSpec>().is_err(),
-        _ => node.deserialize::<SiteSpec>().is_err(),
-    }
 }

@@ -1,36 +1,55 @@
 //! Loads a scenario: layers it over what it extends, applies settings, and resolves its cases.
+//!
+//! Sweeps, variants and settings all edit the document. Each case is then deserialized and resolved
+//! from its own copy, so it is checked like a scenario that was written by hand.
 
-pub(crate) mod base;
-pub(crate) mod content;
-pub(crate) mod equal_workloads;
-pub(crate) mod misspelt_tables;
-pub(crate) mod play;
-pub(crate) mod provenance;
-pub(crate) mod single_case;
-pub(crate) mod sweep;
+mod base;
+mod comparison;
+mod content;
+mod equal_workloads;
+mod misspelt_tables;
+mod play;
+mod provenance;
+mod quantity;
+mod settings;
+mod single_case;
+mod sweep;
 mod system_parts;
-pub(crate) mod systems;
-pub(crate) mod traffic_layering;
-pub(crate) mod uncertain;
-pub(crate) mod variants;
-pub(crate) mod warnings;
-pub(crate) mod workloads;
+mod systems;
+mod uncertain;
+mod variants;
+mod warnings;
+mod workloads;
 
-use crate::check::size_limits::{check_counts, check_total_size};
-use crate::check::warnings::overload::set_mean_busy;
-use crate::check::warnings::percentiles::unsure_percentiles;
-use crate::load::content::{ContentHash, FileHashes};
-use crate::load::misspelt_tables::TableNames;
-use crate::load::play::{PlaySetting, take_settings};
-use crate::resolve::unknown_names::with_unknown_names;
-use crate::resolve::{Common, resolve, traces};
-use crate::spec::file::{LimitsSpec, ScenarioFile};
-use crate::text::{Diagnostic, Diagnostics, Document, Failure, Files, split_assignment};
 use edgelag_core::base::Bytes;
 use edgelag_core::case::{Axis, Case};
 use edgelag_core::model::replication::CustomPolicies;
 
-pub(crate) use base::{CHOICES, keys_not_merged, layer_over, layered, read_base};
+use crate::check::size_limits::{check_counts, check_total_size};
+use crate::check::warnings::overload::set_mean_busy;
+use crate::check::warnings::percentiles::unsure_percentiles;
+use crate::resolve::unknown_names::with_unknown_names;
+use crate::resolve::{Common, resolve, traces};
+use crate::spec::file::{LimitsSpec, ScenarioFile};
+use crate::text::{Diagnostic, Diagnostics, Document, Failure, Files};
+use base::{CHOICES, read_layered};
+use comparison::VariantDraft;
+use content::FileHashes;
+use misspelt_tables::TableNames;
+use settings::apply_settings;
+use sweep::{Sweep, SweepPoint};
+
+pub use content::ContentHash;
+pub use play::PlaySetting;
+pub use provenance::resolved_with_sources;
+pub use settings::Setting;
+pub use single_case::SingleCase;
+
+// The top-level tables that this module reads and removes. `ScenarioFile` does not know them.
+const COMPARE: &str = "compare";
+const PLAY: &str = "play";
+const SWEEP: &str = "sweep";
+const VARIANTS: &str = "variant";
 
 /// A loaded scenario.
 #[derive(Debug)]
@@ -54,9 +73,47 @@ pub struct Scenario {
     /// Notes to show before a comparison of the variants.
     pub notes: Vec<String>,
     /// Warnings about settings, and about how the variants were put together.
-    pub(crate) setting_warnings: Vec<String>,
+    setting_warnings: Vec<String>,
     /// Maximum memory of the run.
     pub max_memory: Bytes,
+}
+
+impl Scenario {
+    /// A scenario that has only cases so far. Fails, with a place in `document`, if running them
+    /// would take too long.
+    fn from_cases(
+        mut cases: Vec<Case>,
+        limits: LimitsSpec,
+        document: &Document,
+    ) -> Result<Scenario, Diagnostic> {
+        traces::share_content(&mut cases);
+        for case in &mut cases {
+            set_mean_busy(case);
+        }
+        check_operations(&cases, limits.operations, document)?;
+
+        Ok(Scenario {
+            title: String::new(),
+            question: String::new(),
+            cases,
+            axes: Vec::new(),
+            variants: Vec::new(),
+            resolved: String::new(),
+            content: ContentHash::default(),
+            play: Vec::new(),
+            notes: Vec::new(),
+            setting_warnings: Vec::new(),
+            max_memory: limits.memory,
+        })
+    }
+
+    /// Takes title and question from the document that defines a comparison, instead of from its
+    /// variants.
+    fn set_heading(&mut self, document: &Document) {
+        let title = document.get("title").and_then(|title| title.as_str());
+        title.unwrap_or_default().clone_into(&mut self.title);
+        self.question = document.question().unwrap_or_default();
+    }
 }
 
 /// One variant of a comparison, as a scenario of its own.
@@ -68,54 +125,15 @@ pub struct Variant {
     pub resolved: String,
 }
 
-/// The text of a scenario, not yet parsed.
-#[derive(Clone, Copy)]
-pub struct SourceText<'a> {
-    /// The name of its results.
-    pub name: &'a str,
-    /// Its path, as the user wrote it.
-    pub path: &'a str,
-    /// The text.
-    pub bytes: &'a [u8],
-    /// Opens files by their path relative to the scenario.
-    pub files: &'a Files<'a>,
-}
-
-impl Scenario {
-    /// A scenario without variants.
-    pub(crate) fn of(
-        title: String,
-        mut cases: Vec<Case>,
-        resolved: String,
-        limits: LimitsSpec,
-    ) -> Scenario {
-        traces::share_content(&mut cases);
-        cases.iter_mut().for_each(set_mean_busy);
-        Scenario {
-            title,
-            question: String::new(),
-            cases,
-            axes: Vec::new(),
-            variants: Vec::new(),
-            resolved,
-            content: ContentHash::default(),
-            play: Vec::new(),
-            notes: Vec::new(),
-            setting_warnings: Vec::new(),
-            max_memory: limits.memory,
-        }
-    }
-}
-
-/// Loads the scenario text called `name`. `settings` are assignments `key.path=value`, each with
-/// its origin, such as `--set`. If the scenario has variants, they are its cases.
+/// Loads the scenario text called `name`, and applies the settings in their order. If the scenario
+/// has variants, they are its cases.
 ///
 /// # Errors
 /// All errors that can be found, with the source lines that they refer to.
 pub fn load(
     name: &str,
     bytes: &[u8],
-    settings: &[(String, String)],
+    settings: &[Setting],
     files: &Files,
 ) -> Result<Scenario, Failure> {
     load_with_policies(name, bytes, settings, files, &CustomPolicies::new())
@@ -128,58 +146,44 @@ pub fn load(
 pub fn load_with_policies(
     name: &str,
     bytes: &[u8],
-    settings: &[(String, String)],
+    settings: &[Setting],
     files: &Files,
     policies: &CustomPolicies,
 ) -> Result<Scenario, Failure> {
-    let (mut document, to_all) = merged(name, bytes, settings, files)?;
-    let play = take_settings(&mut document)?;
-    let scenario = if document.get(systems::COMPARE).is_some() {
-        systems::load_on_systems(&document, &to_all, files, policies)
-    } else if document.get(variants::VARIANTS).is_some() {
-        variants::load_variants(&document, &to_all, files, policies)
+    let mut document = read_layered(name, bytes, files)?;
+    let settings = settings::apply_comparison_settings(&mut document, settings)?;
+    let play = play::take_settings(&mut document)?;
+
+    let mut scenario = if document.get(COMPARE).is_some() {
+        systems::load_on_systems(&document, &settings, files, policies)?
+    } else if document.get(VARIANTS).is_some() {
+        variants::load_variants(&document, &settings, files, policies)?
     } else {
-        apply(&mut document, to_all.clone())?;
-        let ignored = sweep::ignored_settings(&document, &to_all);
-        let resolved = document.to_toml();
-        scenario(&mut document, resolved, files, policies)
-            .map(|scenario| Scenario {
-                setting_warnings: ignored,
-                ..scenario
-            })
-            .map_err(|diagnostics| failure(&document, diagnostics))
+        apply_settings(&mut document, &settings)?;
+        let ignored = sweep::ignored_settings(&document, &settings);
+        let mut scenario = load_sweep(&mut document, files, policies)
+            .map_err(|errors| document.failure(errors))?;
+        scenario.setting_warnings = ignored;
+        scenario
     };
-    let mut scenario = Scenario { play, ..scenario? };
-    scenario
-        .setting_warnings
-        .extend(unsure_percentiles(document.root(), ""));
+
+    scenario.play = play;
+    let percentile_warnings = unsure_percentiles(document.root(), "");
+    scenario.setting_warnings.extend(percentile_warnings);
     Ok(scenario)
 }
 
-/// Assignments `key.path=value`, each with its origin.
-type Settings<'s> = Vec<&'s (String, String)>;
-
-/// The scenario merged with what it extends, and the settings to apply next: to the scenario, or to
-/// each of its variants or systems after their own edits.
-pub(crate) fn merged<'s>(
-    name: &str,
-    bytes: &[u8],
-    settings: &'s [(String, String)],
-    files: &Files,
-) -> Result<(Document, Settings<'s>), Failure> {
-    let mut document = layered(
-        name,
-        Document::from_bytes(name, bytes)?,
-        files,
-        &mut Vec::new(),
-    )?;
-    let defines_sides = |(_, assignment): &&(String, String)| {
-        let table = assignment.split(['.', '=']).next().unwrap_or_default();
-        [variants::VARIANTS, systems::COMPARE].contains(&table.trim())
-    };
-    let (defining, others): (Vec<_>, Vec<_>) = settings.iter().partition(defines_sides);
-    apply(&mut document, defining)?;
-    Ok((document, others))
+/// The text of a scenario, not yet parsed.
+#[derive(Clone, Copy)]
+pub struct SourceText<'a> {
+    /// The name of its results.
+    pub name: &'a str,
+    /// Its path, as the user wrote it.
+    pub path: &'a str,
+    /// The content of the file, which should be UTF-8.
+    pub bytes: &'a [u8],
+    /// Opens files by their path relative to the scenario.
+    pub files: &'a Files<'a>,
 }
 
 /// Whether compared scenarios may have different workloads.
@@ -191,184 +195,149 @@ pub enum Workloads {
     Any,
 }
 
-/// Loads several scenarios as the variants of one comparison.
+/// Loads several scenarios as the variants of one comparison. The settings apply to each of them.
 ///
 /// # Errors
 /// As for [`load`], and scenarios that cannot be compared.
 pub fn side_by_side(
     texts: &[SourceText],
-    settings: &[(String, String)],
+    settings: &[Setting],
     allowed: Workloads,
 ) -> Result<Scenario, Failure> {
     let mut drafts = Vec::new();
     for text in texts {
-        let &SourceText {
-            name,
-            path,
-            bytes,
-            files,
-        } = text;
-        let mut document = layered(
-            path,
-            Document::from_bytes(path, bytes)?,
-            files,
-            &mut Vec::new(),
-        )?;
-        take_settings(&mut document)?;
-        apply(&mut document, settings.iter().collect())?;
-        drafts.push(variants::Draft {
-            name: name.to_owned(),
+        let mut document = read_layered(text.path, text.bytes, text.files)?;
+        // A comparison has no sliders, so the table `play` is only checked and removed.
+        play::take_settings(&mut document)?;
+        apply_settings(&mut document, settings)?;
+        drafts.push(VariantDraft {
+            name: text.name.to_owned(),
             document,
-            files,
+            files: text.files,
         });
     }
+
     if allowed == Workloads::Equal {
         equal_workloads::check_equal(&drafts)?;
     }
-    variants::side_by_side(drafts, &CustomPolicies::new())
+    comparison::resolve_variants(drafts, &CustomPolicies::new())
 }
 
-/// Applies assignments of the command line.
-pub(crate) fn apply(
+/// How many cases a scenario has, and how many it may have.
+#[derive(Clone, Copy)]
+struct CaseCount {
+    actual: usize,
+    limit: u64,
+}
+
+/// Resolves one case for each point of the sweep, which it removes from the document. A scenario
+/// without a sweep has a single point.
+fn load_sweep(
     document: &mut Document,
-    settings: Vec<&(String, String)>,
-) -> Result<(), Failure> {
-    let table_names = TableNames::of(document);
-    let mut errors = Vec::new();
-    for (origin, assignment) in settings {
-        let Some((path, value)) = split_assignment(assignment) else {
-            let problem = Diagnostic::new("expected `key.path=value`", 0..assignment.len(), "");
-            return Err(Failure::in_text(origin, assignment, problem));
-        };
-        errors.extend(
-            document
-                .set(path, value, origin, CHOICES)
-                .err()
-                .into_iter()
-                .flatten(),
-        );
-    }
-    let checked = Diagnostics::check(errors)
-        .and_then(|()| table_names.check(document))
-        .and_then(|()| table_names.check_switched_off(document));
-    checked.map_err(|errors| failure(document, errors))
-}
-
-pub(crate) fn failure(document: &Document, diagnostics: impl Into<Diagnostics>) -> Failure {
-    Failure {
-        sources: document.sources().clone(),
-        diagnostics: diagnostics.into(),
-    }
-}
-
-fn scenario(
-    document: &mut Document,
-    resolved: String,
     files: &Files,
     policies: &CustomPolicies,
 ) -> Result<Scenario, Diagnostics> {
-    let sweep = document.take("sweep");
+    let resolved = document.to_toml();
+    let sweep_table = document.take(SWEEP);
     check_counts(document)?;
-    let limits = limits(document)?;
-    let max_cases = limits.cases;
-    let (axes, points) = match sweep {
-        Some(sweep) => {
-            let (axes, points) = sweep::points(&sweep, max_cases)
-                .map_err(|errors| with_unknown_names(errors, document))?;
-            check_total_size(document, points.len(), max_cases, &sweep.span)?;
-            (axes, points)
-        }
-        None => (Vec::new(), vec![sweep::Point::default()]),
+    let mut limits = read_limits(document)?;
+
+    let mut sweep = Sweep::single_point();
+    if let Some(table) = sweep_table {
+        sweep = Sweep::read(&table, limits.cases)
+            .map_err(|errors| with_unknown_names(errors, document))?;
+        check_total_size(document, sweep.points.len(), limits.cases, &table.span)?;
+    }
+    let count = CaseCount {
+        actual: sweep.points.len(),
+        limit: limits.cases,
     };
+
     let file_hashes = FileHashes::new(files);
-    let mut title = String::new();
-    let mut final_limits = limits;
     let open = |name: &str| file_hashes.open(name);
-    let (mut cases, mut common) = (Vec::new(), Common::new(&open, policies));
-    let table_names = TableNames::of(document);
-    let case_count = (points.len(), max_cases);
-    for point in points {
-        let mut point_document = document.clone();
-        for (path, place, value) in &point.settings {
-            point_document.set_value(path, place, value.clone(), CHOICES)?;
-        }
-        table_names.check(&point_document)?;
-        let uncertain = uncertain::take(&mut point_document)?;
-        let all_errors = |errors| with_unknown_names(errors, &point_document);
-        let file: ScenarioFile = point_document.deserialize(None).map_err(all_errors)?;
-        let mut case = resolve(&file, &point_document, &point.label, &mut common)
-            .map_err(|errors| with_point_label(all_errors(errors), &point.label))?;
-        case.futures = uncertain::futures(
-            &uncertain,
-            &mut point_document,
-            &case,
-            case_count,
-            &mut common,
-        )?;
+    let mut common = Common::new(&open, policies);
+
+    let mut cases = Vec::new();
+    let mut title = String::new();
+    for point in &sweep.points {
+        let (case, file) = resolve_point(document, point, count, &mut common)?;
         cases.push(case);
+
         // Cases that read a trace differently may still replay the same rows. Only one copy may be
         // in memory.
-        let previous = cases.len().saturating_sub(2);
-        traces::share_content(&mut cases[previous..]);
+        let last_two = cases.len().saturating_sub(2);
+        traces::share_content(&mut cases[last_two..]);
+
+        // Even these can be swept. Then the last point counts.
         title = file.title;
-        final_limits = file.limits;
+        limits = file.limits;
     }
-    let content = file_hashes.content(&resolved, &cases);
-    let scenario = Scenario::of(title, cases, resolved, final_limits);
-    check_size(document, &scenario.cases, final_limits.operations)?;
+
+    let content = file_hashes.content_hash(&resolved, &cases);
     Ok(Scenario {
-        question: document.question(),
-        axes,
+        title,
+        question: document.question().unwrap_or_default(),
+        axes: sweep.axes,
+        resolved,
         content,
-        ..scenario
+        ..Scenario::from_cases(cases, limits, document)?
     })
 }
 
-/// Reads the limits before everything else.
-pub(crate) fn limits(document: &Document) -> Result<LimitsSpec, Diagnostics> {
-    match document.get("limits").filter(|limits| !limits.is_off()) {
-        Some(_) => document.deserialize(Some("limits")),
-        None => Ok(LimitsSpec::default()),
+/// The case at one point of a sweep, and the file from which it was resolved.
+fn resolve_point(
+    scenario: &Document,
+    point: &SweepPoint,
+    count: CaseCount,
+    common: &mut Common,
+) -> Result<(Case, ScenarioFile), Diagnostics> {
+    let mut document = scenario.clone();
+    for (key, value) in &point.values {
+        document.set_value(&key.path, &key.place, value.clone(), CHOICES)?;
+    }
+    TableNames::of(scenario).check_created(&document)?;
+
+    let uncertain = uncertain::take(&mut document)?;
+    let file: ScenarioFile = document
+        .deserialize(None)
+        .map_err(|errors| with_unknown_names(errors, &document))?;
+
+    let mut case = resolve(&file, &document, &point.label, common)
+        .map_err(|errors| at_point(with_unknown_names(errors, &document), point))?;
+    case.futures = uncertain::futures(&uncertain, &mut document, &case, count, common)?;
+    Ok((case, file))
+}
+
+fn at_point(errors: Diagnostics, point: &SweepPoint) -> Diagnostics {
+    let label = &point.label;
+    if label.is_empty() {
+        return errors;
+    }
+    errors.with_help(&format!("this error is at the point {label} of the sweep"))
+}
+
+/// Reads only the table `limits`, which bounds the work of reading everything else.
+fn read_limits(document: &Document) -> Result<LimitsSpec, Diagnostics> {
+    match document.get("limits") {
+        Some(limits) if !limits.is_off() => document.deserialize(Some("limits")),
+        _ => Ok(LimitsSpec::default()),
     }
 }
 
-/// Rejects runs that would take too long.
-pub(crate) fn check_size(
-    document: &Document,
-    cases: &[Case],
-    limit: u64,
-) -> Result<(), Diagnostic> {
+/// Rejects runs with more than `limit` expected operations, over all cases and trials.
+fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(), Diagnostic> {
+    let limit = limit as f64;
     let operations: f64 = cases
         .iter()
         .map(|case| case.operations() * f64::from(case.trials))
         .sum();
-    if operations <= limit as f64 {
+    if operations <= limit {
         return Ok(());
     }
-    let message = format!(
-        "the run would have {operations:.1e} operations; the limit is {:.1e}",
-        limit as f64
-    );
-    let place = document
-        .get("horizon")
-        .map_or(0..0, |horizon| horizon.span.clone());
-    let help = "shorten the horizon, reduce trials, rates or isolated writes, or raise the limit: [limits] operations \
-                = …";
-    Err(Diagnostic::at(message, place, help))
-}
 
-fn with_point_label(errors: Diagnostics, label: &str) -> Diagnostics {
-    if label.is_empty() {
-        return errors;
-    }
-    with_help(
-        errors,
-        &format!("this error is at the point {label} of the sweep"),
-    )
-}
-
-/// Adds a help line to each error.
-pub(crate) fn with_help(errors: Diagnostics, help: &str) -> Diagnostics {
-    let explained = errors.into_iter().map(|error| error.with_help(help));
-    Diagnostics::check(explained).expect_err("there was at least one")
+    let message =
+        format!("the run would have {operations:.1e} operations; the limit is {limit:.1e}");
+    let help = "shorten the horizon, reduce trials, rates or isolated writes, or raise the limit: \
+                [limits] operations = …";
+    Err(Diagnostic::at(message, document.place_of("horizon"), help))
 }

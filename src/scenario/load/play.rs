@@ -1,15 +1,15 @@
 //! The table `play`: settings that the playground shows as sliders. Results do not depend on it.
 
-use crate::load::misspelt_tables::TableNames;
-use crate::load::sweep::{Values, axes};
-use crate::load::{CHOICES, failure};
+use super::PLAY;
+use super::base::CHOICES;
+use super::misspelt_tables::TableNames;
+use super::sweep::{SweptKey, WrittenAxis, read_axes};
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, Failure, Node, SourceRange};
 
-/// The table.
-pub(crate) const PLAY: &str = "play";
-/// Maximum number of values of all settings.
+/// Maximum number of values of all settings. The scenario is deserialized once for each.
 const MAX_VALUES: u64 = 100;
+
 const EXAMPLE: &str = "write \"namespace.NAME.cache.edge.ttl\" = [\"10s\", \"60s\"]";
 
 /// A setting with the values to choose from.
@@ -23,78 +23,80 @@ pub struct PlaySetting {
 
 /// Removes the table from a scenario and checks it. Later stages never see it, so it cannot change
 /// results.
-pub(crate) fn take_settings(document: &mut Document) -> Result<Vec<PlaySetting>, Failure> {
+pub(super) fn take_settings(document: &mut Document) -> Result<Vec<PlaySetting>, Failure> {
     match document.take(PLAY) {
         Some(table) if !table.is_off() => {
-            settings(&table, document).map_err(|errors| failure(document, errors))
+            read_settings(&table, document).map_err(|errors| document.failure(errors))
         }
         _ => Ok(Vec::new()),
     }
 }
 
-fn settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, Diagnostics> {
+fn read_settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, Diagnostics> {
     if table.as_table().is_none() {
-        return Err(Diagnostic::at(
-            "`play` must be a table of lists",
-            table.span.clone(),
-            EXAMPLE,
-        )
-        .into());
+        let message = "`play` must be a table of lists";
+        return Err(Diagnostic::at(message, table.span.clone(), EXAMPLE).into());
     }
-    let settings = axes(table, MAX_VALUES)?;
-    let count: usize = settings.iter().map(|setting| setting.values.len()).sum();
+
+    // The table is written like a sweep.
+    let axes = read_axes(table, MAX_VALUES)?;
+    let count: usize = axes.iter().map(|axis| axis.values.len()).sum();
     if count as u64 > MAX_VALUES {
-        let problem = format!("`play` has {count} values; the limit is {MAX_VALUES}");
-        return Err(Diagnostic::at(problem, table.span.clone(), "use fewer values").into());
+        let message = format!("`play` has {count} values; the limit is {MAX_VALUES}");
+        return Err(Diagnostic::at(message, table.span.clone(), "use fewer values").into());
     }
-    Diagnostics::check(
-        settings
-            .iter()
-            .flat_map(|setting| errors(setting, document)),
-    )?;
-    let setting = |Values {
-                       mut keys, values, ..
-                   }| {
-        Some(PlaySetting {
-            path: keys.pop()?.0.clone(),
-            values,
+
+    let mut settings = Vec::new();
+    let mut errors = Vec::new();
+    for axis in axes {
+        let [key] = &axis.keys[..] else {
+            errors.push(several_keys(&axis));
+            continue;
+        };
+        for value in &axis.values {
+            errors.extend(errors_caused_by(key, value, document));
+        }
+        settings.push(PlaySetting {
+            path: key.path.clone(),
+            values: axis.values,
+        });
+    }
+
+    Diagnostics::check(errors)?;
+    Ok(settings)
+}
+
+fn several_keys(axis: &WrittenAxis) -> Diagnostic {
+    let message = format!("`{}` has several keys; a slider changes one", axis.path);
+    let place = axis.keys.first().map_or(0..0, |key| key.place.clone());
+    Diagnostic::at(message, place, EXAMPLE)
+}
+
+/// The errors in a key or in one of its values. Errors elsewhere belong to the scenario, which is
+/// checked later.
+fn errors_caused_by(key: &SweptKey, value: &Node, document: &Document) -> Vec<Diagnostic> {
+    let Err(errors) = try_value(key, value, document) else {
+        return Vec::new();
+    };
+
+    errors
+        .into_iter()
+        .filter(|error| {
+            let place = &error.primary.place;
+            is_within(place, &key.place) || is_within(place, &value.span)
         })
-    };
-    Ok(settings.into_iter().filter_map(setting).collect())
+        .collect()
 }
 
-/// The errors in the key and the values of a setting: each value must be possible in the scenario.
-fn errors(setting: &Values, document: &Document) -> Vec<Diagnostic> {
-    let [(path, place)] = &setting.keys[..] else {
-        let problem = format!("`{}` has several keys; a slider changes one", setting.path);
-        let place = setting
-            .keys
-            .first()
-            .map_or(0..0, |(_, place)| place.clone());
-        return vec![Diagnostic::at(problem, place, EXAMPLE)];
-    };
-    let with_value = |value| errors_with(document, path, place, value);
-    setting.values.iter().flat_map(with_value).collect()
-}
-
-/// The errors that a value causes. Others belong to the scenario, which is checked later.
-fn errors_with(
-    document: &Document,
-    path: &str,
-    place: &SourceRange,
-    value: &Node,
-) -> Vec<Diagnostic> {
+/// Checks that the scenario can be deserialized with this value.
+fn try_value(key: &SweptKey, value: &Node, document: &Document) -> Result<(), Diagnostics> {
     let mut changed = document.clone();
-    let checked = changed
-        .set_value(path, place, value.clone(), CHOICES)
-        .and_then(|()| TableNames::of(document).check(&changed))
-        .and_then(|()| changed.deserialize::<ScenarioFile>(None).map(drop));
-    let is_within = |inner: &SourceRange, outer: &SourceRange| {
-        outer.start <= inner.start && inner.end <= outer.end
-    };
-    let is_own = |error: &Diagnostic| {
-        let at = &error.primary.place;
-        is_within(at, place) || is_within(at, &value.span)
-    };
-    checked.err().into_iter().flatten().filter(is_own).collect()
+    changed.set_value(&key.path, &key.place, value.clone(), CHOICES)?;
+    TableNames::of(document).check_created(&changed)?;
+    changed.deserialize::<ScenarioFile>(None)?;
+    Ok(())
+}
+
+fn is_within(inner: &SourceRange, outer: &SourceRange) -> bool {
+    outer.start <= inner.start && inner.end <= outer.end
 }

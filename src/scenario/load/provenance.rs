@@ -1,9 +1,11 @@
 //! The merged scenario, each value with the place that it comes from.
 
-use std::fmt::Write;
-
-use crate::load::{apply, merged, systems, variants};
-use crate::text::{Document, Failure, Files, Located, Node, quoted};
+use super::base::read_layered;
+use super::settings::{Setting, apply_comparison_settings, apply_settings};
+use super::{COMPARE, VARIANTS, systems, variants};
+use crate::text::{
+    Document, Failure, Files, Located, Node, SourceMap, SourceRange, line_number, quoted,
+};
 
 /// Column of the sources, if the values are shorter.
 const SOURCE_COLUMN: usize = 60;
@@ -16,65 +18,64 @@ const SOURCE_COLUMN: usize = 60;
 pub fn resolved_with_sources(
     name: &str,
     bytes: &[u8],
-    settings: &[(String, String)],
+    settings: &[Setting],
     files: &Files,
 ) -> Result<String, Failure> {
-    let (mut document, to_all) = merged(name, bytes, settings, files)?;
-    let drafts = if document.get(systems::COMPARE).is_some() {
-        systems::drafts(&document, &to_all, files, &mut Vec::new())?
-    } else if document.get(variants::VARIANTS).is_some() {
-        variants::drafts(&document, &to_all, files, &mut Vec::new())?
+    let mut document = read_layered(name, bytes, files)?;
+    let settings = apply_comparison_settings(&mut document, settings)?;
+
+    let mut unused_notes = Vec::new();
+    let drafts = if document.get(COMPARE).is_some() {
+        systems::drafts(&document, &settings, files, &mut unused_notes)?
+    } else if document.get(VARIANTS).is_some() {
+        variants::drafts(&document, &settings, files, &mut unused_notes)?
     } else {
-        apply(&mut document, to_all)?;
-        return Ok(with_sources(&document));
+        apply_settings(&mut document, &settings)?;
+        return Ok(values_with_sources(&document));
     };
+
     let mut text = String::new();
     for draft in drafts {
-        let _ = write!(
-            text,
-            "# {}\n\n{}\n",
-            draft.name,
-            with_sources(&draft.document)
-        );
+        let values = values_with_sources(&draft.document);
+        text.push_str(&format!("# {}\n\n{values}\n", draft.name));
     }
     Ok(text)
 }
 
-fn with_sources(document: &Document) -> String {
+fn values_with_sources(document: &Document) -> String {
     let mut text = String::new();
     for entry in document.root().as_table().into_iter().flatten() {
-        write_values(&quoted(&entry.key), &entry.node, document, &mut text);
+        let path = quoted(&entry.key);
+        write_values(&mut text, &path, &entry.node, document.sources());
     }
     text
 }
 
-fn write_values(path: &str, node: &Node, document: &Document, text: &mut String) {
-    if let Some(table) = node.as_table().filter(|table| !table.is_empty()) {
+/// Writes one line for each value at or below `path`. Arrays and empty tables count as values.
+fn write_values(text: &mut String, path: &str, node: &Node, sources: &SourceMap) {
+    if let Some(table) = node.as_table()
+        && !table.is_empty()
+    {
         for entry in table {
-            write_values(
-                &format!("{path}.{}", quoted(&entry.key)),
-                &entry.node,
-                document,
-                text,
-            );
+            let entry_path = format!("{path}.{}", quoted(&entry.key));
+            write_values(text, &entry_path, &entry.node, sources);
         }
-    } else {
-        let value = format!("{path} = {}", node.to_inline());
-        let source = document
-            .sources()
-            .locate(&node.span)
-            .map_or_else(String::new, source);
-        let _ = writeln!(text, "{value:SOURCE_COLUMN$}  # {source}");
+        return;
     }
+
+    let assignment = format!("{path} = {}", node.to_inline());
+    let source = describe_source(&node.span, sources);
+    text.push_str(&format!("{assignment:SOURCE_COLUMN$}  # {source}\n"));
 }
 
-/// The name of the text with the line of the place.
-fn source(Located { name, text, range }: Located) -> String {
+/// The name of the text in which a place lies, with the line if there is more than one.
+fn describe_source(place: &SourceRange, sources: &SourceMap) -> String {
+    let Some(Located { name, text, range }) = sources.locate(place) else {
+        return String::new();
+    };
+
     if text.contains('\n') {
-        format!(
-            "{name}, line {}",
-            text[..range.start].matches('\n').count() + 1
-        )
+        format!("{name}, line {}", line_number(text, range.start))
     } else {
         name.to_owned()
     }

@@ -1,95 +1,99 @@
 //! A single case of a scenario, extracted so that it can be changed and rerun.
 
+use edgelag_core::case::Case;
 use serde::de::DeserializeOwned;
 
-use crate::load::sweep::points;
-use crate::load::variants::VARIANTS;
-use crate::load::{CHOICES, Scenario, load};
+use super::base::CHOICES;
+use super::settings::Setting;
+use super::sweep::{Sweep, SweepPoint};
+use super::{SWEEP, Scenario, VARIANTS, Variant, load};
 use crate::text::{Document, Failure, Files, quoted, split_assignment};
-use edgelag_core::case::Case;
 
 /// A single case: the text of its scenario, and the settings that select this case.
 #[derive(Clone, Debug)]
 pub struct SingleCase {
-    /// The merged scenario text.
+    /// The merged text of the scenario, or of the variant if this case is one.
     text: String,
     /// Assignments `key.path=value`, as for `--set`: an empty `sweep`, and this case's value of
     /// each swept key and uncertain number.
     pub settings: Vec<String>,
-    /// The variant that this case is, if any; `text` holds all variants.
+    /// The name of this case in the table `variant` of the user's scenario, if it comes from there.
     variant: Option<String>,
 }
 
 impl Scenario {
     /// Extracts the case at this index, with the values that uncertain numbers have in a trial.
-    pub fn single_case(&self, case: usize, trial: u32) -> SingleCase {
-        let drawn = self
-            .cases
-            .get(case)
-            .into_iter()
-            .flat_map(|case| case.futures.settings(trial));
-        if let Some(selected) = self.variants.get(case) {
-            let variant = (!self.resolved.is_empty()).then(|| selected.name.clone());
-            SingleCase {
-                text: selected.resolved.clone(),
-                settings: drawn.collect(),
-                variant,
-            }
+    pub fn single_case(&self, index: usize, trial: u32) -> SingleCase {
+        let mut single = match self.variants.get(index) {
+            Some(variant) => self.variant_case(variant),
+            None => self.sweep_case(index),
+        };
+        if let Some(case) = self.cases.get(index) {
+            single.settings.extend(case.futures.settings(trial));
+        }
+        single
+    }
+
+    fn variant_case(&self, variant: &Variant) -> SingleCase {
+        // Only a comparison by the table `variant` has one text for all its cases.
+        let name_in_table = if self.resolved.is_empty() {
+            None
         } else {
-            let settings = point_settings(&self.resolved, case)
-                .into_iter()
-                .chain(drawn)
-                .collect();
-            SingleCase {
-                text: self.resolved.clone(),
-                settings,
-                variant: None,
+            Some(variant.name.clone())
+        };
+        SingleCase {
+            text: variant.resolved.clone(),
+            settings: Vec::new(),
+            variant: name_in_table,
+        }
+    }
+
+    fn sweep_case(&self, index: usize) -> SingleCase {
+        let mut settings = Vec::new();
+        if let Some(point) = self.sweep_point(index) {
+            settings.push(format!("{SWEEP}={{}}"));
+            for (key, value) in point.values {
+                settings.push(format!("{}={}", key.path, value.to_inline()));
             }
         }
+        SingleCase {
+            text: self.resolved.clone(),
+            settings,
+            variant: None,
+        }
+    }
+
+    /// A loaded scenario does not keep its points, so this reads them again. `None` without a
+    /// sweep.
+    fn sweep_point(&self, index: usize) -> Option<SweepPoint> {
+        let document = Document::parse("resolved", &self.resolved).ok()?;
+        let sweep = Sweep::read(document.get(SWEEP)?, u64::MAX).ok()?;
+        sweep.points.into_iter().nth(index)
     }
 }
 
-/// The settings that select one point of a sweep.
-fn point_settings(resolved: &str, case: usize) -> Vec<String> {
-    let sweep = Document::parse("resolved", resolved)
-        .ok()
-        .and_then(|document| document.get("sweep").cloned());
-    let points = sweep
-        .and_then(|sweep| points(&sweep, u64::MAX).ok())
-        .map_or_else(Vec::new, |(_, points)| points);
-    let Some(point) = points.into_iter().nth(case) else {
-        return Vec::new();
-    };
-    let values = point.settings.into_iter();
-    let values = values.map(|(path, _, value)| format!("{path}={}", value.to_inline()));
-    std::iter::once("sweep={}".to_owned())
-        .chain(values)
-        .collect()
-}
-
 impl SingleCase {
-    /// Loads the case with additional settings.
+    /// Loads the case with additional assignments.
     ///
     /// # Errors
     /// All errors of the resulting scenario.
-    pub fn with(&self, settings: &[String], files: &Files) -> Result<Case, Failure> {
-        let all_settings = self.settings.iter().chain(settings);
-        let all_settings: Vec<(String, String)> = all_settings
-            .map(|setting| ("--set".to_owned(), setting.clone()))
-            .collect();
-        let mut scenario = load("scenario", self.text.as_bytes(), &all_settings, files)?;
+    pub fn with(&self, assignments: &[String], files: &Files) -> Result<Case, Failure> {
+        let all_assignments = self.settings.iter().chain(assignments);
+        let settings: Vec<Setting> = all_assignments.map(Setting::from_set).collect();
+
+        let mut scenario = load("scenario", self.text.as_bytes(), &settings, files)?;
         Ok(scenario.cases.remove(0))
     }
 
     /// An assignment as the user writes it for the whole scenario: if this case is a variant, it
     /// changes only that variant.
-    pub fn for_whole_scenario(&self, setting: &str) -> String {
-        match (&self.variant, split_assignment(setting)) {
-            (Some(name), Some((path, value))) => {
-                format!("{VARIANTS}.{}.{}={value}", quoted(name), quoted(path))
-            }
-            _ => setting.to_owned(),
+    pub fn for_whole_scenario(&self, assignment: &str) -> String {
+        if let Some(name) = &self.variant
+            && let Some((path, value)) = split_assignment(assignment)
+        {
+            return format!("{VARIANTS}.{}.{}={value}", quoted(name), quoted(path));
         }
+        assignment.to_owned()
     }
 
     /// The value at a path, as one line of TOML.
@@ -97,22 +101,23 @@ impl SingleCase {
         Some(self.document()?.get(path)?.to_inline())
     }
 
-    /// The assignment that removes `key` from the table at a path.
+    /// The assignment that removes `key` from the table at a path; `None` if it has no such key.
     pub fn without(&self, path: &str, key: &str) -> Option<String> {
         let mut table: toml::Table = self.read(path)?;
         table.remove(key)?;
         Some(format!("{path}={}", toml::Value::Table(table)))
     }
 
-    /// The value at a path, deserialized.
+    /// The value at a path; `None` if there is none, or if it is not a `T`.
     pub fn read<T: DeserializeOwned>(&self, path: &str) -> Option<T> {
         self.document()?.deserialize(Some(path)).ok()
     }
 
+    /// The text with the settings applied.
     fn document(&self) -> Option<Document> {
         let mut document = Document::parse("resolved", &self.text).ok()?;
-        for setting in &self.settings {
-            let (path, value) = split_assignment(setting)?;
+        for assignment in &self.settings {
+            let (path, value) = split_assignment(assignment)?;
             document.set(path, value, "--set", CHOICES).ok()?;
         }
         Some(document)

@@ -1,290 +1,320 @@
 //! Sweeps: lists and ranges of values by dotted key, or for several keys together. Each combination
 //! is a case.
 
-pub(crate) mod axis;
-pub(crate) mod range;
+mod range;
 
 use std::collections::BTreeMap;
 
-use crate::text::{
-    Diagnostic, Diagnostics, Document, Node, SourceRange, Table, Value, escape, parse_path, quoted,
-    split_assignment,
-};
 use edgelag_core::case::Axis;
 
-/// One point of a sweep.
+use super::SWEEP;
+use super::quantity::{BaseQuantity, DIMENSIONLESS};
+use super::settings::Setting;
+use crate::text::{
+    Diagnostic, Diagnostics, Document, Entry, Node, SourceRange, Table, Value, escape, parse_path,
+    quoted, split_assignment,
+};
+
+/// A sweep, expanded to its points.
+pub(super) struct Sweep {
+    pub(super) axes: Vec<Axis>,
+    /// All combinations of values. The last axis varies fastest.
+    pub(super) points: Vec<SweepPoint>,
+}
+
+impl Sweep {
+    /// The sweep of a scenario that has none: one point that changes nothing.
+    pub(super) fn single_point() -> Sweep {
+        Sweep {
+            axes: Vec::new(),
+            points: vec![SweepPoint::default()],
+        }
+    }
+
+    /// Reads the table `sweep`, which may have at most `limit` points.
+    pub(super) fn read(table: &Node, limit: u64) -> Result<Sweep, Diagnostics> {
+        let axes = read_axes(table, limit)?;
+
+        let lengths = axes.iter().map(|axis| axis.values.len() as u64);
+        let count = lengths.fold(1, u64::saturating_mul);
+        if count > limit {
+            let message = format!("the sweep has {count} points; the limit is {limit}");
+            let help = "use fewer values, or raise the limit: [limits] cases = …";
+            return Err(Diagnostic::at(message, table.span.clone(), help).into());
+        }
+
+        let mut sweep = Sweep::single_point();
+        for axis in &axes {
+            sweep.add_axis(axis, short_name(axis, &axes));
+        }
+        Ok(sweep)
+    }
+
+    /// Combines each point with each value of another axis, which labels call `name`.
+    fn add_axis(&mut self, axis: &WrittenAxis, name: &str) {
+        let mut combined = Vec::new();
+        for point in &self.points {
+            for (value, value_name) in axis.values.iter().zip(&axis.value_names) {
+                let mut point = point.clone();
+                if !point.label.is_empty() {
+                    point.label.push(' ');
+                }
+                point.label.push_str(&format!("{name}={value_name}"));
+
+                for key in &axis.keys {
+                    point.values.push((key.clone(), value.clone()));
+                }
+                combined.push(point);
+            }
+        }
+
+        self.points = combined;
+        self.axes.push(axis.to_axis(name));
+    }
+}
+
+/// One combination of values.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Point {
-    /// The values, such as `r=1 w=2`.
-    pub(crate) label: String,
-    /// Each key, where it is written, and its value at this point.
-    pub(crate) settings: Vec<(String, SourceRange, Node)>,
+pub(super) struct SweepPoint {
+    /// The values by the names of their axes, such as `r=1 w=2`.
+    pub(super) label: String,
+    /// Each swept key with its value at this point.
+    pub(super) values: Vec<(SweptKey, Node)>,
 }
 
-/// The values of one axis.
-pub(crate) struct Values {
+/// A key of the scenario that a sweep varies.
+#[derive(Clone, Debug)]
+pub(super) struct SweptKey {
+    /// Its dotted path.
+    pub(super) path: String,
+    /// Where the sweep names it.
+    pub(super) place: SourceRange,
+}
+
+/// An axis as the scenario defines it.
+pub(super) struct WrittenAxis {
     /// The swept key, or the name of several keys that have the same value.
-    pub(crate) path: String,
-    /// The swept keys, each with its place.
-    pub(crate) keys: Vec<(String, SourceRange)>,
-    pub(crate) values: Vec<Node>,
+    pub(super) path: String,
+    /// The keys that get each value; usually one.
+    pub(super) keys: Vec<SweptKey>,
+    pub(super) values: Vec<Node>,
     /// The name of each value in labels.
-    names: Vec<String>,
+    value_names: Vec<String>,
 }
 
-/// All axes of a table, with at most `limit` values in a range.
-///
-/// # Errors
-/// Values that are neither lists nor ranges, and empty lists.
-pub(crate) fn axes(table: &Node, limit: u64) -> Result<Vec<Values>, Diagnostics> {
-    let mut keys = SweepKeys {
+impl WrittenAxis {
+    /// The axis for tables and charts, which call it `name`.
+    fn to_axis(&self, name: &str) -> Axis {
+        let quantities: Option<Vec<BaseQuantity>> =
+            self.values.iter().map(BaseQuantity::read).collect();
+        let quantities = quantities.unwrap_or_default();
+        let unit = quantities.first().map_or(DIMENSIONLESS, |first| first.unit);
+
+        // Values have positions on a scale only if all are numbers of the same quantity.
+        let numbers = if quantities.iter().all(|quantity| quantity.unit == unit) {
+            quantities.iter().map(|quantity| quantity.number).collect()
+        } else {
+            Vec::new()
+        };
+
+        Axis {
+            path: self.path.clone(),
+            name: name.to_owned(),
+            values: self.value_names.clone(),
+            numbers,
+            unit,
+        }
+    }
+
+    fn last_key(&self) -> &str {
+        match self.path.rsplit_once('.') {
+            Some((_, last)) => last,
+            None => &self.path,
+        }
+    }
+}
+
+/// The last key of the path, or the whole path if another axis has the same last key.
+fn short_name<'a>(axis: &'a WrittenAxis, all: &[WrittenAxis]) -> &'a str {
+    let last_key = axis.last_key();
+    let namesakes = all.iter().filter(|axis| axis.last_key() == last_key);
+    if namesakes.count() > 1 {
+        &axis.path
+    } else {
+        last_key
+    }
+}
+
+/// Reads all axes of a table. A range may have at most `max_steps` values.
+pub(super) fn read_axes(table: &Node, max_steps: u64) -> Result<Vec<WrittenAxis>, Diagnostics> {
+    let mut reader = AxisReader {
+        max_steps,
         axes: Vec::new(),
         errors: Vec::new(),
-        limit,
     };
-    keys.gather("", table);
-    Diagnostics::check(keys.errors)?;
-    Ok(keys.axes)
+    reader.read_table("", table);
+
+    Diagnostics::check(reader.errors)?;
+    Ok(reader.axes)
 }
 
-/// Warnings about settings of the command line that the sweep replaces at each of its points.
-pub(crate) fn ignored_settings(document: &Document, settings: &[&(String, String)]) -> Vec<String> {
-    // Errors are reported when the sweep is read.
-    let swept = document
-        .get("sweep")
-        .and_then(|table| axes(table, MAX_VALUES).ok())
-        .unwrap_or_default();
-    let keys = |path: &str| -> Option<Vec<String>> {
-        Some(
-            parse_path(path.trim(), 0)
-                .ok()?
-                .into_iter()
-                .map(|segment| segment.key)
-                .collect(),
-        )
-    };
-    let is_swept = |path: &str| {
-        let mut swept_paths = swept.iter().flat_map(|axis| &axis.keys);
-        swept_paths.any(|(swept_path, _)| keys(swept_path) == keys(path))
-    };
-    let paths = settings
-        .iter()
-        .filter_map(|(_, text)| Some(split_assignment(text)?.0));
-    let ignored = paths.filter(|path| is_swept(path)).map(|path| {
-        format!(
-            "the value of `{}` has no effect, because the scenario sweeps it; to run a single case, add --set sweep={{}} \
-             to `edgelag run`",
-            escape(path.trim())
-        )
-    });
-    ignored.collect()
-}
-
-/// Maximum number of values of a range in which [`ignored_settings`] looks for keys.
-const MAX_VALUES: u64 = 1 << 16;
-
-/// All axes and all points. The last axis varies fastest.
-///
-/// # Errors
-/// Values that are neither lists nor ranges, empty lists, or more points than `limit`.
-pub(crate) fn points(sweep: &Node, limit: u64) -> Result<(Vec<Axis>, Vec<Point>), Diagnostics> {
-    let axes = axes(sweep, limit)?;
-    let count = axes.iter().fold(1u64, |count, axis| {
-        count.saturating_mul(axis.values.len() as u64)
-    });
-    if count > limit {
-        let message = format!("the sweep has {count} points; the limit is {limit}");
-        let problem = Diagnostic::new(message, sweep.span.clone(), "");
-        return Err(problem
-            .with_help("use fewer values, or raise the limit: [limits] cases = …")
-            .into());
-    }
-    let mut points = vec![Point::default()];
-    for axis in &axes {
-        let name = short_name(&axis.path, &axes);
-        points = points
-            .iter()
-            .flat_map(|point| (0..axis.values.len()).map(|at| extend(point, axis, name, at)))
-            .collect();
-    }
-    let swept_axes = axes.iter().map(|axis| {
-        axis::axis(
-            &axis.path,
-            short_name(&axis.path, &axes),
-            axis.names.clone(),
-            &axis.values,
-        )
-    });
-    Ok((swept_axes.collect(), points))
-}
-
-fn extend(point: &Point, axis: &Values, name: &str, at: usize) -> Point {
-    let mut point = point.clone();
-    let blank = if point.label.is_empty() { "" } else { " " };
-    point.label = format!("{}{blank}{name}={}", point.label, axis.names[at]);
-    let settings = axis
-        .keys
-        .iter()
-        .map(|(path, place)| (path.clone(), place.clone(), axis.values[at].clone()));
-    point.settings.extend(settings);
-    point
-}
-
-/// The contents of a `sweep` table.
-struct SweepKeys {
-    axes: Vec<Values>,
+/// Collects the axes of a table, and all errors in them.
+struct AxisReader {
+    max_steps: u64,
+    axes: Vec<WrittenAxis>,
     errors: Vec<Diagnostic>,
-    limit: u64,
 }
 
-impl SweepKeys {
-    /// Keys may be written as one quoted path or as nested tables.
-    fn gather(&mut self, path: &str, node: &Node) {
+impl AxisReader {
+    /// Reads the axes below `path`, which is empty for the table `sweep` itself. A key may be
+    /// written as one quoted path or as nested tables.
+    fn read_table(&mut self, path: &str, node: &Node) {
         let Some(table) = node.as_table() else {
-            let (problem, help) = match path {
-                "" => (
-                    "`sweep` must be a table of lists".to_owned(),
-                    "write [sweep] seed = [1, 2, 3]",
-                ),
-                _ => (
-                    format!("`{path}` must be a list of values"),
-                    "use a list, such as [1, 2, 3], or a range, such as { from = 1, to = 9, steps = 5 }",
-                ),
-            };
-            self.errors
-                .push(Diagnostic::at(problem, node.span.clone(), help));
+            self.errors.push(not_a_table(path, node));
             return;
         };
+
         for entry in table {
-            let key_path = if path.is_empty() {
+            let entry_path = if path.is_empty() {
                 entry.key.clone()
             } else {
                 format!("{path}.{}", quoted(&entry.key))
             };
-            let (keys, values) = match joint_keys(&entry.node) {
-                Some((keys, values)) => (self.read_keys(&key_path, &entry.key_span, keys), values),
-                None => (
-                    vec![(key_path.clone(), entry.key_span.clone())],
-                    &entry.node,
-                ),
-            };
-            if let Some(named) = named_values(&entry.node) {
-                let (names, values) = named
-                    .iter()
-                    .map(|it| (it.key.clone(), it.node.clone()))
-                    .unzip();
-                self.axes.push(Values {
-                    path: key_path,
-                    keys,
-                    values,
-                    names,
-                });
-                continue;
-            }
-            match self.read_values(&key_path, values) {
-                Some(Ok(values)) => {
-                    let names = values.iter().enumerate().map(default_name).collect();
-                    self.axes.push(Values {
-                        path: key_path,
-                        keys,
-                        values,
-                        names,
-                    });
-                }
-                Some(Err(errors)) => self.errors.extend(errors),
-                None => self.gather(&key_path, values),
-            }
+            self.read_entry(entry_path, entry);
         }
     }
 
-    /// The keys that have the same value, each with its place.
-    fn read_keys(
-        &mut self,
-        name: &str,
-        place: &SourceRange,
-        keys: &[Node],
-    ) -> Vec<(String, SourceRange)> {
-        let read = keys
-            .iter()
-            .filter_map(|key| Some((key.as_str()?.to_owned(), key.span.clone())));
-        let read: Vec<(String, SourceRange)> = read.collect();
-        if read.is_empty() || read.len() < keys.len() {
-            let problem = format!("`{name}.keys` must be a list of dotted keys");
-            self.errors
-                .push(Diagnostic::at(problem, place.clone(), JOINT_EXAMPLE));
-        }
-        read
-    }
+    /// Reads an entry that is a list, a range, `{ keys = […], values = … }`,
+    /// `{ values = { NAME = … } }`, or a table of further entries.
+    fn read_entry(&mut self, path: String, entry: &Entry) {
+        let mut keys = vec![SweptKey {
+            path: path.clone(),
+            place: entry.key_span.clone(),
+        }];
+        let mut written = &entry.node;
 
-    /// The values of a list or a range; `None` for tables of further keys, and for single values.
-    fn read_values(&self, path: &str, node: &Node) -> Option<Result<Vec<Node>, Vec<Diagnostic>>> {
-        let Some(list) = node.as_array() else {
-            let range = node.as_table().filter(|table| range::is_range(table))?;
-            return Some(range::values(path, node, range, self.limit));
+        if let Some(joint_keys) = entry.node.get("keys").and_then(Node::as_array)
+            && let Some(values) = entry.node.get("values")
+        {
+            keys = self.read_joint_keys(&path, &entry.key_span, joint_keys);
+            written = values;
+        }
+
+        if let Some(named) = named_values(&entry.node) {
+            self.axes.push(WrittenAxis {
+                path,
+                keys,
+                values: named.iter().map(|value| value.node.clone()).collect(),
+                value_names: named.iter().map(|value| value.key.clone()).collect(),
+            });
+            return;
+        }
+
+        let values = match &written.value {
+            Value::Array(list) => {
+                list_values(&path, list, &written.span).map_err(Diagnostics::from)
+            }
+            Value::Table(table) if range::is_range(table) => {
+                range::values(&path, table, &written.span, self.max_steps)
+            }
+            _ => return self.read_table(&path, written),
         };
-        if list.is_empty() {
-            let problem = format!("`{path}` has no values");
-            return Some(Err(vec![Diagnostic::new(problem, node.span.clone(), "")]));
+        match values {
+            Ok(values) => self.axes.push(WrittenAxis {
+                path,
+                keys,
+                value_names: default_names(&values),
+                values,
+            }),
+            Err(errors) => self.errors.extend(errors),
         }
-        let repeated = find_repeated_value(path, list);
-        Some(repeated.map_or_else(|| Ok(list.to_vec()), |error| Err(vec![error])))
+    }
+
+    /// Reads the list of keys that the axis `name`, which is written at `place`, changes together.
+    fn read_joint_keys(&mut self, name: &str, place: &SourceRange, list: &[Node]) -> Vec<SweptKey> {
+        const EXAMPLE: &str = "write ttl = { keys = [\"namespace.kv.cache.edge.ttl\", \
+                               \"namespace.kv.cache.upper.ttl\"], values = [\"30s\", \"60s\"] }";
+
+        let mut keys = Vec::new();
+        for item in list {
+            if let Some(path) = item.as_str() {
+                keys.push(SweptKey {
+                    path: path.to_owned(),
+                    place: item.span.clone(),
+                });
+            }
+        }
+
+        if keys.is_empty() || keys.len() < list.len() {
+            let message = format!("`{name}.keys` must be a list of dotted keys");
+            let error = Diagnostic::at(message, place.clone(), EXAMPLE);
+            self.errors.push(error);
+        }
+        keys
     }
 }
 
-const JOINT_EXAMPLE: &str = "write ttl = { keys = [\"namespace.kv.cache.edge.ttl\", \"namespace.kv.cache.upper.ttl\"], \
-                             values = [\"30s\", \"60s\"] }";
+fn not_a_table(path: &str, node: &Node) -> Diagnostic {
+    let place = node.span.clone();
+    if path.is_empty() {
+        let help = "write [sweep] seed = [1, 2, 3]";
+        return Diagnostic::at("`sweep` must be a table of lists", place, help);
+    }
 
-/// The keys and the values of an entry that gives several keys the same value.
-fn joint_keys(node: &Node) -> Option<(&[Node], &Node)> {
-    let table = node.as_table()?;
-    Some((table.get("keys")?.as_array()?, table.get("values")?))
+    let help = "use a list, such as [1, 2, 3], or a range, such as { from = 1, to = 9, steps = 5 }";
+    Diagnostic::at(format!("`{path}` must be a list of values"), place, help)
 }
 
 /// The values of an entry that gives them names.
 fn named_values(node: &Node) -> Option<&Table> {
-    let values = node.as_table()?.get("values")?.as_table()?;
-    (!values.is_empty() && !range::is_range(values)).then_some(values)
+    let values = node.get("values")?.as_table()?;
+    if values.is_empty() || range::is_range(values) {
+        return None;
+    }
+    Some(values)
+}
+
+/// The values of the list at `place`. None may be repeated, because cases are identified by their
+/// values.
+fn list_values(path: &str, list: &[Node], place: &SourceRange) -> Result<Vec<Node>, Diagnostic> {
+    if list.is_empty() {
+        let message = format!("`{path}` has no values");
+        return Err(Diagnostic::unlabelled(message, place.clone()));
+    }
+
+    let mut seen = BTreeMap::new();
+    for value in list {
+        let text = format_value(value);
+        if let Some(first) = seen.insert(text.clone(), value) {
+            let message = format!("`{path}` has the value {text} twice");
+            return Err(
+                Diagnostic::new(message, value.span.clone(), "repeated here")
+                    .with_secondary(first.span.clone(), "first used here"),
+            );
+        }
+    }
+    Ok(list.to_vec())
 }
 
 /// Longer texts of values, in characters, would be cut in tables and charts, where they could look
 /// the same.
 const MAX_NAME_LENGTH: usize = 32;
 
-/// The text of a value; the number of its place in the list if that is long.
-fn default_name((at, value): (usize, &Node)) -> String {
-    let text = format_value(value);
-    if text.chars().count() > MAX_NAME_LENGTH {
-        format!("#{}", at + 1)
-    } else {
-        text
+/// The text of each value, or its number in the list if that text is long.
+fn default_names(values: &[Node]) -> Vec<String> {
+    let mut names = Vec::new();
+    for (index, value) in values.iter().enumerate() {
+        let text = format_value(value);
+        if text.chars().count() > MAX_NAME_LENGTH {
+            names.push(format!("#{}", index + 1));
+        } else {
+            names.push(text);
+        }
     }
+    names
 }
 
-/// Repeated values are errors, because cases are identified by their values.
-fn find_repeated_value(path: &str, values: &[Node]) -> Option<Diagnostic> {
-    let mut seen = BTreeMap::new();
-    values.iter().find_map(|value| {
-        let first = seen.insert(format_value(value), value)?;
-        let problem = format!("`{path}` has the value {} twice", format_value(value));
-        let problem = Diagnostic::new(problem, value.span.clone(), "repeated here");
-        Some(problem.with_secondary(first.span.clone(), "first used here"))
-    })
-}
-
-/// The last part of the path, or the whole path if another axis has the same last part.
-fn short_name<'p>(path: &'p str, axes: &[Values]) -> &'p str {
-    let last = |path: &'p str| path.rsplit('.').next().unwrap_or(path);
-    let same_name_count = axes
-        .iter()
-        .filter(|axis| axis.path.rsplit('.').next() == Some(last(path)))
-        .count();
-    if same_name_count > 1 {
-        path
-    } else {
-        last(path)
-    }
-}
-
+/// A value for labels: shorter than TOML, without quotes and added spaces.
 fn format_value(value: &Node) -> String {
     match &value.value {
         Value::String(text) => text.clone(),
@@ -292,15 +322,51 @@ fn format_value(value: &Node) -> String {
         Value::Float(number) => number.to_string(),
         Value::Boolean(flag) => flag.to_string(),
         Value::Datetime(date) => date.to_string(),
-        Value::Array(items) => format!(
-            "[{}]",
-            items.iter().map(format_value).collect::<Vec<_>>().join(",")
-        ),
+        Value::Array(items) => {
+            let items: Vec<String> = items.iter().map(format_value).collect();
+            format!("[{}]", items.join(","))
+        }
         Value::Table(table) => {
-            let entries = table
+            let entries: Vec<String> = table
                 .iter()
-                .map(|entry| format!("{}:{}", entry.key, format_value(&entry.node)));
-            format!("{{{}}}", entries.collect::<Vec<_>>().join(","))
+                .map(|entry| format!("{}:{}", entry.key, format_value(&entry.node)))
+                .collect();
+            format!("{{{}}}", entries.join(","))
         }
     }
+}
+
+/// Warnings about settings of the command line that the sweep replaces at each of its points.
+pub(super) fn ignored_settings(document: &Document, settings: &[Setting]) -> Vec<String> {
+    // The scenario's own limit is not yet read.
+    const MAX_STEPS: u64 = 1 << 16;
+
+    let Some(table) = document.get(SWEEP) else {
+        return Vec::new();
+    };
+    // Errors are reported when the sweep is read.
+    let axes = read_axes(table, MAX_STEPS).unwrap_or_default();
+
+    let mut warnings = Vec::new();
+    for setting in settings {
+        let Some((path, _)) = split_assignment(&setting.assignment) else {
+            continue;
+        };
+
+        let mut swept_keys = axes.iter().flat_map(|axis| &axis.keys);
+        if swept_keys.any(|key| unquoted_keys(&key.path) == unquoted_keys(path)) {
+            warnings.push(format!(
+                "the value of `{}` has no effect, because the scenario sweeps it; to run a single \
+                 case, add --set sweep={{}} to `edgelag run`",
+                escape(path.trim())
+            ));
+        }
+    }
+    warnings
+}
+
+/// The keys of a path, which are the same however they are quoted.
+fn unquoted_keys(path: &str) -> Option<Vec<String>> {
+    let segments = parse_path(path, 0).ok()?;
+    Some(segments.into_iter().map(|segment| segment.key).collect())
 }

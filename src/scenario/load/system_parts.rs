@@ -1,58 +1,95 @@
-//! The system of a preset or a scenario, without its workload.
+//! Separates the system of a preset or a scenario from its workload.
 
-use crate::load::failure;
-use crate::load::workloads::{SYSTEM_KEYS, paths, table_keys};
+use super::workloads::{SYSTEM_KEYS, TOKEN_KEY, any_namespace_has, namespace_paths, quoted_keys};
 use crate::text::{Diagnostic, Document, Entry, Failure, Node, SourceRange, Table, Value};
 
 /// The delays of single kinds of messages. They include the time that the system needs for them.
-pub(crate) const LEGS: &str = "network.legs";
+const LEGS: &str = "network.legs";
+
+/// Removes the system from a scenario, so that only its workload remains. Returns the paths of the
+/// removed values.
+pub(super) fn remove_system(document: &mut Document) -> Vec<String> {
+    let mut paths = vec!["site".to_owned(), LEGS.to_owned()];
+    paths.extend(namespace_paths(document, &SYSTEM_KEYS));
+
+    let mut removed = Vec::new();
+    for path in paths {
+        if document.take(&path).is_some() {
+            removed.push(path);
+        }
+    }
+    removed
+}
 
 /// Reduces a preset or a scenario to its system, under the names of the namespaces and clients of a
-/// workload.
-pub(crate) fn only_system(
+/// workload. Notes call the system `name`.
+pub(super) fn only_system(
     mut base: Document,
     name: &str,
     workload: &Document,
     notes: &mut Vec<String>,
 ) -> Result<Document, Failure> {
-    if base.get("fault").is_some() || namespace_has(&base, "outages") {
+    if base.get("fault").is_some() || any_namespace_has(&base, "outages") {
         notes.push(format!(
             "`{name}` runs without its own faults: the scenario defines them"
         ));
     }
-    let namespace = take_namespace(&mut base).map_err(|error| failure(&base, error))?;
-    let mut stored = Table::default();
-    namespaces(workload)
-        .into_iter()
-        .for_each(|name| stored.put(entry(name, namespace.clone())));
-    let mut root = Table::from_iter([table_entry("namespace", stored, &namespace.span)]);
-    if let Some(site) = base.take("site") {
-        root.put(entry("site", site));
+
+    let mut root = Table::default();
+    let namespace = take_namespace(&mut base).map_err(|error| base.failure(error))?;
+    root.push(namespaces_like(&namespace, workload));
+
+    if let Some(sites) = base.take("site") {
+        root.push(entry("site", sites));
     }
-    for (table, key) in [("locations", "own"), ("network", "legs")] {
-        if let Some(node) = base.take(&format!("{table}.{key}")) {
-            root.put(table_entry(
-                table,
-                Table::from_iter([entry(key, node.clone())]),
-                &node.span,
-            ));
-        }
+    // Replicas may stand at locations that the system defines itself.
+    if let Some(locations) = base.take("locations.own") {
+        root.push(nested_entry("locations", "own", locations));
     }
-    // The session token belongs to the client library of the system.
-    let clients = table_keys(&base, "client");
-    if let Some(token) = clients
-        .iter()
-        .find_map(|client| base.take(&format!("client.{client}.token")))
-    {
-        root.put(clients_with_token(workload, &token));
+    if let Some(legs) = base.take(LEGS) {
+        root.push(nested_entry("network", "legs", legs));
     }
+    if let Some(token) = session_token(&base) {
+        root.push(clients_with_token(token, workload));
+    }
+
     base.replace_root(root);
     Ok(base)
 }
 
+/// Takes the only namespace of a system, without the keys that belong to a workload.
+fn take_namespace(system: &mut Document) -> Result<Node, Diagnostic> {
+    let names = quoted_keys(system, "namespace");
+    let [name] = &names[..] else {
+        let count = names.len();
+        let message = format!("a system needs exactly one namespace; this one has {count}");
+        return Err(Diagnostic::unlabelled(
+            message,
+            system.place_of("namespace"),
+        ));
+    };
+
+    let mut namespace = system
+        .take(&format!("namespace.{name}"))
+        .expect("the name is that of an existing entry");
+    if let Value::Table(table) = &mut namespace.value {
+        table.retain(|key| SYSTEM_KEYS.contains(&key));
+    }
+    Ok(namespace)
+}
+
+/// The table `namespace`, with a copy of `template` for each namespace of the workload.
+fn namespaces_like(template: &Node, workload: &Document) -> Entry {
+    let mut namespaces = Table::default();
+    for name in namespace_names(workload) {
+        namespaces.put(entry(name, template.clone()));
+    }
+    table_entry("namespace", namespaces, &template.span)
+}
+
 /// The namespaces that a workload defines, or else those that its clients name. Some appear several
 /// times.
-fn namespaces(workload: &Document) -> Vec<&str> {
+fn namespace_names(workload: &Document) -> Vec<&str> {
     let defined: Vec<&str> = workload
         .entries("namespace")
         .map(|entry| entry.key.as_str())
@@ -60,34 +97,33 @@ fn namespaces(workload: &Document) -> Vec<&str> {
     if !defined.is_empty() {
         return defined;
     }
-    let named = workload
+
+    workload
         .entries("client")
-        .filter_map(|client| client.node.as_table()?.get("namespace"));
-    named.filter_map(Node::as_str).collect()
+        .filter_map(|client| client.node.get("namespace")?.as_str())
+        .collect()
 }
 
-/// Takes the only namespace of a system, without the keys that belong to a workload.
-fn take_namespace(system: &mut Document) -> Result<Node, Diagnostic> {
-    let names = table_keys(system, "namespace");
-    let [name] = &names[..] else {
-        let place = system
-            .get("namespace")
-            .map_or(0..0, |node| node.span.clone());
-        let problem = format!(
-            "a system needs exactly one namespace; this one has {}",
-            names.len()
-        );
-        return Err(Diagnostic::new(problem, place, ""));
-    };
-    let mut namespace = system
-        .take(&format!("namespace.{name}"))
-        .expect("it has this name");
-    if let Value::Table(table) = &mut namespace.value {
-        table.retain(|key| SYSTEM_KEYS.contains(&key));
+/// The token of the first client that has one.
+fn session_token(system: &Document) -> Option<&Node> {
+    system
+        .entries("client")
+        .find_map(|client| client.node.get(TOKEN_KEY))
+}
+
+/// The table `client`, which gives the token to each client of the workload that has sessions.
+fn clients_with_token(token: &Node, workload: &Document) -> Entry {
+    let mut clients = Table::default();
+    for client in workload.entries("client") {
+        if client.node.get("sessions").is_some() {
+            let keys = Table::from_iter([entry(TOKEN_KEY, token.clone())]);
+            clients.push(table_entry(&client.key, keys, &client.key_span));
+        }
     }
-    Ok(namespace)
+    table_entry("client", clients, &token.span)
 }
 
+/// An entry whose key is written nowhere, and so gets the place of its value.
 fn entry(key: &str, node: Node) -> Entry {
     Entry {
         key: key.to_owned(),
@@ -96,38 +132,12 @@ fn entry(key: &str, node: Node) -> Entry {
     }
 }
 
-fn table_entry(key: &str, table: Table, span: &SourceRange) -> Entry {
-    entry(
-        key,
-        Node {
-            span: span.clone(),
-            value: Value::Table(table),
-        },
-    )
+fn table_entry(key: &str, table: Table, place: &SourceRange) -> Entry {
+    entry(key, Node::table(table, place.clone()))
 }
 
-/// Gives the session token to all clients that have sessions.
-fn clients_with_token(workload: &Document, token: &Node) -> Entry {
-    let clients = workload.entries("client");
-    let with_sessions = clients.filter(|client| {
-        client
-            .node
-            .as_table()
-            .is_some_and(|table| table.get("sessions").is_some())
-    });
-    let with_token = with_sessions.map(|client| {
-        table_entry(
-            &client.key,
-            Table::from_iter([entry("token", token.clone())]),
-            &client.key_span,
-        )
-    });
-    table_entry("client", with_token.collect(), &token.span)
-}
-
-/// Whether any namespace has this key.
-pub(super) fn namespace_has(document: &Document, key: &str) -> bool {
-    paths(document, "namespace", &[key])
-        .iter()
-        .any(|path| document.get(path).is_some())
+/// The entry `outer.inner = node`.
+fn nested_entry(outer: &str, inner: &str, node: Node) -> Entry {
+    let place = node.span.clone();
+    table_entry(outer, Table::from_iter([entry(inner, node)]), &place)
 }

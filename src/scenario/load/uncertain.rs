@@ -7,229 +7,278 @@
 //! tenth `high`, and the others are uniform on each side of `mid`. The mean is that of Swanson's
 //! rule, 0.3 low + 0.4 mid + 0.3 high (Hurst, Brown and Swanson, AAPG Bulletin 84, 2000).
 
-use crate::check::size_limits::check_total_size;
-use crate::check::warnings::overload::set_mean_busy;
-use crate::load::sweep::axis::number;
-use crate::load::sweep::range::Quantity;
-use crate::load::{CHOICES, with_help};
-use crate::resolve::{Common, resolve};
-use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Table, Value, quoted};
 use edgelag_core::base::RngStream;
 use edgelag_core::case::{Case, Futures, UncertainInput};
 
-const KEYS: [&str; 3] = ["low", "mid", "high"];
+use super::CaseCount;
+use super::base::CHOICES;
+use super::quantity::{BaseQuantity, WrittenQuantity};
+use crate::check::size_limits::check_total_size;
+use crate::check::warnings::overload::set_mean_busy;
+use crate::resolve::{Common, resolve};
+use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Table, Value, quoted};
 
-/// An uncertain number of a scenario.
-pub(crate) struct Uncertain {
+const KEYS: [&str; 3] = ["low", "mid", "high"];
+const EXAMPLE: &str =
+    "write an uncertain number as { low = \"200/s\", mid = \"300/s\", high = \"500/s\" }";
+
+/// The probability of a value below `mid`.
+const MEDIAN: f64 = 0.5;
+/// The probability of a value between `low` and `mid`, and also between `mid` and `high`.
+const MASS_BESIDE_MEDIAN: f64 = 0.4;
+
+/// An uncertain number of a scenario. Its three values are in the unit of `mid`.
+pub(super) struct UncertainNumber {
     path: String,
     place: SourceRange,
-    /// `low`, `mid` and `high`, in one unit.
-    values: [Quantity; 3],
+    low: WrittenQuantity,
+    mid: WrittenQuantity,
+    high: WrittenQuantity,
 }
 
 /// Replaces all uncertain numbers by their middle values, and returns them.
 ///
 /// # Errors
-/// Incomplete or unordered numbers, and keys that cannot be uncertain.
-pub(crate) fn take(document: &mut Document) -> Result<Vec<Uncertain>, Diagnostics> {
-    let mut found = Vec::new();
-    find(String::new(), document.root(), &mut found);
-    let uncertain: Vec<Uncertain> = found.into_iter().collect::<Result<_, _>>()?;
-    for input in &uncertain {
-        document.set_value(&input.path, &input.place, input.value(0.5), CHOICES)?;
+/// The first number that is incomplete or unordered, or whose key cannot be uncertain.
+pub(super) fn take(document: &mut Document) -> Result<Vec<UncertainNumber>, Diagnostics> {
+    let mut numbers = Vec::new();
+    collect_numbers("", document.root(), &mut numbers)?;
+
+    for number in &numbers {
+        number.set(document, number.quantile(MEDIAN))?;
     }
-    Ok(uncertain)
+    Ok(numbers)
 }
 
-fn find(path: String, node: &Node, found: &mut Vec<Result<Uncertain, Diagnostic>>) {
-    let below = |key: &str| {
-        if path.is_empty() {
-            quoted(key)
-        } else {
-            format!("{path}.{}", quoted(key))
-        }
-    };
+/// Adds the uncertain numbers at or below `path`, which is empty for the root.
+fn collect_numbers(
+    path: &str,
+    node: &Node,
+    numbers: &mut Vec<UncertainNumber>,
+) -> Result<(), Diagnostic> {
     match &node.value {
-        Value::Table(table) if is_uncertain(table) => found.push(read(path, node, table)),
-        Value::Table(table) => table
-            .iter()
-            .for_each(|entry| find(below(&entry.key), &entry.node, found)),
+        Value::Table(table) if is_uncertain(table) => {
+            numbers.push(UncertainNumber::read(path, node)?);
+        }
+        Value::Table(table) => {
+            for entry in table {
+                collect_numbers(&child_path(path, &entry.key), &entry.node, numbers)?;
+            }
+        }
         Value::Array(items) => {
-            items
-                .iter()
-                .enumerate()
-                .for_each(|(at, item)| find(below(&at.to_string()), item, found));
+            for (index, item) in items.iter().enumerate() {
+                collect_numbers(&child_path(path, &index.to_string()), item, numbers)?;
+            }
         }
         _ => {}
     }
+    Ok(())
 }
 
+fn child_path(path: &str, key: &str) -> String {
+    if path.is_empty() {
+        quoted(key)
+    } else {
+        format!("{path}.{}", quoted(key))
+    }
+}
+
+/// Whether a table is meant as an uncertain number. It may still lack keys.
 fn is_uncertain(table: &Table) -> bool {
-    let is_plain = |node: &Node| node.as_array().is_none() && node.as_table().is_none();
     !table.is_empty()
         && table
             .iter()
-            .all(|it| KEYS.contains(&it.key.as_str()) && is_plain(&it.node))
+            .all(|entry| KEYS.contains(&entry.key.as_str()) && entry.node.is_scalar())
 }
 
-fn read(path: String, node: &Node, table: &Table) -> Result<Uncertain, Diagnostic> {
-    let error = |problem: String, place: &SourceRange| {
-        let problem = Diagnostic::new(problem, place.clone(), "");
-        problem.with_help(
-            "write an uncertain number as { low = \"200/s\", mid = \"300/s\", high = \"500/s\" }",
-        )
-    };
-    if !path.contains('.') {
-        return Err(error(
-            format!("`{path}` cannot be uncertain: it is chosen, not forecast"),
-            &node.span,
-        ));
-    }
-    let read = |key: &str| {
-        let node = table
-            .get(key)
-            .ok_or_else(|| error(format!("`{path}` has no `{key}`"), &node.span))?;
-        let problem = || {
-            error(
-                format!("`{key}` must be a number, or a quoted number with a unit"),
-                &node.span,
-            )
-        };
-        Ok((Quantity::read(node).ok_or_else(problem)?, &node.span))
-    };
-    let [(low, low_place), (mid, _), (high, high_place)] =
-        [read("low")?, read("mid")?, read("high")?];
-    let in_unit = |value: &Quantity, place| {
-        let problem = || {
-            error(
-                "`low`, `mid` and `high` have units of different quantities".to_owned(),
-                place,
-            )
-        };
-        value.in_unit_of(&mid).ok_or_else(problem)
-    };
-    let values = [
-        in_unit(&low, low_place)?,
-        mid.clone(),
-        in_unit(&high, high_place)?,
-    ];
-    if !values.is_sorted_by(|a, b| a.number <= b.number) {
-        return Err(error(
-            "`low`, `mid` and `high` must be in ascending order".to_owned(),
-            &node.span,
-        ));
-    }
-    Ok(Uncertain {
-        path,
-        place: node.span.clone(),
-        values,
-    })
+fn invalid_number(message: impl Into<String>, place: &SourceRange) -> Diagnostic {
+    Diagnostic::at(message, place.clone(), EXAMPLE)
 }
 
-impl Uncertain {
-    /// The value that a share of the futures does not exceed.
-    fn value(&self, share: f64) -> Node {
-        let [low, mid, high] = &self.values;
-        let from_mid = ((share - 0.5) / 0.4).clamp(-1.0, 1.0);
-        let value = mid.towards(if from_mid < 0.0 { low } else { high }, from_mid.abs());
+/// One of `low`, `mid` and `high`, as it is written.
+struct WrittenPercentile<'a> {
+    quantity: WrittenQuantity,
+    place: &'a SourceRange,
+}
+
+impl<'a> WrittenPercentile<'a> {
+    /// Reads `key` of the uncertain number `table`, which is at `path`.
+    fn read(path: &str, table: &'a Node, key: &str) -> Result<Self, Diagnostic> {
+        let Some(node) = table.get(key) else {
+            let message = format!("`{path}` has no `{key}`");
+            return Err(invalid_number(message, &table.span));
+        };
+        let Some(quantity) = WrittenQuantity::read(node) else {
+            let message = format!("`{key}` must be a number, or a quoted number with a unit");
+            return Err(invalid_number(message, &node.span));
+        };
+
+        let place = &node.span;
+        Ok(WrittenPercentile { quantity, place })
+    }
+
+    fn in_unit_of(&self, mid: &WrittenQuantity) -> Result<WrittenQuantity, Diagnostic> {
+        let message = "`low`, `mid` and `high` have units of different quantities";
+        self.quantity
+            .in_unit_of(mid)
+            .ok_or_else(|| invalid_number(message, self.place))
+    }
+}
+
+impl UncertainNumber {
+    fn read(path: &str, table: &Node) -> Result<UncertainNumber, Diagnostic> {
+        // Top-level keys, such as `seed` and `horizon`, describe the run and not the world.
+        if !path.contains('.') {
+            let message = format!("`{path}` cannot be uncertain: it is chosen, not forecast");
+            return Err(invalid_number(message, &table.span));
+        }
+
+        let written_low = WrittenPercentile::read(path, table, "low")?;
+        let mid = WrittenPercentile::read(path, table, "mid")?.quantity;
+        let written_high = WrittenPercentile::read(path, table, "high")?;
+        let low = written_low.in_unit_of(&mid)?;
+        let high = written_high.in_unit_of(&mid)?;
+
+        if ![low.number, mid.number, high.number].is_sorted() {
+            let message = "`low`, `mid` and `high` must be in ascending order";
+            return Err(invalid_number(message, &table.span));
+        }
+        Ok(UncertainNumber {
+            path: path.to_owned(),
+            place: table.span.clone(),
+            low,
+            mid,
+            high,
+        })
+    }
+
+    /// Gives the number a value in the document.
+    fn set(&self, document: &mut Document, value: Node) -> Result<(), Diagnostics> {
+        document.set_value(&self.path, &self.place, value, CHOICES)
+    }
+
+    /// The value that is not exceeded with this probability.
+    fn quantile(&self, probability: f64) -> Node {
+        // -1 is `low`, 0 is `mid`, and 1 is `high`.
+        let position = ((probability - MEDIAN) / MASS_BESIDE_MEDIAN).clamp(-1.0, 1.0);
+        let end = if position < 0.0 {
+            &self.low
+        } else {
+            &self.high
+        };
         Node {
             span: self.place.clone(),
-            value,
+            value: self.mid.interpolate(end, position.abs()),
         }
     }
 
-    /// The value of each trial: one from the middle of each of `trials` equal parts of the law, in
+    /// Draws the value of each trial: the middle of each of `trials` equally likely strata, in
     /// random order (Latin hypercube sampling: McKay, Beckman and Conover, Technometrics 21, 1979).
-    /// They depend on nothing but seed, path and number of trials, so all cases have the same
+    /// The order depends on nothing but seed, path and number of trials, so all cases have the same
     /// futures.
-    fn draw(&self, seed: u64, trials: u32) -> Vec<Node> {
-        let stream = RngStream::of_trial(seed, u32::MAX)
+    fn sample(&self, seed: u64, trials: u32) -> SampledNumber<'_> {
+        // No real trial has this number, so the stream is independent of theirs.
+        const NO_TRIAL: u32 = u32::MAX;
+
+        let stream = RngStream::of_trial(seed, NO_TRIAL)
             .named("futures")
             .named(&self.path);
-        let mut parts: Vec<u32> = (0..trials).collect();
-        parts.sort_by_key(|&part| stream.substream(u64::from(part)).bits());
-        parts
-            .iter()
-            .map(|&part| self.value((f64::from(part) + 0.5) / f64::from(trials)))
-            .collect()
+        let mut strata: Vec<u32> = (0..trials).collect();
+        strata.sort_by_key(|&stratum| stream.substream(u64::from(stratum)).bits());
+
+        let values = strata
+            .into_iter()
+            .map(|stratum| self.quantile((f64::from(stratum) + 0.5) / f64::from(trials)))
+            .collect();
+        SampledNumber {
+            number: self,
+            values,
+        }
     }
 }
 
-/// The futures of a case, one for each trial. `document` is that of the case; `cases` are the
-/// number of all cases and its limit.
+/// An uncertain number with its value in each trial.
+struct SampledNumber<'a> {
+    number: &'a UncertainNumber,
+    values: Vec<Node>,
+}
+
+impl SampledNumber<'_> {
+    fn to_input(&self) -> UncertainInput {
+        let in_base_unit = |value| BaseQuantity::read(value).map_or(0.0, |base| base.number);
+        UncertainInput {
+            path: self.number.path.clone(),
+            numbers: self.values.iter().map(in_base_unit).collect(),
+            texts: self.values.iter().map(Node::to_inline).collect(),
+        }
+    }
+}
+
+/// The futures of a case, one for each trial. `document` is that of the case; it is left with the
+/// values of the last trial.
 ///
 /// # Errors
-/// Errors in a future, or too many futures.
-pub(crate) fn futures(
-    uncertain: &[Uncertain],
+/// Errors in a future, or too many futures in all cases together.
+pub(super) fn futures(
+    numbers: &[UncertainNumber],
     document: &mut Document,
     case: &Case,
-    cases: (usize, u64),
+    count: CaseCount,
     common: &mut Common,
 ) -> Result<Futures, Diagnostics> {
-    let Some(first) = uncertain.first() else {
+    let Some(first) = numbers.first() else {
         return Ok(Futures::default());
     };
-    check_total_size(
-        document,
-        cases.0.saturating_mul(case.trials as usize),
-        cases.1,
-        &first.place,
-    )?;
-    let drawn: Vec<Vec<Node>> = uncertain
+    let trials = case.trials as usize;
+    let all_futures = count.actual.saturating_mul(trials);
+    check_total_size(document, all_futures, count.limit, &first.place)?;
+
+    let samples: Vec<SampledNumber> = numbers
         .iter()
-        .map(|it| it.draw(case.seed, case.trials))
+        .map(|number| number.sample(case.seed, case.trials))
         .collect();
-    let mut futures = Vec::new();
-    for trial in 0..case.trials as usize {
-        for (uncertain, values) in uncertain.iter().zip(&drawn) {
-            document.set_value(
-                &uncertain.path,
-                &uncertain.place,
-                values[trial].clone(),
-                CHOICES,
-            )?;
+
+    let mut cases = Vec::new();
+    for trial in 0..trials {
+        for sample in &samples {
+            sample.number.set(document, sample.values[trial].clone())?;
         }
-        let future = document
+        let mut trial_case = document
             .deserialize(None)
-            .and_then(|file| resolve(&file, document, &case.label, common));
-        let mut future = future.map_err(|errors| {
-            let values = uncertain
-                .iter()
-                .zip(&drawn)
-                .map(|(it, values)| (&it.path, values[trial].to_inline()));
-            let values: Vec<String> = values
-                .map(|(path, value)| format!("{path} = {value}"))
-                .collect();
-            with_help(
-                errors,
-                &format!("this error is in a future with {}", values.join(", ")),
-            )
-        })?;
-        if !has_same_parts(&future, case) {
-            let problem =
+            .and_then(|file| resolve(&file, document, &case.label, common))
+            .map_err(|errors| in_trial(errors, &samples, trial))?;
+
+        if !has_same_parts(&trial_case, case) {
+            let message =
                 "an uncertain number changes which locations, servers or faults the scenario has";
-            return Err(Diagnostic::new(problem, first.place.clone(), "").into());
+            return Err(Diagnostic::unlabelled(message, first.place.clone()).into());
         }
-        set_mean_busy(&mut future);
-        futures.push(future);
+        set_mean_busy(&mut trial_case);
+        cases.push(trial_case);
     }
-    let input = |(uncertain, values): (&Uncertain, &Vec<Node>)| UncertainInput {
-        path: uncertain.path.clone(),
-        numbers: values
-            .iter()
-            .map(|value| number(value).map_or(0.0, |(number, _)| number))
-            .collect(),
-        texts: values.iter().map(Node::to_inline).collect(),
-    };
+
     Ok(Futures {
-        inputs: uncertain.iter().zip(&drawn).map(input).collect(),
-        cases: futures.into(),
+        inputs: samples.iter().map(SampledNumber::to_input).collect(),
+        cases: cases.into(),
     })
+}
+
+/// Says in each error which values the uncertain numbers have in the trial.
+fn in_trial(errors: Diagnostics, samples: &[SampledNumber], trial: usize) -> Diagnostics {
+    let mut assignments = Vec::new();
+    for SampledNumber { number, values } in samples {
+        assignments.push(format!("{} = {}", number.path, values[trial].to_inline()));
+    }
+
+    let help = format!("this error is in a future with {}", assignments.join(", "));
+    errors.with_help(&help)
 }
 
 /// Whether results of both cases can be summarised together.
-fn has_same_parts(a: &Case, b: &Case) -> bool {
-    let has_site = |case: &Case| -> Vec<bool> { case.sites.iter().map(Option::is_some).collect() };
-    (&a.locations, has_site(a), a.faults.len()) == (&b.locations, has_site(b), b.faults.len())
+fn has_same_parts(first: &Case, second: &Case) -> bool {
+    let first_sites = first.sites.iter().map(Option::is_some);
+    let second_sites = second.sites.iter().map(Option::is_some);
+    first.locations == second.locations
+        && first_sites.eq(second_sites)
+        && first.faults.len() == second.faults.len()
 }

@@ -1,133 +1,170 @@
 //! Warnings about a scenario, to read before trusting the results.
 
+use edgelag_core::base::{NamespaceIx, Probability, Span};
+use edgelag_core::case::Case;
 use indexmap::IndexMap;
+use indexmap::map::Entry;
 
+use super::Scenario;
 use crate::check::missing_results::gates_without_results;
 use crate::check::system_limits::beyond_limits;
+use crate::check::warnings::Warning;
 use crate::check::warnings::caches::{limiting_upper_ttls, unshared_fetches};
 use crate::check::warnings::faults::{harmless_faults, impatient_clients, missing_repairs};
 use crate::check::warnings::overload::overloads;
 use crate::check::warnings::workload::{costs_of_partial_days, hot_writes};
-use crate::load::Scenario;
 use crate::resolve::traces;
 use crate::start::{fault_warnings, steady_state_warnings};
-use edgelag_core::base::{Probability, Span};
-use edgelag_core::case::{Case, Population};
 
 impl Scenario {
     /// Warnings about the scenario. Each one appears once, with the cases that it applies to. If
     /// cases need different times to reach their long-run state, the warning is that of the longest
     /// time, so its advice suffices for all.
     pub fn warnings(&self) -> Vec<String> {
-        // Grouped by subject, which is the same in all cases even if the numbers in the text
-        // differ.
-        let mut grouped: IndexMap<String, GroupedWarning> = IndexMap::new();
+        let mut groups = WarningGroups::default();
         for case in &self.cases {
-            for (subject, text, needed) in case_warnings(case) {
-                let warning = GroupedWarning {
-                    text,
-                    case: &case.label,
-                    needed,
-                    points: 0,
-                };
-                let known = grouped.entry(subject).or_insert_with(|| warning.clone());
-                if needed > known.needed {
-                    *known = GroupedWarning {
-                        points: known.points,
-                        ..warning
-                    };
-                }
-                known.points += 1;
+            for warning in overload_warnings(case) {
+                groups.add(warning, case, Span::ZERO);
+            }
+            for unsettled in steady_state_warnings(case) {
+                groups.add(unsettled.warning, case, unsettled.settling_time);
+            }
+            for warning in other_warnings(case) {
+                groups.add(warning, case, Span::ZERO);
             }
         }
-        let case_count = self.cases.len();
-        let sentence = |GroupedWarning {
-                            text,
-                            case,
-                            needed,
-                            points,
-                        }| match points {
-            _ if case_count == 1 => text,
-            1 => format!("{text} ({case})"),
-            _ if needed > Span::ZERO => {
-                format!("{text} ({points} of {case_count} points, longest: {case})")
-            }
-            _ => format!("{text} ({points} of {case_count} points, first: {case})"),
-        };
-        let of_cases = grouped
-            .into_values()
-            .map(sentence)
-            .chain(gates_without_results(&self.cases));
-        let of_cases = of_cases.chain(limiting_upper_ttls(&self.cases));
-        self.setting_warnings
-            .iter()
-            .cloned()
-            .chain(of_cases)
-            .collect()
+
+        let mut warnings = self.setting_warnings.clone();
+        for group in groups.by_subject.into_values() {
+            warnings.push(group.into_text(self.cases.len()));
+        }
+        warnings.extend(gates_without_results(&self.cases));
+        warnings.extend(limiting_upper_ttls(&self.cases));
+        warnings
     }
 }
 
-/// A warning of one or more cases.
-#[derive(Clone)]
-struct GroupedWarning<'s> {
-    /// Its text in the case with the longest `needed`, or else in the first case.
-    text: String,
-    /// The label of that case.
-    case: &'s str,
-    /// Time until the long-run state; zero for other warnings.
-    needed: Span,
-    points: usize,
+/// The warnings of all cases, in the order in which their subjects first appear.
+#[derive(Default)]
+struct WarningGroups<'a> {
+    by_subject: IndexMap<String, WarningGroup<'a>>,
 }
 
-/// The warnings of a case: the subject and the text of each, and the time until the long-run state,
-/// if the warning is about that.
-fn case_warnings(case: &Case) -> Vec<(String, String, Span)> {
+/// The warnings of one or more cases about the same subject.
+struct WarningGroup<'a> {
+    /// The text of the case with the longest settling time, or else of the first case.
+    text: String,
+    /// The label of that case.
+    label: &'a str,
+    /// The time that this case needs to reach its long-run state; zero for other subjects.
+    settling_time: Span,
+    /// The number of warnings in the group.
+    count: usize,
+}
+
+impl<'a> WarningGroups<'a> {
+    fn add(&mut self, warning: Warning, case: &'a Case, settling_time: Span) {
+        let new = WarningGroup {
+            text: warning.text,
+            label: &case.label,
+            settling_time,
+            count: 1,
+        };
+
+        match self.by_subject.entry(warning.subject) {
+            Entry::Vacant(vacant) => {
+                vacant.insert(new);
+            }
+            Entry::Occupied(occupied) => {
+                let group = occupied.into_mut();
+                let count = group.count + 1;
+                if settling_time > group.settling_time {
+                    *group = new;
+                }
+                group.count = count;
+            }
+        }
+    }
+}
+
+impl WarningGroup<'_> {
+    /// The text, followed by which of the scenario's `cases` it applies to.
+    fn into_text(self, cases: usize) -> String {
+        let WarningGroup {
+            text,
+            label,
+            settling_time,
+            count,
+        } = self;
+
+        if cases == 1 {
+            text
+        } else if count == 1 {
+            format!("{text} ({label})")
+        } else if settling_time > Span::ZERO {
+            format!("{text} ({count} of {cases} points, longest: {label})")
+        } else {
+            format!("{text} ({count} of {cases} points, first: {label})")
+        }
+    }
+}
+
+fn overload_warnings(case: &Case) -> Vec<Warning> {
+    let mut warnings = Vec::new();
+    for text in overloads(case) {
+        // The load, which differs between cases, follows the last "is".
+        let subject = match text.rsplit_once(" is ") {
+            Some((subject, _)) => subject.to_owned(),
+            None => text.clone(),
+        };
+        warnings.push(Warning { subject, text });
+    }
+    warnings
+}
+
+fn other_warnings(case: &Case) -> Vec<Warning> {
+    let mut warnings = fault_warnings(case);
+    warnings.extend(hot_writes(case));
+    warnings.extend(beyond_limits(case));
+    warnings.extend(harmless_faults(case));
+    warnings.extend(impatient_clients(case));
+    warnings.extend(costs_of_partial_days(case));
+    warnings.extend(unshared_fetches(case));
+
+    for text in plain_warnings(case) {
+        let subject = text.clone();
+        warnings.push(Warning { subject, text });
+    }
+    warnings
+}
+
+/// Warnings that are grouped only if their whole texts are equal.
+fn plain_warnings(case: &Case) -> Vec<String> {
     let mut texts = Vec::new();
     if case.trials == 1 {
         texts.push("one trial gives no confidence intervals; set `trials` to 2 or more".to_owned());
     }
-    for (clients, trace) in case
-        .populations
-        .iter()
-        .filter_map(|c| Some((c, c.trace.as_ref()?)))
-    {
-        texts.extend(traces::warnings(&clients.name, trace, case.horizon));
-    }
-    for (at, namespace) in case.namespaces.iter().enumerate() {
-        let is_written = |clients: &Population| {
-            clients.namespace.index() == at && clients.writes_per_second() > 0.0
-        };
-        if !case.populations.iter().any(is_written) {
-            continue;
+
+    for population in &case.populations {
+        if let Some(trace) = &population.trace {
+            texts.extend(traces::warnings(&population.name, trace, case.horizon));
         }
+    }
+
+    for (position, namespace) in case.namespaces.iter().enumerate() {
+        let mut clients = case.clients(NamespaceIx::from_position(position));
+        let is_written = clients.any(|population| population.writes_per_second() > 0.0);
         let visibility = &namespace.visibility;
-        if visibility.followed_share > Probability::ZERO && visibility.follow_until <= case.warmup {
+        let follows_writes = is_written && visibility.followed_share > Probability::ZERO;
+
+        if follows_writes && visibility.follow_until <= case.warmup {
             texts.push(format!(
                 "the horizon is too short to follow writes of `{}` until they have spread",
                 namespace.name
             ));
         }
     }
+
     texts.extend(missing_repairs(case));
-    let overload_warnings = overloads(case).into_iter().map(|text| {
-        let subject = text
-            .rsplit_once(" is ")
-            .map_or_else(|| text.clone(), |(subject, _)| subject.to_owned());
-        (subject, text)
-    });
-    let before = overload_warnings
-        .into_iter()
-        .map(|(subject, text)| (subject, text, Span::ZERO));
-    let others = hot_writes(case).into_iter().chain(beyond_limits(case));
-    let others = others
-        .chain(harmless_faults(case))
-        .chain(impatient_clients(case))
-        .chain(costs_of_partial_days(case));
-    let others = others.chain(unshared_fetches(case));
-    let others = fault_warnings(case).chain(others.map(|warning| (warning.subject, warning.text)));
-    let others = others.chain(texts.into_iter().map(|text| (text.clone(), text)));
-    before
-        .chain(steady_state_warnings(case))
-        .chain(others.map(|(subject, text)| (subject, text, Span::ZERO)))
-        .collect()
+    texts
 }

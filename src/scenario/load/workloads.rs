@@ -6,7 +6,7 @@ use indexmap::IndexSet;
 use crate::text::{Document, quoted};
 
 /// Keys of `[namespace.NAME]` that belong to the system. All others belong to the workload.
-pub(crate) const SYSTEM_KEYS: [&str; 9] = [
+pub(super) const SYSTEM_KEYS: [&str; 9] = [
     "replicas",
     "replication",
     "catch_up",
@@ -22,47 +22,58 @@ const WORKLOAD_KEYS: [&str; 3] = ["keys", "outages", "timeout"];
 /// Other tables by which workloads are compared, except clients.
 const WORKLOAD_TABLES: [&str; 4] = ["locations.edges", "network", "fault", "start"];
 
-/// The paths of the tables `parent.NAME.key`, for all names.
-pub(crate) fn paths(document: &Document, parent: &str, keys: &[&str]) -> Vec<String> {
-    let names = table_keys(document, parent).into_iter();
-    names
-        .flat_map(|name| keys.iter().map(move |key| format!("{parent}.{name}.{key}")))
-        .collect()
+/// The key of a client's session token. It belongs to the client library of the system.
+pub(super) const TOKEN_KEY: &str = "token";
+
+/// The paths `namespace.NAME.KEY` for all namespaces of a document and all `keys`, whether they
+/// have a value or not.
+pub(super) fn namespace_paths(document: &Document, keys: &[&str]) -> Vec<String> {
+    let mut paths = Vec::new();
+    for name in quoted_keys(document, "namespace") {
+        for key in keys {
+            paths.push(format!("namespace.{name}.{key}"));
+        }
+    }
+    paths
+}
+
+/// Whether any namespace has this key.
+pub(super) fn any_namespace_has(document: &Document, key: &str) -> bool {
+    let paths = namespace_paths(document, &[key]);
+    paths.iter().any(|path| document.get(path).is_some())
 }
 
 /// The namespaces that two scenarios have in common, quoted for paths.
-pub(crate) fn common_namespaces(a: &Document, b: &Document) -> Vec<String> {
-    let others = table_keys(b, "namespace");
-    table_keys(a, "namespace")
-        .into_iter()
-        .filter(|name| others.contains(name))
-        .collect()
+pub(super) fn common_namespaces(first: &Document, second: &Document) -> Vec<String> {
+    let in_second = quoted_keys(second, "namespace");
+    let mut names = quoted_keys(first, "namespace");
+    names.retain(|name| in_second.contains(name));
+    names
 }
 
 /// The paths of the values that define the workload of a scenario in these namespaces.
-pub(crate) fn workload_paths(document: &Document, namespaces: &[String]) -> IndexSet<String> {
-    let of_namespace = |name: &String| WORKLOAD_KEYS.map(|key| format!("namespace.{name}.{key}"));
-    let of_client = |name: String| {
+pub(super) fn workload_paths(document: &Document, namespaces: &[String]) -> IndexSet<String> {
+    let mut paths = IndexSet::from(WORKLOAD_TABLES.map(str::to_owned));
+
+    for name in namespaces {
+        for key in WORKLOAD_KEYS {
+            paths.insert(format!("namespace.{name}.{key}"));
+        }
+    }
+
+    for name in quoted_keys(document, "client") {
         let client = format!("client.{name}");
-        // A session token belongs to the client library of the system.
-        let keys = table_keys(document, &client)
-            .into_iter()
-            .filter(|key| key != "token");
-        keys.map(|key| format!("{client}.{key}"))
-            .collect::<Vec<_>>()
-    };
-    let tables = WORKLOAD_TABLES.map(str::to_owned).into_iter();
-    let clients = table_keys(document, "client")
-        .into_iter()
-        .flat_map(of_client);
-    tables
-        .chain(namespaces.iter().flat_map(of_namespace))
-        .chain(clients)
-        .collect()
+        for key in quoted_keys(document, &client) {
+            if key != TOKEN_KEY {
+                paths.insert(format!("{client}.{key}"));
+            }
+        }
+    }
+    paths
 }
 
 /// The keys of the table at a path, quoted for paths.
-pub(crate) fn table_keys(document: &Document, path: &str) -> Vec<String> {
+pub(super) fn quoted_keys(document: &Document, path: &str) -> Vec<String> {
     document
         .entries(path)
         .map(|entry| quoted(&entry.key))

@@ -143,7 +143,8 @@ impl Diagnostics {
     }
 
     /// The sort is stable: errors at the same place stay in the order in which they were found.
-    fn sorted(mut list: Vec<Diagnostic>) -> Self {
+    /// The list must not be empty.
+    pub(super) fn sorted(mut list: Vec<Diagnostic>) -> Self {
         list.sort_by_key(|diagnostic| diagnostic.primary.place.start);
         Self { list }
     }
@@ -158,6 +159,15 @@ impl Diagnostics {
     pub fn and(mut self, more: impl Into<Diagnostics>) -> Self {
         self.list.extend(more.into());
         Self::sorted(self.list)
+    }
+
+    /// Adds the same line of help to each error.
+    pub(crate) fn with_help(mut self, help: &str) -> Self {
+        for error in &mut self.list {
+            error.help.push(help.to_owned());
+        }
+        self.list.dedup();
+        self
     }
 
     /// Moves all places by `offset`.

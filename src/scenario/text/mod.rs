@@ -3,34 +3,38 @@
 //! Nothing here reads a file, a clock or the environment.
 //!
 //! ```text
-//! bytes ── source ──► text ── syntax ──► tree ── reader ──► your types
-//!                              ▲           ▲        │
-//!                              │     layer, set     ▼
-//!                          SourceMap ◄───────── Diagnostics
+//! bytes ── source ──► text ── syntax ──► tree ── deserializer ──► your types
+//!                      │                  ▲           │
+//!                      ▼             layer, set       ▼
+//!                  SourceMap ◄────────────────── Diagnostics
 //! ```
+//!
+//! A *place* or *span* is a range of offsets in the [`SourceMap`] of a [`Document`]. It stays valid
+//! when documents are layered, so every error can show the line that caused it.
 
+mod deserializer;
 mod diagnostic;
 mod document;
 mod name;
-mod source;
-mod tree;
-
 mod path;
 mod question;
 mod read_error;
-mod reader;
 mod recovery;
 mod render;
+mod skipped;
+mod source;
 mod syntax;
 mod syntax_error;
 #[cfg(test)]
 mod tests;
+mod tree;
 
+pub use deserializer::parse_quantity;
 pub use diagnostic::{Diagnostic, Diagnostics, Label, SourceRange, nearest, suggestion};
 pub use document::{Document, split_assignment};
 pub(crate) use name::SimilarNames;
 pub use name::{check_name, escape, is_hidden, quoted};
 pub(crate) use path::parse_path;
-pub use reader::parse_quantity;
+pub(crate) use source::line_number;
 pub use source::{Failure, Files, Located, SourceMap};
 pub use tree::{Entry, Node, Table, Value};

@@ -68,13 +68,13 @@ fn is_path(name: &str) -> bool {
 /// Finds names that differ only in upper and lower case.
 #[derive(Default)]
 pub(crate) struct SimilarNames<'a> {
-    names: BTreeMap<String, &'a str>,
+    by_lower_case: BTreeMap<String, &'a str>,
 }
 
 impl<'a> SimilarNames<'a> {
     /// Adds a name. Returns an earlier name that differs from it at most in case.
     pub(crate) fn add(&mut self, name: &'a str) -> Option<&'a str> {
-        match self.names.entry(name.to_lowercase()) {
+        match self.by_lower_case.entry(name.to_lowercase()) {
             Entry::Occupied(earlier) => Some(earlier.get()),
             Entry::Vacant(vacant) => {
                 vacant.insert(name);
@@ -84,20 +84,25 @@ impl<'a> SimilarNames<'a> {
     }
 }
 
-fn invalid_kind(c: char) -> Option<&'static str> {
-    match c {
-        _ if c.is_control() => Some("control character"),
-        _ if is_invisible(c) => Some("invisible character"),
-        // The same letter can be written with and without it, so two different names would look
-        // alike.
-        '\u{300}'..='\u{36f}' => Some("combining character"),
-        _ => None,
+/// What to call a character that a name cannot contain; `None` if it is allowed.
+fn invalid_kind(character: char) -> Option<&'static str> {
+    if character.is_control() {
+        return Some("control character");
     }
+    if is_invisible(character) {
+        return Some("invisible character");
+    }
+    // The same letter can be written with and without a combining accent, so two different names
+    // would look alike.
+    if matches!(character, '\u{300}'..='\u{36f}') {
+        return Some("combining character");
+    }
+    None
 }
 
 /// Zero-width characters, and those that change the writing direction.
-fn is_invisible(c: char) -> bool {
-    matches!(c,
+fn is_invisible(character: char) -> bool {
+    matches!(character,
         '\u{ad}' | '\u{34f}' | '\u{61c}' | '\u{115f}' | '\u{1160}' | '\u{17b4}' | '\u{17b5}'
         | '\u{180b}'..='\u{180f}' | '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}'
         | '\u{2060}'..='\u{206f}' | '\u{3164}' | '\u{feff}' | '\u{ffa0}' | '\u{fff9}'..='\u{fffb}'
@@ -106,20 +111,26 @@ fn is_invisible(c: char) -> bool {
 
 /// Whether a terminal would interpret the character or not show it, so that a text looks like
 /// another one.
-pub fn is_hidden(c: char) -> bool {
-    c.is_control() || is_invisible(c)
+pub fn is_hidden(character: char) -> bool {
+    character.is_control() || is_invisible(character)
 }
 
 /// Escapes characters that a terminal would interpret or not show, including line ends.
 pub fn escape(text: &str) -> String {
-    text.chars().fold(String::new(), |mut escaped, c| {
-        if is_hidden(c) {
-            escaped.extend(c.escape_unicode());
-        } else {
-            escaped.push(c);
-        }
-        escaped
-    })
+    let mut escaped = String::new();
+    for character in text.chars() {
+        push_escaped(&mut escaped, character);
+    }
+    escaped
+}
+
+/// Appends a character, or its escape such as `\u{1b}` if it [`is_hidden`].
+pub(super) fn push_escaped(text: &mut String, character: char) {
+    if is_hidden(character) {
+        text.extend(character.escape_unicode());
+    } else {
+        text.push(character);
+    }
 }
 
 #[cfg(test)]

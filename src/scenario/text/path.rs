@@ -1,11 +1,10 @@
 //! Dotted paths into the tree, such as `namespace."my keys".cache.edge.ttl` and `client.0.at`.
 
-use std::ops::Range;
+use edgelag_core::dist::PercentileKey;
 
 use super::diagnostic::{Diagnostic, SourceRange};
 use super::syntax::parse_value;
 use super::tree::{Entry, Node, Table, Value, is_choice};
-use edgelag_core::dist::PercentileKey;
 
 /// More than any scenario needs, and low enough for recursion.
 const DEPTH_LIMIT: usize = 40;
@@ -13,20 +12,40 @@ const DEPTH_LIMIT: usize = 40;
 /// A key of a path, or the index of an array element.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Segment {
+    /// Without quotes and escapes.
     pub(crate) key: String,
     pub(crate) span: SourceRange,
 }
 
-/// Splits a path at its dots; places are relative to `base`.
-pub(crate) fn parse_path(text: &str, base: usize) -> Result<Vec<Segment>, Diagnostic> {
+impl Segment {
+    /// The position in an array that this segment names.
+    fn index(&self) -> Option<usize> {
+        self.key.parse().ok()
+    }
+
+    fn entry(&self, node: Node) -> Entry {
+        Entry {
+            key: self.key.clone(),
+            key_span: self.span.clone(),
+            node,
+        }
+    }
+}
+
+/// Splits a path at its dots. The text begins at `offset` in the source map.
+pub(crate) fn parse_path(text: &str, offset: usize) -> Result<Vec<Segment>, Diagnostic> {
     let mut segments = Vec::new();
     let mut start = 0;
     loop {
-        let end = unquoted(&text[start..], '.').map_or(text.len(), |length| start + length);
-        segments.push(segment(text, start..end, base)?);
+        let end = match find_unquoted(&text[start..], '.') {
+            Some(length) => start + length,
+            None => text.len(),
+        };
+        segments.push(parse_segment(&text[start..end], offset + start)?);
+
         if segments.len() > DEPTH_LIMIT {
             let message = format!("a path has at most {DEPTH_LIMIT} keys");
-            return Err(Diagnostic::new(message, base..base + text.len(), ""));
+            return Err(Diagnostic::unlabelled(message, offset..offset + text.len()));
         }
         if end == text.len() {
             return Ok(segments);
@@ -35,103 +54,107 @@ pub(crate) fn parse_path(text: &str, base: usize) -> Result<Vec<Segment>, Diagno
     }
 }
 
-fn segment(text: &str, range: Range<usize>, base: usize) -> Result<Segment, Diagnostic> {
-    let raw = &text[range.clone()];
-    let key = raw.trim();
-    let start = base + range.start + (raw.len() - raw.trim_start().len());
-    let span = start..start + key.len();
-    let invalid_key = |message: &str| {
-        let help = "separate keys by dots, and quote keys with other characters than letters, digits, `-` and `_`";
-        Err(Diagnostic::at(message, span.clone(), help))
-    };
-    if key.is_empty() {
-        return invalid_key("the path has an empty key");
+fn parse_segment(text: &str, offset: usize) -> Result<Segment, Diagnostic> {
+    const SYNTAX_HELP: &str = "separate keys by dots, and quote keys with other characters than \
+                               letters, digits, `-` and `_`";
+    const WILDCARD_HELP: &str = "write each key; to change several keys together, set them in a \
+                                 variant: [variant.NAME]";
+
+    let written = text.trim();
+    let span = trimmed_span(text, offset);
+    if written.is_empty() {
+        let message = "the path has an empty key";
+        return Err(Diagnostic::at(message, span, SYNTAX_HELP));
     }
-    if key.starts_with(['"', '\'']) {
-        return match parse_value(key).ok().as_ref().and_then(Node::as_str) {
-            Some(key) => Ok(Segment {
-                key: key.to_owned(),
-                span,
-            }),
-            None => invalid_key("the quoted key is not closed"),
+
+    if written.starts_with(['"', '\'']) {
+        let Ok(Value::String(key)) = parse_value(written).map(|node| node.value) else {
+            let message = "the quoted key is not closed";
+            return Err(Diagnostic::at(message, span, SYNTAX_HELP));
         };
+        return Ok(Segment { key, span });
     }
-    if key.contains('*') {
-        let help = "write each key; to change several keys together, set them in a variant: [variant.NAME]";
-        return Err(Diagnostic::at(
-            "wildcards are not supported in keys",
-            span,
-            help,
-        ));
+
+    if written.contains('*') {
+        let message = "wildcards are not supported in keys";
+        return Err(Diagnostic::at(message, span, WILDCARD_HELP));
     }
-    if !key
-        .chars()
-        .all(|c| c.is_alphanumeric() || matches!(c, '-' | '_'))
-    {
-        return invalid_key("the key needs quotes");
+    if !written.chars().all(is_allowed_without_quotes) {
+        return Err(Diagnostic::at("the key needs quotes", span, SYNTAX_HELP));
     }
-    Ok(Segment {
-        key: key.to_owned(),
-        span,
-    })
+    let key = written.to_owned();
+    Ok(Segment { key, span })
+}
+
+fn is_allowed_without_quotes(character: char) -> bool {
+    character.is_alphanumeric() || matches!(character, '-' | '_')
+}
+
+/// The place of `text.trim()`, if `text` begins at `offset`.
+pub(super) fn trimmed_span(text: &str, offset: usize) -> SourceRange {
+    let leading_space = text.len() - text.trim_start().len();
+    let start = offset + leading_space;
+    start..start + text.trim().len()
 }
 
 /// The position of the first `target` outside quotes.
-pub(crate) fn unquoted(text: &str, target: char) -> Option<usize> {
-    let mut quote = None;
-    let mut escaped = false;
-    for (at, c) in text.char_indices() {
-        match quote {
-            None if c == target => return Some(at),
-            None if matches!(c, '"' | '\'') => quote = Some(c),
-            Some('"') if c == '\\' && !escaped => {
-                escaped = true;
-                continue;
-            }
-            Some(open) if c == open && !escaped => quote = None,
+pub(super) fn find_unquoted(text: &str, target: char) -> Option<usize> {
+    let mut open_quote = None;
+    let mut characters = text.char_indices();
+    while let Some((position, character)) = characters.next() {
+        match open_quote {
+            None if character == target => return Some(position),
+            None if matches!(character, '"' | '\'') => open_quote = Some(character),
+            // As in TOML, a backslash escapes the next character only between double quotes.
+            Some('"') if character == '\\' => _ = characters.next(),
+            Some(quote) if character == quote => open_quote = None,
             _ => {}
         }
-        escaped = false;
     }
     None
 }
 
-pub(crate) fn get<'a>(mut node: &'a Node, path: &[Segment]) -> Option<&'a Node> {
+/// The node at `path`.
+pub(super) fn get<'a>(root: &'a Node, path: &[Segment]) -> Option<&'a Node> {
+    let mut node = root;
     for segment in path {
         node = match &node.value {
             Value::Table(table) => table.get(&segment.key)?,
-            Value::Array(items) => items.get(segment.key.parse::<usize>().ok()?)?,
+            Value::Array(items) => items.get(segment.index()?)?,
             _ => return None,
         };
     }
     Some(node)
 }
 
-pub(crate) fn take(root: &mut Node, path: &[Segment]) -> Option<Node> {
-    let (last, parents) = path.split_last()?;
+fn get_mut<'a>(root: &'a mut Node, path: &[Segment]) -> Option<&'a mut Node> {
     let mut node = root;
-    for segment in parents {
+    for segment in path {
         node = match &mut node.value {
-            Value::Table(table) => {
-                let index = table.position(&segment.key)?;
-                &mut table.entry_mut(index).node
-            }
-            Value::Array(items) => items.get_mut(segment.key.parse::<usize>().ok()?)?,
+            Value::Table(table) => table.get_mut(&segment.key)?,
+            Value::Array(items) => items.get_mut(segment.index()?)?,
             _ => return None,
         };
     }
-    match &mut node.value {
+    Some(node)
+}
+
+/// Removes and returns the node at `path`.
+pub(super) fn take(root: &mut Node, path: &[Segment]) -> Option<Node> {
+    let (last, parents) = path.split_last()?;
+    match &mut get_mut(root, parents)?.value {
         Value::Table(table) => table.take(&last.key),
         Value::Array(items) => {
-            let index = last.key.parse().ok().filter(|&i: &usize| i < items.len())?;
+            let index = last.index().filter(|&index| index < items.len())?;
             Some(items.remove(index))
         }
         _ => None,
     }
 }
 
-/// Replaces the value at `path`, and creates missing tables.
-pub(crate) fn put(
+/// Replaces the value at `path`, and creates missing tables. Where the path selects one of several
+/// alternatives, the others are removed.
+pub(super) fn put(
     root: &mut Node,
     path: &[Segment],
     value: Node,
@@ -140,99 +163,82 @@ pub(crate) fn put(
     let Some((last, parents)) = path.split_last() else {
         return Ok(());
     };
+
+    // `key` is the key of `node`, and `parent_key` that of the table around it. The root has none.
     let mut node = root;
-    let (mut parent_key, mut grandparent_key) = ("", "");
+    let mut key = "";
+    let mut parent_key = "";
     for segment in parents {
-        // Without choices, the keys below a name stay.
-        let choices = if is_choice(grandparent_key, parent_key, choices) {
-            choices
-        } else {
-            &[]
-        };
-        node = descend(node, segment, parent_key, choices)?;
-        (grandparent_key, parent_key) = (parent_key, &segment.key);
+        if is_choice(parent_key, key, choices) {
+            remove_other_alternatives(node, &segment.key);
+        }
+        node = descend(node, key, segment)?;
+        parent_key = key;
+        key = &segment.key;
     }
-    let choices = if is_choice(grandparent_key, parent_key, choices) {
-        choices
-    } else {
-        &[]
-    };
-    remove_other_choices(node, last, parent_key, choices);
+
+    if is_choice(parent_key, key, choices) {
+        remove_other_alternatives(node, &last.key);
+    }
     if let Value::Table(table) = &mut node.value {
-        table.put(Entry {
-            node: value,
-            ..empty_entry(last)
-        });
+        // The key is replaced, too, so that errors point to the assignment.
+        table.put(last.entry(value));
     } else {
-        *descend(node, last, parent_key, choices)? = value;
+        *descend(node, key, last)? = value;
     }
     Ok(())
 }
 
-/// Below a key in `choices`, removes all alternatives except the one on the path. Percentiles
-/// belong together.
-fn remove_other_choices(node: &mut Node, segment: &Segment, parent_key: &str, choices: &[&str]) {
-    if !choices.contains(&parent_key) {
-        return;
-    }
-    let is_percentile = |key: &str| PercentileKey::parse(key).is_some();
-    match &mut node.value {
-        Value::Table(table) => {
-            table.retain(|key| {
-                key == segment.key || is_percentile(key) && is_percentile(&segment.key)
-            });
-        }
-        bare_choice @ Value::String(_) => *bare_choice = Value::Table(Table::default()),
+/// Removes all alternatives of a choice except `selected`.
+fn remove_other_alternatives(choice: &mut Node, selected: &str) {
+    match &mut choice.value {
+        // Percentiles are one alternative together.
+        Value::Table(table) if is_percentile(selected) => table.retain(is_percentile),
+        Value::Table(table) => table.retain(|key| key == selected),
+        // An alternative without a value, such as `"lru"`.
+        Value::String(_) => choice.value = Value::Table(Table::default()),
         _ => {}
     }
 }
 
-/// Goes down by one key; creates an empty table if there is none.
+fn is_percentile(key: &str) -> bool {
+    PercentileKey::parse(key).is_some()
+}
+
+/// Goes down from `node`, which is the value of `key`, by one segment. Creates an empty table if a
+/// table has no such entry.
 fn descend<'a>(
     node: &'a mut Node,
+    key: &str,
     segment: &Segment,
-    parent_key: &str,
-    choices: &[&str],
 ) -> Result<&'a mut Node, Diagnostic> {
-    remove_other_choices(node, segment, parent_key, choices);
     match &mut node.value {
         Value::Table(table) => {
-            let index = table.position(&segment.key);
-            let index = index.unwrap_or_else(|| table.push(empty_entry(segment)));
-            Ok(&mut table.entry_mut(index).node)
+            if table.get(&segment.key).is_none() {
+                table.push(segment.entry(Node::table(Table::default(), segment.span.clone())));
+            }
+            Ok(table.get_mut(&segment.key).expect("it exists or was added"))
         }
-        Value::Array(items) => {
-            let count = items.len();
-            let item = segment.key.parse::<usize>().ok();
-            item.and_then(|i| items.get_mut(i))
-                .ok_or_else(|| missing_element(segment, parent_key, count))
-        }
-        other => {
-            let message = format!("cannot set `{}` below {}", segment.key, other.kind());
-            let label = format!("`{parent_key}` is {}, not a table", other.kind());
-            Err(Diagnostic::new(message, segment.span.clone(), "")
+        Value::Array(items) => match segment.index() {
+            Some(index) if index < items.len() => Ok(&mut items[index]),
+            _ => Err(missing_element(key, segment, items.len())),
+        },
+        scalar => {
+            let kind = scalar.kind();
+            let message = format!("cannot set `{}` below {kind}", segment.key);
+            let label = format!("`{key}` is {kind}, not a table");
+            Err(Diagnostic::unlabelled(message, segment.span.clone())
                 .with_secondary(node.span.clone(), label))
         }
     }
 }
 
-fn empty_entry(segment: &Segment) -> Entry {
-    Entry {
-        key: segment.key.clone(),
-        key_span: segment.span.clone(),
-        node: Node {
-            span: segment.span.clone(),
-            value: Value::Table(Table::default()),
-        },
-    }
-}
-
-fn missing_element(segment: &Segment, parent_key: &str, count: usize) -> Diagnostic {
-    let message = format!("`{parent_key}` has no element `{}`", segment.key);
-    let help = match count {
+fn missing_element(array_key: &str, segment: &Segment, length: usize) -> Diagnostic {
+    let message = format!("`{array_key}` has no element `{}`", segment.key);
+    let help = match length {
         0 => "the list is empty".to_owned(),
         1 => "the only element is 0".to_owned(),
-        _ => format!("valid elements are 0 to {}", count - 1),
+        _ => format!("valid elements are 0 to {}", length - 1),
     };
     Diagnostic::new(message, segment.span.clone(), "not an index").with_help(help)
 }

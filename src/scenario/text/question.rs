@@ -1,44 +1,69 @@
 //! The question of a scenario, from the comment at its top.
 
-/// The paragraph after `# Question:` in the comment at the top, as one line. Without such a
-/// paragraph, the first sentence of the comment; without a comment, an empty string.
-pub(super) fn question(text: &str) -> String {
-    let comment_lines = text.lines().map_while(|line| line.strip_prefix('#'));
-    let comment: Vec<&str> = comment_lines
-        .filter(|line| !line.starts_with(":schema"))
-        .map(str::trim)
-        .collect();
-    if let Some(at) = comment.iter().position(|line| line.starts_with(LABEL)) {
-        let first = comment[at].strip_prefix(LABEL).unwrap_or_default();
-        let rest = comment[at + 1..]
-            .iter()
-            .copied()
-            .take_while(|line| !line.is_empty() && !is_label(line));
-        join_lines([first].into_iter().chain(rest))
-    } else {
-        let paragraph = comment.iter().copied().skip_while(|line| line.is_empty());
-        let joined = join_lines(paragraph.take_while(|line| !line.is_empty()));
-        let end = [". ", "? ", "! "]
-            .iter()
-            .filter_map(|stop| joined.find(stop))
-            .min();
-        end.map_or_else(|| joined.clone(), |end| joined[..=end].to_owned())
-    }
-}
-
 const LABEL: &str = "Question:";
 
-/// Whether a line starts another paragraph, such as `Expectation:`.
-fn is_label(line: &str) -> bool {
-    let first = line.split_whitespace().next().unwrap_or_default();
-    first.starts_with(char::is_uppercase) && first.ends_with(':')
+/// The paragraph after `# Question:` in the comment at the top, as one line. Without such a
+/// paragraph, the first sentence of the comment.
+pub(super) fn question(text: &str) -> Option<String> {
+    let comment = top_comment(text);
+    let question = labelled_paragraph(&comment).unwrap_or_else(|| first_sentence(&comment));
+    if question.is_empty() {
+        return None;
+    }
+    Some(question)
 }
 
-fn join_lines<'t>(lines: impl Iterator<Item = &'t str>) -> String {
-    lines
-        .flat_map(str::split_whitespace)
-        .collect::<Vec<_>>()
-        .join(" ")
+/// The lines of the comment at the top, without their `#`. The line that names the schema for
+/// editors is left out.
+fn top_comment(text: &str) -> Vec<&str> {
+    text.lines()
+        .map_while(|line| line.strip_prefix('#'))
+        .filter(|line| !line.starts_with(":schema"))
+        .map(str::trim)
+        .collect()
+}
+
+/// The text from [`LABEL`] to the next empty line or label.
+fn labelled_paragraph(comment: &[&str]) -> Option<String> {
+    let mut lines = comment.iter();
+    let first = lines.find_map(|line| line.strip_prefix(LABEL))?;
+
+    let mut paragraph = vec![first];
+    for line in lines {
+        if line.is_empty() || starts_with_label(line) {
+            break;
+        }
+        paragraph.push(line);
+    }
+    Some(join_lines(&paragraph))
+}
+
+/// Whether a line starts another paragraph, such as `Expectation:`.
+fn starts_with_label(line: &str) -> bool {
+    let first_word = line.split_whitespace().next().unwrap_or_default();
+    first_word.starts_with(char::is_uppercase) && first_word.ends_with(':')
+}
+
+/// The first sentence of the first paragraph.
+fn first_sentence(comment: &[&str]) -> String {
+    let mut paragraphs = comment.split(|line| line.is_empty());
+    let first = paragraphs.find(|lines| !lines.is_empty());
+    let mut text = join_lines(first.unwrap_or_default());
+
+    let stops = [". ", "? ", "! "];
+    if let Some(stop) = stops.iter().filter_map(|stop| text.find(stop)).min() {
+        text.truncate(stop + 1);
+    }
+    text
+}
+
+/// The words of the lines, separated by single spaces.
+fn join_lines(lines: &[&str]) -> String {
+    let words: Vec<&str> = lines
+        .iter()
+        .flat_map(|line| line.split_whitespace())
+        .collect();
+    words.join(" ")
 }
 
 #[cfg(test)]
@@ -47,18 +72,26 @@ mod tests {
 
     #[test]
     fn the_question_is_the_paragraph_after_its_label() {
-        let text = "#:schema s.json\n# One workload.\n#\n# Question:    How stale,\n#              how slow?\n\
-                    # Expectation: Very.\nseed = 1\n# Question: not this\n";
-        assert_eq!(question(text), "How stale, how slow?");
+        let text = "\
+#:schema s.json
+# One workload.
+#
+# Question:    How stale,
+#              how slow?
+# Expectation: Very.
+seed = 1
+# Question: not this
+";
+        assert_eq!(question(text).unwrap(), "How stale, how slow?");
     }
 
     #[test]
     fn without_a_label_the_question_is_the_first_sentence() {
         assert_eq!(
-            question("# My store. It is\n# slow.\nseed = 1\n"),
+            question("# My store. It is\n# slow.\nseed = 1\n").unwrap(),
             "My store."
         );
-        assert_eq!(question("# My\n# store\n\nseed = 1\n"), "My store");
-        assert_eq!(question("seed = 1 # why not\n"), "");
+        assert_eq!(question("# My\n# store\n\nseed = 1\n").unwrap(), "My store");
+        assert_eq!(question("seed = 1 # why not\n"), None);
     }
 }

@@ -1,7 +1,8 @@
-//! The error type of the reader: a deserialization error, stored as data until its place is known.
+//! The error type of the deserializer: it stores an error as data until its place is known.
 
 use std::fmt;
 
+use edgelag_core::base::Problem;
 use serde::de::{Error, Expected, Unexpected};
 
 use super::diagnostic::{Diagnostic, SourceRange, nearest, suggestion};
@@ -9,20 +10,21 @@ use super::diagnostic::{Diagnostic, SourceRange, nearest, suggestion};
 /// An error and the path to its node. Each deserialized type passes it on in many places, so it is
 /// a single pointer, and its methods are not inlined: otherwise the program would be much larger.
 #[derive(Debug)]
-pub(crate) struct ReadError(Box<Details>);
+pub(super) struct ReadError(Box<ReadErrorDetails>);
 
 #[derive(Debug)]
-struct Details {
-    kind: Kind,
+struct ReadErrorDetails {
+    kind: ReadErrorKind,
+    /// `None` until the error has passed a deserializer that knows its place.
     span: Option<SourceRange>,
     /// Whether the error is in the key, not in its value.
-    on_key: bool,
-    /// Steps from the root, the last one first.
-    steps: Vec<Step>,
+    is_in_key: bool,
+    /// The steps from the root, the last one first: they are added while the error is passed up.
+    reversed_path: Vec<PathStep>,
 }
 
 #[derive(Debug)]
-pub(crate) enum Kind {
+pub(super) enum ReadErrorKind {
     UnknownKey {
         name: String,
         known: &'static [&'static str],
@@ -32,192 +34,225 @@ pub(crate) enum Kind {
         known: &'static [&'static str],
     },
     MissingKey(&'static str),
+    /// A value of the wrong type, or out of range.
     Mismatch {
         expected: String,
         found: String,
     },
     /// Something else instead of a table with these keys.
-    NoTable {
+    NotATable {
         keys: &'static [&'static str],
-        found: String,
+        found: &'static str,
     },
-    /// Any other error; lines after the first one are help lines.
-    Other(String),
-    /// More than one alternative, with the place of the first one.
-    SeveralChoices(SourceRange),
+    /// More than one alternative of an enum.
+    SeveralChoices {
+        first: SourceRange,
+    },
+    /// Any other error, usually from the checks of the deserialized type.
+    Other(Problem),
 }
 
-/// One step down the tree: the index of an entry or element.
+/// One step down the tree.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Step {
-    pub(crate) index: usize,
+pub(super) struct PathStep {
+    /// The position of the entry in its table, or of the element in its array.
+    pub(super) index: usize,
     /// Whether the step goes from an enum to its only alternative. Without it, the enum has no
     /// value.
-    pub(crate) alternative: bool,
+    pub(super) is_alternative: bool,
 }
 
 impl ReadError {
-    pub(crate) fn new(kind: Kind) -> Self {
-        Self(Box::new(Details {
+    pub(super) fn new(kind: ReadErrorKind) -> Self {
+        Self(Box::new(ReadErrorDetails {
             kind,
             span: None,
-            on_key: false,
-            steps: Vec::new(),
+            is_in_key: false,
+            reversed_path: Vec::new(),
         }))
     }
 
-    pub(crate) fn kind(&self) -> &Kind {
-        &self.0.kind
-    }
-
-    pub(crate) fn mismatch(expected: impl Into<String>, found: impl Into<String>) -> Self {
-        Self::new(Kind::Mismatch {
+    pub(super) fn mismatch(expected: impl Into<String>, found: impl Into<String>) -> Self {
+        Self::new(ReadErrorKind::Mismatch {
             expected: expected.into(),
             found: found.into(),
         })
     }
 
+    pub(super) fn kind(&self) -> &ReadErrorKind {
+        &self.0.kind
+    }
+
     /// Sets the place, unless a more precise one is already set.
     #[cold]
-    pub(crate) fn at(mut self, span: &SourceRange) -> Self {
+    pub(super) fn at(mut self, span: &SourceRange) -> Self {
         self.0.span.get_or_insert_with(|| span.clone());
         self
     }
 
     /// Marks the key at `span` as wrong.
     #[cold]
-    pub(crate) fn on_key(mut self, span: &SourceRange) -> Self {
-        self.0.on_key = true;
+    pub(super) fn at_key(mut self, span: &SourceRange) -> Self {
+        self.0.is_in_key = true;
         self.at(span)
     }
 
-    /// Adds a step: the error is below this entry or element.
+    /// Passes the error up from the entry or element at `index`.
     #[cold]
-    pub(crate) fn within(mut self, index: usize, alternative: bool) -> Self {
-        self.0.steps.push(Step { index, alternative });
+    pub(super) fn in_child(mut self, index: usize) -> Self {
+        self.0.reversed_path.push(PathStep {
+            index,
+            is_alternative: false,
+        });
         self
     }
 
-    /// The steps from the root.
-    pub(crate) fn path(&self) -> Vec<Step> {
-        self.0.steps.iter().rev().copied().collect()
+    /// Passes the error up from the entry at `index`, which is the alternative of an enum.
+    #[cold]
+    pub(super) fn in_alternative(mut self, index: usize) -> Self {
+        self.0.reversed_path.push(PathStep {
+            index,
+            is_alternative: true,
+        });
+        self
+    }
+
+    /// The steps from the root to the wrong node.
+    pub(super) fn path(&self) -> Vec<PathStep> {
+        self.0.reversed_path.iter().rev().copied().collect()
     }
 
     /// The known key that an unknown key probably stands for.
-    pub(crate) fn meant(&self) -> Option<&'static str> {
-        match &self.0.kind {
-            Kind::UnknownKey { name, known } => nearest(name, known)
-                .and_then(|near| known.iter().copied().find(|known| *known == near)),
+    pub(super) fn intended_key(&self) -> Option<&'static str> {
+        match self.kind() {
+            ReadErrorKind::UnknownKey { name, known } => nearest(name, known),
             _ => None,
         }
     }
 
-    /// The error as a diagnostic; `place_name` is the dotted path of the node.
-    pub(crate) fn explain(&self, place_name: &str, parent_name: &str) -> Diagnostic {
+    /// The error of a value that stands in no document.
+    pub(super) fn into_problem(self) -> Problem {
+        match self.0.kind {
+            ReadErrorKind::Other(problem) => problem,
+            _ => Problem::new(self.to_string()),
+        }
+    }
+
+    /// The error as a diagnostic. Its labels call the wrong node `node`, and the table or array
+    /// around it `parent`.
+    pub(super) fn explain(&self, node: &str, parent: &str) -> Diagnostic {
         let span = self.0.span.clone().unwrap_or(0..0);
-        let label = if self.0.on_key {
-            format!("a key of {parent_name}")
+        let subject = if self.0.is_in_key {
+            format!("a key of {parent}")
         } else {
-            format!("the value of {place_name}")
+            format!("the value of {node}")
         };
-        match &self.0.kind {
-            Kind::UnknownKey { name, known } => Diagnostic::new(
-                format!("unknown key `{name}`"),
-                span,
-                format!("not a key of {parent_name}"),
-            )
-            .with_help(if known.is_empty() {
-                "no keys are allowed here".to_owned()
-            } else {
-                suggestion(name, known, "keys")
-            }),
-            Kind::UnknownChoice { name, known } => Diagnostic::new(
-                format!("unknown choice `{name}`"),
-                span,
-                format!("not a choice for {place_name}"),
-            )
-            .with_help(suggestion(name, known, "choices")),
-            Kind::MissingKey(key) => Diagnostic::new(
-                format!("missing key `{key}`"),
-                span,
-                format!("`{key}` is required in {place_name}"),
-            ),
-            Kind::Mismatch { expected, found } => {
-                let diagnostic =
-                    Diagnostic::new(format!("expected {expected}, found {found}"), span, label);
-                match expected.as_str() {
-                    "an array" => diagnostic
-                        .with_help("write lists in brackets, even with a single value: [ … ]"),
-                    _ => diagnostic,
-                }
-            }
-            Kind::NoTable { keys, found } => {
-                let help = match keys {
-                    [] => "write {}".to_owned(),
-                    [first, ..] => format!(
-                        "write {{ {first} = … }}; available keys: {}",
-                        keys.join(", ")
-                    ),
+
+        match self.kind() {
+            ReadErrorKind::UnknownKey { name, known } => {
+                let help = if known.is_empty() {
+                    "no keys are allowed here".to_owned()
+                } else {
+                    suggestion(name, known, "keys")
                 };
-                Diagnostic::new(format!("expected a table, found {found}"), span, label)
-                    .with_help(help)
+                Diagnostic::at(format!("unknown key `{name}`"), span, help)
+                    .with_label(format!("not a key of {parent}"))
             }
-            Kind::SeveralChoices(first) => {
+            ReadErrorKind::UnknownChoice { name, known } => {
+                let help = suggestion(name, known, "choices");
+                Diagnostic::at(format!("unknown choice `{name}`"), span, help)
+                    .with_label(format!("not a choice for {node}"))
+            }
+            ReadErrorKind::MissingKey(key) => {
+                let label = format!("`{key}` is required in {node}");
+                Diagnostic::new(format!("missing key `{key}`"), span, label)
+            }
+            ReadErrorKind::Mismatch { expected, found } => {
+                let message = format!("expected {expected}, found {found}");
+                let mut diagnostic = Diagnostic::new(message, span, subject);
+                if expected == "an array" {
+                    let help = "write lists in brackets, even with a single value: [ … ]";
+                    diagnostic = diagnostic.with_help(help);
+                }
+                diagnostic
+            }
+            ReadErrorKind::NotATable { keys, found } => {
+                Diagnostic::new(format!("expected a table, found {found}"), span, subject)
+                    .with_help(how_to_write_table(keys))
+            }
+            ReadErrorKind::SeveralChoices { first } => {
                 Diagnostic::new("more than one choice", span, "a second choice")
-                    .with_secondary(first.clone(), format!("already chosen for {place_name}"))
+                    .with_secondary(first.clone(), format!("already chosen for {node}"))
             }
-            Kind::Other(text) => Diagnostic::from_text(text, span, label),
+            ReadErrorKind::Other(problem) => {
+                Diagnostic::from_problem(problem.clone(), span).with_label(subject)
+            }
         }
     }
 }
 
+fn how_to_write_table(keys: &[&str]) -> String {
+    match keys.first() {
+        Some(first) => format!(
+            "write {{ {first} = … }}; available keys: {}",
+            keys.join(", ")
+        ),
+        None => "write {}".to_owned(),
+    }
+}
+
+impl From<Problem> for ReadError {
+    fn from(problem: Problem) -> Self {
+        Self::new(ReadErrorKind::Other(problem))
+    }
+}
+
 impl Error for ReadError {
+    /// serde passes on only the text of a type's own error. This is the one place where the help in
+    /// that text becomes a field again.
     fn custom<T: fmt::Display>(message: T) -> Self {
-        Self::new(Kind::Other(message.to_string()))
+        Problem::from_displayed(&message.to_string()).into()
     }
 
     fn invalid_type(found: Unexpected<'_>, expected: &dyn Expected) -> Self {
-        Self::mismatch(plain_expected(&expected.to_string()), kind_of(found))
+        Self::mismatch(in_toml_terms(&expected.to_string()), describe_type(found))
     }
 
     fn invalid_value(found: Unexpected<'_>, expected: &dyn Expected) -> Self {
         let expected = expected.to_string();
-        let found = match found {
-            Unexpected::Signed(number) => number.to_string(),
-            Unexpected::Unsigned(number) => number.to_string(),
-            Unexpected::Float(number) => number.to_string(),
-            Unexpected::Str(text) => format!("`{text}`"),
-            other => kind_of(other),
-        };
-        Self::mismatch(range_of(&expected), found)
+        let expected = integer_range(&expected).unwrap_or_else(|| in_toml_terms(&expected));
+        Self::mismatch(expected, describe_value(found))
     }
 
     fn invalid_length(length: usize, expected: &dyn Expected) -> Self {
-        let values = if length == 1 { "value" } else { "values" };
-        let expected = plain_expected(&expected.to_string());
-        Self::mismatch(expected, format!("{length} {values}"))
+        let noun = if length == 1 { "value" } else { "values" };
+        Self::mismatch(
+            in_toml_terms(&expected.to_string()),
+            format!("{length} {noun}"),
+        )
     }
 
     fn unknown_variant(variant: &str, expected: &'static [&'static str]) -> Self {
-        Self::new(Kind::UnknownChoice {
+        Self::new(ReadErrorKind::UnknownChoice {
             name: variant.to_owned(),
             known: expected,
         })
     }
 
     fn unknown_field(field: &str, expected: &'static [&'static str]) -> Self {
-        Self::new(Kind::UnknownKey {
+        Self::new(ReadErrorKind::UnknownKey {
             name: field.to_owned(),
             known: expected,
         })
     }
 
     fn missing_field(field: &'static str) -> Self {
-        Self::new(Kind::MissingKey(field))
+        Self::new(ReadErrorKind::MissingKey(field))
     }
 }
 
-fn kind_of(found: Unexpected<'_>) -> String {
+/// The TOML type of a value, with its article.
+fn describe_type(found: Unexpected<'_>) -> String {
     match found {
         Unexpected::Bool(_) => "a boolean".to_owned(),
         Unexpected::Unsigned(_) | Unexpected::Signed(_) => "an integer".to_owned(),
@@ -229,9 +264,24 @@ fn kind_of(found: Unexpected<'_>) -> String {
     }
 }
 
-/// Translates names of Rust types into TOML terms.
-fn plain_expected(expected: &str) -> String {
-    let plain = match expected {
+/// A number or a string itself; of other values, the type.
+fn describe_value(found: Unexpected<'_>) -> String {
+    match found {
+        Unexpected::Signed(number) => number.to_string(),
+        Unexpected::Unsigned(number) => number.to_string(),
+        Unexpected::Float(number) => number.to_string(),
+        Unexpected::Str(text) => format!("`{text}`"),
+        other => describe_type(other),
+    }
+}
+
+/// Translates what serde expects from the terms of Rust into those of TOML.
+fn in_toml_terms(expected: &str) -> String {
+    if let Some(length) = expected.strip_prefix("a tuple of size ") {
+        return format!("an array of length {length}");
+    }
+
+    let translated = match expected {
         "i8" | "i16" | "i32" | "i64" | "isize" | "u8" | "u16" | "u32" | "u64" | "usize" => {
             "an integer"
         }
@@ -240,31 +290,29 @@ fn plain_expected(expected: &str) -> String {
         "a map" => "a table",
         _ if expected.starts_with("struct ") => "a table",
         _ if expected.starts_with("tuple ") => "an array",
-        _ if expected.starts_with("a tuple of size ") => {
-            return expected.replace("a tuple of size", "an array of length");
-        }
         _ => expected,
     };
-    plain.to_owned()
+    translated.to_owned()
 }
 
-fn range_of(expected: &str) -> String {
-    let (low, high) = match expected {
-        "u8" => (0, u64::from(u8::MAX)),
-        "u16" => (0, u64::from(u16::MAX)),
-        "u32" => (0, u64::from(u32::MAX)),
-        "u64" | "usize" => return "an integer that is not negative".to_owned(),
-        "i8" => (i64::from(i8::MIN), i8::MAX as u64),
-        "i16" => (i64::from(i16::MIN), i16::MAX as u64),
-        "i32" => (i64::from(i32::MIN), i32::MAX as u64),
-        other => return plain_expected(other),
+/// The values of a Rust integer type in words, if TOML has integers that it cannot hold.
+fn integer_range(rust_type: &str) -> Option<String> {
+    let (min, max): (i64, i64) = match rust_type {
+        "u8" => (0, u8::MAX.into()),
+        "u16" => (0, u16::MAX.into()),
+        "u32" => (0, u32::MAX.into()),
+        "u64" | "usize" => return Some("an integer that is not negative".to_owned()),
+        "i8" => (i8::MIN.into(), i8::MAX.into()),
+        "i16" => (i16::MIN.into(), i16::MAX.into()),
+        "i32" => (i32::MIN.into(), i32::MAX.into()),
+        _ => return None,
     };
-    format!("an integer from {low} to {high}")
+    Some(format!("an integer from {min} to {max}"))
 }
 
 impl fmt::Display for ReadError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.explain("the value", "the table").message)
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.explain("the value", "the table").message)
     }
 }
 

@@ -3,10 +3,11 @@
 
 use serde::de::DeserializeOwned;
 
+use super::deserializer::NodeDeserializer;
 use super::diagnostic::{Diagnostic, Diagnostics};
 use super::name::quoted;
-use super::read_error::{Kind, ReadError, Step};
-use super::reader::{Reader, Skipped};
+use super::read_error::{PathStep, ReadError, ReadErrorKind};
+use super::skipped::Skipped;
 use super::tree::{Node, Value};
 
 /// Maximum number of errors.
@@ -14,92 +15,103 @@ const ERROR_LIMIT: usize = 50;
 /// Maximum number of values that are read again, over all passes.
 const REREAD_LIMIT: usize = 200_000;
 
-/// Deserializes a `T`, or returns all errors found. `name` is the dotted path of `root`.
-pub(crate) fn read<T: DeserializeOwned>(root: &Node, name: &str) -> Result<T, Diagnostics> {
-    let mut skipped = Skipped::default();
-    let mut found_errors: Option<Diagnostics> = None;
+/// Deserializes a `T`, or returns all errors found. `root_path` is the dotted path by which
+/// messages name `root`; without one, they call it the scenario.
+pub(super) fn deserialize<T: DeserializeOwned>(
+    root: &Node,
+    root_path: Option<&str>,
+) -> Result<T, Diagnostics> {
+    // Each error costs another pass over the tree.
     let limit = (REREAD_LIMIT / root.size()).clamp(1, ERROR_LIMIT);
-    loop {
-        let error = match T::deserialize(Reader::new(root, &skipped)) {
-            Ok(value) => return found_errors.map_or(Ok(value), Err),
+
+    let mut skipped = Skipped::default();
+    let mut diagnostics = Vec::new();
+    while diagnostics.len() < limit {
+        let error = match T::deserialize(NodeDeserializer::new(root, &skipped)) {
+            Ok(value) if diagnostics.is_empty() => return Ok(value),
+            Ok(_) => break,
             Err(error) => error.at(&root.span),
         };
-        let path = error.path();
-        let errors = match found_errors {
-            Some(errors) if is_consequence(&error, root, &skipped, &path) => errors,
-            Some(errors) => errors.and(explain(&error, root, name, &path)),
-            None => explain(&error, root, name, &path).into(),
-        };
-        let path_to_skip = without_alternatives(&path);
-        let is_stuck = path_to_skip.is_empty() || !skipped.mark(path_to_skip, error.meant());
-        if is_stuck || errors.iter().len() == limit {
-            return Err(errors);
+
+        if !is_consequence(&error, root, &skipped) {
+            diagnostics.push(explain(&error, root, root_path));
         }
-        found_errors = Some(errors);
+
+        // Without anything new to skip, the next pass would find the same error.
+        let path = path_to_skip(&error);
+        if path.is_empty() || !skipped.insert(&path, error.intended_key()) {
+            break;
+        }
     }
+    Err(Diagnostics::sorted(diagnostics))
 }
 
-/// An enum without its alternative has no value, so both are skipped.
-fn without_alternatives(path: &[Step]) -> &[Step] {
-    let end = path.iter().rposition(|step| !step.alternative);
-    &path[..end.map_or(0, |i| i + 1)]
+/// The path of the node to skip after an error. An enum without its alternative has no value, so
+/// both are skipped.
+fn path_to_skip(error: &ReadError) -> Vec<PathStep> {
+    let mut path = error.path();
+    while path.last().is_some_and(|step| step.is_alternative) {
+        path.pop();
+    }
+    path
 }
 
 /// Whether the error is only a consequence of an earlier one whose part was skipped.
-fn is_consequence(error: &ReadError, root: &Node, skipped: &Skipped, path: &[Step]) -> bool {
-    let skipped = skipped.find(path);
-    if skipped.below.is_empty() {
+fn is_consequence(error: &ReadError, root: &Node, skipped: &Skipped) -> bool {
+    let path = error.path();
+    let skipped = skipped.descendant(&path);
+    if !skipped.skips_descendants() {
         return false;
     }
-    match (error.kind(), &node_at(root, path).value) {
-        (Kind::MissingKey(key), Value::Table(table)) => {
-            let mut skipped_entries = skipped.below.iter().filter(|(_, entry)| entry.whole);
-            skipped_entries
-                .any(|(&i, entry)| entry.meant == Some(key) || table.entry(i).key == *key)
-        }
-        (Kind::UnknownKey { .. } | Kind::UnknownChoice { .. }, _) => false,
+
+    match (error.kind(), &node_at(root, &path).value) {
+        // The key is missing if it was skipped, or if a misspelling of it was.
+        (ReadErrorKind::MissingKey(key), Value::Table(table)) => skipped
+            .skipped_children()
+            .any(|child| child.intended_key == Some(key) || table.entry(child.index).key == *key),
+        // Skipping cannot make a name unknown.
+        (ReadErrorKind::UnknownKey { .. } | ReadErrorKind::UnknownChoice { .. }, _) => false,
         _ => true,
     }
 }
 
-fn node_at<'a>(root: &'a Node, path: &[Step]) -> &'a Node {
-    path.iter().fold(root, |node, step| match &node.value {
-        Value::Table(table) => &table.entry(step.index).node,
-        Value::Array(items) => &items[step.index],
-        _ => node,
-    })
-}
-
-fn explain(error: &ReadError, root: &Node, name: &str, path: &[Step]) -> Diagnostic {
-    let parent = &path[..path.len().saturating_sub(1)];
-    let problem = error.explain(
-        &dotted_path(root, name, path),
-        &dotted_path(root, name, parent),
+fn explain(error: &ReadError, root: &Node, root_path: Option<&str>) -> Diagnostic {
+    let path = error.path();
+    let parent_path = &path[..path.len().saturating_sub(1)];
+    let mut diagnostic = error.explain(
+        &name_of_node(root, root_path, &path),
+        &name_of_node(root, root_path, parent_path),
     );
-    let Kind::MissingKey(key) = *error.kind() else {
-        return problem;
-    };
-    match node_at(root, path)
-        .as_table()
-        .and_then(|table| table.get(key))
+
+    // If a key is written and still missing, its value is "off".
+    if let ReadErrorKind::MissingKey(key) = error.kind()
+        && let Some(off) = node_at(root, &path).get(key)
     {
-        Some(off) => Diagnostic {
-            primary: super::Label {
-                place: off.span.clone(),
-                text: Some("\"off\" removes this key".to_owned()),
-            },
-            ..problem
-        },
-        None => problem,
+        diagnostic.primary.place = off.span.clone();
+        return diagnostic.with_label("\"off\" removes this key");
     }
+    diagnostic
 }
 
-/// The path in the notation of `--set`.
-fn dotted_path(root: &Node, name: &str, path: &[Step]) -> String {
-    let mut keys = Vec::new();
-    if !name.is_empty() {
-        keys.push(name.to_owned());
+fn node_at<'a>(root: &'a Node, path: &[PathStep]) -> &'a Node {
+    let mut node = root;
+    for step in path {
+        match &node.value {
+            Value::Table(table) => node = &table.entry(step.index).node,
+            Value::Array(items) => node = &items[step.index],
+            _ => {}
+        }
     }
+    node
+}
+
+/// What messages call the node at `path`: its dotted path, in the notation of `--set`.
+fn name_of_node(root: &Node, root_path: Option<&str>, path: &[PathStep]) -> String {
+    let mut keys = Vec::new();
+    if let Some(root_path) = root_path {
+        keys.push(root_path.to_owned());
+    }
+
     let mut node = root;
     for step in path {
         match &node.value {
@@ -115,6 +127,7 @@ fn dotted_path(root: &Node, name: &str, path: &[Step]) -> String {
             _ => {}
         }
     }
+
     if keys.is_empty() {
         return "the scenario".to_owned();
     }

@@ -1,12 +1,13 @@
 //! Formats diagnostics in the style of rustc.
 
 use std::fmt;
+use std::ops::Range;
 
-use annotate_snippets::{AnnotationKind, Level, Origin, Renderer, Snippet};
+use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Origin, Renderer, Snippet};
 
-use super::diagnostic::{Diagnostic, Diagnostics, SourceRange};
-use super::name::escape;
-use super::source::{Failure, Located, SourceMap};
+use super::diagnostic::{Diagnostic, Label};
+use super::name::{escape, push_escaped};
+use super::source::{Failure, Located, SourceMap, line_number};
 
 /// Maximum length of a message, label or help line, in characters.
 const TEXT_LIMIT: usize = 300;
@@ -14,158 +15,154 @@ const TEXT_LIMIT: usize = 300;
 /// Maximum number of errors that are shown.
 const MAX_RENDERED: usize = 20;
 
-impl Diagnostics {
+impl Failure {
+    /// Formats the errors in colour, with source lines cut to the width of the terminal, if it is
+    /// known. [`Display`](fmt::Display) formats them without colours.
+    pub fn render_for_terminal(&self, width: Option<usize>) -> String {
+        let mut renderer = Renderer::styled();
+        if let Some(width) = width {
+            renderer = renderer.term_width(width);
+        }
+        self.render(&renderer)
+    }
+
     /// Formats the first errors with their source lines, separated by empty lines, and counts the
     /// others.
-    pub fn render(&self, sources: &SourceMap, color: bool) -> String {
-        self.render_with(
-            sources,
-            &if color {
-                Renderer::styled()
-            } else {
-                Renderer::plain()
-            },
-        )
-    }
-
-    fn render_with(&self, sources: &SourceMap, renderer: &Renderer) -> String {
-        let first = self
-            .iter()
-            .take(MAX_RENDERED)
-            .map(|diagnostic| render(diagnostic, sources, renderer));
-        let mut rendered: Vec<String> = first.collect();
-        match self.iter().len() - rendered.len() {
-            0 => {}
-            1 => rendered.push("and 1 more error\n".to_owned()),
-            more => rendered.push(format!("and {more} more errors\n")),
+    fn render(&self, renderer: &Renderer) -> String {
+        let mut paragraphs = Vec::new();
+        for diagnostic in self.diagnostics.iter().take(MAX_RENDERED) {
+            paragraphs.push(render_diagnostic(diagnostic, &self.sources, renderer));
         }
-        rendered.join("\n")
-    }
-}
 
-impl Failure {
-    /// Formats every error with its source lines.
-    pub fn render(&self, color: bool) -> String {
-        self.diagnostics.render(&self.sources, color)
-    }
-
-    /// The same in colour, with source lines cut to the width of the terminal, if it is known.
-    pub fn render_for_terminal(&self, width: Option<usize>) -> String {
-        let renderer = Renderer::styled();
-        let renderer = width.map_or(renderer.clone(), |width| renderer.term_width(width));
-        self.diagnostics.render_with(&self.sources, &renderer)
+        match self.diagnostics.iter().len() - paragraphs.len() {
+            0 => {}
+            1 => paragraphs.push("and 1 more error\n".to_owned()),
+            omitted => paragraphs.push(format!("and {omitted} more errors\n")),
+        }
+        paragraphs.join("\n")
     }
 }
 
 impl fmt::Display for Failure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.render(false))
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.render(&Renderer::plain()))
     }
 }
 
 impl std::error::Error for Failure {}
 
-fn render(diagnostic: &Diagnostic, sources: &SourceMap, renderer: &Renderer) -> String {
+fn render_diagnostic(diagnostic: &Diagnostic, sources: &SourceMap, renderer: &Renderer) -> String {
     let title = Level::ERROR.primary_title(escape_and_shorten(&diagnostic.message));
-    let mut group = annotate_snippets::Group::with_title(title);
+    let mut group = Group::with_title(title);
+
     for excerpt in excerpts(diagnostic, sources) {
         group = if excerpt.text.is_empty() {
+            // There is no line to show, so only the file is named.
             group.element(Origin::path(escape(excerpt.name)))
         } else {
             group.element(excerpt.to_snippet())
         };
     }
-    let help = diagnostic
-        .help
-        .iter()
-        .map(|help| Level::HELP.message(escape_and_shorten(help)));
-    let mut rendered = renderer.render(&[group.elements(help)]);
-    rendered.push('\n');
-    rendered
+    for help in &diagnostic.help {
+        group = group.element(Level::HELP.message(escape_and_shorten(help)));
+    }
+
+    renderer.render(&[group]) + "\n"
 }
 
-/// The lines of one text that a diagnostic refers to.
+/// What a diagnostic marks in one text.
 struct Excerpt<'a> {
     name: &'a str,
+    /// The whole text.
     text: &'a str,
-    marks: Vec<Mark<'a>>,
+    underlines: Vec<Underline<'a>>,
 }
 
-struct Mark<'a> {
-    range: SourceRange,
+struct Underline<'a> {
+    /// Offsets in the text of the excerpt, within one line.
+    range: Range<usize>,
     kind: AnnotationKind,
-    label: &'a str,
+    label: Option<&'a str>,
 }
 
+/// The labels of a diagnostic, grouped by their text. The text of the primary label comes first.
 fn excerpts<'a>(diagnostic: &'a Diagnostic, sources: &'a SourceMap) -> Vec<Excerpt<'a>> {
-    let primary = std::iter::once((AnnotationKind::Primary, &diagnostic.primary));
-    let secondary = diagnostic
-        .secondary
-        .iter()
-        .map(|mark| (AnnotationKind::Context, mark));
-    let mut excerpts: Vec<Excerpt<'a>> = Vec::new();
-    for (kind, label) in primary.chain(secondary) {
+    let mut labels: Vec<(&Label, AnnotationKind)> =
+        vec![(&diagnostic.primary, AnnotationKind::Primary)];
+    for label in &diagnostic.secondary {
+        labels.push((label, AnnotationKind::Context));
+    }
+
+    let mut excerpts: Vec<Excerpt> = Vec::new();
+    for (label, kind) in labels {
         let Some(Located { name, text, range }) = sources.locate(&label.place) else {
             continue;
         };
-        let mark = Mark {
-            range: within_one_line(text, range),
+        let underline = Underline {
+            range: first_line_of(text, range),
             kind,
-            label: label.text.as_deref().unwrap_or_default(),
+            label: label.text.as_deref(),
         };
-        match excerpts
+
+        // Names do not identify texts: every assignment of the command line is called `--set`.
+        let same_text = excerpts
             .iter_mut()
-            .find(|excerpt| std::ptr::eq(excerpt.text, text))
-        {
-            Some(excerpt) => excerpt.marks.push(mark),
+            .find(|excerpt| std::ptr::eq(excerpt.text, text));
+        match same_text {
+            Some(excerpt) => excerpt.underlines.push(underline),
             None => excerpts.push(Excerpt {
                 name,
                 text,
-                marks: vec![mark],
+                underlines: vec![underline],
             }),
         }
     }
     excerpts
 }
 
-fn within_one_line(text: &str, range: SourceRange) -> SourceRange {
-    let line_end = line_end(text, range.start);
-    range.start..range.end.min(line_end).max(range.start)
-}
-
-/// The end of the line, without its CR LF or LF.
-fn line_end(text: &str, from: usize) -> usize {
-    let line = text[from..].split('\n').next().unwrap_or_default();
-    let is_last_line = from + line.len() == text.len();
-    let line = if is_last_line {
-        line
-    } else {
-        line.strip_suffix('\r').unwrap_or(line)
-    };
-    from + line.len()
-}
-
 impl<'a> Excerpt<'a> {
-    fn to_snippet(&self) -> Snippet<'a, annotate_snippets::Annotation<'a>> {
-        let first = self.marks.iter().map(|mark| mark.range.start).min();
-        let last = self.marks.iter().map(|mark| mark.range.end).max();
-        let (first, last) = (first.unwrap_or(0), last.unwrap_or(0));
-        let start = self.text[..first].rfind('\n').map_or(0, |at| at + 1);
-        let lines = &self.text[start..line_end(self.text, last)];
-        let escaped_offset = |offset: usize| escape_lines(&lines[..offset - start]).len();
-        let annotations = self.marks.iter().map(|mark| {
-            let annotation = mark
-                .kind
-                .span(escaped_offset(mark.range.start)..escaped_offset(mark.range.end));
-            match mark.label {
-                "" => annotation,
-                label => annotation.label(escape_and_shorten(label)),
-            }
-        });
-        Snippet::source(escape_lines(lines))
+    fn to_snippet(&self) -> Snippet<'a, Annotation<'a>> {
+        let lines = self.underlined_lines();
+        let mut snippet = Snippet::source(escape_lines(&self.text[lines.clone()]))
             .path(escape(self.name))
-            .line_start(self.text[..start].matches('\n').count() + 1)
-            .annotations(annotations)
+            .line_start(line_number(self.text, lines.start));
+
+        // Escaping changes lengths, and the snippet needs offsets in the escaped lines.
+        let escaped_offset = |offset: usize| escape_lines(&self.text[lines.start..offset]).len();
+        for Underline { range, kind, label } in &self.underlines {
+            let mut annotation = kind.span(escaped_offset(range.start)..escaped_offset(range.end));
+            if let Some(label) = label {
+                annotation = annotation.label(escape_and_shorten(label));
+            }
+            snippet = snippet.annotation(annotation);
+        }
+        snippet
+    }
+
+    /// The whole lines from the first underline to the last.
+    fn underlined_lines(&self) -> Range<usize> {
+        let ranges = self.underlines.iter().map(|underline| &underline.range);
+        let first = ranges.clone().map(|range| range.start).min().unwrap_or(0);
+        let last = ranges.map(|range| range.end).max().unwrap_or(0);
+        line_start(self.text, first)..line_end(self.text, last)
+    }
+}
+
+/// The part of a range that lies in the line in which it starts.
+fn first_line_of(text: &str, range: Range<usize>) -> Range<usize> {
+    range.start..range.end.clamp(range.start, line_end(text, range.start))
+}
+
+/// The start of the line that contains `offset`.
+fn line_start(text: &str, offset: usize) -> usize {
+    text[..offset].rfind('\n').map_or(0, |newline| newline + 1)
+}
+
+/// The end of the line that contains `offset`, before its CR LF or LF.
+fn line_end(text: &str, offset: usize) -> usize {
+    match text[offset..].split_once('\n') {
+        Some((rest, _)) => offset + rest.strip_suffix('\r').unwrap_or(rest).len(),
+        None => text.len(),
     }
 }
 
@@ -177,11 +174,14 @@ fn escape_and_shorten(text: &str) -> String {
     }
 }
 
+/// As [`escape`], but tabs and line ends stay.
 fn escape_lines(text: &str) -> String {
-    let escape_line = |line: &str| line.split('\t').map(escape).collect::<Vec<_>>().join("\t");
-    let text = text.replace("\r\n", "\n");
-    text.split('\n')
-        .map(escape_line)
-        .collect::<Vec<_>>()
-        .join("\n")
+    let mut escaped = String::new();
+    for character in text.replace("\r\n", "\n").chars() {
+        match character {
+            '\t' | '\n' => escaped.push(character),
+            _ => push_escaped(&mut escaped, character),
+        }
+    }
+    escaped
 }

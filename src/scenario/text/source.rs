@@ -3,22 +3,28 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use super::diagnostic::{Diagnostic, Diagnostics};
 use edgelag_core::base::SourceFile;
 use edgelag_core::base::limits::SCENARIO_BYTES;
+
+use super::diagnostic::{Diagnostic, Diagnostics, SourceRange};
+
+/// Opens a file by its path relative to the scenario; the error is a reason to show to the user.
+pub type Files<'a> = dyn Fn(&str) -> Result<SourceFile, String> + 'a;
 
 /// Several named texts in one offset space.
 #[derive(Clone, Debug, Default)]
 pub struct SourceMap {
-    sources: Vec<Source>,
+    /// In ascending order of their start.
+    sources: Vec<MappedText>,
 }
 
 #[derive(Clone, Debug)]
-struct Source {
+struct MappedText {
     name: Arc<str>,
     /// Shared, because each case of a scenario has a copy of its document.
     text: Arc<str>,
-    base: usize,
+    /// The offset of the first byte in the source map.
+    start: usize,
 }
 
 /// A place, with the text that it belongs to.
@@ -35,39 +41,45 @@ pub struct Located<'a> {
 impl SourceMap {
     /// Adds a text and returns its start offset.
     pub fn add(&mut self, name: impl Into<Arc<str>>, text: impl Into<Arc<str>>) -> usize {
-        let base = self.end();
-        self.sources.push(Source {
+        let start = self.end();
+        self.sources.push(MappedText {
             name: name.into(),
             text: text.into(),
-            base,
+            start,
         });
-        base
+        start
+    }
+
+    /// A map with a single text, which starts at offset 0.
+    pub(super) fn single(name: &str, text: &str) -> Self {
+        let mut sources = Self::default();
+        sources.add(name, text);
+        sources
     }
 
     /// Appends all texts of `other`. Returns the offset by which its places have to be shifted.
     pub fn append(&mut self, other: SourceMap) -> usize {
-        let shift = self.end();
-        self.sources
-            .extend(other.sources.into_iter().map(|source| Source {
-                base: source.base + shift,
-                ..source
-            }));
-        shift
+        let offset = self.end();
+        for mut source in other.sources {
+            source.start += offset;
+            self.sources.push(source);
+        }
+        offset
     }
 
     /// Finds the text of a place. Places after the end of a text belong to its end.
-    pub fn locate(&self, place: &Range<usize>) -> Option<Located<'_>> {
-        let index = self
+    pub fn locate(&self, place: &SourceRange) -> Option<Located<'_>> {
+        let started = self
             .sources
-            .partition_point(|source| source.base <= place.start);
-        let source = self.sources.get(index.checked_sub(1)?)?;
-        let start = source.text.floor_char_boundary(place.start - source.base);
-        let end = source
-            .text
-            .floor_char_boundary(place.end.saturating_sub(source.base));
+            .partition_point(|source| source.start <= place.start);
+        let source = self.sources[..started].last()?;
+
+        let text = &*source.text;
+        let start = text.floor_char_boundary(place.start - source.start);
+        let end = text.floor_char_boundary(place.end.saturating_sub(source.start));
         Some(Located {
             name: &source.name,
-            text: &source.text,
+            text,
             range: start..end.max(start),
         })
     }
@@ -80,87 +92,103 @@ impl SourceMap {
     /// One more than the last used offset, so that the end of a text differs from the start of the
     /// next.
     fn end(&self) -> usize {
-        self.sources
-            .last()
-            .map_or(0, |source| source.base + source.text.len() + 1)
+        match self.sources.last() {
+            Some(last) => last.start + last.text.len() + 1,
+            None => 0,
+        }
+    }
+}
+
+/// The number of the line that contains the byte at `offset`. The first line is 1.
+pub(crate) fn line_number(text: &str, offset: usize) -> usize {
+    text[..offset].matches('\n').count() + 1
+}
+
+/// Errors together with the texts that they refer to, for use without a document.
+#[derive(Clone, Debug)]
+pub struct Failure {
+    /// The texts in which the places of the errors lie.
+    pub sources: SourceMap,
+    /// What is wrong; at least one error.
+    pub diagnostics: Diagnostics,
+}
+
+impl Failure {
+    /// Errors whose places are relative to the start of a single text.
+    pub fn in_text(name: &str, text: &str, diagnostics: impl Into<Diagnostics>) -> Self {
+        Self {
+            sources: SourceMap::single(name, text),
+            diagnostics: diagnostics.into(),
+        }
     }
 }
 
 /// Decodes the bytes of a file as UTF-8, without the byte order mark. Rejects texts that are too
 /// long or contain control characters other than line ends and tabs.
-pub(super) fn decode(name: &str, bytes: &[u8]) -> Result<String, Failure> {
+pub(super) fn decode<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, Failure> {
+    const BYTE_ORDER_MARK: char = '\u{feff}';
+
     if bytes.len() > SCENARIO_BYTES {
         return Err(Failure::in_text(name, "", too_long(bytes.len())));
     }
-    let text =
-        std::str::from_utf8(bytes).map_err(|error| not_utf8(name, bytes, error.valid_up_to()))?;
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    check_text(text).map_err(|diagnostic| Failure::in_text(name, text, diagnostic))?;
-    Ok(text.to_owned())
+
+    let text = str::from_utf8(bytes).map_err(|error| not_utf8(name, bytes, error.valid_up_to()))?;
+    let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
+    check_text(text).map_err(|error| Failure::in_text(name, text, error))?;
+    Ok(text)
 }
 
 fn too_long(length: usize) -> Diagnostic {
     let message =
         format!("the text has {length} bytes; the limit is {SCENARIO_BYTES} bytes (1 MiB)");
-    Diagnostic::new(message, 0..0, "")
+    Diagnostic::unlabelled(message, 0..0)
 }
 
+/// The error for the invalid byte at `offset`.
 fn not_utf8(name: &str, bytes: &[u8], offset: usize) -> Failure {
-    let message = format!(
-        "byte 0x{:02X} at offset {offset} is not valid UTF-8",
-        bytes[offset]
-    );
+    let byte = bytes[offset];
+    let message = format!("byte 0x{byte:02X} at offset {offset} is not valid UTF-8");
+
+    // The text that is shown has a replacement character instead of the byte.
+    let shown = String::from_utf8_lossy(bytes);
     let place = offset..offset + char::REPLACEMENT_CHARACTER.len_utf8();
-    let diagnostic =
+
+    let error =
         Diagnostic::new(message, place, "invalid UTF-8").with_help("save the file as UTF-8");
-    Failure::in_text(name, &String::from_utf8_lossy(bytes), diagnostic)
+    Failure::in_text(name, &shown, error)
 }
 
 /// Rejects texts that are too long or contain control characters.
-pub(crate) fn check_text(text: &str) -> Result<(), Diagnostic> {
+pub(super) fn check_text(text: &str) -> Result<(), Diagnostic> {
     if text.len() > SCENARIO_BYTES {
         return Err(too_long(text.len()));
     }
-    for (at, c) in text.char_indices() {
-        if c == '\r' && !text[at + 1..].starts_with('\n') {
+
+    for (offset, character) in text.char_indices() {
+        let place = offset..offset + character.len_utf8();
+        if character == '\r' && !text[place.end..].starts_with('\n') {
             return Err(Diagnostic::at(
                 "carriage return without line feed",
-                at..at + 1,
+                place,
                 "save the file with LF or CR LF line ends",
             ));
         }
-        if c.is_control() && !matches!(c, '\t' | '\n' | '\r') {
-            return Err(control_character(c, at..at + c.len_utf8()));
+        if is_forbidden(character) {
+            return Err(forbidden_character(character, place));
         }
     }
     Ok(())
 }
 
-pub(crate) fn control_character(c: char, place: Range<usize>) -> Diagnostic {
-    let message = format!("control character U+{:04X} in the text", u32::from(c));
+/// Whether this is a control character other than a tab or a line end. A terminal might interpret
+/// it when a message quotes the text.
+pub(super) fn is_forbidden(character: char) -> bool {
+    character.is_control() && !matches!(character, '\t' | '\n' | '\r')
+}
+
+/// The error for a character that [`is_forbidden`].
+pub(super) fn forbidden_character(character: char, place: SourceRange) -> Diagnostic {
+    let code = u32::from(character);
+    let message = format!("control character U+{code:04X} in the text");
     Diagnostic::new(message, place, "remove it")
-}
-
-/// Opens a file by its path relative to the scenario; the error is a reason to show to the user.
-pub type Files<'a> = dyn Fn(&str) -> Result<SourceFile, String> + 'a;
-
-/// Errors together with the texts that they refer to, for use without a document.
-#[derive(Clone, Debug)]
-pub struct Failure {
-    /// The texts.
-    pub sources: SourceMap,
-    /// The errors.
-    pub diagnostics: Diagnostics,
-}
-
-impl Failure {
-    /// An error in a single text.
-    pub fn in_text(name: &str, text: &str, diagnostics: impl Into<Diagnostics>) -> Self {
-        let mut sources = SourceMap::default();
-        sources.add(name, text);
-        Self {
-            sources,
-            diagnostics: diagnostics.into(),
-        }
-    }
 }

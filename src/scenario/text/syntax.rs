@@ -1,96 +1,101 @@
 //! Converts TOML text to a tree.
 
-use std::ops::Range;
-
 use toml::Spanned;
-use toml::de::{DeString, DeTable, DeValue};
+use toml::de::{DeFloat, DeInteger, DeString, DeTable, DeValue};
 
-use super::diagnostic::{Diagnostic, Diagnostics};
-use super::source::{check_text, control_character};
+use super::diagnostic::{Diagnostic, Diagnostics, SourceRange};
+use super::source::{check_text, forbidden_character, is_forbidden};
 use super::syntax_error::{explain_document, explain_value};
 use super::tree::{Entry, Node, Table, Value};
 
 /// Parses a whole text; places are relative to its start.
-pub(crate) fn parse_document(text: &str) -> Result<Node, Diagnostics> {
+pub(super) fn parse_document(text: &str) -> Result<Node, Diagnostics> {
     check_text(text)?;
-    let (root, errors) = DeTable::parse_recoverable(text);
-    Diagnostics::check(explain_document(text, &errors))?;
-    let mut diagnostics = Vec::new();
-    let root = Node {
-        span: 0..0,
-        value: Value::Table(table(root.into_inner(), &mut diagnostics)),
-    };
-    Diagnostics::check(diagnostics)?;
-    Ok(root)
+    let (parsed, syntax_errors) = DeTable::parse_recoverable(text);
+    Diagnostics::check(explain_document(text, &syntax_errors))?;
+
+    let mut builder = TreeBuilder::default();
+    let table = builder.table(parsed.into_inner());
+    Diagnostics::check(builder.errors)?;
+    Ok(Node::table(table, 0..0))
 }
 
 /// Parses a single value; places are relative to the start of `text`.
-pub(crate) fn parse_value(text: &str) -> Result<Node, Diagnostics> {
-    let (value, errors) = DeValue::parse_recoverable(text);
-    Diagnostics::check(explain_value(text, &errors))?;
-    let mut diagnostics = Vec::new();
-    let node = node(value, &mut diagnostics);
-    Diagnostics::check(diagnostics)?;
+pub(super) fn parse_value(text: &str) -> Result<Node, Diagnostics> {
+    let (parsed, syntax_errors) = DeValue::parse_recoverable(text);
+    Diagnostics::check(explain_value(text, &syntax_errors))?;
+
+    let mut builder = TreeBuilder::default();
+    let node = builder.node(parsed);
+    Diagnostics::check(builder.errors)?;
     Ok(node)
 }
 
-fn table(source: DeTable<'_>, diagnostics: &mut Vec<Diagnostic>) -> Table {
-    let mut table = Table::default();
-    for (key, value) in source {
-        let key_span = key.span();
-        table.push(Entry {
-            key: string(key.into_inner(), &key_span, diagnostics),
-            key_span,
-            node: node(value, diagnostics),
-        });
-    }
-    table
+/// Converts the parser's tree to ours. It continues after an invalid value, to report all of them.
+#[derive(Default)]
+struct TreeBuilder {
+    errors: Vec<Diagnostic>,
 }
 
-fn node(source: Spanned<DeValue<'_>>, diagnostics: &mut Vec<Diagnostic>) -> Node {
-    let span = source.span();
-    let value = match source.into_inner() {
-        DeValue::String(text) => Value::String(string(text, &span, diagnostics)),
-        DeValue::Integer(number) => {
-            let parsed = i64::from_str_radix(number.as_str(), number.radix());
-            let too_large = |_| {
-                let help = format!("integers range from {} to {}", i64::MIN, i64::MAX);
-                diagnostics.push(Diagnostic::at(
-                    "the integer is too large",
-                    span.clone(),
-                    help,
-                ));
-            };
-            Value::Integer(parsed.map_err(too_large).unwrap_or(0))
+impl TreeBuilder {
+    fn table(&mut self, parsed: DeTable<'_>) -> Table {
+        let mut table = Table::default();
+        for (key, value) in parsed {
+            let key_span = key.span();
+            table.push(Entry {
+                key: self.string(key.into_inner(), &key_span),
+                key_span,
+                node: self.node(value),
+            });
         }
-        DeValue::Float(number) => {
-            let parsed = number.as_str().parse().unwrap_or(f64::INFINITY);
-            if parsed.is_infinite() && !number.as_str().contains("inf") {
-                let help = format!("the largest number is {:e}", f64::MAX);
-                diagnostics.push(Diagnostic::at(
-                    "the number is too large",
-                    span.clone(),
-                    help,
-                ));
+        table
+    }
+
+    fn node(&mut self, parsed: Spanned<DeValue<'_>>) -> Node {
+        let span = parsed.span();
+        let value = match parsed.into_inner() {
+            DeValue::String(text) => Value::String(self.string(text, &span)),
+            DeValue::Integer(number) => Value::Integer(self.integer(&number, &span)),
+            DeValue::Float(number) => Value::Float(self.float(&number, &span)),
+            DeValue::Boolean(flag) => Value::Boolean(flag),
+            DeValue::Datetime(date) => Value::Datetime(date),
+            DeValue::Array(items) => {
+                Value::Array(items.into_iter().map(|item| self.node(item)).collect())
             }
-            Value::Float(parsed)
-        }
-        DeValue::Boolean(flag) => Value::Boolean(flag),
-        DeValue::Datetime(date) => Value::Datetime(date),
-        DeValue::Array(items) => {
-            let items = items.into_iter().map(|item| node(item, diagnostics));
-            Value::Array(items.collect())
-        }
-        DeValue::Table(source) => Value::Table(table(source, diagnostics)),
-    };
-    Node { span, value }
-}
-
-/// Escapes such as `\u0000` can produce characters that plain text may not contain.
-fn string(text: DeString<'_>, span: &Range<usize>, diagnostics: &mut Vec<Diagnostic>) -> String {
-    let is_forbidden = |c: &char| c.is_control() && !matches!(c, '\t' | '\n' | '\r');
-    if let Some(c) = text.chars().find(is_forbidden) {
-        diagnostics.push(control_character(c, span.clone()));
+            DeValue::Table(table) => Value::Table(self.table(table)),
+        };
+        Node { span, value }
     }
-    text.into_owned()
+
+    fn string(&mut self, text: DeString<'_>, span: &SourceRange) -> String {
+        // Escapes such as `\u0000` can produce characters that the text itself may not contain.
+        if let Some(character) = text.chars().find(|&character| is_forbidden(character)) {
+            let error = forbidden_character(character, span.clone());
+            self.errors.push(error);
+        }
+        text.into_owned()
+    }
+
+    fn integer(&mut self, digits: &DeInteger<'_>, span: &SourceRange) -> i64 {
+        if let Ok(number) = i64::from_str_radix(digits.as_str(), digits.radix()) {
+            return number;
+        }
+
+        let help = format!("integers range from {} to {}", i64::MIN, i64::MAX);
+        let error = Diagnostic::at("the integer is too large", span.clone(), help);
+        self.errors.push(error);
+        0
+    }
+
+    fn float(&mut self, digits: &DeFloat<'_>, span: &SourceRange) -> f64 {
+        let number = digits.as_str().parse().unwrap_or(f64::INFINITY);
+
+        let has_overflowed = number.is_infinite() && !digits.as_str().contains("inf");
+        if has_overflowed {
+            let help = format!("the largest number is {:e}", f64::MAX);
+            let error = Diagnostic::at("the number is too large", span.clone(), help);
+            self.errors.push(error);
+        }
+        number
+    }
 }

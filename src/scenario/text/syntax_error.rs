@@ -1,53 +1,62 @@
 //! Explains errors of the TOML parser to users who rarely write TOML.
-
-use std::ops::Range;
+//!
+//! The parser has no error codes, so its errors are recognised by their messages.
 
 use toml::de::Error;
 
-use super::diagnostic::Diagnostic;
+use super::diagnostic::{Diagnostic, SourceRange};
+use super::source::line_number;
 
-/// Maximum number of syntax errors. Later ones are usually consequences of the first.
+/// Maximum number of reported syntax errors. Later ones are usually consequences of the first.
 const ERROR_LIMIT: usize = 5;
 
+/// Maximum number of the parser's errors that are looked at. A line can have several.
+const INSPECTED_LIMIT: usize = 10 * ERROR_LIMIT;
+
 /// Explains the errors of a whole text, at most one for each line.
-pub(crate) fn explain_document(text: &str, errors: &[Error]) -> Vec<Diagnostic> {
-    let explain = |(line, error): (usize, &Error)| {
-        if split_message(error).0 == "duplicate key" {
-            let place = error_range(text, error);
-            return Diagnostic::new(
-                format!("duplicate key `{}`", &text[place.clone()]),
-                place,
+pub(super) fn explain_document(text: &str, errors: &[Error]) -> Vec<Diagnostic> {
+    let mut diagnostics = Vec::new();
+    for error in one_error_per_line(text, errors).iter().take(ERROR_LIMIT) {
+        if error.problem == "duplicate key" {
+            let message = format!("duplicate key `{}`", &text[error.place.clone()]);
+            diagnostics.push(Diagnostic::new(
+                message,
+                error.place.clone(),
                 "repeated here",
-            );
+            ));
+            continue;
         }
-        let diagnostic = explain(text, error);
-        Diagnostic {
-            message: format!("syntax error in line {}: {}", line + 1, diagnostic.message),
-            ..diagnostic
-        }
-    };
-    let first = one_error_per_line(text, errors).into_iter();
-    first.take(ERROR_LIMIT).map(explain).collect()
+
+        let mut diagnostic = error.explain(text);
+        diagnostic.message = format!(
+            "syntax error in line {}: {}",
+            error.line, diagnostic.message
+        );
+        diagnostics.push(diagnostic);
+    }
+    diagnostics
 }
 
 /// Explains the first error of a single value.
-pub(crate) fn explain_value(text: &str, errors: &[Error]) -> Option<Diagnostic> {
-    let first = one_error_per_line(text, errors).into_iter().next()?;
-    Some(explain(text, first.1))
+pub(super) fn explain_value(text: &str, errors: &[Error]) -> Option<Diagnostic> {
+    let errors = one_error_per_line(text, errors);
+    Some(errors.first()?.explain(text))
 }
 
-/// The most helpful error of each line, with the index of the line.
-fn one_error_per_line<'a>(text: &str, errors: &'a [Error]) -> Vec<(usize, &'a Error)> {
-    if let Some(deep) = errors.iter().find(|error| is_too_deep(error)) {
-        return vec![(line_index(text, error_range(text, deep).start), deep)];
+/// The most helpful error of each line.
+fn one_error_per_line<'a>(text: &str, errors: &'a [Error]) -> Vec<SyntaxError<'a>> {
+    // Once the parser has given up on a nested value, its other errors mean nothing.
+    if let Some(too_deep) = errors.iter().find(|error| is_too_deep(error)) {
+        return vec![SyntaxError::new(text, too_deep)];
     }
-    let mut selected: Vec<(usize, &Error)> = Vec::new();
-    for error in errors.iter().take(10 * ERROR_LIMIT) {
-        let line = line_index(text, error_range(text, error).start);
-        match selected.iter_mut().find(|(other, _)| *other == line) {
-            Some((_, other)) if priority(error) > priority(other) => *other = error,
+
+    let mut selected: Vec<SyntaxError> = Vec::new();
+    for error in errors.iter().take(INSPECTED_LIMIT) {
+        let error = SyntaxError::new(text, error);
+        match selected.iter_mut().find(|known| known.line == error.line) {
+            Some(known) if error.priority() > known.priority() => *known = error,
             Some(_) => {}
-            None => selected.push((line, error)),
+            None => selected.push(error),
         }
     }
     selected
@@ -57,89 +66,129 @@ fn is_too_deep(error: &Error) -> bool {
     error.message().contains("recursion")
 }
 
-/// An unclosed string also leaves its array or table unclosed, and an invalid key has no value.
-fn priority(error: &Error) -> u8 {
-    match split_message(error) {
-        (_, Some("`\"`" | "`'`")) => 2,
-        ("invalid unquoted key", _) => 1,
-        _ => 0,
-    }
+/// An error of the parser, whose message has the form "{problem}, expected {expected}".
+struct SyntaxError<'a> {
+    problem: &'a str,
+    /// The tokens that would be valid, separated by commas.
+    expected: Option<&'a str>,
+    is_too_deep: bool,
+    place: SourceRange,
+    /// The number of the line in which the place starts.
+    line: usize,
 }
 
-fn split_message(error: &Error) -> (&str, Option<&str>) {
-    match error.message().split_once(", expected ") {
-        Some((problem, "nothing")) => (problem, None),
-        Some((problem, expected)) => (problem, Some(expected)),
-        None => (error.message(), None),
-    }
-}
+impl<'a> SyntaxError<'a> {
+    fn new(text: &str, error: &'a Error) -> Self {
+        let (problem, expected) = match error.message().split_once(", expected ") {
+            Some((problem, "nothing")) => (problem, None),
+            Some((problem, expected)) => (problem, Some(expected)),
+            None => (error.message(), None),
+        };
 
-fn error_range(text: &str, error: &Error) -> Range<usize> {
-    let range = error.span().unwrap_or(0..0);
-    let is_valid = text.is_char_boundary(range.start) && text.is_char_boundary(range.end);
-    if is_valid { range } else { 0..0 }
-}
-
-fn explain(text: &str, error: &Error) -> Diagnostic {
-    let place = error_range(text, error);
-    match split_message(error) {
-        _ if is_too_deep(error) => Diagnostic::new("nested too deeply", place, ""),
-        ("string values must be quoted" | "invalid boolean" | "invalid float", _) => {
-            bare_value(text, place)
-        }
-        (_, Some(quote @ ("`\"`" | "`'`"))) => {
-            Diagnostic::new("unclosed string", place, format!("expected {quote}"))
-        }
-        (problem, None) => match extended_type(problem) {
-            Some(kind) => {
-                let key = &text[place.clone()];
-                let message = format!("`{key}` is already set to a value of type {kind}");
-                Diagnostic::new(message, place, "a value of this type cannot contain keys")
+        // The place is used to slice the text, which must not panic.
+        let place = match error.span() {
+            Some(span) if text.is_char_boundary(span.start) && text.is_char_boundary(span.end) => {
+                span
             }
-            None => Diagnostic::new(problem, place, ""),
-        },
-        (problem, Some(expected)) => {
-            let label = format!("expected {}", alternatives(expected));
-            Diagnostic::new(problem, place, label)
+            _ => 0..0,
+        };
+
+        Self {
+            problem,
+            expected,
+            is_too_deep: is_too_deep(error),
+            line: line_number(text, place.start),
+            place,
         }
+    }
+
+    /// The quote that would close a string, in backticks.
+    fn missing_quote(&self) -> Option<&str> {
+        self.expected
+            .filter(|expected| matches!(*expected, "`\"`" | "`'`"))
+    }
+
+    /// Causes rank above their consequences: an unclosed string also leaves its array or table
+    /// unclosed, and an invalid key has no value.
+    fn priority(&self) -> u8 {
+        if self.missing_quote().is_some() {
+            return 2;
+        }
+        if self.problem == "invalid unquoted key" {
+            return 1;
+        }
+        0
+    }
+
+    fn explain(&self, text: &str) -> Diagnostic {
+        let place = self.place.clone();
+        if self.is_too_deep {
+            return Diagnostic::unlabelled("nested too deeply", place);
+        }
+
+        // The parser guesses from the first letter what an unquoted word was meant to be.
+        if matches!(
+            self.problem,
+            "string values must be quoted" | "invalid boolean" | "invalid float"
+        ) {
+            return unquoted_value(text, place);
+        }
+
+        if let Some(quote) = self.missing_quote() {
+            return Diagnostic::new("unclosed string", place, format!("expected {quote}"));
+        }
+        if let Some(expected) = self.expected {
+            let label = format!("expected {}", with_final_or(expected));
+            return Diagnostic::new(self.problem, place, label);
+        }
+        if let Some(kind) = extended_type(self.problem) {
+            let key = &text[place.clone()];
+            let message = format!("`{key}` is already set to a value of type {kind}");
+            return Diagnostic::new(message, place, "a value of this type cannot contain keys");
+        }
+        Diagnostic::unlabelled(self.problem, place)
     }
 }
 
+/// The type of `a`, if the problem is that `a.b = …` follows `a = …`.
 fn extended_type(problem: &str) -> Option<&str> {
-    let rest = problem.strip_prefix("cannot extend value of type ")?;
-    rest.strip_suffix(" with a dotted key")
+    problem
+        .strip_prefix("cannot extend value of type ")?
+        .strip_suffix(" with a dotted key")
 }
 
 /// `a, b, c` as `a, b or c`.
-fn alternatives(list: &str) -> String {
+fn with_final_or(list: &str) -> String {
     match list.rsplit_once(", ") {
-        Some((init, last)) => format!("{init} or {last}"),
+        Some((others, last)) => format!("{others} or {last}"),
         None => list.to_owned(),
     }
 }
 
-fn bare_value(text: &str, place: Range<usize>) -> Diagnostic {
-    let is_delimiter = |c: char| c.is_whitespace() || ",[]{}#=\"'".contains(c);
-    let start = text[..place.start].rfind(is_delimiter);
-    let start = start.map_or(0, |at| {
-        at + text[at..].chars().next().map_or(0, char::len_utf8)
-    });
-    let end = text[place.end..].find(is_delimiter);
-    let end = end.map_or(text.len(), |length| place.end + length);
-    let value = text[start..end].trim();
-    let label = "expected a number, `true`, `false` or a quoted string";
+/// The error for a value without quotes, such as `60s`, or for a missing value.
+fn unquoted_value(text: &str, place: SourceRange) -> Diagnostic {
+    const LABEL: &str = "expected a number, `true`, `false` or a quoted string";
+    const TYPOGRAPHIC_QUOTES: [char; 5] = ['“', '”', '„', '‘', '’'];
+
+    let word = whole_word(text, &place);
+    let value = text[word.clone()].trim();
     if value.is_empty() {
-        return Diagnostic::new("missing value", place, label);
+        return Diagnostic::new("missing value", place, LABEL);
     }
-    let plain = value.trim_matches(['“', '”', '„', '‘', '’']);
-    Diagnostic::new(
-        format!("the value `{value}` needs quotes"),
-        start..end,
-        label,
-    )
-    .with_help(format!("write \"{plain}\""))
+
+    let message = format!("the value `{value}` needs quotes");
+    let help = format!("write \"{}\"", value.trim_matches(TYPOGRAPHIC_QUOTES));
+    Diagnostic::new(message, word, LABEL).with_help(help)
 }
 
-fn line_index(text: &str, offset: usize) -> usize {
-    text[..offset].matches('\n').count()
+/// Extends a place in both directions to the next delimiter: the parser may mark only a part of a
+/// value.
+fn whole_word(text: &str, place: &SourceRange) -> SourceRange {
+    let before = text[..place.start].trim_end_matches(is_in_word);
+    let after = text[place.end..].trim_start_matches(is_in_word);
+    before.len()..text.len() - after.len()
+}
+
+fn is_in_word(character: char) -> bool {
+    !character.is_whitespace() && !",[]{}#=\"'".contains(character)
 }

@@ -6,53 +6,37 @@ use serde::de::DeserializeOwned;
 use serde::ser::{Serialize, Serializer};
 use toml::value::Datetime;
 
-use super::diagnostic::{Diagnostics, SourceRange};
-
-/// A value and its place. The place of a table is its header, or the whole inline table.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Node {
-    /// Its place in the text.
-    pub span: SourceRange,
-    /// The value.
-    pub value: Value,
-}
-
-/// A TOML value.
-#[derive(Clone, Debug, PartialEq)]
-#[allow(missing_docs, reason = "the names of the TOML types")]
-pub enum Value {
-    String(String),
-    Integer(i64),
-    Float(f64),
-    Boolean(bool),
-    Datetime(Datetime),
-    Array(Vec<Node>),
-    Table(Table),
-}
-
-/// Entries in text order, with unique keys.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Table {
-    entries: Vec<Entry>,
-}
-
-/// A key with its place and its value.
-#[derive(Clone, Debug, PartialEq)]
-#[allow(missing_docs, reason = "described above")]
-pub struct Entry {
-    pub key: String,
-    pub key_span: SourceRange,
-    pub node: Node,
-}
+use super::diagnostic::{Diagnostics, SourceRange, shift};
 
 /// The value of a key that counts as missing: a sweep, a variant or `--set` can remove a part of
 /// the scenario with it.
 const OFF: &str = "off";
 
+/// A value and its place.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Node {
+    /// Where the value is written. The place of a table is its header, or the whole inline table.
+    pub span: SourceRange,
+    /// What is written there.
+    pub value: Value,
+}
+
 impl Node {
+    pub(crate) fn table(table: Table, span: SourceRange) -> Node {
+        Node {
+            span,
+            value: Value::Table(table),
+        }
+    }
+
     /// Whether the key with this value counts as missing.
     pub(crate) fn is_off(&self) -> bool {
         self.as_str() == Some(OFF)
+    }
+
+    /// Whether this is a single value: neither an array nor a table.
+    pub(crate) fn is_scalar(&self) -> bool {
+        !matches!(self.value, Value::Array(_) | Value::Table(_))
     }
 
     /// The elements, if this is an array.
@@ -79,30 +63,46 @@ impl Node {
         }
     }
 
-    /// The value as one line of TOML.
-    pub fn to_inline(&self) -> String {
-        toml::Value::try_from(self).map_or_else(|_| String::new(), |value| value.to_string())
+    /// The value of `key`, if this is a table that has it.
+    pub(crate) fn get(&self, key: &str) -> Option<&Node> {
+        self.as_table()?.get(key)
     }
 
-    /// Number of values in this node, including tables and lists.
-    pub(crate) fn size(&self) -> usize {
-        1 + match &self.value {
-            Value::Array(items) => items.iter().map(Node::size).sum(),
-            Value::Table(table) => table.iter().map(|entry| entry.node.size()).sum(),
-            _ => 0,
+    /// The value as one line of TOML.
+    pub fn to_inline(&self) -> String {
+        match toml::Value::try_from(self) {
+            Ok(value) => value.to_string(),
+            Err(_) => String::new(),
         }
     }
 
-    /// Deserializes this part of a document. Reports as many errors at once as possible.
+    /// Deserializes this part of a document.
+    ///
+    /// # Errors
+    /// As for [`Document::deserialize`](super::Document::deserialize).
     pub fn deserialize<T: DeserializeOwned>(&self) -> Result<T, Diagnostics> {
-        super::recovery::read(self, "")
+        super::recovery::deserialize(self, None)
     }
 
-    /// Shifts all places by `offset`.
-    pub(crate) fn shift(&mut self, offset: usize) {
+    /// The number of nodes in this subtree, including this one.
+    pub(crate) fn size(&self) -> usize {
+        let descendants = match &self.value {
+            Value::Array(items) => items.iter().map(Node::size).sum(),
+            Value::Table(table) => table.iter().map(|entry| entry.node.size()).sum(),
+            _ => 0,
+        };
+        1 + descendants
+    }
+
+    /// Moves all places in this subtree by `offset`.
+    pub(super) fn shift(&mut self, offset: usize) {
         shift(&mut self.span, offset);
         match &mut self.value {
-            Value::Array(items) => items.iter_mut().for_each(|item| item.shift(offset)),
+            Value::Array(items) => {
+                for item in items {
+                    item.shift(offset);
+                }
+            }
             Value::Table(table) => {
                 for entry in &mut table.entries {
                     shift(&mut entry.key_span, offset);
@@ -114,8 +114,32 @@ impl Node {
     }
 }
 
-fn shift(span: &mut SourceRange, offset: usize) {
-    *span = span.start + offset..span.end + offset;
+impl Serialize for Node {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match &self.value {
+            Value::String(text) => serializer.serialize_str(text),
+            Value::Integer(number) => serializer.serialize_i64(*number),
+            Value::Float(number) => serializer.serialize_f64(*number),
+            Value::Boolean(flag) => serializer.serialize_bool(*flag),
+            Value::Datetime(date) => date.serialize(serializer),
+            Value::Array(items) => serializer.collect_seq(items),
+            Value::Table(table) => {
+                serializer.collect_map(table.iter().map(|entry| (&entry.key, &entry.node)))
+            }
+        }
+    }
+}
+
+/// A value of one of the types of TOML.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Value {
+    String(String),
+    Integer(i64),
+    Float(f64),
+    Boolean(bool),
+    Datetime(Datetime),
+    Array(Vec<Node>),
+    Table(Table),
 }
 
 impl Value {
@@ -131,6 +155,12 @@ impl Value {
             Value::Table(_) => "a table",
         }
     }
+}
+
+/// Entries in text order, with unique keys.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Table {
+    entries: Vec<Entry>,
 }
 
 impl Table {
@@ -149,32 +179,34 @@ impl Table {
         self.entries.is_empty()
     }
 
-    /// The value of `key`.
+    /// The value of a single key; dots in it have no meaning.
     pub fn get(&self, key: &str) -> Option<&Node> {
-        self.position(key).map(|i| &self.entries[i].node)
+        let index = self.position(key)?;
+        Some(&self.entries[index].node)
+    }
+
+    pub(super) fn get_mut(&mut self, key: &str) -> Option<&mut Node> {
+        let index = self.position(key)?;
+        Some(&mut self.entries[index].node)
     }
 
     /// Removes and returns the value of `key`.
     pub(crate) fn take(&mut self, key: &str) -> Option<Node> {
-        self.position(key)
-            .map(|index| self.entries.remove(index).node)
+        let index = self.position(key)?;
+        Some(self.entries.remove(index).node)
     }
 
-    pub(crate) fn entry(&self, index: usize) -> &Entry {
+    pub(super) fn entry(&self, index: usize) -> &Entry {
         &self.entries[index]
     }
 
-    pub(crate) fn entry_mut(&mut self, index: usize) -> &mut Entry {
-        &mut self.entries[index]
-    }
-
-    pub(crate) fn position(&self, key: &str) -> Option<usize> {
+    fn position(&self, key: &str) -> Option<usize> {
         self.entries.iter().position(|entry| entry.key == key)
     }
 
-    pub(crate) fn push(&mut self, entry: Entry) -> usize {
+    /// Adds an entry whose key is known to be new.
+    pub(crate) fn push(&mut self, entry: Entry) {
         self.entries.push(entry);
-        self.entries.len() - 1
     }
 
     /// Adds an entry, or replaces the one with the same key.
@@ -185,62 +217,31 @@ impl Table {
         }
     }
 
+    /// Keeps only the entries whose key satisfies `keep`.
     pub(crate) fn retain(&mut self, keep: impl Fn(&str) -> bool) {
         self.entries.retain(|entry| keep(&entry.key));
     }
 
-    /// Merges `over` into this table. Below a key in `choices`, another alternative in `over`
-    /// replaces the present one.
-    pub(crate) fn merge(&mut self, over: Table, choices: &[&str]) {
+    /// Merges `over` into this top-level table. Below a key in `choices`, another alternative in
+    /// `over` replaces the present one.
+    pub(super) fn merge(&mut self, over: Table, choices: &[&str]) {
         self.merge_below("", over, choices);
     }
 
-    /// The same for the table of a key.
-    fn merge_below(&mut self, parent: &str, over: Table, choices: &[&str]) {
-        let positions: BTreeMap<String, usize> = (0..)
-            .zip(&self.entries)
-            .map(|(i, entry)| (entry.key.clone(), i))
-            .collect();
+    /// As [`Table::merge`], for the table that is the value of `key`.
+    fn merge_below(&mut self, key: &str, over: Table, choices: &[&str]) {
+        // Searching the entries for each key would take quadratic time, and tables can be long.
+        let mut positions = BTreeMap::new();
+        for (index, entry) in self.entries.iter().enumerate() {
+            positions.insert(entry.key.clone(), index);
+        }
+
         for entry in over.entries {
             match positions.get(&entry.key) {
-                Some(&i) => self.entries[i].merge(parent, entry, choices),
+                Some(&index) => self.entries[index].merge(key, entry, choices),
                 None => self.entries.push(entry),
             }
         }
-    }
-}
-
-/// Tables whose keys are names that the user chose.
-const NAMED: [&str; 7] = [
-    "client",
-    "namespace",
-    "site",
-    "fault",
-    "variant",
-    "own",
-    "play",
-];
-
-/// Whether the table of a key holds exactly one of several alternatives. A name is never such a
-/// key.
-pub(super) fn is_choice(parent: &str, key: &str, choices: &[&str]) -> bool {
-    choices.contains(&key) && !NAMED.contains(&parent)
-}
-
-impl Entry {
-    fn merge(&mut self, parent: &str, over: Entry, choices: &[&str]) {
-        self.key_span = over.key_span;
-        let span = over.node.span;
-        match (&mut self.node.value, over.node.value) {
-            (Value::Table(base), Value::Table(over)) => {
-                if is_choice(parent, &self.key, choices) && !over.is_empty() {
-                    base.retain(|key| over.get(key).is_some());
-                }
-                base.merge_below(&self.key, over, choices);
-            }
-            (value, over) => *value = over,
-        }
-        self.node.span = span;
     }
 }
 
@@ -261,18 +262,49 @@ impl<'a> IntoIterator for &'a Table {
     }
 }
 
-impl Serialize for Node {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match &self.value {
-            Value::String(text) => serializer.serialize_str(text),
-            Value::Integer(number) => serializer.serialize_i64(*number),
-            Value::Float(number) => serializer.serialize_f64(*number),
-            Value::Boolean(flag) => serializer.serialize_bool(*flag),
-            Value::Datetime(date) => date.serialize(serializer),
-            Value::Array(items) => serializer.collect_seq(items),
-            Value::Table(table) => {
-                serializer.collect_map(table.iter().map(|entry| (&entry.key, &entry.node)))
+/// A key of a table with its value.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Entry {
+    /// The key, without quotes and escapes.
+    pub key: String,
+    /// Where the key is written.
+    pub key_span: SourceRange,
+    /// The value, with its own place.
+    pub node: Node,
+}
+
+impl Entry {
+    /// Merges an entry with the same key into this one, which then has its places. `parent_key` is
+    /// the key of the table that holds the entry.
+    fn merge(&mut self, parent_key: &str, over: Entry, choices: &[&str]) {
+        self.key_span = over.key_span;
+        self.node.span = over.node.span;
+
+        match (&mut self.node.value, over.node.value) {
+            (Value::Table(base), Value::Table(over)) => {
+                if is_choice(parent_key, &self.key, choices) && !over.is_empty() {
+                    base.retain(|key| over.get(key).is_some());
+                }
+                base.merge_below(&self.key, over, choices);
             }
+            (base, over) => *base = over,
         }
     }
+}
+
+/// Tables whose keys are names that the user chose.
+const TABLES_OF_NAMES: [&str; 7] = [
+    "client",
+    "namespace",
+    "site",
+    "fault",
+    "variant",
+    "own",
+    "play",
+];
+
+/// Whether the table of `key` holds exactly one of several alternatives. A name is never such a
+/// key: a namespace may be called `size`.
+pub(super) fn is_choice(parent_key: &str, key: &str, choices: &[&str]) -> bool {
+    choices.contains(&key) && !TABLES_OF_NAMES.contains(&parent_key)
 }

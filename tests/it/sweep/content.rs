@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use edgelag_core::base::SourceFile;
-use edgelag_scenario::{Scenario, load, presets};
+use edgelag_scenario::{Scenario, Setting, load, presets};
 
 use super::undisturbed;
 use crate::edgelag::Folder;
@@ -19,7 +19,7 @@ fn loaded(text: &str, settings: &[&str]) -> Scenario {
     };
     let settings: Vec<_> = settings
         .iter()
-        .map(|setting| ("--set".to_owned(), (*setting).to_owned()))
+        .map(|&setting| Setting::from_set(setting))
         .collect();
     load("scenario", text.as_bytes(), &settings, &files).unwrap_or_else(|error| panic!("{error}"))
 }

@@ -1,352 +1,319 @@
 //! Ranges in sweeps: `{ from = "10/s", to = "1000/s", steps = 7, scale = "log" }`.
 
-use crate::load::sweep::axis;
-use crate::text::{Diagnostic, Node, SourceRange, Table, Value};
+use std::ops::RangeInclusive;
+
 use edgelag_core::base::math::pow;
+
+use crate::load::quantity::{Notation, WrittenQuantity};
+use crate::text::{Diagnostic, Diagnostics, Node, SourceRange, Table, Value};
 
 const KEYS: [&str; 4] = ["from", "to", "steps", "scale"];
 const EXAMPLE: &str =
     "write a range as { from = \"10/s\", to = \"1000/s\", steps = 7, scale = \"log\" }";
 
+/// Up to here, an `f64` holds every whole number.
+const MAX_EXACT_INTEGER: u64 = 1 << 53;
+
+/// Significant digits of intermediate values: as few as keep them distinct.
+const DIGITS: RangeInclusive<usize> = 3..=15;
+
 /// Whether a table is a range, and not a table of keys with lists.
-pub(crate) fn is_range(table: &Table) -> bool {
-    let is_plain = |node: &Node| node.as_array().is_none() && node.as_table().is_none();
-    KEYS.iter().any(|key| table.get(key).is_some_and(is_plain))
+pub(super) fn is_range(table: &Table) -> bool {
+    KEYS.iter()
+        .any(|key| table.get(key).is_some_and(Node::is_scalar))
 }
 
-/// A number as written, with its unit.
-#[derive(Clone, PartialEq, Debug)]
-pub(crate) struct Quantity {
-    pub(crate) number: f64,
-    /// The unit, including spaces before it.
-    unit: String,
-    form: NumberFormat,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum NumberFormat {
-    Integer,
-    Float,
-    Text,
-}
-
-impl Quantity {
-    pub(crate) fn read(node: &Node) -> Option<Quantity> {
-        let without_unit = |number, form| {
-            Some(Quantity {
-                number,
-                unit: String::new(),
-                form,
-            })
-        };
-        match &node.value {
-            Value::Integer(number) => without_unit(*number as f64, NumberFormat::Integer),
-            Value::Float(number) if number.is_finite() => {
-                without_unit(*number, NumberFormat::Float)
-            }
-            Value::String(text) => {
-                let text = text.trim();
-                let ends = (1..=text.len())
-                    .rev()
-                    .filter(|&end| text.is_char_boundary(end));
-                let (number, end) = ends
-                    .filter_map(|end| Some((text[..end].parse::<f64>().ok()?, end)))
-                    .find(|(number, end)| {
-                        number.is_finite() && !text[..*end].ends_with(char::is_alphabetic)
-                    })?;
-                let unit = text[end..].to_owned();
-                let (number, unit) = if unit.contains(|c: char| c.is_ascii_digit()) {
-                    axis::number(node)
-                        .filter(|(_, base)| *base == "s")
-                        .map(|(n, base)| (n, base.to_owned()))?
-                } else {
-                    (number, unit)
-                };
-                Some(Quantity {
-                    number,
-                    unit,
-                    form: NumberFormat::Text,
-                })
-            }
-            _ => None,
-        }
-    }
-
-    /// Converts the number to another unit of the same quantity; `None` for other quantities.
-    pub(crate) fn in_unit_of(&self, other: &Quantity) -> Option<Quantity> {
-        if self.unit == other.unit {
-            return Some(self.clone());
-        }
-        let to_base_unit = |number: f64, unit: &str| {
-            let span = 0..0;
-            axis::number(&Node {
-                span,
-                value: Value::String(format!("{number}{unit}")),
-            })
-        };
-        // Converting 1000 instead of 1 avoids rounding of whole base units.
-        let ((value, base), (thousand, other_base)) =
-            to_base_unit(self.number, &self.unit).zip(to_base_unit(1e3, &other.unit))?;
-        let is_convertible = base == other_base
-            && self.form == NumberFormat::Text
-            && other.form == NumberFormat::Text;
-        is_convertible.then(|| Quantity {
-            number: value / (thousand / 1e3),
-            ..other.clone()
-        })
-    }
-
-    /// The value at a share of the way to another one with the same unit.
-    pub(crate) fn towards(&self, other: &Quantity, share: f64) -> Value {
-        let number = self.number + (other.number - self.number) * share;
-        match (self.form, other.form) {
-            (NumberFormat::Integer, NumberFormat::Integer) => self.at(number.round()),
-            (NumberFormat::Integer, _) => other.at(number),
-            _ => self.at(number),
-        }
-    }
-
-    fn at(&self, number: f64) -> Value {
-        match self.form {
-            NumberFormat::Integer => Value::Integer(number as i64),
-            NumberFormat::Float => Value::Float(number),
-            NumberFormat::Text => Value::String(format!("{number}{}", self.unit)),
-        }
-    }
-}
-
-/// The values of a range, in the notation of its ends.
-///
-/// # Errors
-/// Errors in the range, or more than `limit` steps.
-pub(crate) fn values(
+/// The values of the range at `place`, in the notation of its ends. Messages call it the range of
+/// `path`.
+pub(super) fn values(
     path: &str,
-    node: &Node,
     table: &Table,
-    limit: u64,
-) -> Result<Vec<Node>, Vec<Diagnostic>> {
-    let mut errors = Vec::new();
-    for entry in table
-        .iter()
-        .filter(|entry| !KEYS.contains(&entry.key.as_str()))
-    {
-        let problem = format!("unknown key `{}` in the range of `{path}`", entry.key);
-        let problem = Diagnostic::new(problem, entry.key_span.clone(), "");
-        errors.push(problem.with_help("a range has the keys from, to, steps and scale"));
-    }
-    let mut end = |key: &str| {
-        let Some(node) = table.get(key) else {
-            let problem = format!("the range of `{path}` has no `{key}`");
-            errors.push(Diagnostic::at(problem, node.span.clone(), EXAMPLE));
-            return None;
-        };
-        let range_end = Quantity::read(node);
-        if range_end.is_none() {
-            let problem = format!("`{key}` must be a number, or a quoted number with a unit");
-            errors.push(Diagnostic::at(problem, node.span.clone(), EXAMPLE));
-        }
-        range_end
+    place: &SourceRange,
+    max_steps: u64,
+) -> Result<Vec<Node>, Diagnostics> {
+    let written = RangeTable { path, table, place };
+    let range = written.read(max_steps)?;
+
+    let Some(numbers) = range.numbers() else {
+        let message = format!("the range has fewer than {} whole numbers", range.steps);
+        return Err(Diagnostic::at(message, written.place_of("steps"), "use fewer steps").into());
     };
-    let ends = end("from").zip(end("to"));
-    let steps = steps(path, node, table, limit).map_err(|error| errors.push(error));
-    let is_log = is_log(table).map_err(|error| errors.push(error));
-    let (Some((from, to)), Ok(steps), Ok(is_log), true) = (ends, steps, is_log, errors.is_empty())
-    else {
-        return Err(errors);
-    };
-    let place = |key: &str| {
-        table
-            .get(key)
-            .map_or_else(|| node.span.clone(), |node| node.span.clone())
-    };
-    if let Some(key) = KEYS
+    let mut values: Vec<Node> = numbers
         .into_iter()
-        .find(|key| table.get(key).is_some_and(is_huge))
+        .map(|number| Node {
+            span: place.clone(),
+            value: range.notation.write(number),
+        })
+        .collect();
+
+    // The last value stays as it is written, even if its unit differs.
+    if let Some(to) = table.get("to").and_then(Node::as_str)
+        && let Some(last) = values.last_mut()
     {
-        let problem = format!(
-            "`{key}` is larger than 2^53, so not every whole number near it can be represented"
-        );
-        return Err(vec![Diagnostic::at(
-            problem,
-            place(key),
-            "list the values instead: [1, 2, 3]",
-        )]);
-    }
-    let Some(to) = to
-        .in_unit_of(&from)
-        .filter(|to| (from.form == NumberFormat::Text) == (to.form == NumberFormat::Text))
-    else {
-        let problem = Diagnostic::new(
-            "`from` and `to` have units of different quantities",
-            place("to"),
-            "",
-        );
-        let help = "use units of one quantity, such as \"1s\" and \"1min\"";
-        return Err(vec![problem.with_help(help)]);
-    };
-    if from.number == to.number {
-        return Err(vec![Diagnostic::new(
-            "`from` and `to` are equal",
-            place("to"),
-            "",
-        )]);
-    }
-    if is_log && (from.number <= 0.0 || to.number <= 0.0) {
-        let problem = Diagnostic::new(
-            "both ends of a logarithmic range must be greater than 0",
-            place("from"),
-            "",
-        );
-        return Err(vec![
-            problem.with_help("use scale = \"linear\", or a larger `from`"),
-        ]);
-    }
-    let form = if to.form == NumberFormat::Float {
-        to.form
-    } else {
-        from.form
-    };
-    let template = Quantity {
-        form,
-        ..from.clone()
-    };
-    if form == NumberFormat::Integer && !is_log {
-        check_even_steps(&from, &to, steps, place("steps"))
-            .map_or(Ok(()), |error| Err(vec![error]))?;
-    }
-    let Some(numbers) = numbers(
-        from.number,
-        to.number,
-        steps,
-        is_log,
-        form == NumberFormat::Integer,
-    ) else {
-        let problem = format!("the range has fewer than {steps} whole numbers");
-        return Err(vec![Diagnostic::at(
-            problem,
-            place("steps"),
-            "use fewer steps",
-        )]);
-    };
-    let span = node.span.clone();
-    let nodes = numbers.into_iter().map(|number| Node {
-        span: span.clone(),
-        value: template.at(number),
-    });
-    let mut values: Vec<Node> = nodes.collect();
-    if let (NumberFormat::Text, Some(last), Some(to)) = (form, values.last_mut(), table.get("to")) {
-        // The last value keeps its notation, even if its unit differs.
-        last.value = Value::String(to.as_str().unwrap_or_default().trim().to_owned());
+        last.value = Value::String(to.trim().to_owned());
     }
     Ok(values)
 }
 
-fn is_huge(node: &Node) -> bool {
-    matches!(node.value, Value::Integer(number) if number.unsigned_abs() > 1 << 53)
+/// A range as it is written, before any check.
+struct RangeTable<'a> {
+    /// The swept key.
+    path: &'a str,
+    table: &'a Table,
+    place: &'a SourceRange,
 }
 
-/// Reports a linear range between whole numbers whose intermediate values are not whole.
-fn check_even_steps(
-    from: &Quantity,
-    to: &Quantity,
+impl RangeTable<'_> {
+    fn read(&self, max_steps: u64) -> Result<NumberRange, Diagnostics> {
+        // Errors in single keys are reported together.
+        let mut errors = self.unknown_keys();
+        let from = or_report(self.read_end("from"), &mut errors);
+        let to = or_report(self.read_end("to"), &mut errors);
+        let steps = or_report(self.read_steps(max_steps), &mut errors);
+        let scale = or_report(self.read_scale(), &mut errors);
+        Diagnostics::check(errors)?;
+        let (Some(from), Some(to), Some(steps), Some(scale)) = (from, to, steps, scale) else {
+            unreachable!("a key without a value has an error");
+        };
+
+        self.check_integers_are_exact()?;
+        let to = self.in_unit_of_from(&to, &from)?;
+        let notation = match to.notation {
+            Notation::Float => Notation::Float,
+            _ => from.notation,
+        };
+        let range = NumberRange {
+            from: from.number,
+            to: to.number,
+            steps,
+            scale,
+            notation,
+        };
+
+        self.check_ends(&range)?;
+        self.check_whole_steps(&range)?;
+        Ok(range)
+    }
+
+    /// The place of a key's value, or of the whole range if it has none.
+    fn place_of(&self, key: &str) -> SourceRange {
+        match self.table.get(key) {
+            Some(value) => value.span.clone(),
+            None => self.place.clone(),
+        }
+    }
+
+    fn unknown_keys(&self) -> Vec<Diagnostic> {
+        let mut errors = Vec::new();
+        for entry in self.table {
+            if !KEYS.contains(&entry.key.as_str()) {
+                let message = format!(
+                    "unknown key `{}` in the range of `{}`",
+                    entry.key, self.path
+                );
+                let help = "a range has the keys from, to, steps and scale";
+                errors.push(Diagnostic::at(message, entry.key_span.clone(), help));
+            }
+        }
+        errors
+    }
+
+    fn required(&self, key: &str) -> Result<&Node, Diagnostic> {
+        self.table.get(key).ok_or_else(|| {
+            let message = format!("the range of `{}` has no `{key}`", self.path);
+            Diagnostic::at(message, self.place.clone(), EXAMPLE)
+        })
+    }
+
+    fn read_end(&self, key: &str) -> Result<WrittenQuantity, Diagnostic> {
+        let end = self.required(key)?;
+        WrittenQuantity::read(end).ok_or_else(|| {
+            let message = format!("`{key}` must be a number, or a quoted number with a unit");
+            Diagnostic::at(message, end.span.clone(), EXAMPLE)
+        })
+    }
+
+    fn read_steps(&self, limit: u64) -> Result<usize, Diagnostic> {
+        let steps = self.required("steps")?;
+        let Value::Integer(count @ 2..) = steps.value else {
+            let message = "`steps` must be a whole number of 2 or more";
+            let help = "both ends count: 3 steps are the ends and one value between them";
+            return Err(Diagnostic::at(message, steps.span.clone(), help));
+        };
+
+        if count as u64 > limit {
+            let message = format!("the range has {count} steps; the limit is {limit}");
+            let help =
+                "use fewer steps; for a sweep, you can also raise the limit: [limits] cases = …";
+            return Err(Diagnostic::at(message, steps.span.clone(), help));
+        }
+        Ok(count as usize)
+    }
+
+    fn read_scale(&self) -> Result<RangeScale, Diagnostic> {
+        let Some(scale) = self.table.get("scale") else {
+            return Ok(RangeScale::Linear);
+        };
+        match scale.as_str() {
+            Some("linear") => Ok(RangeScale::Linear),
+            Some("log") => Ok(RangeScale::Logarithmic),
+            _ => {
+                let message = "`scale` must be \"linear\" or \"log\"";
+                Err(Diagnostic::unlabelled(message, scale.span.clone()))
+            }
+        }
+    }
+
+    fn check_integers_are_exact(&self) -> Result<(), Diagnostic> {
+        for key in KEYS {
+            if let Some(node) = self.table.get(key)
+                && let Value::Integer(number) = node.value
+                && number.unsigned_abs() > MAX_EXACT_INTEGER
+            {
+                let message = format!(
+                    "`{key}` is larger than 2^53, so not every whole number near it can be \
+                     represented"
+                );
+                let help = "list the values instead: [1, 2, 3]";
+                return Err(Diagnostic::at(message, node.span.clone(), help));
+            }
+        }
+        Ok(())
+    }
+
+    fn in_unit_of_from(
+        &self,
+        to: &WrittenQuantity,
+        from: &WrittenQuantity,
+    ) -> Result<WrittenQuantity, Diagnostic> {
+        if to.notation.is_quoted() == from.notation.is_quoted()
+            && let Some(converted) = to.in_unit_of(from)
+        {
+            return Ok(converted);
+        }
+
+        let message = "`from` and `to` have units of different quantities";
+        let help = "use units of one quantity, such as \"1s\" and \"1min\"";
+        Err(Diagnostic::at(message, self.place_of("to"), help))
+    }
+
+    fn check_ends(&self, range: &NumberRange) -> Result<(), Diagnostic> {
+        if range.from == range.to {
+            let message = "`from` and `to` are equal";
+            return Err(Diagnostic::unlabelled(message, self.place_of("to")));
+        }
+        if range.scale == RangeScale::Logarithmic && (range.from <= 0.0 || range.to <= 0.0) {
+            let message = "both ends of a logarithmic range must be greater than 0";
+            let help = "use scale = \"linear\", or a larger `from`";
+            return Err(Diagnostic::at(message, self.place_of("from"), help));
+        }
+        Ok(())
+    }
+
+    /// Rejects a linear range between whole numbers whose intermediate values are not whole.
+    fn check_whole_steps(&self, range: &NumberRange) -> Result<(), Diagnostic> {
+        if range.notation != Notation::Integer || range.scale != RangeScale::Linear {
+            return Ok(());
+        }
+
+        let NumberRange {
+            from, to, steps, ..
+        } = *range;
+        let distance = (to - from).abs() as u64;
+        let intervals = steps as u64 - 1;
+        // Ranges with too few whole numbers are reported separately.
+        if distance.is_multiple_of(intervals) || distance < intervals {
+            return Ok(());
+        }
+
+        let fewer_intervals = (2..intervals)
+            .rfind(|&fewer| distance.is_multiple_of(fewer))
+            .unwrap_or(1);
+        let message = format!("{steps} steps from {from} to {to} do not give whole numbers");
+        let help = format!(
+            "write {from:.1} and {to:.1} if the key accepts fractions, or use {} steps",
+            fewer_intervals + 1
+        );
+        Err(Diagnostic::at(message, self.place_of("steps"), help))
+    }
+}
+
+/// The value of a result. An error is added to `errors` instead.
+fn or_report<T>(result: Result<T, Diagnostic>, errors: &mut Vec<Diagnostic>) -> Option<T> {
+    match result {
+        Ok(value) => Some(value),
+        Err(error) => {
+            errors.push(error);
+            None
+        }
+    }
+}
+
+/// A range whose ends are in the same unit. It may ascend or descend.
+struct NumberRange {
+    from: f64,
+    to: f64,
+    /// The number of values, including both ends; at least 2.
     steps: usize,
-    place: SourceRange,
-) -> Option<Diagnostic> {
-    let distance = (to.number - from.number).abs() as u64;
-    let parts = steps as u64 - 1;
-    // Ranges with too few whole numbers are reported separately.
-    if distance.is_multiple_of(parts) || distance < parts {
-        return None;
-    }
-    // One step always divides the distance.
-    let fewer = (1..parts)
-        .rev()
-        .find(|parts| distance.is_multiple_of(*parts))
-        .unwrap_or(1);
-    let problem = format!(
-        "{steps} steps from {} to {} do not give whole numbers",
-        from.number, to.number
-    );
-    let help = format!(
-        "write {:.1} and {:.1} if the key accepts fractions, or use {} steps",
-        from.number,
-        to.number,
-        fewer + 1
-    );
-    Some(Diagnostic::at(problem, place, help))
+    scale: RangeScale,
+    notation: Notation,
 }
 
-fn steps(path: &str, node: &Node, table: &Table, limit: u64) -> Result<usize, Diagnostic> {
-    let Some(steps) = table.get("steps") else {
-        let problem = format!("the range of `{path}` has no `steps`");
-        return Err(Diagnostic::at(problem, node.span.clone(), EXAMPLE));
-    };
-    match steps.value {
-        Value::Integer(count) if count >= 2 && count as u64 <= limit => Ok(count as usize),
-        Value::Integer(count) if count >= 2 => {
-            let problem = format!("the range has {count} steps; the limit is {limit}");
-            let problem = Diagnostic::new(problem, steps.span.clone(), "");
-            Err(problem.with_help(
-                "use fewer steps; for a sweep, you can also raise the limit: [limits] cases = …",
-            ))
-        }
-        _ => Err(Diagnostic::at(
-            "`steps` must be a whole number of 2 or more",
-            steps.span.clone(),
-            "both ends count: 3 steps are the ends and one value between them",
-        )),
-    }
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RangeScale {
+    /// Neighbours have equal differences.
+    Linear,
+    /// Neighbours have equal ratios.
+    Logarithmic,
 }
 
-fn is_log(table: &Table) -> Result<bool, Diagnostic> {
-    match table.get("scale") {
-        None => Ok(false),
-        Some(node) => match node.as_str() {
-            Some("linear") => Ok(false),
-            Some("log") => Ok(true),
-            _ => Err(Diagnostic::new(
-                "`scale` must be \"linear\" or \"log\"",
-                node.span.clone(),
-                "",
-            )),
-        },
+impl NumberRange {
+    /// The numbers from one end to the other; `None` if rounding always makes some of them equal,
+    /// as in a range of integers with too many steps.
+    fn numbers(&self) -> Option<Vec<f64>> {
+        DIGITS
+            .map(|digits| self.rounded_numbers(digits))
+            .find(|numbers| self.is_strictly_monotonic(numbers))
     }
-}
 
-/// Significant digits of intermediate values: as few as keep them distinct.
-const DIGITS: std::ops::RangeInclusive<usize> = 3..=15;
+    /// Both ends as they are, and the numbers between them with `digits` significant digits.
+    fn rounded_numbers(&self, digits: usize) -> Vec<f64> {
+        let intervals = self.steps - 1;
 
-/// The numbers from one end to the other; `None` if whole numbers are required and the range has
-/// too few.
-fn numbers(from: f64, to: f64, steps: usize, is_log: bool, whole: bool) -> Option<Vec<f64>> {
-    let exact = |step: usize| {
-        let fraction = step as f64 / (steps - 1) as f64;
-        match step {
-            0 => from,
-            _ if step + 1 == steps => to,
-            _ if is_log => from * pow(to / from, fraction),
-            _ => from + (to - from) * fraction,
-        }
-    };
-    DIGITS.into_iter().find_map(|digits| {
-        let rounded = |step: usize| {
-            let value = exact(step);
-            if step == 0 || step + 1 == steps {
-                return value;
+        let mut numbers = vec![self.from];
+        for step in 1..intervals {
+            let exact = self.interpolate(step as f64 / intervals as f64);
+            let mut rounded = round_to_digits(exact, digits);
+            if self.notation == Notation::Integer {
+                rounded = rounded.round();
             }
-            let value: f64 = format!("{value:.0$e}", digits - 1).parse().unwrap_or(value);
-            if whole { value.round() } else { value }
-        };
-        let numbers: Vec<f64> = (0..steps).map(rounded).collect();
-        let is_monotonic = |pair: &[f64]| {
-            if to > from {
-                pair[0] < pair[1]
-            } else {
-                pair[0] > pair[1]
-            }
-        };
-        numbers.windows(2).all(is_monotonic).then_some(numbers)
-    })
+            numbers.push(rounded);
+        }
+        numbers.push(self.to);
+        numbers
+    }
+
+    /// The number at `fraction`, from 0 to 1, of the way between the ends.
+    fn interpolate(&self, fraction: f64) -> f64 {
+        match self.scale {
+            RangeScale::Linear => self.from + (self.to - self.from) * fraction,
+            RangeScale::Logarithmic => self.from * pow(self.to / self.from, fraction),
+        }
+    }
+
+    fn is_strictly_monotonic(&self, numbers: &[f64]) -> bool {
+        if self.to > self.from {
+            numbers.is_sorted_by(|earlier, later| earlier < later)
+        } else {
+            numbers.is_sorted_by(|earlier, later| earlier > later)
+        }
+    }
+}
+
+/// Rounds through decimal text, so that the result is also printed with at most `digits` digits.
+fn round_to_digits(number: f64, digits: usize) -> f64 {
+    let decimals = digits - 1;
+    format!("{number:.decimals$e}").parse().unwrap_or(number)
 }
 
 #[cfg(test)]
@@ -354,66 +321,77 @@ mod tests {
     use super::*;
     use crate::text::Document;
 
-    fn expand(range: &str) -> Result<String, String> {
+    fn read(range: &str) -> Result<Vec<Node>, Diagnostics> {
         let document = Document::parse("s.toml", &format!("x = {range}")).unwrap();
         let node = document.get("x").unwrap();
         let table = node.as_table().unwrap();
         assert!(is_range(table));
-        let values = values("x", node, table, 100);
-        let shown = |node: &Node| toml::Value::try_from(node).unwrap().to_string();
-        values
-            .map(|nodes| nodes.iter().map(shown).collect::<Vec<_>>().join(" "))
-            .map_err(|errors| {
-                errors
-                    .iter()
-                    .map(|m| m.message.clone())
-                    .collect::<Vec<_>>()
-                    .join("; ")
-            })
+        values("x", table, &node.span, 100)
+    }
+
+    /// The values as TOML, separated by spaces.
+    fn expand(range: &str) -> String {
+        let values: Vec<String> = read(range).unwrap().iter().map(Node::to_inline).collect();
+        values.join(" ")
+    }
+
+    fn only_error(range: &str) -> Diagnostic {
+        let mut errors: Vec<Diagnostic> = read(range).unwrap_err().into_iter().collect();
+        assert_eq!(errors.len(), 1, "{errors:?}");
+        errors.remove(0)
     }
 
     /// Calculated by hand: 10 · 100^(k/6) is 10, 21.54, 46.42, 100, 215.4, 464.2, 1000.
     #[test]
     fn intermediate_values_keep_the_unit_and_three_digits() {
-        let log = expand(r#"{ from = "10/s", to = "1000/s", steps = 7, scale = "log" }"#);
         assert_eq!(
-            log.unwrap(),
+            expand(r#"{ from = "10/s", to = "1000/s", steps = 7, scale = "log" }"#),
             r#""10/s" "21.5/s" "46.4/s" "100/s" "215/s" "464/s" "1000/s""#
         );
         assert_eq!(
-            expand(r#"{ from = "5 %", to = "1 %", steps = 3 }"#).unwrap(),
+            expand(r#"{ from = "5 %", to = "1 %", steps = 3 }"#),
             r#""5 %" "3 %" "1 %""#
         );
         assert_eq!(
-            expand(r#"{ from = 1, to = 9, steps = 3, scale = "log" }"#).unwrap(),
+            expand(r#"{ from = 1, to = 9, steps = 3, scale = "log" }"#),
             "1 3 9"
         );
         assert_eq!(
-            expand("{ from = 0, to = 1.0, steps = 5 }").unwrap(),
+            expand("{ from = 0, to = 1.0, steps = 5 }"),
             "0.0 0.25 0.5 0.75 1.0"
         );
         assert_eq!(
-            expand("{ from = 1000, to = 1003, steps = 4 }").unwrap(),
+            expand("{ from = 1000, to = 1003, steps = 4 }"),
             "1000 1001 1002 1003"
         );
-        let bytes = expand(r#"{ from = "1MiB", to = "4MiB", steps = 3, scale = "log" }"#);
-        assert_eq!(bytes.unwrap(), r#""1MiB" "2MiB" "4MiB""#);
+        assert_eq!(
+            expand(r#"{ from = "1MiB", to = "4MiB", steps = 3, scale = "log" }"#),
+            r#""1MiB" "2MiB" "4MiB""#
+        );
     }
 
     /// Calculated by hand. Intermediate values have the unit of `from`; the last value is as
     /// written.
     #[test]
     fn ends_may_have_different_units_of_one_quantity() {
-        let time = expand(r#"{ from = "1s", to = "1min", steps = 3 }"#);
-        assert_eq!(time.unwrap(), r#""1s" "30.5s" "1min""#);
-        let bytes = expand(r#"{ from = "10kB", to = "1MB", steps = 3, scale = "log" }"#);
-        assert_eq!(bytes.unwrap(), r#""10kB" "100kB" "1MB""#);
-        let combined = expand(r#"{ from = "1h30m", to = "2h", steps = 3 }"#);
-        assert_eq!(combined.unwrap(), r#""5400s" "6300s" "2h""#);
-        let rate = expand(r#"{ from = "0/min", to = "1/s", steps = 3 }"#);
-        assert_eq!(rate.unwrap(), r#""0/min" "30/min" "1/s""#);
         assert_eq!(
-            expand(r#"{ from = "60s", to = "1min", steps = 3 }"#).unwrap_err(),
+            expand(r#"{ from = "1s", to = "1min", steps = 3 }"#),
+            r#""1s" "30.5s" "1min""#
+        );
+        assert_eq!(
+            expand(r#"{ from = "10kB", to = "1MB", steps = 3, scale = "log" }"#),
+            r#""10kB" "100kB" "1MB""#
+        );
+        assert_eq!(
+            expand(r#"{ from = "1h30m", to = "2h", steps = 3 }"#),
+            r#""5400s" "6300s" "2h""#
+        );
+        assert_eq!(
+            expand(r#"{ from = "0/min", to = "1/s", steps = 3 }"#),
+            r#""0/min" "30/min" "1/s""#
+        );
+        assert_eq!(
+            only_error(r#"{ from = "60s", to = "1min", steps = 3 }"#).message,
             "`from` and `to` are equal"
         );
     }
@@ -421,24 +399,28 @@ mod tests {
     /// 10 has the divisors 1, 2, 5 and 10; 1 to 12 are 11 apart.
     #[test]
     fn uneven_steps_between_whole_numbers_are_errors() {
-        let error_and_help = |range: &str| {
-            let document = Document::parse("s.toml", &format!("x = {range}")).unwrap();
-            let node = document.get("x").unwrap();
-            let errors = values("x", node, node.as_table().unwrap(), 100).unwrap_err();
-            format!("{}; {}", errors[0].message, errors[0].help.join("; "))
-        };
+        let ascending = only_error("{ from = 0, to = 10, steps = 4 }");
         assert_eq!(
-            error_and_help("{ from = 0, to = 10, steps = 4 }"),
-            "4 steps from 0 to 10 do not give whole numbers; write 0.0 and 10.0 if the key accepts fractions, or use \
-             3 steps"
+            ascending.message,
+            "4 steps from 0 to 10 do not give whole numbers"
         );
         assert_eq!(
-            error_and_help("{ from = 12, to = 1, steps = 3 }"),
-            "3 steps from 12 to 1 do not give whole numbers; write 12.0 and 1.0 if the key accepts fractions, or use \
-             2 steps"
+            ascending.help,
+            ["write 0.0 and 10.0 if the key accepts fractions, or use 3 steps"]
+        );
+
+        let descending = only_error("{ from = 12, to = 1, steps = 3 }");
+        assert_eq!(
+            descending.message,
+            "3 steps from 12 to 1 do not give whole numbers"
         );
         assert_eq!(
-            expand("{ from = 0, to = 10.0, steps = 5 }").unwrap(),
+            descending.help,
+            ["write 12.0 and 1.0 if the key accepts fractions, or use 2 steps"]
+        );
+
+        assert_eq!(
+            expand("{ from = 0, to = 10.0, steps = 5 }"),
             "0.0 2.5 5.0 7.5 10.0"
         );
     }
@@ -485,7 +467,7 @@ mod tests {
                 "`from` and `to` are equal",
             ),
         ] {
-            assert_eq!(expand(range).unwrap_err(), message, "{range}");
+            assert_eq!(only_error(range).message, message, "{range}");
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Documents made of several texts.
 
-use super::super::{Document, Node, Value, split_assignment};
-use super::model::{Quorum, Replication, Scenario};
+use super::model::{ToyQuorum, ToyReplication, ToyScenario};
+use crate::text::{Document, Node, Value, split_assignment};
 
 const CHOICES: &[&str] = &["replication", "popularity"];
 
@@ -9,10 +9,10 @@ fn document(name: &str, text: &str) -> Document {
     Document::parse(name, text).unwrap_or_else(|failure| panic!("{failure}"))
 }
 
-fn read(document: &Document) -> Scenario {
+fn read(document: &Document) -> ToyScenario {
     document
         .deserialize(None)
-        .unwrap_or_else(|problems| panic!("{}", problems.render(document.sources(), false)))
+        .unwrap_or_else(|errors| panic!("{}", document.failure(errors)))
 }
 
 fn base() -> Document {
@@ -35,22 +35,28 @@ fn set(document: &mut Document, assignment: &str) {
     let (path, value) = split_assignment(assignment).unwrap();
     document
         .set(path, value, "--set", CHOICES)
-        .unwrap_or_else(|problems| panic!("{}", problems.render(document.sources(), false)));
+        .unwrap_or_else(|errors| panic!("{}", document.failure(errors)));
 }
 
 #[track_caller]
 fn set_error(assignment: &str) -> String {
     let mut document = base();
     let (path, value) = split_assignment(assignment).unwrap();
-    let problems = document.set(path, value, "--set", CHOICES).unwrap_err();
-    problems.render(document.sources(), false)
+    let errors = document.set(path, value, "--set", CHOICES).unwrap_err();
+    document.failure(errors).to_string()
 }
 
 #[test]
 fn tables_are_merged_and_other_values_replaced() {
     let over = document(
         "s.toml",
-        "seed = 7\nlocations.edges = [\"GRU\"]\n[namespace.a]\nttl = \"9s\"\n[namespace.b]\nreplication = \"gossip\"\n",
+        r#"seed = 7
+locations.edges = ["GRU"]
+[namespace.a]
+ttl = "9s"
+[namespace.b]
+replication = "gossip"
+"#,
     );
     let merged = Document::layer(base(), over, CHOICES);
     let expected = document(
@@ -76,17 +82,20 @@ fn another_choice_replaces_the_first() {
     let over = "namespace.a.replication.primary-backup.backups = 2";
     let merged = Document::layer(base(), document("s.toml", over), CHOICES);
     let replication = &read(&merged).namespace["a"].replication;
-    assert_eq!(replication, &Replication::PrimaryBackup { backups: 2 });
+    assert_eq!(replication, &ToyReplication::PrimaryBackup { backups: 2 });
 
     let over = "namespace.a.replication.quorum.r = 2";
     let merged = Document::layer(base(), document("s.toml", over), CHOICES);
     let replication = &read(&merged).namespace["a"].replication;
-    assert_eq!(replication, &Replication::Quorum(Quorum { r: 2, w: 2 }));
+    assert_eq!(
+        replication,
+        &ToyReplication::Quorum(ToyQuorum { r: 2, w: 2 })
+    );
 
     let over = "namespace.a.replication = 'gossip'";
     let merged = Document::layer(base(), document("s.toml", over), CHOICES);
     let replication = &read(&merged).namespace["a"].replication;
-    assert_eq!(replication, &Replication::Gossip);
+    assert_eq!(replication, &ToyReplication::Gossip);
 }
 
 #[test]
@@ -107,6 +116,7 @@ fn assignments_set_existing_and_new_keys() {
     set(&mut document, "namespace.c.replication=gossip");
     set(&mut document, "namespace.c.replication.quorum={r=1,w=2}");
     set(&mut document, "horizon=90s");
+
     let scenario = read(&document);
     assert_eq!(scenario.horizon.0, 90);
     assert_eq!(scenario.client[0].at, "=SUM(A1)");
@@ -115,9 +125,12 @@ fn assignments_set_existing_and_new_keys() {
     let replication = |name: &str| &scenario.namespace[name].replication;
     assert_eq!(
         replication("b c"),
-        &Replication::Quorum(Quorum { r: 3, w: 1 })
+        &ToyReplication::Quorum(ToyQuorum { r: 3, w: 1 })
     );
-    assert_eq!(replication("a"), &Replication::PrimaryBackup { backups: 1 });
+    assert_eq!(
+        replication("a"),
+        &ToyReplication::PrimaryBackup { backups: 1 }
+    );
 }
 
 /// An inline table replaces the whole table, as in a text.
@@ -128,7 +141,7 @@ fn an_assigned_table_replaces_the_whole_table() {
     let namespace = &read(&document).namespace["a"];
     assert_eq!(
         (&namespace.replication, &namespace.ttl),
-        (&Replication::Gossip, &None)
+        (&ToyReplication::Gossip, &None)
     );
 }
 
@@ -181,13 +194,14 @@ fn errors_in_assignments_are_explained() {
     );
     assert_eq!(
         set_error("a..b=1"),
-        r"error: the path has an empty key
+        "error: the path has an empty key
  --> --set:1:3
   |
 1 | a..b=1
   |   ^
   |
-  = help: separate keys by dots, and quote keys with other characters than letters, digits, `-` and `_`
+  = help: separate keys by dots, and quote keys with other characters than letters, digits, `-` \
+and `_`
 "
     );
 }
@@ -197,27 +211,30 @@ fn values_can_be_moved_to_another_key() {
     let text = "horizon = \"60s\"\n[sweep]\n\"namespace.a.replication.quorum.r\" = [1, \"x\"]\n";
     let base = document("base.toml", "namespace.a.replication.quorum.w = 1\n");
     let mut document = Document::layer(base, document("s.toml", text), CHOICES);
+
     let sweep = document.take("sweep").unwrap();
     assert!(document.get("sweep").is_none() && document.take("sweep").is_none());
+
     let entry = sweep.as_table().unwrap().iter().next().unwrap();
     let points: &[Node] = entry.node.as_array().unwrap();
-    let case = |i: usize| {
+    let case = |point: usize| {
         let mut case = document.clone();
-        case.set_value(&entry.key, &entry.key_span, points[i].clone(), CHOICES)
+        case.set_value(&entry.key, &entry.key_span, points[point].clone(), CHOICES)
             .map(|()| case)
     };
-    let quorum = Replication::Quorum(Quorum { r: 1, w: 1 });
+
+    let quorum = ToyReplication::Quorum(ToyQuorum { r: 1, w: 1 });
     assert_eq!(read(&case(0).unwrap()).namespace["a"].replication, quorum);
 
     let invalid_case = case(1).unwrap();
-    let problems = invalid_case.deserialize::<Scenario>(None).unwrap_err();
+    let errors = invalid_case.deserialize::<ToyScenario>(None).unwrap_err();
     let expected = r#"error: expected an integer, found a string
  --> s.toml:3:42
   |
 3 | "namespace.a.replication.quorum.r" = [1, "x"]
   |                                          ^^^ the value of `namespace.a.replication.quorum.r`
 "#;
-    assert_eq!(problems.render(invalid_case.sources(), false), expected);
+    assert_eq!(invalid_case.failure(errors).to_string(), expected);
     assert_eq!(
         document.deserialize::<u8>(Some("namespace.a.replication.quorum.w")),
         Ok(1)
@@ -226,14 +243,28 @@ fn values_can_be_moved_to_another_key() {
 
 #[test]
 fn a_document_written_as_toml_has_the_same_content() {
-    let text = "a = 1.0\nb = [1, 'x', { c = -3 }]\n'd e' = \"\\n\\t\\\"é\"\nf = 1979-05-27T07:32:00Z\ng = {}\nh = []\n\
-        i = [nan, inf]\nj = 0x10\n[[k]]\nl.m = true\n[[k]]\n[n.o]\np = 1e-9\n";
+    let text = r#"a = 1.0
+b = [1, 'x', { c = -3 }]
+'d e' = "\n\t\"é"
+f = 1979-05-27T07:32:00Z
+g = {}
+h = []
+i = [nan, inf]
+j = 0x10
+[[k]]
+l.m = true
+[[k]]
+[n.o]
+p = 1e-9
+"#;
     let written = document("first", text).to_toml();
     let reparsed = document("second", &written);
     assert_eq!(reparsed.to_toml(), written);
+
     assert_eq!(reparsed.get("b.2.c").unwrap().value, Value::Integer(-3));
     assert_eq!(reparsed.get("k.0.l.m").unwrap().value, Value::Boolean(true));
     assert_eq!(reparsed.get("n.o.p").unwrap().value, Value::Float(1e-9));
     assert_eq!(reparsed.get("\"d e\"").unwrap().as_str(), Some("\n\t\"é"));
+
     assert_eq!(read(&document("third", &base().to_toml())), read(&base()));
 }

@@ -1,17 +1,17 @@
 //! The exact error messages.
 
-use super::super::Document;
-use super::model::Scenario;
+use super::model::ToyScenario;
+use crate::text::Document;
 
 /// Parses the bytes and returns the error message.
 #[track_caller]
 fn error_message(bytes: &[u8]) -> String {
     let document = match Document::from_bytes("s.toml", bytes) {
-        Err(failure) => return failure.render(false),
+        Err(failure) => return failure.to_string(),
         Ok(document) => document,
     };
-    match document.deserialize::<Scenario>(None) {
-        Err(diagnostics) => diagnostics.render(document.sources(), false),
+    match document.deserialize::<ToyScenario>(None) {
+        Err(errors) => document.failure(errors).to_string(),
         Ok(scenario) => panic!("nothing wrong in {scenario:?}"),
     }
 }
@@ -44,12 +44,13 @@ error: unknown key `colour`
 fn an_integer_out_of_range_is_reported_with_the_range() {
     assert_message(
         "horizon = \"60s\"\nnamespace.a.replication.primary-backup.backups = 256\n",
-        r"
+        "
 error: expected an integer from 0 to 255, found 256
  --> s.toml:2:50
   |
 2 | namespace.a.replication.primary-backup.backups = 256
-  |                                                  ^^^ the value of `namespace.a.replication.primary-backup.backups`
+  |                                                  ^^^ the value of \
+`namespace.a.replication.primary-backup.backups`
 ",
     );
 }
@@ -57,7 +58,13 @@ error: expected an integer from 0 to 255, found 256
 #[test]
 fn a_missing_key_points_at_the_table() {
     assert_message(
-        "horizon = \"60s\"\n[[client]]\nat = \"FRA\"\nreads = true\n[[client]] # second\nat = \"FRA\"\n",
+        r#"horizon = "60s"
+[[client]]
+at = "FRA"
+reads = true
+[[client]] # second
+at = "FRA"
+"#,
         r"
 error: missing key `reads`
  --> s.toml:5:1
@@ -161,6 +168,6 @@ error: control character U+001B in the text
 #[test]
 fn colours_are_added_only_on_request() {
     let failure = Document::parse("s.toml", "a = \n").unwrap_err();
-    assert!(!failure.render(false).contains('\u{1b}'));
-    assert!(failure.render(true).contains('\u{1b}'));
+    assert!(!failure.to_string().contains('\u{1b}'));
+    assert!(failure.render_for_terminal(None).contains('\u{1b}'));
 }

@@ -1,61 +1,63 @@
-//! A small scenario structure for the tests.
+//! A toy scenario for the tests. It has each shape that the deserializer supports: structs, maps,
+//! lists, enums with and without values, spanned values, and types with checks of their own.
 
 use std::collections::BTreeMap;
 
+use edgelag_core::base::Problem;
 use serde::Deserialize;
 use toml::Spanned;
 
 #[derive(Debug, Deserialize, PartialEq)]
-pub(super) struct Scenario {
+pub(super) struct ToyScenario {
     pub(super) seed: Option<u32>,
     pub(super) horizon: Seconds,
-    pub(super) locations: Option<Locations>,
+    pub(super) locations: Option<ToyLocations>,
     #[serde(default)]
-    pub(super) namespace: BTreeMap<String, Namespace>,
+    pub(super) namespace: BTreeMap<String, ToyNamespace>,
     #[serde(default)]
-    pub(super) client: Vec<Client>,
+    pub(super) client: Vec<ToyClient>,
 }
 
 #[derive(Debug, Deserialize, PartialEq)]
-pub(super) struct Locations {
+pub(super) struct ToyLocations {
     pub(super) edges: Vec<Spanned<String>>,
 }
 
 #[derive(Debug, Deserialize, PartialEq)]
-pub(super) struct Namespace {
-    pub(super) replication: Replication,
-    pub(super) popularity: Option<Popularity>,
+pub(super) struct ToyNamespace {
+    pub(super) replication: ToyReplication,
+    pub(super) popularity: Option<ToyPopularity>,
     pub(super) ttl: Option<Spanned<Seconds>>,
 }
 
 #[derive(Debug, Deserialize, PartialEq)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Replication {
-    Quorum(Quorum),
+pub(super) enum ToyReplication {
+    Quorum(ToyQuorum),
     PrimaryBackup { backups: u8 },
     Gossip,
 }
 
 #[derive(Debug, Deserialize, PartialEq)]
-#[serde(try_from = "QuorumText")]
-pub(super) struct Quorum {
+#[serde(try_from = "UncheckedQuorum")]
+pub(super) struct ToyQuorum {
     pub(super) r: u8,
     pub(super) w: u8,
 }
 
 #[derive(Debug, Deserialize)]
-struct QuorumText {
+struct UncheckedQuorum {
     r: u8,
     #[serde(default)]
     w: u8,
 }
 
-impl TryFrom<QuorumText> for Quorum {
-    type Error = String;
+impl TryFrom<UncheckedQuorum> for ToyQuorum {
+    type Error = Problem;
 
-    fn try_from(QuorumText { r, w }: QuorumText) -> Result<Self, String> {
+    fn try_from(UncheckedQuorum { r, w }: UncheckedQuorum) -> Result<Self, Problem> {
         if w == 0 {
-            return Err("a write waits for nobody\nhelp: set `w` to 1 or more".to_owned());
+            return Err(Problem::new("a write waits for nobody").help("set `w` to 1 or more"));
         }
         Ok(Self { r, w })
     }
@@ -63,13 +65,13 @@ impl TryFrom<QuorumText> for Quorum {
 
 #[derive(Debug, Deserialize, PartialEq)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Popularity {
+pub(super) enum ToyPopularity {
     Zipf(f64),
     Uniform,
 }
 
 #[derive(Debug, Deserialize, PartialEq)]
-pub(super) struct Client {
+pub(super) struct ToyClient {
     pub(super) at: String,
     pub(super) reads: bool,
 }
@@ -79,12 +81,14 @@ pub(super) struct Client {
 pub(super) struct Seconds(pub(super) u64);
 
 impl TryFrom<String> for Seconds {
-    type Error = String;
+    type Error = Problem;
 
-    fn try_from(text: String) -> Result<Self, String> {
-        let number = text.strip_suffix('s').and_then(|text| text.parse().ok());
-        number
-            .map(Self)
-            .ok_or(format!("{text} has no unit\nhelp: write \"{text}s\""))
+    fn try_from(text: String) -> Result<Self, Problem> {
+        if let Some(digits) = text.strip_suffix('s')
+            && let Ok(seconds) = digits.parse()
+        {
+            return Ok(Self(seconds));
+        }
+        Err(Problem::new(format!("{text} has no unit")).help(format!("write \"{text}s\"")))
     }
 }

@@ -1,0 +1,334 @@
+//! Resolves the variants of a comparison, wherever they come from: the table `variant`, a list of
+//! systems, or several scenario files.
+
+use edgelag_core::base::{Spanned, Time};
+use edgelag_core::case::Case;
+use edgelag_core::model::replication::CustomPolicies;
+
+use super::settings::{Setting, apply_settings};
+use super::{COMPARE, CaseCount, SWEEP, Scenario, VARIANTS, Variant, uncertain};
+use crate::check::size_limits::check_counts;
+use crate::resolve::unknown_names::with_unknown_names;
+use crate::resolve::{Common, resolve};
+use crate::spec::file::ScenarioFile;
+use crate::text::{Diagnostic, Diagnostics, Document, Failure, Files, Table};
+
+/// The advice for scenarios that cannot be compared as they are.
+pub(super) const COMPARE_ON_HELP: &str =
+    "to compare systems under one workload: edgelag compare SCENARIO --on SYSTEM,SYSTEM";
+
+/// A variant as a complete document, not yet deserialized.
+pub(super) struct VariantDraft<'a> {
+    pub(super) name: String,
+    pub(super) document: Document,
+    /// Opens files relative to the variant's scenario.
+    pub(super) files: &'a Files<'a>,
+}
+
+/// Says in each error which variant it is about.
+pub(super) fn in_variant(errors: Diagnostics, name: &str) -> Diagnostics {
+    errors.with_help(&format!("this error is in the variant `{name}`"))
+}
+
+/// Resolves all drafts, at least one, with the seed, the number of trials and the limits of the
+/// first.
+pub(super) fn resolve_variants(
+    drafts: Vec<VariantDraft>,
+    policies: &CustomPolicies,
+) -> Result<Scenario, Failure> {
+    let mut variants = Vec::new();
+    for draft in drafts {
+        variants.push(ParsedVariant::parse(draft)?);
+    }
+
+    // These notes need the variants' own values, which resolving overwrites.
+    let mut notes = Vec::new();
+    notes.extend(overridden_key_note(&variants, "seed", ParsedVariant::seed));
+    notes.extend(overridden_key_note(&variants, "trials", |variant| {
+        u64::from(variant.trials())
+    }));
+
+    let cases = resolve_cases(&mut variants, policies)?;
+    notes.extend(different_times_note(&cases));
+    notes.extend(uncompared_namespaces_note(&cases));
+
+    let first = &variants[0];
+    let scenario = Scenario::from_cases(cases, first.file.limits, &first.document)
+        .map_err(|error| first.document.failure(error))?;
+
+    let title = shared_value(variants.iter().map(|variant| variant.file.title.clone()));
+    let question = shared_value(variants.iter().map(|variant| variant.document.question()));
+    Ok(Scenario {
+        title: title.unwrap_or_default(),
+        question: question.flatten().unwrap_or_default(),
+        variants: variants.iter().map(ParsedVariant::to_variant).collect(),
+        notes,
+        ..scenario
+    })
+}
+
+/// The value that all items have; `None` if they differ.
+fn shared_value<T: PartialEq>(mut values: impl Iterator<Item = T>) -> Option<T> {
+    let first = values.next()?;
+    if values.any(|value| value != first) {
+        return None;
+    }
+    Some(first)
+}
+
+fn resolve_cases(
+    variants: &mut [ParsedVariant],
+    policies: &CustomPolicies,
+) -> Result<Vec<Case>, Failure> {
+    let first = &variants[0];
+    let seed = first.seed();
+    let trials = first.trials();
+    let count = CaseCount {
+        actual: variants.len(),
+        limit: first.file.limits.cases,
+    };
+    let mut common = Common::new(first.files, policies);
+
+    let mut cases: Vec<Case> = Vec::new();
+    for variant in variants {
+        variant.set_seed_and_trials(seed, trials)?;
+
+        // What has been read is known by its file name, which may mean another file in another
+        // folder.
+        if !std::ptr::addr_eq(common.files, variant.files) {
+            common = Common::new(variant.files, policies);
+        }
+
+        let document = &variant.document;
+        let case = variant.resolve(count, &mut common).map_err(|errors| {
+            let errors = with_unknown_names(errors, document);
+            document.failure(in_variant(errors, &variant.name))
+        })?;
+        if let Some(first_case) = cases.first() {
+            check_comparable(first_case, &case, document)
+                .map_err(|error| document.failure(error))?;
+        }
+        cases.push(case);
+    }
+    Ok(cases)
+}
+
+/// A draft together with its deserialized content.
+struct ParsedVariant<'a> {
+    name: String,
+    document: Document,
+    files: &'a Files<'a>,
+    /// The document, with the middle value of each uncertain number.
+    file: ScenarioFile,
+}
+
+impl<'a> ParsedVariant<'a> {
+    fn parse(draft: VariantDraft<'a>) -> Result<Self, Failure> {
+        let VariantDraft {
+            name,
+            mut document,
+            files,
+        } = draft;
+
+        check_single_case(&document, &name).map_err(|error| document.failure(error))?;
+        // `--set sweep={}` leaves an empty table.
+        document.take(SWEEP);
+
+        let file = deserialize_middle_values(&document)
+            .map_err(|errors| document.failure(in_variant(errors, &name)))?;
+        Ok(ParsedVariant {
+            name,
+            document,
+            files,
+            file,
+        })
+    }
+
+    fn seed(&self) -> u64 {
+        self.file.seed
+    }
+
+    fn trials(&self) -> u32 {
+        *self.file.trials.get_ref()
+    }
+
+    /// Changes the document, too, so that the variant's text reproduces its results.
+    fn set_seed_and_trials(&mut self, seed: u64, trials: u32) -> Result<(), Failure> {
+        const ORIGIN: &str = "the first variant";
+
+        if self.seed() == seed && self.trials() == trials {
+            return Ok(());
+        }
+        self.file.seed = seed;
+        self.file.trials = Spanned::new(self.file.trials.span(), trials);
+
+        let settings = [
+            Setting::new(ORIGIN, format!("seed={seed}")),
+            Setting::new(ORIGIN, format!("trials={trials}")),
+        ];
+        apply_settings(&mut self.document, &settings)
+    }
+
+    fn resolve(&self, count: CaseCount, common: &mut Common) -> Result<Case, Diagnostics> {
+        let mut document = self.document.clone();
+        let uncertain = uncertain::take(&mut document)?;
+
+        let mut case = resolve(&self.file, &document, &self.name, common)?;
+        case.futures = uncertain::futures(&uncertain, &mut document, &case, count, common)?;
+        Ok(case)
+    }
+
+    fn to_variant(&self) -> Variant {
+        Variant {
+            name: self.name.clone(),
+            resolved: self.document.to_toml(),
+        }
+    }
+}
+
+/// Deserializes a document with the middle value of each uncertain number.
+fn deserialize_middle_values(document: &Document) -> Result<ScenarioFile, Diagnostics> {
+    check_counts(document)?;
+
+    let mut certain = document.clone();
+    uncertain::take(&mut certain)?;
+    certain
+        .deserialize(None)
+        .map_err(|errors| with_unknown_names(errors, document))
+}
+
+/// Checks that the document of a variant has exactly one case.
+fn check_single_case(document: &Document, name: &str) -> Result<(), Diagnostic> {
+    const TABLES_WITH_HELP: [(&str, &str); 3] = [
+        (
+            SWEEP,
+            "set the key in each [variant.NAME] instead, or remove the sweep: --set sweep={}",
+        ),
+        (
+            VARIANTS,
+            "compare the variants of one scenario, or several scenarios without variants",
+        ),
+        (
+            COMPARE,
+            "compare the systems that one scenario lists, or several scenarios without such a list",
+        ),
+    ];
+
+    for (key, help) in TABLES_WITH_HELP {
+        if let Some(node) = document.get(key)
+            && !node.as_table().is_some_and(Table::is_empty)
+        {
+            let message =
+                format!("`{name}` cannot be one side of a comparison: it has a `{key}` table");
+            return Err(Diagnostic::at(message, node.span.clone(), help));
+        }
+    }
+    Ok(())
+}
+
+/// Checks that a variant has a namespace in common with the first one; otherwise nothing can be
+/// compared. `document` is that of `case`.
+fn check_comparable(first: &Case, case: &Case, document: &Document) -> Result<(), Diagnostic> {
+    let first_names = namespace_names(first);
+    let names = namespace_names(case);
+    if names.iter().any(|name| first_names.contains(name)) {
+        return Ok(());
+    }
+
+    let message = format!(
+        "`{}` and `{}` have no namespace name in common",
+        first.label, case.label
+    );
+    let help = format!(
+        "only namespaces with the same name are compared: `{}` has {}, `{}` has {}",
+        first.label,
+        first_names.join(", "),
+        case.label,
+        names.join(", "),
+    );
+    Err(Diagnostic::at(message, document.place_of("namespace"), help).with_help(COMPARE_ON_HELP))
+}
+
+fn namespace_names(case: &Case) -> Vec<&str> {
+    case.namespaces
+        .iter()
+        .map(|namespace| namespace.name.as_str())
+        .collect()
+}
+
+/// A note that all variants use the first variant's value of `key`, if their own values differ.
+fn overridden_key_note<'a>(
+    variants: &[ParsedVariant<'a>],
+    key: &str,
+    value_of: fn(&ParsedVariant<'a>) -> u64,
+) -> Option<String> {
+    let (first, others) = variants.split_first()?;
+    let used = value_of(first);
+
+    let mut overridden = Vec::new();
+    for variant in others {
+        let value = value_of(variant);
+        if value != used {
+            overridden.push(format!("`{}` has {value}", variant.name));
+        }
+    }
+
+    if overridden.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "all variants run with `{key}` = {used}, the value of `{}`; {}",
+        first.name,
+        overridden.join(", ")
+    ))
+}
+
+/// A note that the variants are measured over different times, if they are.
+fn different_times_note(cases: &[Case]) -> Option<String> {
+    let first = cases.first()?;
+    let has_same_times = |case: &Case| case.warmup == first.warmup && case.horizon == first.horizon;
+    if cases.iter().all(has_same_times) {
+        return None;
+    }
+
+    let mut intervals = Vec::new();
+    for case in cases {
+        let start = case.warmup.since(Time::ZERO).as_secs_f64();
+        let end = case.horizon.since(Time::ZERO).as_secs_f64();
+        intervals.push(format!("`{}` from {start} s to {end} s", case.label));
+    }
+    Some(format!(
+        "the variants are measured over different times: {}",
+        intervals.join(", ")
+    ))
+}
+
+/// A note on namespaces that only one side of a comparison has.
+fn uncompared_namespaces_note(cases: &[Case]) -> Option<String> {
+    let (first, others) = cases.split_first()?;
+
+    let mut uncompared = Vec::new();
+    for case in cases {
+        // Each variant is compared with the first one only.
+        let counterparts = if case.label == first.label {
+            others
+        } else {
+            std::slice::from_ref(first)
+        };
+        let compared: Vec<&str> = counterparts.iter().flat_map(namespace_names).collect();
+
+        for name in namespace_names(case) {
+            if !compared.contains(&name) {
+                uncompared.push(format!("`{name}` of `{}`", case.label));
+            }
+        }
+    }
+
+    if uncompared.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "not compared, because the other variant has no namespace of that name: {}",
+        uncompared.join(", ")
+    ))
+}

@@ -1,0 +1,177 @@
+//! Numbers with units, read without knowing which key they belong to. Sweeps and uncertain numbers
+//! compute values between them, and write those back in the user's own notation.
+
+use edgelag_core::base::{Bytes, Rate, Span};
+
+use crate::text::{Node, Value, parse_quantity};
+
+/// The base unit of plain numbers and percentages.
+pub(super) const DIMENSIONLESS: &str = "1";
+const SECONDS: &str = "s";
+
+/// A number in the base unit of its quantity.
+#[derive(Clone, Copy)]
+pub(super) struct BaseQuantity {
+    pub(super) number: f64,
+    /// `s`, `1/s`, `B` or `1`.
+    pub(super) unit: &'static str,
+}
+
+impl BaseQuantity {
+    fn new(number: f64, unit: &'static str) -> BaseQuantity {
+        BaseQuantity { number, unit }
+    }
+
+    /// Reads a number, a percentage, a duration, a rate or a size.
+    pub(super) fn read(node: &Node) -> Option<BaseQuantity> {
+        match &node.value {
+            Value::Integer(number) => Some(Self::new(*number as f64, DIMENSIONLESS)),
+            Value::Float(number) => Some(Self::new(*number, DIMENSIONLESS)),
+            Value::String(text) => Self::parse(text),
+            _ => None,
+        }
+    }
+
+    fn parse(text: &str) -> Option<BaseQuantity> {
+        if let Some(digits) = text.trim().strip_suffix('%')
+            && let Ok(percent) = digits.trim().parse::<f64>()
+        {
+            return Some(Self::new(percent / 100.0, DIMENSIONLESS));
+        }
+        if let Ok(span) = parse_quantity::<Span>(text) {
+            return Some(Self::new(span.as_secs_f64(), SECONDS));
+        }
+        if let Ok(rate) = parse_quantity::<Rate>(text) {
+            return Some(Self::new(rate.as_per_second(), "1/s"));
+        }
+        if let Ok(bytes) = parse_quantity::<Bytes>(text) {
+            return Some(Self::new(bytes.as_u64() as f64, "B"));
+        }
+        None
+    }
+}
+
+/// A number in the unit in which the user wrote it.
+#[derive(Clone, PartialEq, Debug)]
+pub(super) struct WrittenQuantity {
+    pub(super) number: f64,
+    pub(super) notation: Notation,
+}
+
+/// How a number is written in TOML.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) enum Notation {
+    Integer,
+    Float,
+    /// A string, such as `"5 ms"`. The unit includes the spaces before it.
+    Quoted {
+        unit: String,
+    },
+}
+
+impl Notation {
+    pub(super) fn is_quoted(&self) -> bool {
+        matches!(self, Notation::Quoted { .. })
+    }
+
+    /// A number in this notation. An integer loses its fraction.
+    pub(super) fn write(&self, number: f64) -> Value {
+        match self {
+            Notation::Integer => Value::Integer(number as i64),
+            Notation::Float => Value::Float(number),
+            Notation::Quoted { unit } => Value::String(format!("{number}{unit}")),
+        }
+    }
+
+    /// The unit; empty for plain numbers.
+    fn unit(&self) -> &str {
+        match self {
+            Notation::Quoted { unit } => unit,
+            Notation::Integer | Notation::Float => "",
+        }
+    }
+
+    /// A number with this notation's unit, converted to the base unit; `None` without quotes.
+    fn to_base_unit(&self, number: f64) -> Option<BaseQuantity> {
+        match self.write(number) {
+            Value::String(text) => BaseQuantity::parse(&text),
+            _ => None,
+        }
+    }
+}
+
+impl WrittenQuantity {
+    fn new(number: f64, notation: Notation) -> WrittenQuantity {
+        WrittenQuantity { number, notation }
+    }
+
+    /// Reads a finite number, or a string that starts with one. Its unit need not be known.
+    pub(super) fn read(node: &Node) -> Option<WrittenQuantity> {
+        match &node.value {
+            Value::Integer(number) => Some(Self::new(*number as f64, Notation::Integer)),
+            Value::Float(number) if number.is_finite() => Some(Self::new(*number, Notation::Float)),
+            Value::String(text) => Self::parse(text),
+            _ => None,
+        }
+    }
+
+    fn parse(text: &str) -> Option<WrittenQuantity> {
+        let (mut number, mut unit) = split_number(text.trim())?;
+
+        // A duration in several parts, such as `1h30m`, has no single unit.
+        if unit.contains(|character: char| character.is_ascii_digit()) {
+            let duration = BaseQuantity::parse(text).filter(|base| base.unit == SECONDS)?;
+            number = duration.number;
+            unit = SECONDS;
+        }
+
+        let unit = unit.to_owned();
+        Some(Self::new(number, Notation::Quoted { unit }))
+    }
+
+    /// Converts the number to the unit of `target`; `None` if that measures another quantity.
+    pub(super) fn in_unit_of(&self, target: &WrittenQuantity) -> Option<WrittenQuantity> {
+        // Sizes and durations are rounded to whole bytes and nanoseconds. A thousand units suffer
+        // less from that than one.
+        const SAMPLE: f64 = 1e3;
+
+        if self.notation.unit() == target.notation.unit() {
+            return Some(self.clone());
+        }
+
+        let value = self.notation.to_base_unit(self.number)?;
+        let sample = target.notation.to_base_unit(SAMPLE)?;
+        if value.unit != sample.unit {
+            return None;
+        }
+
+        let size_of_unit = sample.number / SAMPLE;
+        Some(Self::new(
+            value.number / size_of_unit,
+            target.notation.clone(),
+        ))
+    }
+
+    /// Interpolates linearly to `end`, which has the same unit; `fraction` is from 0 to 1. The
+    /// result is an integer only if both ends are.
+    pub(super) fn interpolate(&self, end: &WrittenQuantity, fraction: f64) -> Value {
+        let number = self.number + (end.number - self.number) * fraction;
+        match (&self.notation, &end.notation) {
+            (Notation::Integer, Notation::Integer) => Notation::Integer.write(number.round()),
+            (Notation::Integer, notation) | (notation, _) => notation.write(number),
+        }
+    }
+}
+
+/// Splits a text after the longest prefix that is a finite number.
+fn split_number(text: &str) -> Option<(f64, &str)> {
+    for end in (1..=text.len()).rev() {
+        if let Some((digits, rest)) = text.split_at_checked(end)
+            && let Ok(number) = digits.parse::<f64>()
+            && number.is_finite()
+        {
+            return Some((number, rest));
+        }
+    }
+    None
+}

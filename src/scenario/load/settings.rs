@@ -1,0 +1,73 @@
+//! Assignments from outside the scenario text, such as `--set horizon=60s`.
+
+use super::base::CHOICES;
+use super::misspelt_tables::TableNames;
+use super::{COMPARE, VARIANTS};
+use crate::text::{Diagnostic, Diagnostics, Document, Failure, split_assignment};
+
+/// An assignment that overrides a value of a scenario.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Setting {
+    /// Where it comes from, such as `--set` or `--seed`. Messages show this as its file name.
+    pub origin: String,
+    /// The text `key.path=value`. The value is TOML, but a plain string needs no quotes.
+    pub assignment: String,
+}
+
+impl Setting {
+    /// An assignment that messages attribute to `origin`.
+    pub fn new(origin: impl Into<String>, assignment: impl Into<String>) -> Setting {
+        Setting {
+            origin: origin.into(),
+            assignment: assignment.into(),
+        }
+    }
+
+    /// An assignment of the option `--set`.
+    pub fn from_set(assignment: impl Into<String>) -> Setting {
+        Setting::new("--set", assignment)
+    }
+
+    /// Whether it changes which variants or systems are compared, or the edits of a variant.
+    fn defines_comparison(&self) -> bool {
+        let first_key = self.assignment.split(['.', '=']).next().unwrap_or_default();
+        matches!(first_key.trim(), VARIANTS | COMPARE)
+    }
+}
+
+/// Applies the settings that define a comparison, and returns the others. Those apply later: to the
+/// scenario, or to each of its variants or systems after their own edits.
+pub(super) fn apply_comparison_settings(
+    document: &mut Document,
+    settings: &[Setting],
+) -> Result<Vec<Setting>, Failure> {
+    let (of_comparison, others): (Vec<Setting>, Vec<Setting>) = settings
+        .iter()
+        .cloned()
+        .partition(Setting::defines_comparison);
+
+    apply_settings(document, &of_comparison)?;
+    Ok(others)
+}
+
+/// Applies settings in their order, and checks that they name existing namespaces, clients, faults
+/// and sites.
+pub(super) fn apply_settings(document: &mut Document, settings: &[Setting]) -> Result<(), Failure> {
+    let names_before = TableNames::of(document);
+
+    let mut errors = Vec::new();
+    for Setting { origin, assignment } in settings {
+        let Some((path, value)) = split_assignment(assignment) else {
+            let error = Diagnostic::unlabelled("expected `key.path=value`", 0..assignment.len());
+            return Err(Failure::in_text(origin, assignment, error));
+        };
+        if let Err(more) = document.set(path, value, origin, CHOICES) {
+            errors.extend(more);
+        }
+    }
+
+    Diagnostics::check(errors)
+        .and_then(|()| names_before.check_created(document))
+        .and_then(|()| names_before.check_switched_off(document))
+        .map_err(|errors| document.failure(errors))
+}

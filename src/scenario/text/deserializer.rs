@@ -1,0 +1,454 @@
+//! A serde deserializer for the tree, whose errors have places.
+//!
+//! An error starts without a place. On its way up, the innermost node gives it its span, and each
+//! table or array adds a step to its path.
+
+use edgelag_core::base::Problem;
+use serde::de::value::StrDeserializer;
+use serde::de::{
+    DeserializeOwned, DeserializeSeed, EnumAccess, Error, IntoDeserializer, MapAccess, SeqAccess,
+    Unexpected, VariantAccess, Visitor,
+};
+use serde::{Deserializer, forward_to_deserialize_any};
+use serde_spanned::de::{SpannedDeserializer, is_spanned};
+
+use super::read_error::{ReadError, ReadErrorKind};
+use super::skipped::Skipped;
+use super::tree::{Entry, Node, Table, Value};
+
+/// Parses a quantity with its unit, such as `30s`, outside of a document.
+///
+/// # Errors
+/// The text is not a valid `T`.
+pub fn parse_quantity<T: DeserializeOwned>(text: &str) -> Result<T, Problem> {
+    T::deserialize(StrDeserializer::new(text)).map_err(ReadError::into_problem)
+}
+
+/// Deserializes a node, without the parts below it that are already reported as errors.
+#[derive(Clone, Copy)]
+pub(super) struct NodeDeserializer<'a> {
+    node: &'a Node,
+    skipped: &'a Skipped,
+}
+
+impl<'a> NodeDeserializer<'a> {
+    pub(super) fn new(node: &'a Node, skipped: &'a Skipped) -> Self {
+        Self { node, skipped }
+    }
+
+    /// The entries of this node's table that are not skipped, each with its index.
+    fn remaining_entries(self, table: &'a Table) -> impl Iterator<Item = (usize, &'a Entry)> {
+        table
+            .iter()
+            .enumerate()
+            .filter(move |&(index, _)| !self.skipped.skips_child(index))
+    }
+
+    fn table_access(self, table: &'a Table) -> TableAccess<'a> {
+        TableAccess {
+            table,
+            skipped: self.skipped,
+            next: 0,
+        }
+    }
+
+    /// The only entry of a table that selects one of the `known` alternatives.
+    fn only_choice(
+        self,
+        table: &'a Table,
+        known: &'static [&'static str],
+    ) -> Result<ChoiceWithValue<'a>, ReadError> {
+        let mut entries = self.remaining_entries(table);
+        let Some((index, entry)) = entries.next() else {
+            let error = ReadError::mismatch(one_of(known), "an empty table");
+            return Err(error.at(&self.node.span));
+        };
+
+        if let Some((second_index, second)) = entries.next() {
+            // If one of them is no alternative at all, that is the more useful error.
+            check_key(entry, index, known)?;
+            check_key(second, second_index, known)?;
+
+            let first = entry.key_span.clone();
+            let error = ReadError::new(ReadErrorKind::SeveralChoices { first });
+            return Err(error.at(&second.key_span));
+        }
+
+        Ok(ChoiceWithValue {
+            entry,
+            index,
+            skipped: self.skipped.child(index),
+        })
+    }
+}
+
+/// Checks that the entry at `index` of its table has a known key.
+fn check_key(entry: &Entry, index: usize, known: &'static [&'static str]) -> Result<(), ReadError> {
+    if known.contains(&entry.key.as_str()) {
+        return Ok(());
+    }
+    let error = ReadError::unknown_field(&entry.key, known);
+    Err(error.at(&entry.key_span).in_child(index))
+}
+
+fn one_of(choices: &[&str]) -> String {
+    match choices {
+        [only] => format!("`{only}`"),
+        _ => format!("one of `{}`", choices.join("`, `")),
+    }
+}
+
+impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
+    type Error = ReadError;
+
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ReadError> {
+        let result = match &self.node.value {
+            Value::String(text) => visitor.visit_str(text),
+            Value::Integer(number) => visitor.visit_i64(*number),
+            Value::Float(number) => visitor.visit_f64(*number),
+            Value::Boolean(flag) => visitor.visit_bool(*flag),
+            Value::Datetime(_) => {
+                let found = Unexpected::Other("a date");
+                Err(ReadError::invalid_type(found, &visitor))
+            }
+            Value::Array(items) => visitor.visit_seq(ArrayAccess {
+                items,
+                skipped: self.skipped,
+                next: 0,
+            }),
+            Value::Table(table) => visitor.visit_map(self.table_access(table)),
+        };
+        result.map_err(|error| error.at(&self.node.span))
+    }
+
+    /// TOML has no null: a value that is written is `Some`.
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ReadError> {
+        visitor.visit_some(self)
+    }
+
+    fn deserialize_newtype_struct<V: Visitor<'de>>(
+        self,
+        _name: &'static str,
+        visitor: V,
+    ) -> Result<V::Value, ReadError> {
+        visitor.visit_newtype_struct(self)
+    }
+
+    fn deserialize_struct<V: Visitor<'de>>(
+        self,
+        name: &'static str,
+        fields: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value, ReadError> {
+        // `Spanned<T>` asks for its place by pretending to be a struct with a special name.
+        if is_spanned(name) {
+            return visitor.visit_map(SpannedDeserializer::new(self, self.node.span.clone()));
+        }
+
+        let Value::Table(table) = &self.node.value else {
+            let error = ReadError::new(ReadErrorKind::NotATable {
+                keys: fields,
+                found: self.node.value.kind(),
+            });
+            return Err(error.at(&self.node.span));
+        };
+
+        // Unknown keys are errors in every struct, even without `deny_unknown_fields`.
+        for (index, entry) in self.remaining_entries(table) {
+            check_key(entry, index, fields)?;
+        }
+
+        visitor
+            .visit_map(self.table_access(table))
+            .map_err(|error| error.at(&self.node.span))
+    }
+
+    fn deserialize_enum<V: Visitor<'de>>(
+        self,
+        _name: &'static str,
+        variants: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value, ReadError> {
+        let result = match &self.node.value {
+            Value::String(name) => visitor.visit_enum(BareChoice { name }),
+            Value::Table(table) => visitor.visit_enum(self.only_choice(table, variants)?),
+            other => Err(ReadError::mismatch(one_of(variants), other.kind())),
+        };
+        result.map_err(|error| error.at(&self.node.span))
+    }
+
+    /// TOML has dates without quotes. Where a text is expected, they are texts.
+    fn deserialize_string<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ReadError> {
+        match &self.node.value {
+            Value::Datetime(date) => visitor.visit_string(date.to_string()),
+            _ => self.deserialize_any(visitor),
+        }
+    }
+
+    fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ReadError> {
+        visitor.visit_unit()
+    }
+
+    forward_to_deserialize_any! {
+        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str bytes byte_buf unit
+        unit_struct seq tuple tuple_struct map identifier
+    }
+}
+
+impl IntoDeserializer<'_, ReadError> for NodeDeserializer<'_> {
+    type Deserializer = Self;
+
+    fn into_deserializer(self) -> Self {
+        self
+    }
+}
+
+/// Gives serde the elements of an array that are not skipped.
+struct ArrayAccess<'a> {
+    items: &'a [Node],
+    skipped: &'a Skipped,
+    /// The index of the first element that has not been read.
+    next: usize,
+}
+
+impl<'de> SeqAccess<'de> for ArrayAccess<'_> {
+    type Error = ReadError;
+
+    fn next_element_seed<T: DeserializeSeed<'de>>(
+        &mut self,
+        seed: T,
+    ) -> Result<Option<T::Value>, ReadError> {
+        while self.skipped.skips_child(self.next) {
+            self.next += 1;
+        }
+        let index = self.next;
+        let Some(node) = self.items.get(index) else {
+            return Ok(None);
+        };
+        self.next += 1;
+
+        seed.deserialize(NodeDeserializer::new(node, self.skipped.child(index)))
+            .map(Some)
+            .map_err(|error| error.at(&node.span).in_child(index))
+    }
+}
+
+/// Gives serde the entries of a table that are neither skipped nor switched off.
+struct TableAccess<'a> {
+    table: &'a Table,
+    skipped: &'a Skipped,
+    /// The index of the first entry whose value has not been read.
+    next: usize,
+}
+
+impl TableAccess<'_> {
+    fn is_present(&self, index: usize) -> bool {
+        !self.skipped.skips_child(index) && !self.table.entry(index).node.is_off()
+    }
+}
+
+impl<'de> MapAccess<'de> for TableAccess<'_> {
+    type Error = ReadError;
+
+    fn next_key_seed<K: DeserializeSeed<'de>>(
+        &mut self,
+        seed: K,
+    ) -> Result<Option<K::Value>, ReadError> {
+        let mut unread = self.next..self.table.len();
+        let Some(index) = unread.find(|&index| self.is_present(index)) else {
+            return Ok(None);
+        };
+        self.next = index;
+
+        let entry = self.table.entry(index);
+        seed.deserialize(KeyDeserializer { entry })
+            .map(Some)
+            .map_err(|error| error.at_key(&entry.key_span).in_child(index))
+    }
+
+    fn next_value_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<T::Value, ReadError> {
+        let index = self.next;
+        self.next += 1;
+
+        let node = &self.table.entry(index).node;
+        seed.deserialize(NodeDeserializer::new(node, self.skipped.child(index)))
+            .map_err(|error| error.at(&node.span).in_child(index))
+    }
+}
+
+/// Deserializes the key of an entry: as a string, a spanned string, or the name of an alternative.
+struct KeyDeserializer<'a> {
+    entry: &'a Entry,
+}
+
+impl<'de> Deserializer<'de> for KeyDeserializer<'_> {
+    type Error = ReadError;
+
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ReadError> {
+        visitor.visit_str(&self.entry.key)
+    }
+
+    fn deserialize_newtype_struct<V: Visitor<'de>>(
+        self,
+        _name: &'static str,
+        visitor: V,
+    ) -> Result<V::Value, ReadError> {
+        visitor.visit_newtype_struct(self)
+    }
+
+    fn deserialize_struct<V: Visitor<'de>>(
+        self,
+        name: &'static str,
+        _fields: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value, ReadError> {
+        if is_spanned(name) {
+            let key = StrDeserializer::<ReadError>::new(&self.entry.key);
+            return visitor.visit_map(SpannedDeserializer::new(key, self.entry.key_span.clone()));
+        }
+        self.deserialize_any(visitor)
+    }
+
+    fn deserialize_enum<V: Visitor<'de>>(
+        self,
+        _name: &'static str,
+        _variants: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value, ReadError> {
+        let name = &self.entry.key;
+        visitor.visit_enum(BareChoice { name })
+    }
+
+    forward_to_deserialize_any! {
+        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf option
+        unit unit_struct seq tuple tuple_struct map identifier ignored_any
+    }
+}
+
+/// An alternative of an enum that is written without a value, such as `"lru"`.
+struct BareChoice<'a> {
+    name: &'a str,
+}
+
+impl BareChoice<'_> {
+    fn missing_value(&self) -> ReadError {
+        let name = self.name;
+        Problem::new(format!("the choice `{name}` needs a value"))
+            .help(format!("write {{ {name} = … }}"))
+            .into()
+    }
+}
+
+impl<'de> EnumAccess<'de> for BareChoice<'_> {
+    type Error = ReadError;
+    type Variant = Self;
+
+    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self), ReadError> {
+        let variant = seed.deserialize(StrDeserializer::<ReadError>::new(self.name))?;
+        Ok((variant, self))
+    }
+}
+
+impl<'de> VariantAccess<'de> for BareChoice<'_> {
+    type Error = ReadError;
+
+    fn unit_variant(self) -> Result<(), ReadError> {
+        Ok(())
+    }
+
+    fn newtype_variant_seed<T: DeserializeSeed<'de>>(
+        self,
+        _seed: T,
+    ) -> Result<T::Value, ReadError> {
+        Err(self.missing_value())
+    }
+
+    fn tuple_variant<V: Visitor<'de>>(
+        self,
+        _length: usize,
+        _visitor: V,
+    ) -> Result<V::Value, ReadError> {
+        Err(self.missing_value())
+    }
+
+    fn struct_variant<V: Visitor<'de>>(
+        self,
+        _fields: &'static [&'static str],
+        _visitor: V,
+    ) -> Result<V::Value, ReadError> {
+        Err(self.missing_value())
+    }
+}
+
+/// An alternative of an enum that is written as a table with one entry, such as `{ zipf = 0.99 }`.
+struct ChoiceWithValue<'a> {
+    entry: &'a Entry,
+    /// The position of the entry in its table, where skipped entries may precede it.
+    index: usize,
+    /// What to skip of the entry's value.
+    skipped: &'a Skipped,
+}
+
+impl<'a> ChoiceWithValue<'a> {
+    fn value(&self) -> NodeDeserializer<'a> {
+        NodeDeserializer::new(&self.entry.node, self.skipped)
+    }
+
+    /// Passes up an error in the value.
+    fn locate(&self, error: ReadError) -> ReadError {
+        error.at(&self.entry.node.span).in_alternative(self.index)
+    }
+}
+
+impl<'de> EnumAccess<'de> for ChoiceWithValue<'_> {
+    type Error = ReadError;
+    type Variant = Self;
+
+    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self), ReadError> {
+        let variant = seed
+            .deserialize(KeyDeserializer { entry: self.entry })
+            .map_err(|error| error.at(&self.entry.key_span))?;
+        Ok((variant, self))
+    }
+}
+
+impl<'de> VariantAccess<'de> for ChoiceWithValue<'_> {
+    type Error = ReadError;
+
+    /// `{ lru = {} }` is another way to write `"lru"`.
+    fn unit_variant(self) -> Result<(), ReadError> {
+        if self.entry.node.as_table().is_some_and(Table::is_empty) {
+            return Ok(());
+        }
+
+        let name = &self.entry.key;
+        let problem = Problem::new(format!("the choice `{name}` takes no value"))
+            .help(format!("write \"{name}\""));
+        Err(self.locate(problem.into()))
+    }
+
+    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, ReadError> {
+        seed.deserialize(self.value())
+            .map_err(|error| self.locate(error))
+    }
+
+    fn tuple_variant<V: Visitor<'de>>(
+        self,
+        _length: usize,
+        visitor: V,
+    ) -> Result<V::Value, ReadError> {
+        self.value()
+            .deserialize_seq(visitor)
+            .map_err(|error| self.locate(error))
+    }
+
+    fn struct_variant<V: Visitor<'de>>(
+        self,
+        fields: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value, ReadError> {
+        self.value()
+            .deserialize_struct("", fields, visitor)
+            .map_err(|error| self.locate(error))
+    }
+}
