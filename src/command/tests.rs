@@ -31,7 +31,7 @@ const SWEEP: &str = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]
 const SOLVE: &str = "[solve]\nminimise = 'stale_rate{op=\"read\"}'\n";
 const VARIANTS: &str = "[variant.a]\n[variant.b]\nseed = 1\n";
 
-type Files = BTreeMap<String, Vec<u8>>;
+type FolderContents = BTreeMap<String, Vec<u8>>;
 
 #[derive(Parser)]
 struct Args {
@@ -65,7 +65,7 @@ impl TestFolder {
     }
 
     /// All result files, without the saved trials.
-    fn results(&self) -> Files {
+    fn results(&self) -> FolderContents {
         let entries = fs::read_dir(self.0.path().join("out"))
             .unwrap()
             .map(|entry| entry.unwrap());
@@ -78,7 +78,7 @@ impl TestFolder {
         files.filter(|(name, _)| name != "trials.edgelag").collect()
     }
 
-    fn put(&self, files: &Files) {
+    fn put(&self, files: &FolderContents) {
         let out = self.0.path().join("out");
         let _ = fs::remove_dir_all(&out);
         fs::create_dir_all(&out).unwrap();
@@ -100,7 +100,7 @@ fn assert_atomic(name: &str, before: &[&str], command: &str) {
         .iter()
         .for_each(|command| folder.run(command).unwrap());
     // `report` must have something to change.
-    let old: Files = folder
+    let old: FolderContents = folder
         .results()
         .into_iter()
         .filter(|(name, _)| name != "report.html")

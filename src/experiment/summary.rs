@@ -87,7 +87,8 @@ pub(super) fn summarise_case(outcome: &CaseTrials, failure_metrics: &FailureMetr
 fn case_rows(outcome: &CaseTrials, failure_metrics: &FailureMetrics, in_detail: bool) -> Vec<Row> {
     let mut rows = Vec::new();
     for namespace in 0..outcome.case.namespaces.len() {
-        let (mut table, tallies) = Table::overall(failure_metrics, outcome, namespace, &mut rows);
+        let (mut table, tallies) =
+            SummaryTable::overall(failure_metrics, outcome, namespace, &mut rows);
         for (at, location) in outcome
             .case
             .locations
@@ -178,7 +179,7 @@ impl RowKey<'_> {
     }
 }
 
-struct Table<'a> {
+struct SummaryTable<'a> {
     key: RowKey<'a>,
     /// Measured simulated time of one trial.
     seconds: f64,
@@ -194,7 +195,7 @@ struct Table<'a> {
     rows: &'a mut Vec<Row>,
 }
 
-impl<'a> Table<'a> {
+impl<'a> SummaryTable<'a> {
     /// Adds the estimates of a namespace over all locations; returns the table and the data for
     /// further rows.
     fn overall(
@@ -202,11 +203,11 @@ impl<'a> Table<'a> {
         outcome: &'a CaseTrials,
         index: usize,
         rows: &'a mut Vec<Row>,
-    ) -> (Table<'a>, Vec<&'a NamespaceTally>) {
+    ) -> (SummaryTable<'a>, Vec<&'a NamespaceTally>) {
         let tallies = per_trial(&outcome.trials, |trial| &trial.namespaces[index]);
         let case = outcome.case;
         let namespace = &case.namespaces[index];
-        let mut table = Table {
+        let mut table = SummaryTable {
             key: RowKey {
                 case: &case.label,
                 namespace: &namespace.name,
@@ -241,7 +242,7 @@ impl<'a> Table<'a> {
     }
 }
 
-impl Table<'_> {
+impl SummaryTable<'_> {
     fn add(
         &mut self,
         op: &'static str,

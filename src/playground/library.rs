@@ -7,7 +7,7 @@ use edgelag_scenario::{Lesson, lessons, presets};
 
 /// A scenario to start from.
 #[derive(Debug, Serialize)]
-struct Entry {
+struct LibraryEntry {
     name: &'static str,
     title: String,
     text: &'static str,
@@ -17,8 +17,8 @@ struct Entry {
 #[derive(Debug, Serialize)]
 pub struct Library {
     lessons: &'static [Lesson],
-    examples: Vec<Entry>,
-    systems: Vec<Entry>,
+    examples: Vec<LibraryEntry>,
+    systems: Vec<LibraryEntry>,
 }
 
 /// Examples that run within seconds, and need no files.
@@ -48,12 +48,12 @@ const EXAMPLES: [(&str, &str); 6] = [
 
 /// All scenarios that the page offers.
 pub fn library() -> Library {
-    let examples = EXAMPLES.map(|(name, text)| Entry {
+    let examples = EXAMPLES.map(|(name, text)| LibraryEntry {
         name,
         title: title(text),
         text,
     });
-    let systems = presets().iter().map(|preset| Entry {
+    let systems = presets().iter().map(|preset| LibraryEntry {
         name: preset.name,
         title: preset.about.to_owned(),
         text: preset.text,

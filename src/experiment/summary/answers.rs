@@ -1,11 +1,11 @@
 //! Metrics of what reads return: nothing at all, or old values of hot and of other keys.
 
-use super::{Table, per_trial};
+use super::{SummaryTable, per_trial};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::NamespaceTally;
 use edgelag_core::stats::{SampledEstimate, sampled_ratio};
 
-impl Table<'_> {
+impl SummaryTable<'_> {
     /// Adds the share of reads that found nothing, and the stale rates of the hottest keys and of
     /// all others.
     pub(super) fn answers(&mut self, tallies: &[&NamespaceTally]) {

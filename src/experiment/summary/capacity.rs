@@ -1,6 +1,6 @@
 //! Metrics of caches with limited capacity.
 
-use super::{ANY, Table, per_second, per_trial};
+use super::{ANY, SummaryTable, per_second, per_trial};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{BoundedCacheTally, Merge, NamespaceTally};
 use edgelag_core::stats::sampled_ratio;
@@ -11,7 +11,7 @@ const EVICTIONS: [&str; 2] = ["evictions", "upper_evictions"];
 const ENTRIES: [&str; 2] = ["cache_entries", "upper_cache_entries"];
 const BYTES: [&str; 2] = ["cache_bytes", "upper_cache_bytes"];
 
-impl Table<'_> {
+impl SummaryTable<'_> {
     /// Adds the metrics of the caches at one location, or at all locations for `None`.
     pub(super) fn capacity(&mut self, tallies: &[&NamespaceTally], location: Option<usize>) {
         for tier in 0..2 {

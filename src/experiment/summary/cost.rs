@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{EVERY_NAMESPACE, EVERYWHERE, Row, RowKey, Table};
+use super::{EVERY_NAMESPACE, EVERYWHERE, Row, RowKey, SummaryTable};
 use crate::CaseTrials;
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::price::{CostItem, ItemPrice, MONTH};
@@ -16,7 +16,7 @@ const TOTAL: &str = "*";
 /// The monthly cost by part, extrapolated from one trial.
 type Bill = BTreeMap<CostItem, f64>;
 
-impl Table<'_> {
+impl SummaryTable<'_> {
     /// Adds the cost of the namespace if it has prices.
     pub(super) fn cost(&mut self, outcome: &CaseTrials, index: usize) {
         let bill = |(case, trial): (&Case, &Observations)| {

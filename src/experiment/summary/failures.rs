@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{ANY, CaseTrials, Row, Table, summarise_case};
+use super::{ANY, CaseTrials, Row, SummaryTable, summarise_case};
 use edgelag_core::base::Failure;
 use edgelag_core::case::Case;
 use edgelag_core::model::workload::OpKind;
@@ -87,7 +87,7 @@ impl FailureMetrics {
     }
 }
 
-impl Table<'_> {
+impl SummaryTable<'_> {
     /// Adds the share of all operations that were answered and, if they are reads, fresh.
     pub(super) fn useful(&mut self, tallies: &[&LocationTally]) {
         let counts = tallies.iter().map(|tally| {

@@ -1,11 +1,11 @@
 //! Metrics of session guarantees and of read-backs.
 
-use super::{LATENCIES, Table, per_trial};
+use super::{LATENCIES, SummaryTable, per_trial};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{GuaranteeTally, LocationTally, NamespaceTally, SessionTally};
 use edgelag_core::truth::Guarantee;
 
-impl Table<'_> {
+impl SummaryTable<'_> {
     /// Adds the share of stale read-backs, and the shares of reads and writes of sessions that
     /// violated each guarantee.
     pub(super) fn sessions(&mut self, tallies: &[&LocationTally]) {

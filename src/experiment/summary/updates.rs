@@ -1,11 +1,11 @@
 //! Metrics of updates and of concurrent versions (siblings).
 
-use super::{Table, per_trial};
+use super::{SummaryTable, per_trial};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, NamespaceTally};
 use edgelag_core::stats::{Estimate, SampledEstimate, sampled_ratio};
 
-impl Table<'_> {
+impl SummaryTable<'_> {
     /// Adds lost and overwritten updates. If replicas merge, an update of an old value is not lost:
     /// its version is kept as a sibling of those it had not seen.
     pub(super) fn updates(&mut self, tallies: &[&LocationTally]) {

@@ -4,7 +4,7 @@ use super::axes;
 use super::figure::{Dot, Dots, Order, Tint};
 use super::fitted_axis::{Ends, FittedAxis, is_drawable};
 use super::format::format_rounded;
-use super::legend::{Entry, Swatch};
+use super::legend::{LegendEntry, Swatch};
 use super::palette::{self, AXIS, FAINT, INK};
 use super::scene::{Anchor, Rect, Scene, point};
 use super::text::{Face, clean, regular};
@@ -133,7 +133,7 @@ impl<'a> DotsLayout<'a> {
 
 /// The entries of a legend for several groups. Their colour is that of their dots, if these have
 /// the same.
-pub(super) fn legend(dots: &Dots) -> impl Iterator<Item = Entry> {
+pub(super) fn legend(dots: &Dots) -> impl Iterator<Item = LegendEntry> {
     let groups = dots
         .groups
         .iter()
@@ -147,7 +147,7 @@ pub(super) fn legend(dots: &Dots) -> impl Iterator<Item = Entry> {
             corners: palette::shape(index),
         };
         let colour = palette::colour(if is_common { first } else { Tint::Neutral });
-        Entry {
+        LegendEntry {
             name: clean(&group.name),
             colour,
             swatch,

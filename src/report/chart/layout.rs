@@ -1,7 +1,7 @@
 //! The layout of a figure: heading, panels from top to bottom, footnote.
 
 use super::figure::{Figure, Lines, Panel, Scatter, Tint, WorldMap};
-use super::legend::{self, Entry};
+use super::legend::{self, LegendEntry};
 use super::palette::{self, GREY, INK};
 use super::scene::{Anchor, Rect, Scene, point};
 use super::text::{Face, OTHER_FONTS, bold, clean, regular};
@@ -70,10 +70,10 @@ pub(super) fn compose(figure: &Figure) -> Scene {
 }
 
 /// The legend of all panels. Systems without a colour of their own share an entry.
-fn legend(figure: &Figure) -> Vec<Entry> {
-    let mut entries: Vec<Entry> = Vec::new();
+fn legend(figure: &Figure) -> Vec<LegendEntry> {
+    let mut entries: Vec<LegendEntry> = Vec::new();
     for panel in &figure.panels {
-        let of_panel: Vec<Entry> = match panel {
+        let of_panel: Vec<LegendEntry> = match panel {
             Panel::Lines(lines) => lines::legend(lines).collect(),
             Panel::Dots(dots) => dots::legend(dots).collect(),
             Panel::Scatter(_) | Panel::Heat(_) | Panel::World(_) => Vec::new(),
@@ -85,10 +85,10 @@ fn legend(figure: &Figure) -> Vec<Entry> {
         entries.extend(new);
     }
     let grey = palette::colour(Tint::Other);
-    let (others, mut own): (Vec<Entry>, Vec<Entry>) =
+    let (others, mut own): (Vec<LegendEntry>, Vec<LegendEntry>) =
         entries.into_iter().partition(|entry| entry.colour == grey);
     let count = others.len();
-    own.extend(others.into_iter().next().map(|other| Entry {
+    own.extend(others.into_iter().next().map(|other| LegendEntry {
         name: pluralize(count, "other"),
         ..other
     }));

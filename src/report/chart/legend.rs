@@ -28,14 +28,20 @@ impl Swatch {
 }
 
 #[derive(Clone, PartialEq)]
-pub(super) struct Entry {
+pub(super) struct LegendEntry {
     pub name: String,
     pub colour: Colour,
     pub swatch: Swatch,
 }
 
 /// Draws the legend from `top` down and returns its height.
-pub(super) fn draw(scene: &mut Scene, entries: &[Entry], left: f64, right: f64, top: f64) -> f64 {
+pub(super) fn draw(
+    scene: &mut Scene,
+    entries: &[LegendEntry],
+    left: f64,
+    right: f64,
+    top: f64,
+) -> f64 {
     let (mut x, mut row) = (left, 0);
     for (index, entry) in entries.iter().enumerate() {
         let name = FACE.fit(
@@ -68,7 +74,7 @@ fn baseline(top: f64, row: usize) -> f64 {
     top + row as f64 * PITCH + 13.0
 }
 
-fn draw_entry(scene: &mut Scene, entry: &Entry, name: &str, x: f64, y: f64) {
+fn draw_entry(scene: &mut Scene, entry: &LegendEntry, name: &str, x: f64, y: f64) {
     let middle = y - 4.5;
     match entry.swatch {
         Swatch::Dot { hollow, corners } => {

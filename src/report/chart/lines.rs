@@ -4,7 +4,7 @@ use super::axes;
 use super::figure::{Lines, PointName, Series, Shape, Tint};
 use super::fitted_axis::{Ends, FittedAxis, is_drawable};
 use super::format::format_rounded;
-use super::legend::{Entry, Swatch};
+use super::legend::{LegendEntry, Swatch};
 use super::palette::{self, CROSS};
 use super::scene::{Point, Rect, Scene, point};
 use super::shaded_periods;
@@ -262,7 +262,7 @@ fn corners(shape: Shape) -> palette::Corners {
 }
 
 /// The entries of a legend.
-pub(super) fn legend(lines: &Lines) -> impl Iterator<Item = Entry> {
+pub(super) fn legend(lines: &Lines) -> impl Iterator<Item = LegendEntry> {
     let drawn = lines
         .series
         .iter()
@@ -276,7 +276,7 @@ pub(super) fn legend(lines: &Lines) -> impl Iterator<Item = Entry> {
         } else {
             Swatch::Line(palette::dash(series.tint))
         };
-        Entry {
+        LegendEntry {
             name: clean(&series.name),
             colour: palette::colour(series.tint),
             swatch,

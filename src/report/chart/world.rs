@@ -16,7 +16,7 @@ const MAX_NAMED: usize = 60;
 /// Draws the map and returns its lower edge.
 pub(super) fn draw(scene: &mut Scene, map: &WorldMap, area: &Rect) -> f64 {
     let legend =
-        [("replicas", INK), ("other locations", GREY)].map(|(name, colour)| legend::Entry {
+        [("replicas", INK), ("other locations", GREY)].map(|(name, colour)| legend::LegendEntry {
             name: name.to_owned(),
             colour,
             swatch: legend::Swatch::Dot {

@@ -12,7 +12,7 @@ const RETRY: Span = Span::from_nanos(500_000_000);
 
 /// The member through which a read reaches the consensus group.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Entry {
+pub(crate) enum EntryPoint {
     /// The replica at the location of the requester, a follower.
     Replica(LocationIx),
     /// The leader, for requesters at its location and at those without a replica.
@@ -35,14 +35,14 @@ struct Confirmation {
 /// The confirmations in progress, at most one for each entry.
 #[derive(Default)]
 pub(crate) struct Confirmations {
-    running: Vec<(Entry, Confirmation)>,
+    running: Vec<(EntryPoint, Confirmation)>,
     /// Empty lists of waiting reads, whose memory is used again.
     pub(crate) spare: Vec<Vec<ExchangeId>>,
 }
 
 impl Confirmations {
     /// Registers the confirmation that a read requests.
-    pub(crate) fn begin(&mut self, entry: Entry, requested_by: ExchangeId, now: Time) {
+    pub(crate) fn begin(&mut self, entry: EntryPoint, requested_by: ExchangeId, now: Time) {
         let (repeated_by, waiting) = (Vec::new(), self.spare.pop().unwrap_or_default());
         self.running.push((
             entry,
@@ -57,7 +57,7 @@ impl Confirmations {
 
     /// Registers a new read. It waits if a confirmation is in progress; otherwise it requests one.
     /// Returns whether it waits.
-    pub(crate) fn join(&mut self, entry: Entry, read: ExchangeId, now: Time) -> bool {
+    pub(crate) fn join(&mut self, entry: EntryPoint, read: ExchangeId, now: Time) -> bool {
         let Some((_, confirmation)) = self.running.iter_mut().find(|(at, _)| *at == entry) else {
             self.begin(entry, read, now);
             return false;
@@ -73,9 +73,9 @@ impl Confirmations {
 
     /// Ends the confirmation that this read has requested, if any. Returns its entry and the reads
     /// that wait there for the next one.
-    pub(crate) fn end(&mut self, read: ExchangeId) -> Option<(Entry, Vec<ExchangeId>)> {
+    pub(crate) fn end(&mut self, read: ExchangeId) -> Option<(EntryPoint, Vec<ExchangeId>)> {
         // The entry of the requester may have changed: another replica may lead now.
-        let is_requested = |(_, confirmation): &(Entry, Confirmation)| {
+        let is_requested = |(_, confirmation): &(EntryPoint, Confirmation)| {
             confirmation.requested_by == read || confirmation.repeated_by.contains(&read)
         };
         // If it has requested two, the reads at the follower move on first, so that all share the
@@ -85,7 +85,7 @@ impl Confirmations {
             .iter()
             .enumerate()
             .filter(|(_, it)| is_requested(it));
-        let (index, _) = requested.min_by_key(|(_, (entry, _))| *entry == Entry::Leader)?;
+        let (index, _) = requested.min_by_key(|(_, (entry, _))| *entry == EntryPoint::Leader)?;
         let (entry, confirmation) = self.running.swap_remove(index);
         Some((entry, confirmation.waiting))
     }
@@ -94,12 +94,16 @@ impl Confirmations {
 impl NamespaceState<'_> {
     /// The member at which a request may wait for a confirmation; `None` if it needs no shared
     /// confirmation.
-    pub(crate) fn confirming_entry(&self, kind: ExchangeKind, from: LocationIx) -> Option<Entry> {
+    pub(crate) fn confirming_entry(
+        &self,
+        kind: ExchangeKind,
+        from: LocationIx,
+    ) -> Option<EntryPoint> {
         let shares = self.spec.capabilities.coupled == Some(Coupling::SharedConfirmations);
         (shares && kind == ExchangeKind::Read).then(|| {
             match self.placement.at.contains(&from) && !self.leads(from) {
-                true => Entry::Replica(from),
-                false => Entry::Leader,
+                true => EntryPoint::Replica(from),
+                false => EntryPoint::Leader,
             }
         })
     }
@@ -112,8 +116,11 @@ mod tests {
     /// A follower has become the leader while its read was on the way.
     #[test]
     fn the_confirmation_of_the_follower_ends_first() {
-        let (follower, read) = (Entry::Replica(LocationIx(1)), ExchangeId(0));
-        for entries in [[follower, Entry::Leader], [Entry::Leader, follower]] {
+        let (follower, read) = (EntryPoint::Replica(LocationIx(1)), ExchangeId(0));
+        for entries in [
+            [follower, EntryPoint::Leader],
+            [EntryPoint::Leader, follower],
+        ] {
             let mut confirmations = Confirmations::default();
             entries
                 .into_iter()

@@ -3,7 +3,7 @@
 
 use crate::event::{Event, ExchangeId, OpId, Requester};
 use crate::id_slab::IdSlab;
-use crate::namespace::confirmations::Entry;
+use crate::namespace::confirmations::EntryPoint;
 use crate::requests::{Client, NO_ANSWER_YET, NewValue, Operation, Request, SentValue};
 use crate::session::tokens::TokenRequirement;
 use crate::trace::{Payload, RequestTrace, StepKind, Subject};
@@ -126,7 +126,7 @@ impl World<'_> {
             self.context
                 .after(timeout, priority::of(kind), Event::RequestTimeout(id));
         }
-        if !self.awaits_confirmation(id, Entry::Replica(from)) {
+        if !self.awaits_confirmation(id, EntryPoint::Replica(from)) {
             self.send_to_coordinator(id);
         }
     }
@@ -245,7 +245,7 @@ impl World<'_> {
                 return self.reply(id, Snapshot::failed(failure, now));
             }
             running.is_accepted = true;
-            if self.awaits_confirmation(id, Entry::Leader) {
+            if self.awaits_confirmation(id, EntryPoint::Leader) {
                 return;
             }
         }
@@ -295,7 +295,7 @@ impl World<'_> {
             );
         }
         let entry = state.confirming_entry(running.exchange.kind, from);
-        if entry == Some(Entry::Leader) {
+        if entry == Some(EntryPoint::Leader) {
             self.end_confirmation(id);
         }
         self.context

@@ -3,13 +3,13 @@
 
 use crate::World;
 use crate::event::ExchangeId;
-use crate::namespace::confirmations::Entry;
+use crate::namespace::confirmations::EntryPoint;
 use edgelag_core::model::replication::Coupling;
 
 impl World<'_> {
     /// Whether a request that has reached `entry` must wait there until the confirmation in
     /// progress ends.
-    pub(crate) fn awaits_confirmation(&mut self, id: ExchangeId, entry: Entry) -> bool {
+    pub(crate) fn awaits_confirmation(&mut self, id: ExchangeId, entry: EntryPoint) -> bool {
         let now = self.context.now();
         let running = &mut self.exchanges[id];
         let state = &mut self.namespaces[running.namespace];
@@ -52,8 +52,8 @@ impl World<'_> {
         }
         for id in waiting.drain(..) {
             match entry {
-                Entry::Leader => self.coordinate(id),
-                Entry::Replica(_) => {
+                EntryPoint::Leader => self.coordinate(id),
+                EntryPoint::Replica(_) => {
                     self.exchanges[id].pending -= 1;
                     self.send_to_coordinator(id);
                 }
