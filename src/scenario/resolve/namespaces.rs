@@ -20,7 +20,7 @@ use edgelag_core::model::cache::{LocalSpec, PurgeBy, TierSpec};
 use edgelag_core::model::conflicts::UpdatesSpec;
 use edgelag_core::model::network::Network;
 use edgelag_core::model::replication::{
-    ConfigError, CustomPolicies, KnownNames, Placement, Policy,
+    ConfigError, CustomPolicies, Placement, Policy, PolicyNames,
 };
 use edgelag_core::model::topology::{Location, locations_named};
 
@@ -292,7 +292,7 @@ impl<'a> NamespaceContext<'a> {
         };
         match spec.replication.get_ref().resolve(
             placement,
-            &KnownNames {
+            &PolicyNames {
                 location: &by_name,
                 policies: self.policies,
             },

@@ -1,16 +1,16 @@
-//! ReplicaAccess of a policy to the replicas of its namespace: read-write for clients, read-only for
+//! Access of a policy to the replicas of its namespace: read-write for clients, read-only for
 //! observers. The policy behaves the same in both cases; writes of an observer have no effect.
 
-use super::read_joins::ReadJoins;
-use super::replicas::{CurrentVersions, Replicas};
+use super::merged_states::{OwnedState, StateTable, StateView};
+use super::replicas::Replicas;
 use crate::base::{KeyId, ReplicaIx, Time, Version};
 
-/// Access to the versions of the replicas.
+/// The versions of the replicas, as a policy sees and changes them.
 #[derive(Debug)]
 pub enum ReplicaAccess<'a> {
     /// For a client's operation.
     ReadWrite(&'a mut Replicas),
-    /// For an observer's read, with the joins it has computed.
+    /// For an observer's read, with the joins that it has computed.
     ReadOnly(&'a Replicas, &'a mut ReadJoins),
 }
 
@@ -23,7 +23,7 @@ impl ReplicaAccess<'_> {
     }
 
     /// The version that a replica returns to a read of a key at `now`.
-    pub(super) fn version_at(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
+    pub(super) fn read(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
         self.replicas().read(replica, key, now)
     }
 
@@ -32,9 +32,18 @@ impl ReplicaAccess<'_> {
         self.replicas().newest_at(key, at)
     }
 
-    /// Whether a replica that holds `held` ignores `version` of the same key.
-    pub(super) fn covers(&self, key: KeyId, held: Version, version: Version) -> bool {
+    /// Whether a replica has `version`, or one that makes it ignore `version`.
+    pub(super) fn holds(
+        &self,
+        replica: ReplicaIx,
+        key: KeyId,
+        version: Version,
+        now: Time,
+    ) -> bool {
+        let held = self.read(replica, key, now);
+
         match self {
+            // Only the observer knows the states of its temporary versions.
             ReplicaAccess::ReadOnly(replicas, joins) if replicas.merges() => {
                 joins.covers(replicas, held, version)
             }
@@ -65,48 +74,77 @@ impl ReplicaAccess<'_> {
         }
     }
 
-    /// Returns a replica to an older version if access is read-write and replicas do not merge.
+    /// Returns a replica to an older version if access is read-write. Replicas that merge never
+    /// go back.
     pub(super) fn revert(&mut self, replica: ReplicaIx, key: KeyId, version: Version, now: Time) {
         if let ReplicaAccess::ReadWrite(replicas) = self
             && !replicas.merges()
         {
-            let before = replicas.replace(replica, key, version);
-            replicas
-                .recent_mut()
-                .iter_mut()
-                .for_each(|recent| recent.record(now, key, replica, before));
+            replicas.revert(replica, key, version, now);
         }
     }
 }
 
-impl Replicas {
-    /// Makes replicas keep the change that was accepted last instead of the newest one.
-    pub fn with_arrivals(mut self) -> Replicas {
-        if let Replicas::Live(live) = &mut self {
-            live.arrivals = Some(Box::default());
+/// The first number of a temporary version. The shared table has fewer states.
+const FIRST_TEMPORARY: u32 = 1 << 30;
+
+/// The joins that one read of an observer has computed; empty if replicas do not merge.
+///
+/// The shared table of states must not change, because its numbers are the versions that clients
+/// see. So states that it lacks receive temporary numbers for the duration of the read.
+#[derive(Debug, Default)]
+pub struct ReadJoins {
+    /// The states of the versions from [`FIRST_TEMPORARY`] on.
+    temporary: Vec<OwnedState>,
+}
+
+impl ReadJoins {
+    /// Like [`Replicas::covers`], but also for the temporary versions of this read.
+    pub fn covers(&self, replicas: &Replicas, held: Version, version: Version) -> bool {
+        match replicas.states() {
+            Some(table) => self.state(table, held).covers(self.state(table, version)),
+            None => replicas.covers(held, version),
         }
-        self
     }
 
-    /// A change is accepted. Does nothing if replicas compare versions.
-    pub fn accept(&mut self, key: KeyId, version: Version) {
-        if let Replicas::Live(CurrentVersions {
-            arrivals: Some(arrivals),
-            ..
-        }) = self
-        {
-            arrivals.accept(key, version);
+    /// Like [`Replicas::included`], but also for the temporary versions of this read.
+    pub fn included<'a>(&'a self, replicas: &'a Replicas, version: Version) -> &'a [u32] {
+        match replicas.states() {
+            Some(table) => self.state(table, version).included(),
+            None => &[],
         }
     }
 
-    /// Whether a replica that holds `held` ignores `version` of the same key.
-    pub(super) fn ignores(&self, key: KeyId, held: Version, version: Version) -> bool {
-        match self {
-            Replicas::Live(CurrentVersions {
-                arrivals: Some(arrivals),
-                ..
-            }) => arrivals.last_of(key, held, version) == held,
-            _ => self.covers(held, version),
+    /// Like [`Replicas::join`], but a new state becomes a temporary version.
+    fn join(&mut self, replicas: &Replicas, key: KeyId, a: Version, b: Version) -> Version {
+        let Some(table) = replicas.states() else {
+            return if replicas.ignores(key, a, b) { a } else { b };
+        };
+
+        let state_a = self.state(table, a);
+        let state_b = self.state(table, b);
+        if state_b.covers(state_a) {
+            return b;
+        }
+        if state_a.covers(state_b) {
+            return a;
+        }
+
+        let joined = state_a.join(state_b);
+        if let Some(known) = table.known_join(key, joined.view()) {
+            return known;
+        }
+
+        let number = FIRST_TEMPORARY + self.temporary.len() as u32;
+        let version = Version::new(number, joined.view().is_absent());
+        self.temporary.push(joined);
+        version
+    }
+
+    fn state<'a>(&'a self, table: &'a StateTable, version: Version) -> StateView<'a> {
+        match version.number().checked_sub(FIRST_TEMPORARY) {
+            Some(index) => self.temporary[index as usize].view(),
+            None => table.state(version),
         }
     }
 }

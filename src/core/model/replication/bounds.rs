@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::Effect;
 use super::exchange::Exchange;
@@ -37,18 +38,19 @@ pub enum WhoWaits {
 }
 
 impl Bounds {
-    /// The error in the bounds, if any.
-    pub(super) fn problem(self) -> Option<&'static str> {
-        match (self.versions, self.age) {
-            (None, None) => Some("the bounds have no limit: set `versions`, `age` or both"),
-            (Some(0), _) => Some(
-                "`versions` must be 1 or more; for current reads, use `read_from = \"primary\"` instead",
-            ),
-            (_, Some(Span::ZERO)) => Some(
-                "`age` must be longer than 0s; for current reads, use `read_from = \"primary\"` instead",
-            ),
-            _ => None,
-        }
+    /// Checks that the bounds limit something, and allow some staleness.
+    pub(super) fn check(self) -> Result<(), ConfigError> {
+        let problem = if self.versions.is_none() && self.age.is_none() {
+            "the bounds have no limit: set `versions`, `age` or both"
+        } else if self.versions == Some(0) {
+            "`versions` must be 1 or more; for current reads, use `read_from = \"primary\"` instead"
+        } else if self.age == Some(Span::ZERO) {
+            "`age` must be longer than 0s; for current reads, use `read_from = \"primary\"` instead"
+        } else {
+            return Ok(());
+        };
+
+        Err(ConfigError::new("bounds", problem))
     }
 
     pub(super) fn throttles_writers(self) -> bool {
@@ -60,67 +62,59 @@ impl Bounds {
         self.age.is_some()
     }
 
-    /// The version that a replica must reach before it can answer a read now; `None` if it is
-    /// within the bounds.
-    fn missing_version(
-        self,
-        replica: ReplicaIx,
-        primary: ReplicaIx,
-        key: KeyId,
-        context: &PolicyContext,
-    ) -> Option<Version> {
-        let newest = context.replicas.version_at(primary, key, context.now);
-        let required = self.required_version(newest, key, context);
-        Some(required)
-            .filter(|&required| context.replicas.version_at(replica, key, context.now) < required)
+    pub(super) fn counts_versions(self) -> bool {
+        self.versions.is_some()
     }
 
-    /// The version that a replica must reach before `next` can be written within the bounds.
-    pub(super) fn missing_version_before(
+    /// Answers a read from the version of `replica` if that is within the bounds. Otherwise the
+    /// leader answers, or the read waits.
+    pub(super) fn read(
         self,
-        next: Version,
         replica: ReplicaIx,
-        key: KeyId,
-        context: &PolicyContext,
-    ) -> Option<Version> {
-        let required = self.required_version(next, key, context);
-        Some(required).filter(|&required| {
-            required < next && context.replicas.version_at(replica, key, context.now) < required
-        })
+        leader: ReplicaIx,
+        exchange: &Exchange,
+        context: &mut PolicyContext,
+    ) {
+        let newest = context.read(leader, exchange.key);
+        let required = self.oldest_allowed(newest, exchange.key, context);
+        let held = context.read(replica, exchange.key);
+        let is_at_leader = exchange.coordinator == context.placement.at[leader];
+
+        if held >= required {
+            context.reply(held);
+        } else if self.waits == WhoWaits::Nobody && !is_at_leader {
+            context.effects.push(Effect::Redirect { to: leader });
+        } else {
+            context.await_version(replica, required);
+        }
     }
 
-    fn required_version(self, newest: Version, key: KeyId, context: &PolicyContext) -> Version {
+    /// The version that a follower must reach before a write can be applied within the bounds;
+    /// `None` if the write need not wait for this follower.
+    pub(super) fn missing_before(
+        self,
+        write: &Exchange,
+        follower: ReplicaIx,
+        context: &PolicyContext,
+    ) -> Option<Version> {
+        let required = self.oldest_allowed(write.version, write.key, context);
+
+        // A write that waited for itself, or for a later write, would wait forever.
+        if required < write.version && context.read(follower, write.key) < required {
+            Some(required)
+        } else {
+            None
+        }
+    }
+
+    /// The oldest version of a key that is within both bounds, if the leader has `newest`.
+    fn oldest_allowed(self, newest: Version, key: KeyId, context: &PolicyContext) -> Version {
         let by_versions = self
             .versions
             .map(|versions| Version::new(newest.number().saturating_sub(versions), false));
-        let by_age = self
-            .age
-            .map(|age| context.replicas.newest_at(key, context.now.before(age)));
-        by_versions.max(by_age).unwrap_or(newest)
-    }
-}
+        let by_age = self.age.map(|age| context.newest_before(key, age));
 
-/// Answers a read from the version of a replica if that is within the bounds. Otherwise the leader
-/// answers, or the read waits.
-pub(super) fn read(
-    bounds: Option<Bounds>,
-    (replica, leader): (ReplicaIx, ReplicaIx),
-    exchange: &Exchange,
-    context: &mut PolicyContext,
-) {
-    let missing = bounds.and_then(|bounds| {
-        Some((
-            bounds.waits,
-            bounds.missing_version(replica, leader, exchange.key, context)?,
-        ))
-    });
-    match missing {
-        None => context.reply_stored(replica, exchange.key),
-        Some((WhoWaits::Nobody, _)) if exchange.coordinator != context.placement.at[leader] => {
-            context.effects.push(Effect::Redirect { to: leader });
-        }
-        Some((_, version)) => context
-            .effects
-            .push(Effect::AwaitVersion { replica, version }),
+        // `None`, a limit that is not set, compares below every version.
+        by_versions.max(by_age).unwrap_or(newest)
     }
 }

@@ -5,12 +5,17 @@ use thiserror::Error;
 use super::replica_set::ReplicaSet;
 use crate::base::{ReplicaIx, Span};
 
-/// The properties of a replication policy.
+/// What the rest of the program may assume about a replication policy, without knowing which one it
+/// is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "the properties are independent, not the states of a machine"
+)]
 pub struct Capabilities {
     /// Whether a write eventually goes to all replicas.
     pub reaches_all: bool,
-    /// How reads are answered.
+    /// Which steps a read takes; the direct execution computes the simple ones at once.
     pub reads: ReadPath,
     /// Whether replicas answer each read with every write that had committed when it began, as long
     /// as nothing fails.
@@ -18,7 +23,7 @@ pub struct Capabilities {
     /// Why reads and writes must be simulated together in order of time; `None` if they can be
     /// separated.
     pub coupled: Option<Coupling>,
-    /// Whether older versions must be recorded.
+    /// Whether reads depend on earlier states, so that the replicas must record older versions.
     pub keeps_history: bool,
     /// Whether writes of different keys wait for one another, because their messages arrive in the
     /// order of sending.
@@ -40,6 +45,31 @@ pub struct Capabilities {
     pub relays: bool,
     /// How a failed leader is replaced, if the policy elects leaders.
     pub election: Option<Election>,
+}
+
+impl Capabilities {
+    /// Whether a service outside promotes a replica if the leader fails.
+    pub fn promotes(&self) -> bool {
+        self.election.is_some_and(Election::is_promotion)
+    }
+
+    /// The properties of a policy that sends each write to all replicas and answers reads from
+    /// their stored versions.
+    pub(super) const DEFAULT: Capabilities = Capabilities {
+        reaches_all: true,
+        reads: ReadPath::Collected,
+        reads_are_fresh: false,
+        coupled: None,
+        keeps_history: false,
+        keeps_message_order: false,
+        orders_writes: false,
+        merges: false,
+        counts_versions: false,
+        leader: None,
+        resends_missed: false,
+        relays: false,
+        election: None,
+    };
 }
 
 /// How reads are answered.
@@ -77,16 +107,15 @@ pub enum Coupling {
     SharedConfirmations,
 }
 
-/// Settings for leader election.
+/// How a failed leader is replaced.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Election {
     /// Election timeout: a replica starts an election after one to two times this time without
     /// contact to the leader. A promotion takes exactly this time.
     pub timeout: Span,
-    /// Bit set of the replicas that vote; 0 if a service outside promotes one of them, without
-    /// votes.
+    /// The replicas that vote; empty if a service outside promotes a replica, without votes.
     pub voters: ReplicaSet,
-    /// Bit set of the replicas that can lead.
+    /// The replicas that can become the leader.
     pub electable: ReplicaSet,
     /// How long a leader without contact to a majority continues to answer reads alone; `None` if
     /// it never does.
@@ -98,29 +127,4 @@ impl Election {
     pub const fn is_promotion(self) -> bool {
         self.voters.is_empty()
     }
-}
-
-impl Capabilities {
-    /// Whether a service outside promotes a replica if the leader fails.
-    pub fn promotes(&self) -> bool {
-        self.election.is_some_and(Election::is_promotion)
-    }
-
-    /// The properties of a policy that sends each write to all replicas and answers reads from
-    /// their stored versions.
-    pub(super) const DEFAULT: Capabilities = Capabilities {
-        reaches_all: true,
-        reads: ReadPath::Collected,
-        reads_are_fresh: false,
-        coupled: None,
-        keeps_history: false,
-        keeps_message_order: false,
-        orders_writes: false,
-        merges: false,
-        counts_versions: false,
-        leader: None,
-        resends_missed: false,
-        relays: false,
-        election: None,
-    };
 }

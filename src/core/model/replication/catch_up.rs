@@ -22,20 +22,26 @@ pub struct CatchUp {
 impl Default for CatchUp {
     fn default() -> CatchUp {
         CatchUp {
-            rate: Rate::per_second(100_000.0).unwrap_or_default(),
+            rate: Rate::per_second(100_000.0).expect("the default is finite and positive"),
             serves: true,
         }
     }
 }
 
 impl CatchUp {
-    /// The error in the settings, if any.
+    /// The message for the user if the settings are invalid.
     pub fn problem(self) -> Option<&'static str> {
-        (self.rate.as_per_second() <= 0.0).then_some("`rate` must be greater than 0/s")
+        if self.rate.as_per_second() <= 0.0 {
+            return Some("`rate` must be greater than 0/s");
+        }
+
+        None
     }
 
-    /// The time to transfer this number of writes.
+    /// The time that a replica needs to receive this number of missed writes, without the round
+    /// trip of its request.
     pub fn transfer(self, writes: u64) -> Span {
-        Span::from_nanos_f64(writes as f64 * 1e9 / self.rate.as_per_second())
+        let nanos = writes as f64 * 1e9 / self.rate.as_per_second();
+        Span::from_nanos_f64(nanos)
     }
 }

@@ -6,10 +6,11 @@ use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::config::ConfigError;
 use super::exchange::Exchange;
 use super::homes::Homes;
-use super::replicas::ConfigError;
-use crate::base::{ReplicaIx, Rng, RngStream, Span, Time, defaults};
+use super::sampling::SelectionSampler;
+use crate::base::{ReplicaIx, RngStream, Span, Time, defaults};
 use crate::dist::poisson;
 
 /// Periodic contacts between replicas.
@@ -59,57 +60,77 @@ pub enum Timing {
     Poisson,
 }
 
-/// A contact between two replicas.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct Contact {
-    /// The time.
-    pub(super) at: Time,
-    /// The initiator.
-    pub(super) from: ReplicaIx,
-    /// The other replica.
-    pub(super) to: ReplicaIx,
-}
-
-/// The contacts of the last two periods that were requested.
-#[derive(Debug, Default)]
-pub struct Contacts {
-    period: Option<i64>,
-    /// Sorted by time.
-    contacts: Vec<Contact>,
-    previous: (Option<i64>, Vec<Contact>),
-}
-
 impl ContactsSpec {
-    /// The error in the settings for this number of replicas, if any.
-    pub(super) fn problem(&self, replicas: u16) -> Option<ConfigError> {
+    /// Checks the settings for contacts among this number of replicas.
+    pub(super) fn check(&self, replica_count: u16) -> Result<(), ConfigError> {
         if self.every == Span::ZERO {
-            return Some(ConfigError::new("every", "`every` must be longer than 0s"));
+            return Err(ConfigError::new("every", "`every` must be longer than 0s"));
         }
-        let others = replicas - 1;
-        let problem = match (others, self.fan_out) {
-            (0, _) => "periodic contacts need at least two replicas".to_owned(),
-            (others, fan_out) if (1..=others).contains(&fan_out) => return None,
-            (others, fan_out) => {
-                format!(
-                    "`fan_out` is {fan_out}; it must be from 1 to the number of other replicas, {others}"
-                )
-            }
-        };
-        Some(ConfigError::new("fan_out", problem))
+
+        let others = replica_count - 1;
+        if others == 0 {
+            let problem = "periodic contacts need at least two replicas";
+            return Err(ConfigError::new("fan_out", problem));
+        }
+
+        let fan_out = self.fan_out;
+        if !(1..=others).contains(&fan_out) {
+            let problem = format!(
+                "`fan_out` is {fan_out}; it must be from 1 to the number of other replicas, \
+                 {others}"
+            );
+            return Err(ConfigError::new("fan_out", problem));
+        }
+
+        Ok(())
+    }
+
+    /// Whether replicas drop tombstones, and so can take a deleted value back.
+    pub(super) fn forgets_deletes(&self) -> bool {
+        self.tombstones.is_some()
     }
 
     /// Whether an exchange has deleted a key and its tombstone has expired.
-    pub(super) fn has_expired(&self, exchange: &Exchange, now: Time) -> bool {
-        exchange.version.is_absent()
-            && self
-                .tombstones
-                .is_some_and(|lifetime| now.since(exchange.begun) >= lifetime)
+    pub(super) fn tombstone_has_expired(&self, exchange: &Exchange, now: Time) -> bool {
+        let Some(lifetime) = self.tombstones else {
+            return false;
+        };
+
+        exchange.version.is_absent() && now.since(exchange.begun) >= lifetime
     }
 }
 
+impl Direction {
+    pub(super) fn pushes(self) -> bool {
+        self != Direction::Pull
+    }
+
+    pub(super) fn pulls(self) -> bool {
+        self != Direction::Push
+    }
+}
+
+/// A contact between two replicas. Contacts sort by time, and then by their replicas.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Contact {
+    at: Time,
+    pub(super) initiator: ReplicaIx,
+    pub(super) partner: ReplicaIx,
+}
+
+/// The schedule of a namespace's contacts, drawn on demand for one period of `every` at a time.
+///
+/// It remembers two periods, because exchanges alternate between the contacts of this instant and
+/// the next contact, which may lie in the next period.
+#[derive(Debug, Default)]
+pub struct Contacts {
+    last_used: PeriodContacts,
+    used_before: PeriodContacts,
+}
+
 impl Contacts {
-    /// The time of the next contact after `now`.
-    pub(super) fn next(
+    /// The time of the next contact after `now`. `rng_stream` is that of the namespace.
+    pub(super) fn next_after(
         &mut self,
         spec: &ContactsSpec,
         homes: Homes,
@@ -117,17 +138,19 @@ impl Contacts {
         rng_stream: RngStream,
     ) -> Time {
         let (mut period, _) = now.period(spec.every);
+
+        // With Poisson timing, a period can pass without any contact.
         loop {
-            self.draw(spec, homes.ring(), period, rng_stream);
-            let next = self.contacts.partition_point(|contact| contact.at <= now);
-            if let Some(contact) = self.contacts.get(next) {
-                return contact.at;
+            let contacts = self.of_period(spec, homes.ring_size(), period, rng_stream);
+            let past = contacts.partition_point(|contact| contact.at <= now);
+            if let Some(next) = contacts.get(past) {
+                return next.at;
             }
             period += 1;
         }
     }
 
-    /// The contacts of home replicas with one another at this instant.
+    /// The contacts of home replicas with one another at exactly this instant.
     pub(super) fn at(
         &mut self,
         spec: &ContactsSpec,
@@ -135,75 +158,89 @@ impl Contacts {
         now: Time,
         rng_stream: RngStream,
     ) -> impl Iterator<Item = &Contact> {
-        self.draw(spec, homes.ring(), now.period(spec.every).0, rng_stream);
-        let first = self.contacts.partition_point(|contact| contact.at < now);
-        let end = self.contacts.partition_point(|contact| contact.at <= now);
-        let are_homes = move |it: &&Contact| homes.contains(it.from) && homes.contains(it.to);
-        self.contacts[first..end].iter().filter(are_homes)
+        let (period, _) = now.period(spec.every);
+        let contacts = self.of_period(spec, homes.ring_size(), period, rng_stream);
+
+        let start = contacts.partition_point(|contact| contact.at < now);
+        let end = contacts.partition_point(|contact| contact.at <= now);
+        contacts[start..end].iter().filter(move |contact| {
+            homes.contains(contact.initiator) && homes.contains(contact.partner)
+        })
     }
 
-    /// Each period has its own random stream, so the result does not depend on the order of the
-    /// queries.
-    fn draw(&mut self, spec: &ContactsSpec, replicas: u16, period: i64, rng_stream: RngStream) {
-        if self.period != Some(period) {
-            std::mem::swap(&mut self.period, &mut self.previous.0);
-            std::mem::swap(&mut self.contacts, &mut self.previous.1);
+    /// All contacts of a period, in order of time.
+    fn of_period(
+        &mut self,
+        spec: &ContactsSpec,
+        replica_count: u16,
+        period: i64,
+        rng_stream: RngStream,
+    ) -> &[Contact] {
+        if self.last_used.period != Some(period) {
+            std::mem::swap(&mut self.last_used, &mut self.used_before);
         }
-        if self.period == Some(period) {
-            return;
+        if self.last_used.period != Some(period) {
+            self.last_used.draw(spec, replica_count, period, rng_stream);
         }
-        self.period = Some(period);
-        self.contacts.clear();
-        let every = spec.every.as_nanos();
-        let rng_stream = rng_stream.named("contacts");
-        for from in 0..replicas {
-            let mut rng = rng_stream
-                .substream(period as u64)
-                .substream(u64::from(from))
-                .rng();
-            let count = match spec.timing {
-                Timing::Poisson => poisson(1.0, &mut rng),
-                Timing::Spread | Timing::InStep => 1,
-            };
-            for _ in 0..count {
-                let offset = match spec.timing {
-                    Timing::InStep => 0,
-                    Timing::Spread => rng_stream
-                        .substream(u64::from(from))
-                        .rng()
-                        .random_range(0..every),
-                    Timing::Poisson => rng.random_range(0..every),
-                };
-                let at = Time::of_period(period, spec.every) + Span::from_nanos(offset);
-                choose_others(ReplicaIx(from), replicas, spec.fan_out, &mut rng, |to| {
-                    self.contacts.push(Contact {
-                        at,
-                        from: ReplicaIx(from),
-                        to,
-                    });
-                });
-            }
-        }
-        self.contacts.sort_unstable();
+
+        &self.last_used.contacts
     }
 }
 
-/// Chooses `needed` of the other replicas at random, all subsets equally likely (selection
-/// sampling; Knuth, TAOCP 2, algorithm 3.4.2 S).
-fn choose_others(
-    from: ReplicaIx,
-    replicas: u16,
-    needed: u16,
-    rng: &mut Rng,
-    mut choose: impl FnMut(ReplicaIx),
-) {
-    let mut needed = needed;
-    let mut remaining = replicas - 1;
-    for other in (0..replicas).map(ReplicaIx).filter(|&other| other != from) {
-        if rng.random_range(0..remaining) < needed {
-            choose(other);
-            needed -= 1;
+/// The contacts of one period.
+#[derive(Debug, Default)]
+struct PeriodContacts {
+    /// The number of the period; `None` until one is drawn.
+    period: Option<i64>,
+    /// In order of time.
+    contacts: Vec<Contact>,
+}
+
+impl PeriodContacts {
+    /// Replaces the contacts by those of another period. Each period has its own random stream, so
+    /// the result does not depend on the order of the queries.
+    fn draw(&mut self, spec: &ContactsSpec, replica_count: u16, period: i64, namespace: RngStream) {
+        self.period = Some(period);
+        self.contacts.clear();
+
+        let stream = namespace.named("contacts");
+        let period_start = Time::of_period(period, spec.every);
+        let period_nanos = spec.every.as_nanos();
+        let replicas = (0..replica_count).map(ReplicaIx);
+
+        for initiator in replicas.clone() {
+            let label = u64::from(initiator.0);
+            let mut rng = stream.substream(period as u64).substream(label).rng();
+
+            let rounds = match spec.timing {
+                Timing::Poisson => poisson(1.0, &mut rng),
+                Timing::Spread | Timing::InStep => 1,
+            };
+            for _ in 0..rounds {
+                let offset_nanos = match spec.timing {
+                    Timing::InStep => 0,
+                    // This stream does not depend on the period, so the offset is fixed.
+                    Timing::Spread => stream.substream(label).rng().random_range(0..period_nanos),
+                    Timing::Poisson => rng.random_range(0..period_nanos),
+                };
+                let at = period_start + Span::from_nanos(offset_nanos);
+
+                let mut sampler = SelectionSampler {
+                    needed: spec.fan_out,
+                    remaining: replica_count - 1,
+                };
+                for partner in replicas.clone().filter(|&other| other != initiator) {
+                    if sampler.chooses_next(&mut rng) {
+                        self.contacts.push(Contact {
+                            at,
+                            initiator,
+                            partner,
+                        });
+                    }
+                }
+            }
         }
-        remaining -= 1;
+
+        self.contacts.sort_unstable();
     }
 }

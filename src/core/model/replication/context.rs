@@ -1,21 +1,21 @@
-//! The context in which a policy handles a message.
+//! The context in which a policy handles a message, and the steps that all policies are made of.
 
 use super::access::ReplicaAccess;
 use super::contacts::Contacts;
-use super::effect::{Effect, Effects, Message, Participant};
+use super::effect::{Effect, Effects, Message, Participant, Timer};
 use super::exchange::Exchange;
-use super::replicas::Placement;
-use crate::base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
+use super::placement::Placement;
+use crate::base::{KeyId, LocationIx, ReplicaIx, RngStream, Span, Time, Version};
 use crate::stats::LatencyQuantiles;
 
 /// The state of a namespace's replicas at an instant, and the buffer for the effects of the policy.
 #[derive(Debug)]
 pub struct PolicyContext<'a> {
-    /// The locations of the replicas.
+    /// Where the replicas are, which one leads, and which are known to be down.
     pub placement: &'a Placement,
-    /// The versions of the replicas.
+    /// What the replicas store.
     pub replicas: ReplicaAccess<'a>,
-    /// The current time.
+    /// The simulated time at which the exchange begins or the message arrives.
     pub now: Time,
     /// Whether no other message or timer of the exchange could still deliver the version; pull
     /// requests do not count.
@@ -24,87 +24,142 @@ pub struct PolicyContext<'a> {
     pub contacts: &'a mut Contacts,
     /// The latencies of earlier reads at their coordinators, if the policy needs them.
     pub read_latencies: &'a LatencyQuantiles<LocationIx>,
-    /// The random stream of the namespace, independent of operations.
+    /// The random stream of the namespace, for schedules that all operations share.
     pub rng_stream: RngStream,
-    /// The effects to carry out.
+    /// What the simulation carries out after the policy has returned.
     pub effects: &'a mut Effects,
 }
 
 impl PolicyContext<'_> {
+    /// The version that a replica returns to a read now.
+    pub(super) fn read(&self, replica: ReplicaIx, key: KeyId) -> Version {
+        self.replicas.read(replica, key, self.now)
+    }
+
+    /// The newest version of a key that any replica had `age` ago.
+    pub(super) fn newest_before(&self, key: KeyId, age: Span) -> Version {
+        self.replicas.newest_at(key, self.now.before(age))
+    }
+
     /// Whether a replica has the version of an exchange, or one that covers it.
     pub(super) fn holds(&self, replica: ReplicaIx, exchange: &Exchange) -> bool {
-        let held = self.replicas.version_at(replica, exchange.key, self.now);
-        self.replicas.covers(exchange.key, held, exchange.version)
+        self.replicas
+            .holds(replica, exchange.key, exchange.version, self.now)
+    }
+
+    /// Sends a message immediately and independently of others.
+    pub(super) fn send(&mut self, from: Participant, to: Participant, message: Message) {
+        self.effects.push(Effect::send(from, to, message));
+    }
+
+    /// Sends a message from the coordinator to a replica, immediately and independently of others.
+    pub(super) fn send_to(&mut self, replica: ReplicaIx, message: Message) {
+        self.send(
+            Participant::Coordinator,
+            Participant::Replica(replica),
+            message,
+        );
+    }
+
+    /// Starts a timer at the coordinator.
+    pub(super) fn start_timer(&mut self, timer: Timer, after: Span) {
+        self.effects.push(Effect::StartTimer {
+            at: Participant::Coordinator,
+            after,
+            timer,
+        });
+    }
+
+    /// Pauses the exchange until a replica has a version; it resumes with [`Message::CaughtUp`].
+    pub(super) fn await_version(&mut self, replica: ReplicaIx, version: Version) {
+        self.effects.push(Effect::AwaitVersion { replica, version });
+    }
+
+    /// Stores the version of an exchange at a replica, unless that has a newer one.
+    pub(super) fn apply(&mut self, replica: ReplicaIx, exchange: &Exchange) {
+        let key = exchange.key;
+        let held = self
+            .replicas
+            .store(replica, key, exchange.version, self.now);
+        self.effects.push(Effect::Applied { replica, key, held });
+    }
+
+    /// Handles a request of the coordinator in the usual way: the replica acknowledges
+    /// [`Message::Store`] after applying it, and answers a read with its version.
+    pub(super) fn serve(&mut self, replica: ReplicaIx, request: Message, exchange: &Exchange) {
+        let response = if request == Message::Store {
+            self.apply(replica, exchange);
+            Message::Stored { by: replica }
+        } else {
+            Message::ReadReply {
+                by: replica,
+                version: self.read(replica, exchange.key),
+                read_at: self.now,
+            }
+        };
+
+        self.send(
+            Participant::Replica(replica),
+            Participant::Coordinator,
+            response,
+        );
+    }
+
+    /// Read repair: sends the newest version that a read has found to the replicas that returned
+    /// older ones.
+    pub(super) fn repair_outdated(&mut self, exchange: &Exchange) {
+        for replica in exchange.outdated().iter() {
+            self.send_to(replica, Message::Store);
+        }
+    }
+
+    /// Responds to the client with a version that was read or written now.
+    pub(super) fn reply(&mut self, version: Version) {
+        self.effects.push(Effect::Reply {
+            version,
+            read_at: self.now,
+        });
+    }
+
+    /// Responds to the client with the current version of a replica.
+    pub(super) fn reply_stored(&mut self, replica: ReplicaIx, key: KeyId) {
+        let version = self.read(replica, key);
+        self.reply(version);
+    }
+
+    /// Responds to the client with the join of the responses that a read has collected.
+    pub(super) fn reply_collected(&mut self, exchange: &Exchange) {
+        self.effects.push(Effect::Reply {
+            version: exchange.version,
+            read_at: exchange.read_at,
+        });
     }
 
     /// Carries out a write at one replica alone: applies it, commits it and responds to the client.
     pub(super) fn write_locally(&mut self, replica: ReplicaIx, exchange: &Exchange) {
-        self.apply(replica, exchange.key, exchange.version);
-        self.effects.push(Effect::Commit);
-        self.effects.push(Effect::Reply {
-            version: exchange.version,
-            read_at: self.now,
-        });
+        self.apply(replica, exchange);
+        self.commit(exchange);
     }
 
-    /// Responds with the current version of a replica.
-    pub(super) fn reply_stored(&mut self, replica: ReplicaIx, key: KeyId) {
-        let version = self.replicas.version_at(replica, key, self.now);
-        self.effects.push(Effect::Reply {
-            version,
-            read_at: self.now,
-        });
-    }
-
-    /// Stores a version at a replica unless it has a newer one.
-    pub(super) fn apply(&mut self, replica: ReplicaIx, key: KeyId, version: Version) {
-        let held = self.replicas.store(replica, key, version, self.now);
-        self.effects.push(Effect::Applied { replica, key, held });
-    }
-}
-
-/// The default response of a replica: it stores a write or returns its version.
-pub(super) fn answer(
-    replica: ReplicaIx,
-    message: Message,
-    exchange: &Exchange,
-    context: &mut PolicyContext,
-) {
-    let Exchange { key, version, .. } = *exchange;
-    let message = if message == Message::Store {
-        context.apply(replica, key, version);
-        Message::Stored { by: replica }
-    } else {
-        let version = context.replicas.version_at(replica, key, context.now);
-        Message::ReadReply {
-            by: replica,
-            version,
-            read_at: context.now,
+    /// Counts an acknowledgement of a write, and commits it with the `needed`-th one.
+    pub(super) fn count_acknowledgement(&mut self, exchange: &mut Exchange, needed: u16) {
+        exchange.responses += 1;
+        if exchange.responses >= needed {
+            self.commit_once(exchange);
         }
-    };
-    context.effects.push(Effect::send(
-        Participant::Replica(replica),
-        Participant::Coordinator,
-        message,
-    ));
-}
+    }
 
-/// Counts an acknowledgement. After `needed` acknowledgements, the write commits and its client
-/// receives the response.
-pub(super) fn acknowledge(exchange: &mut Exchange, needed: u16, context: &mut PolicyContext) {
-    exchange.responses += 1;
-    commit_if(exchange.responses >= needed, exchange, context);
-}
+    /// Commits a write that has enough acknowledgements. Does nothing when further ones arrive.
+    pub(super) fn commit_once(&mut self, exchange: &mut Exchange) {
+        if !exchange.has_enough {
+            exchange.has_enough = true;
+            self.commit(exchange);
+        }
+    }
 
-/// Commits a write once it has enough acknowledgements, and responds to its client. Does nothing on
-/// further calls.
-pub(super) fn commit_if(has_enough: bool, exchange: &mut Exchange, context: &mut PolicyContext) {
-    if has_enough && !exchange.has_enough {
-        exchange.has_enough = true;
-        context.effects.push(Effect::Commit);
-        context.effects.push(Effect::Reply {
-            version: exchange.version,
-            read_at: context.now,
-        });
+    /// Commits a write, and responds to its client.
+    fn commit(&mut self, exchange: &Exchange) {
+        self.effects.push(Effect::Commit);
+        self.reply(exchange.version);
     }
 }

@@ -1,189 +1,297 @@
-//! A policy that a program defines with the library. The location of the client coordinates. A
-//! write commits when the policy accepts the acknowledgements that have arrived there.
+//! Policies that a program defines with the library: the trait that it implements, and how the
+//! simulation runs it.
+//!
+//! The location of the client coordinates. A write commits when the policy accepts the
+//! acknowledgements that have arrived there.
+//!
+//! The trait numbers replicas with plain `u16`, so that its users need no type of this crate.
 
+use std::collections::BTreeMap;
+use std::fmt::Debug;
 use std::sync::Arc;
+use std::time::Duration;
 
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::capabilities::Capabilities;
-use super::context::{PolicyContext, answer, commit_if};
-use super::custom_trait::{Operation, ReplicationPolicy};
+use super::config::ConfigError;
+use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant};
-use super::exchange::{Exchange, ExchangeKind, bit};
-use super::names::KnownNames;
-use super::replicas::{ConfigError, Placement};
+use super::exchange::{Exchange, ExchangeKind};
+use super::placement::Placement;
+use super::protocol::Protocol;
+use super::replica_set::ReplicaSet;
 use crate::base::{LocationIx, ReplicaIx, Span};
+
+/// An exchange records its acknowledgements in a [`ReplicaSet`].
+const MAX_REPLICAS: usize = ReplicaSet::CAPACITY as usize;
+
+/// A replication policy of your own: whom a read asks, on which way a write travels, and when it
+/// commits.
+///
+/// Replicas are numbered from 0, in the order of `replicas` in the scenario. Caches, networks,
+/// servers, faults and timeouts work as with the built-in policies. A replica that was down fetches
+/// the writes that it has missed.
+///
+/// Each answer must depend only on the arguments and on constants of the policy: edgelag asks
+/// repeatedly, from several threads, and not in order of time. For random choices, use
+/// [`Operation::random`]. A run panics if an answer contains a replica that does not exist, or if
+/// senders form a circle.
+pub trait ReplicationPolicy: Debug + Send + Sync {
+    /// The replicas that a read asks, and the number of answers that it waits for, from 1 to all.
+    /// It returns the newest version in these answers.
+    fn read(&self, read: &Operation) -> (Vec<u16>, u16);
+
+    /// The replica that forwards a write to `replica` after it has stored it. `None`, the default,
+    /// is the location of the client. Each replica sends its acknowledgement to that location. Each
+    /// sender asks when it has the write, so a replica can get it twice or never if the answer
+    /// changes meanwhile ([`Operation::is_down`]).
+    fn sender(&self, _write: &Operation, _replica: u16) -> Option<u16> {
+        None
+    }
+
+    /// How long the sender waits before it sends a write to `replica`; by default not at all. If
+    /// this is more than a second, the scenario needs a `warmup` that is as long.
+    fn lag(&self, _write: &Operation, _replica: u16) -> Duration {
+        Duration::ZERO
+    }
+
+    /// Whether a write commits, and its client gets the answer, once these replicas have
+    /// acknowledged it. They are in ascending order, and at least one.
+    fn commits(&self, write: &Operation, acknowledged: &[u16]) -> bool;
+}
+
+/// What a [`ReplicationPolicy`] knows about a read or write.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Operation<'a> {
+    /// The number of the key.
+    pub key: u32,
+    /// All replicas, the nearest to the client's location first.
+    pub nearest: &'a [u16],
+    /// 64 random bits that follow from the seed and belong to this operation.
+    pub random: u64,
+    location: LocationIx,
+    placement: &'a Placement,
+}
+
+impl<'a> Operation<'a> {
+    /// Describes an exchange. `buffer` receives the order of the replicas, without an allocation.
+    fn new(
+        exchange: &Exchange,
+        placement: &'a Placement,
+        buffer: &'a mut [u16; MAX_REPLICAS],
+    ) -> Operation<'a> {
+        let nearest = &placement.nearest[exchange.coordinator];
+        for (number, replica) in buffer.iter_mut().zip(nearest) {
+            *number = replica.0;
+        }
+
+        Operation {
+            key: exchange.key.0,
+            nearest: &buffer[..nearest.len()],
+            random: exchange.rng_stream.bits(),
+            location: exchange.coordinator,
+            placement,
+        }
+    }
+
+    /// Whether the client's location has noticed that a replica is down or unreachable.
+    pub fn is_down(&self, replica: u16) -> bool {
+        self.placement
+            .is_known_down(self.location, ReplicaIx(replica))
+    }
+}
+
+/// The policies that a program has added, by the names that scenarios use for them.
+pub type CustomPolicies = BTreeMap<String, Arc<dyn ReplicationPolicy>>;
 
 /// The name under which a program has given its policy to the library.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 pub struct CustomSpec(pub String);
 
-/// A policy that a program defines.
+/// Runs a [`ReplicationPolicy`], and panics if one of its answers is impossible.
 #[derive(Clone, Debug)]
-pub struct Custom(Arc<dyn ReplicationPolicy>);
-
-/// The replicas as plain numbers, the nearest to the coordinator first.
-fn nearest_numbers(exchange: &Exchange, placement: &Placement) -> [u16; 64] {
-    let mut numbers = [0; 64];
-    for (number, replica) in numbers
-        .iter_mut()
-        .zip(&placement.nearest[exchange.coordinator])
-    {
-        *number = replica.0;
-    }
-    numbers
+pub struct Custom {
+    policy: Arc<dyn ReplicationPolicy>,
 }
 
 impl Custom {
     pub(super) fn new(
         spec: &CustomSpec,
         placement: &Placement,
-        names: &KnownNames,
+        policies: &CustomPolicies,
     ) -> Result<Custom, ConfigError> {
         let CustomSpec(name) = spec;
-        let problem = match names.policies.get(name) {
-            Some(policy) if placement.count() <= 64 => return Ok(Custom(Arc::clone(policy))),
-            Some(_) => "a custom policy can have at most 64 replicas".to_owned(),
-            None => format!(
+        let Some(policy) = policies.get(name) else {
+            return Err(ConfigError::of_policy(format!(
                 "there is no policy {name:?}; a program adds its own with `Options::policy`"
-            ),
+            )));
         };
-        Err(ConfigError::new("", problem))
-    }
 
-    pub(super) fn coordinator(
-        &self,
-        _: ExchangeKind,
-        location: LocationIx,
-        _: &Placement,
-    ) -> LocationIx {
-        location
-    }
-
-    pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        if exchange.kind == ExchangeKind::Write {
-            return self.send(None, exchange, context);
+        if usize::from(placement.count()) > MAX_REPLICAS {
+            return Err(ConfigError::of_policy(format!(
+                "a custom policy can have at most {MAX_REPLICAS} replicas"
+            )));
         }
-        let needed = self.asked(exchange, context.placement, |replica| {
-            context.effects.push(Effect::send(
-                Participant::Coordinator,
-                Participant::Replica(replica),
-                Message::Read,
-            ));
+
+        Ok(Custom {
+            policy: Arc::clone(policy),
+        })
+    }
+
+    fn read(&self, read: &mut Exchange, context: &mut PolicyContext) {
+        let needed = self.asked(read, context.placement, |replica| {
+            context.send_to(replica, Message::Read);
         });
-        // The policy may answer differently later. A read has no pulls, and a further field would
-        // slow all policies down.
-        exchange.pulls = needed;
+
+        // The policy may answer differently later, so the exchange must remember the number. A read
+        // has no pulls, and a further field would slow all policies down.
+        read.pulls = needed;
     }
 
-    pub(super) fn receive(
-        &self,
-        at: Participant,
-        message: Message,
-        exchange: &mut Exchange,
-        context: &mut PolicyContext,
-    ) {
-        match (at, message) {
-            (Participant::Replica(replica), _) => {
-                answer(replica, message, exchange, context);
-                if message == Message::Store {
-                    self.send(Some(replica.0), exchange, context);
-                }
-            }
-            _ if exchange.has_enough => {}
-            (
-                _,
-                Message::ReadReply {
-                    by,
-                    version,
-                    read_at,
-                },
-            ) => {
-                exchange.add_response(by, version, read_at, &mut context.replicas);
-                exchange.has_enough = exchange.responses >= exchange.pulls;
-                let Exchange {
-                    version,
-                    read_at,
-                    has_enough,
-                    ..
-                } = *exchange;
-                context
-                    .effects
-                    .extend(has_enough.then_some(Effect::Reply { version, read_at }));
-            }
-            (_, Message::Stored { by }) => {
-                exchange.responded |= bit(by);
-                let replicas = 0..context.placement.count();
-                let acknowledged: Vec<u16> = replicas
-                    .filter(|&it| exchange.responded & bit(ReplicaIx(it)) != 0)
-                    .collect();
-                let nearest = nearest_numbers(exchange, context.placement);
-                let commits = self.0.commits(
-                    &Operation::of(exchange, context.placement, &nearest),
-                    &acknowledged,
-                );
-                commit_if(commits, exchange, context);
-            }
-            _ => {}
-        }
-    }
+    /// Sends a write to the replicas that the policy wants to get it from `sender`.
+    fn forward_write(&self, sender: Participant, exchange: &Exchange, context: &mut PolicyContext) {
+        let placement = context.placement;
+        let mut buffer = [0; MAX_REPLICAS];
+        let write = Operation::new(exchange, placement, &mut buffer);
 
-    /// Sends a write to the replicas that get it from `sender`.
-    fn send(&self, sender: Option<u16>, exchange: &Exchange, context: &mut PolicyContext) {
-        let nearest = nearest_numbers(exchange, context.placement);
-        let (write, replicas) = (
-            Operation::of(exchange, context.placement, &nearest),
-            context.placement.count(),
-        );
-        for to in 0..replicas {
-            let mut way = std::iter::successors(Some(to), |&at| self.0.sender(&write, at)).zip(0..);
+        for receiver in 0..placement.count() {
             assert!(
-                way.all(|(at, hops)| at.max(hops) < replicas),
-                "{:?}: no way leads to replica {to}",
-                self.0
+                self.reaches(&write, receiver),
+                "{:?}: no way leads to replica {receiver}",
+                self.policy
             );
-            if self.0.sender(&write, to) == sender {
-                context.effects.push(Effect::Send {
-                    from: sender
-                        .map(ReplicaIx)
-                        .map_or(Participant::Coordinator, Participant::Replica),
-                    to: Participant::Replica(ReplicaIx(to)),
-                    message: Message::Store,
-                    extra_delay: Span::from_nanos_f64(self.0.lag(&write, to).as_nanos() as f64),
-                    delivery: Delivery::Independent,
-                });
+
+            let expected_sender = match self.policy.sender(&write, receiver) {
+                Some(replica) => Participant::Replica(ReplicaIx(replica)),
+                None => Participant::Coordinator,
+            };
+            if expected_sender != sender {
+                continue;
             }
+
+            let lag = self.policy.lag(&write, receiver);
+            context.effects.push(Effect::Send {
+                from: sender,
+                to: Participant::Replica(ReplicaIx(receiver)),
+                message: Message::Store,
+                extra_delay: Span::from_nanos_f64(lag.as_nanos() as f64),
+                delivery: Delivery::Independent,
+            });
         }
     }
 
-    pub(super) fn capabilities(&self) -> Capabilities {
+    /// Whether the chain of senders leads from a replica back to the client's location, through
+    /// replicas that exist.
+    fn reaches(&self, write: &Operation, mut replica: u16) -> bool {
+        let replica_count = write.placement.count();
+
+        // A chain with more links than there are replicas is a circle.
+        for _ in 0..replica_count {
+            match self.policy.sender(write, replica) {
+                None => return true,
+                Some(sender) if sender >= replica_count => return false,
+                Some(sender) => replica = sender,
+            }
+        }
+
+        false
+    }
+
+    /// Whether the policy is content with the acknowledgements that a write has so far.
+    fn commits(&self, exchange: &Exchange, placement: &Placement) -> bool {
+        let mut buffer = [0; MAX_REPLICAS];
+        let write = Operation::new(exchange, placement, &mut buffer);
+
+        let acknowledged: Vec<u16> = exchange.responded.iter().map(|replica| replica.0).collect();
+        self.policy.commits(&write, &acknowledged)
+    }
+}
+
+impl Protocol for Custom {
+    fn capabilities(&self) -> Capabilities {
         Capabilities {
             resends_missed: true,
             ..Capabilities::DEFAULT
         }
     }
 
-    pub(super) fn asked(
-        &self,
-        exchange: &Exchange,
-        placement: &Placement,
-        ask: impl FnMut(ReplicaIx),
-    ) -> u16 {
-        let nearest = nearest_numbers(exchange, placement);
-        let (mut replicas, needed) = self.0.read(&Operation::of(exchange, placement, &nearest));
+    fn coordinator(&self, _: ExchangeKind, location: LocationIx, _: &Placement) -> LocationIx {
+        location
+    }
+
+    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+        let mut buffer = [0; MAX_REPLICAS];
+        let operation = Operation::new(read, placement, &mut buffer);
+
+        let (mut replicas, needed) = self.policy.read(&operation);
         replicas.sort_unstable();
         replicas.dedup();
-        let exist = replicas
-            .last()
-            .is_some_and(|&last| last < placement.count());
-        let is_valid = exist && (1..=replicas.len()).contains(&usize::from(needed));
+
+        let all_exist = replicas.iter().all(|&replica| replica < placement.count());
         assert!(
-            is_valid,
+            all_exist && (1..=replicas.len()).contains(&usize::from(needed)),
             "{:?}: a read cannot wait for {needed} of the replicas {replicas:?}",
-            self.0
+            self.policy
         );
-        replicas.into_iter().map(ReplicaIx).for_each(ask);
+
+        for replica in replicas {
+            ask(ReplicaIx(replica));
+        }
         needed
+    }
+
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        match exchange.kind {
+            ExchangeKind::Read => self.read(exchange, context),
+            ExchangeKind::Write => self.forward_write(Participant::Coordinator, exchange, context),
+        }
+    }
+
+    fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        if let Participant::Replica(replica) = at {
+            context.serve(replica, message, exchange);
+            if message == Message::Store {
+                self.forward_write(at, exchange, context);
+            }
+            return;
+        }
+
+        // The client already has its answer.
+        if exchange.has_enough {
+            return;
+        }
+
+        match message {
+            Message::ReadReply {
+                by,
+                version,
+                read_at,
+            } => {
+                exchange.add_response(by, version, read_at, &mut context.replicas);
+
+                // `Custom::read` has left the number there.
+                let needed = exchange.pulls;
+                if exchange.responses >= needed {
+                    exchange.has_enough = true;
+                    context.reply_collected(exchange);
+                }
+            }
+            Message::Stored { by } => {
+                exchange.responded.insert(by);
+                if self.commits(exchange, context.placement) {
+                    context.commit_once(exchange);
+                }
+            }
+            _ => {}
+        }
     }
 }

@@ -1,4 +1,5 @@
-//! Messages and effects of replication policies.
+//! What a policy receives and what it can cause: messages between the participants of an exchange,
+//! timers, and the effects that the simulation carries out.
 
 use crate::base::{KeyId, ReplicaIx, Span, Time, Version};
 
@@ -51,11 +52,11 @@ pub enum Message {
     Timer(Timer),
     /// Responds to [`Message::Read`] with the stored version.
     ReadReply {
-        /// The replica.
+        /// The replica that answers.
         by: ReplicaIx,
-        /// The version.
+        /// What the replica had; "not found" if the value had expired.
         version: Version,
-        /// When it was read.
+        /// When the replica read it.
         read_at: Time,
     },
 }
@@ -93,45 +94,45 @@ pub enum Delivery {
 pub enum Effect {
     /// Sends a message to another participant.
     Send {
-        /// Sender.
+        /// Where the message leaves.
         from: Participant,
-        /// Receiver.
+        /// Where the policy receives it, unless a fault drops it.
         to: Participant,
-        /// The message.
+        /// What the receiver is to do. Key and version are those of the exchange.
         message: Message,
         /// Delay before sending, in addition to the network delay.
         extra_delay: Span,
         /// The order relative to other messages.
         delivery: Delivery,
     },
-    /// Starts a timer that delivers [`Message::Timer`] to the node itself.
+    /// Starts a timer. It cannot be cancelled: the policy ignores a timer that has nothing to do.
     StartTimer {
-        /// The node.
+        /// The participant that receives [`Message::Timer`].
         at: Participant,
-        /// The duration.
+        /// The time from now until it expires.
         after: Span,
-        /// The purpose.
+        /// Distinguishes it from other timers of the exchange.
         timer: Timer,
     },
     /// Delivers [`Message::CaughtUp`] to a replica as soon as it has this version of the exchange's
     /// key or a newer one.
     AwaitVersion {
-        /// The replica.
+        /// The replica that is behind.
         replica: ReplicaIx,
-        /// The version.
+        /// The oldest version that ends the wait.
         version: Version,
     },
     /// Sends a read back to its requester, who asks another replica.
     Redirect {
-        /// The other replica.
+        /// The replica to ask instead.
         to: ReplicaIx,
     },
     /// Reports that a replica has received the exchange's version of the key, or already had a
     /// newer one.
     Applied {
-        /// The replica.
+        /// The replica that received the version.
         replica: ReplicaIx,
-        /// The key.
+        /// The key of the exchange.
         key: KeyId,
         /// The version that the replica now has.
         held: Version,
@@ -140,7 +141,7 @@ pub enum Effect {
     Commit,
     /// Responds to the client with the version that was written or read.
     Reply {
-        /// The version.
+        /// What the client receives: the version written, or the join of the versions read.
         version: Version,
         /// When it was read; for a write, the current time.
         read_at: Time,
@@ -160,5 +161,6 @@ impl Effect {
     }
 }
 
-/// A reusable buffer of effects.
+/// The effects of one step of a policy, in the order in which the simulation carries them out. The
+/// buffer is reused, so that a step allocates nothing.
 pub type Effects = Vec<Effect>;

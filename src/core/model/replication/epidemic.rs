@@ -1,166 +1,172 @@
-//! Epidemic spread of one version through contacts between replicas, within the exchange that wrote
-//! it.
+//! Epidemic spread of one version through contacts between replicas.
+//!
+//! The spread happens within the exchange that wrote the version, long after its client has the
+//! answer: a timer wakes the exchange at each contact, until all home replicas have the version.
 
-use super::contacts::{Contact, ContactsSpec, Direction};
+use super::contacts::ContactsSpec;
 use super::context::PolicyContext;
 use super::effect::{Effect, Message, Participant, Timer};
 use super::exchange::Exchange;
 use super::homes::Homes;
 use crate::base::{ReplicaIx, Time, Version};
 
-/// Schedules the next contacts, unless all home replicas have the version or the simulated time has
-/// ended.
-pub(super) fn schedule_contact(
-    spec: &ContactsSpec,
-    homes: Homes,
-    exchange: &Exchange,
-    context: &mut PolicyContext,
-) {
-    if context.now >= Time::END || homes.iter().all(|replica| context.holds(replica, exchange)) {
-        return;
-    }
-    schedule_next(spec, homes, context);
+/// The spread of a write among the home replicas of its key.
+pub(super) struct Epidemic<'a> {
+    pub(super) spec: &'a ContactsSpec,
+    pub(super) homes: Homes,
 }
 
-/// Handles the messages and the timer of contacts, and ignores all others.
-pub(super) fn receive(
-    (spec, homes): (&ContactsSpec, Homes),
-    at: Participant,
-    message: Message,
-    exchange: &Exchange,
-    context: &mut PolicyContext,
-) {
-    match (at, message) {
-        (Participant::Replica(replica), Message::Spread) if !context.holds(replica, exchange) => {
-            context.apply(replica, exchange.key, exchange.version);
+impl Epidemic<'_> {
+    /// Waits for the next contact, unless all home replicas have the version or the simulated time
+    /// has ended.
+    pub(super) fn keep_spreading(&self, write: &Exchange, context: &mut PolicyContext) {
+        if context.now >= Time::END {
+            return;
         }
-        (Participant::Replica(replica), Message::Revive(old)) => {
-            revive(replica, old, exchange, context)
-        }
-        (Participant::Replica(replica), Message::Pull { by })
-            if context.holds(replica, exchange) =>
-        {
-            context
-                .effects
-                .push(Effect::send(at, Participant::Replica(by), Message::Spread));
-        }
-        (_, Message::Timer(Timer::Contact)) => run_contacts(spec, homes, exchange, context),
-        _ => {}
-    }
-}
 
-fn schedule_next(spec: &ContactsSpec, homes: Homes, context: &mut PolicyContext) {
-    let next = context
-        .contacts
-        .next(spec, homes, context.now, context.rng_stream);
-    let after = next.since(context.now);
-    context.effects.push(Effect::StartTimer {
-        at: Participant::Coordinator,
-        after,
-        timer: Timer::Contact,
-    });
-}
-
-/// Carries out the contacts of this instant. They end if no home replica has the version and none
-/// can still receive it, for example after the loss of the only disk that stored it.
-fn run_contacts(
-    spec: &ContactsSpec,
-    homes: Homes,
-    exchange: &Exchange,
-    context: &mut PolicyContext,
-) {
-    if spec.has_expired(exchange, context.now) {
-        return revive_old_values(spec, homes, exchange, context);
-    }
-    let PolicyContext {
-        replicas,
-        now,
-        no_other_delivery,
-        rng_stream,
-        contacts,
-        effects,
-        ..
-    } = context;
-    let holds = |replica: ReplicaIx| {
-        replicas.covers(
-            exchange.key,
-            replicas.version_at(replica, exchange.key, *now),
-            exchange.version,
-        )
-    };
-    if *no_other_delivery && !homes.iter().any(holds) {
-        return;
-    }
-    for &Contact { from, to, .. } in contacts.at(spec, homes, *now, *rng_stream) {
-        let (from_node, to_node) = (Participant::Replica(from), Participant::Replica(to));
-        if holds(from) && spec.direction != Direction::Pull {
-            effects.push(Effect::send(from_node, to_node, Message::Spread));
-        }
-        if !holds(from) && spec.direction != Direction::Push {
-            effects.push(Effect::send(from_node, to_node, Message::Pull { by: from }));
+        let has_reached_all = self.homes.iter().all(|home| context.holds(home, write));
+        if !has_reached_all {
+            self.await_next_contact(context);
         }
     }
-    schedule_contact(spec, homes, exchange, context);
-}
 
-/// Carries out the contacts of this instant after the tombstone has expired: replicas that have
-/// missed the delete give the old value back to the others. They end when no such pair is left.
-fn revive_old_values(
-    spec: &ContactsSpec,
-    homes: Homes,
-    exchange: &Exchange,
-    context: &mut PolicyContext,
-) {
-    let PolicyContext {
-        replicas,
-        now,
-        rng_stream,
-        contacts,
-        effects,
-        ..
-    } = context;
-    let held = |replica| replicas.version_at(replica, exchange.key, *now);
-    let is_old = |replica| held(replica) < exchange.version && !held(replica).is_absent();
-    let has_forgotten = |replica| held(replica) == exchange.version;
-    if *now >= Time::END || !homes.iter().any(is_old) || !homes.iter().any(has_forgotten) {
-        return;
+    /// Handles the messages and the timer of contacts, and ignores all others.
+    pub(super) fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        write: &Exchange,
+        context: &mut PolicyContext,
+    ) {
+        if message == Message::Timer(Timer::Contact) {
+            if self.spec.tombstone_has_expired(write, context.now) {
+                self.spread_old_values(write, context);
+            } else {
+                self.spread_write(write, context);
+            }
+            return;
+        }
+
+        let Participant::Replica(replica) = at else {
+            return;
+        };
+        match message {
+            Message::Spread if !context.holds(replica, write) => context.apply(replica, write),
+            Message::Pull { by } if context.holds(replica, write) => {
+                context.send(at, Participant::Replica(by), Message::Spread);
+            }
+            Message::Revive(old) => revive(replica, old, write, context),
+            _ => {}
+        }
     }
-    for &Contact { from, to, .. } in contacts.at(spec, homes, *now, *rng_stream) {
-        let (pushes, pulls) = (
-            spec.direction != Direction::Pull,
-            spec.direction != Direction::Push,
-        );
-        for (sender, receiver, sends) in [(from, to, pushes), (to, from, pulls)] {
-            if sends && is_old(sender) && has_forgotten(receiver) {
-                let (from, to, message) = (
-                    Participant::Replica(sender),
-                    Participant::Replica(receiver),
-                    Message::Revive(held(sender)),
-                );
-                effects.push(Effect::send(from, to, message));
+
+    /// Carries out the contacts of this instant.
+    fn spread_write(&self, write: &Exchange, context: &mut PolicyContext) {
+        // The version can be gone for good, for example with the only disk that stored it.
+        let is_lost =
+            context.no_other_delivery && !self.homes.iter().any(|home| context.holds(home, write));
+        if is_lost {
+            return;
+        }
+
+        let now = context.now;
+        let contacts = context
+            .contacts
+            .at(self.spec, self.homes, now, context.rng_stream);
+        for contact in contacts {
+            let initiator = contact.initiator;
+            let has_version = context
+                .replicas
+                .holds(initiator, write.key, write.version, now);
+
+            let message = if has_version && self.spec.direction.pushes() {
+                Message::Spread
+            } else if !has_version && self.spec.direction.pulls() {
+                Message::Pull { by: initiator }
+            } else {
+                continue;
+            };
+            context.effects.push(Effect::send(
+                Participant::Replica(initiator),
+                Participant::Replica(contact.partner),
+                message,
+            ));
+        }
+
+        self.keep_spreading(write, context);
+    }
+
+    /// Carries out the contacts of this instant after the tombstone of a delete has expired:
+    /// replicas that have missed the delete give the old value back to those that have forgotten
+    /// it. The contacts end when no such pair is left.
+    fn spread_old_values(&self, delete: &Exchange, context: &mut PolicyContext) {
+        let now = context.now;
+        let held_by = |replica| context.replicas.read(replica, delete.key, now);
+
+        let any_old_value = self
+            .homes
+            .iter()
+            .any(|home| is_old_value(held_by(home), delete));
+        let any_forgotten = self
+            .homes
+            .iter()
+            .any(|home| held_by(home) == delete.version);
+        if now >= Time::END || !any_old_value || !any_forgotten {
+            return;
+        }
+
+        let contacts = context
+            .contacts
+            .at(self.spec, self.homes, now, context.rng_stream);
+        for contact in contacts {
+            let at_initiator = held_by(contact.initiator);
+            let at_partner = held_by(contact.partner);
+            let initiator = Participant::Replica(contact.initiator);
+            let partner = Participant::Replica(contact.partner);
+
+            if self.spec.direction.pushes() && can_revive(at_initiator, at_partner, delete) {
+                let push = Effect::send(initiator, partner, Message::Revive(at_initiator));
+                context.effects.push(push);
+            }
+            if self.spec.direction.pulls() && can_revive(at_partner, at_initiator, delete) {
+                let pull = Effect::send(partner, initiator, Message::Revive(at_partner));
+                context.effects.push(pull);
             }
         }
+
+        self.await_next_contact(context);
     }
-    schedule_next(spec, homes, context);
+
+    fn await_next_contact(&self, context: &mut PolicyContext) {
+        let now = context.now;
+        let next = context
+            .contacts
+            .next_after(self.spec, self.homes, now, context.rng_stream);
+
+        context.start_timer(Timer::Contact, next.since(now));
+    }
+}
+
+/// Whether a replica that holds `held` has missed a delete, and still has a value.
+fn is_old_value(held: Version, delete: &Exchange) -> bool {
+    held < delete.version && !held.is_absent()
+}
+
+/// Whether the sender has an old value, and the receiver nothing but the expired tombstone.
+fn can_revive(at_sender: Version, at_receiver: Version, delete: &Exchange) -> bool {
+    is_old_value(at_sender, delete) && at_receiver == delete.version
 }
 
 /// Stores an old value again at a replica that has forgotten the delete.
-fn revive(replica: ReplicaIx, old: Version, exchange: &Exchange, context: &mut PolicyContext) {
-    if context
-        .replicas
-        .version_at(replica, exchange.key, context.now)
-        == exchange.version
-    {
-        context
-            .replicas
-            .revert(replica, exchange.key, old, context.now);
-        let held = context
-            .replicas
-            .version_at(replica, exchange.key, context.now);
-        context.effects.push(Effect::Applied {
-            replica,
-            key: exchange.key,
-            held,
-        });
+fn revive(replica: ReplicaIx, old: Version, delete: &Exchange, context: &mut PolicyContext) {
+    let key = delete.key;
+
+    // Another version may have arrived while the old value was on its way.
+    if context.read(replica, key) != delete.version {
+        return;
     }
+
+    context.replicas.revert(replica, key, old, context.now);
+    let held = context.read(replica, key);
+    context.effects.push(Effect::Applied { replica, key, held });
 }

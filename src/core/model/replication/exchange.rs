@@ -2,9 +2,10 @@
 
 use super::access::ReplicaAccess;
 use super::effect::{Message, Participant};
+use super::replica_set::ReplicaSet;
 use crate::base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
 
-/// The type of an exchange.
+/// Whether an exchange reads or writes. Puts and deletes are both writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ExchangeKind {
     /// Reads a key.
@@ -14,38 +15,43 @@ pub enum ExchangeKind {
 }
 
 /// The state of one read or write at its coordinator.
+///
+/// Policies have no state of their own; all that they remember of an operation is here. Each
+/// operation creates and copies an exchange, so reads and writes share fields to keep it small.
 #[derive(Clone, Copy, Debug)]
 pub struct Exchange {
-    /// The key.
+    /// The only key that the exchange reads or writes.
     pub key: KeyId,
-    /// The type.
+    /// Determines the meaning of `version` and `up_to_date`.
     pub kind: ExchangeKind,
-    /// The location of the coordinator.
+    /// The location of [`Participant::Coordinator`], with or without a replica.
     pub coordinator: LocationIx,
     /// The random stream for choices within the exchange.
     pub rng_stream: RngStream,
-    /// Number of responses or acknowledgements so far.
+    /// The number of responses or acknowledgements so far.
     pub responses: u16,
-    /// Number of [`Message::Pull`] messages in transit; in a read of a custom policy, of the
-    /// responses that it needs.
+    /// The number of [`Message::Pull`] messages in transit. A read of a custom policy, which never
+    /// pulls, keeps the number of responses that it needs here.
     pub pulls: u16,
     /// For a write, the version it writes; for a read, the join of the responses so far.
     pub version: Version,
-    /// Whether a write has enough acknowledgements.
+    /// Whether enough replicas have responded, so that later responses must not answer the client
+    /// again. Only writes and the reads of custom policies use it.
     pub has_enough: bool,
-    /// The earliest time at which one of the responses was read.
+    /// The earliest time at which one of the responses was read; [`Time::NEVER`] before the first.
     pub read_at: Time,
     /// When the coordinator started the exchange.
     pub begun: Time,
-    /// Bit set of the first 64 replicas: those that have responded.
-    pub responded: u64,
-    /// Bit set of the first 64 replicas. For a read: those that returned the newest version so far.
-    /// For a write: those with a [`Message::Store`] in transit or in their queue.
-    pub up_to_date: u64,
+    /// The replicas that have responded, for policies that must not count one twice.
+    pub responded: ReplicaSet,
+    /// The replicas that need no further [`Message::Store`]. For a read: those that returned the
+    /// newest version so far, or were repaired. For a write: those with such a message in transit
+    /// or in their queue.
+    pub up_to_date: ReplicaSet,
 }
 
 impl Exchange {
-    /// A new exchange, before any message.
+    /// A new exchange, before any message. The caller sets `begun`, and the `version` of a write.
     pub fn new(
         key: KeyId,
         kind: ExchangeKind,
@@ -59,42 +65,47 @@ impl Exchange {
             rng_stream,
             responses: 0,
             pulls: 0,
-            has_enough: false,
             version: Version::new(0, true),
+            has_enough: false,
             read_at: Time::NEVER,
             begun: Time::ZERO,
-            responded: 0,
-            up_to_date: 0,
+            responded: ReplicaSet::EMPTY,
+            up_to_date: ReplicaSet::EMPTY,
         }
     }
 
     /// Records that a message to a participant was sent.
     pub fn sent(&mut self, to: Participant, message: Message) {
-        match (to, message) {
-            (_, Message::Pull { .. }) => self.pulls += 1,
-            (Participant::Replica(replica), Message::Store | Message::Relay)
-                if self.kind == ExchangeKind::Write =>
-            {
-                self.up_to_date |= bit(replica);
-            }
-            _ => {}
+        if let Message::Pull { .. } = message {
+            self.pulls += 1;
+        } else if let Some(replica) = self.receiver_of_write(to, message) {
+            self.up_to_date.insert(replica);
         }
     }
 
     /// Records that a message was processed or lost.
     pub fn delivered(&mut self, to: Participant, message: Message) {
-        match (to, message) {
-            (_, Message::Pull { .. }) => self.pulls -= 1,
-            (Participant::Replica(replica), Message::Store | Message::Relay)
-                if self.kind == ExchangeKind::Write =>
-            {
-                self.up_to_date &= !bit(replica);
-            }
-            _ => {}
+        if let Message::Pull { .. } = message {
+            self.pulls -= 1;
+        } else if let Some(replica) = self.receiver_of_write(to, message) {
+            self.up_to_date.remove(replica);
         }
     }
 
-    /// Adds a response: the newest version wins, or versions are merged.
+    /// The replica to which a message brings the version of a write; `None` for other messages.
+    #[inline]
+    fn receiver_of_write(&self, to: Participant, message: Message) -> Option<ReplicaIx> {
+        match (self.kind, to, message) {
+            (
+                ExchangeKind::Write,
+                Participant::Replica(replica),
+                Message::Store | Message::Relay,
+            ) => Some(replica),
+            _ => None,
+        }
+    }
+
+    /// Adds a replica's response to a read: the newest version wins, or versions are merged.
     pub fn add_response(
         &mut self,
         by: ReplicaIx,
@@ -102,24 +113,34 @@ impl Exchange {
         read_at: Time,
         replicas: &mut ReplicaAccess,
     ) {
-        let joined = match self.responses {
-            0 => version,
-            _ => replicas.join(self.key, self.version, version),
+        let is_first = self.responses == 0;
+        let joined = if is_first {
+            version
+        } else {
+            replicas.join(self.key, self.version, version)
         };
-        if self.responses == 0 || joined != self.version {
+
+        // If the result has changed, all earlier responses were outdated.
+        if is_first || joined != self.version {
             self.version = joined;
-            self.up_to_date = 0;
+            self.up_to_date = ReplicaSet::EMPTY;
         }
         if version == self.version {
-            self.up_to_date |= bit(by);
+            self.up_to_date.insert(by);
         }
-        self.responded |= bit(by);
+
+        self.responded.insert(by);
         self.read_at = self.read_at.min(read_at);
         self.responses += 1;
     }
-}
 
-/// The bit of a replica; 0 for replicas after the 64th, for which policies do not use bit sets.
-pub(super) const fn bit(replica: ReplicaIx) -> u64 {
-    if replica.0 < 64 { 1 << replica.0 } else { 0 }
+    /// The replicas that have answered a read with an outdated version, and are not repaired yet.
+    pub(super) fn outdated(&self) -> ReplicaSet {
+        self.responded.difference(self.up_to_date)
+    }
+
+    /// Treats all outdated replicas as repaired, so that later responses do not repair them again.
+    pub(super) fn mark_repaired(&mut self) {
+        self.up_to_date = self.up_to_date.union(self.responded);
+    }
 }

@@ -7,29 +7,39 @@ use crate::base::{KeyId, Time, Version};
 
 /// When the values of a namespace expire.
 #[derive(Clone, Debug, Default)]
-pub struct Expirations(FxHashMap<(KeyId, Version), Time>);
+pub struct Expirations {
+    /// Has entries only for values that expire.
+    expires_at: FxHashMap<(KeyId, Version), Time>,
+}
 
 impl Expirations {
     /// Sets when the value of a version expires.
     pub(super) fn insert(&mut self, key: KeyId, version: Version, expires: Time) {
-        self.0.insert((key, version), expires);
+        self.expires_at.insert((key, version), expires);
     }
 
     /// When the value of a version expires; [`Time::NEVER`] if it does not.
     #[inline]
     pub fn of(&self, key: KeyId, version: Version) -> Time {
-        if self.0.is_empty() {
+        // Every read asks, and in most scenarios nothing expires.
+        if self.expires_at.is_empty() {
             return Time::NEVER;
         }
-        self.0.get(&(key, version)).copied().unwrap_or(Time::NEVER)
+
+        let expires = self.expires_at.get(&(key, version));
+        expires.copied().unwrap_or(Time::NEVER)
     }
 
     /// The version that a read finds at `now`: after its expiry, "not found".
     #[inline]
     pub fn found(&self, key: KeyId, version: Version, now: Time) -> Version {
-        match self.of(key, version) {
-            expires if expires <= now && expires != Time::NEVER => version.expired(),
-            _ => version,
+        let expires = self.of(key, version);
+
+        // `now` itself can be `NEVER`, which callers use to ask for the final state.
+        if expires <= now && expires != Time::NEVER {
+            version.expired()
+        } else {
+            version
         }
     }
 }

@@ -4,11 +4,12 @@ use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant};
 use super::exchange::Exchange;
-use super::replicas::{ConfigError, Placement};
-use crate::base::{ReplicaIx, Span};
+use super::placement::Placement;
+use crate::base::{ReplicaIx, RngStream, Span};
 use crate::dist::Dist;
 
 /// How writes reach the followers.
@@ -31,148 +32,176 @@ pub enum FanOut {
     Tree(u16),
 }
 
-impl FanOut {
-    /// The interval between transfers; 0 if each write is sent immediately.
-    pub(super) const fn period(self) -> Span {
-        match self {
-            FanOut::Snapshot(every) | FanOut::Pull(every) => every,
-            FanOut::PerKey | FanOut::Log | FanOut::Tree(_) => Span::ZERO,
+/// Sends writes to the followers, with a checked [`FanOut`] and replication lag.
+#[derive(Clone, Debug)]
+pub(super) struct Propagator {
+    fan_out: FanOut,
+    /// Added to the network delay, for each write and follower anew.
+    lag: Option<Dist<Span>>,
+}
+
+impl Propagator {
+    /// Checks the values of `fan_out`, and that `lag` has an effect.
+    pub(super) fn new(fan_out: FanOut, lag: Option<Dist<Span>>) -> Result<Propagator, ConfigError> {
+        match fan_out {
+            FanOut::Snapshot(Span::ZERO) => Err(ConfigError::new(
+                "fan_out",
+                "the snapshot interval must be longer than 0s",
+            )),
+            FanOut::Pull(Span::ZERO) => Err(ConfigError::new(
+                "fan_out",
+                "the pull interval must be longer than 0s",
+            )),
+            FanOut::Tree(0) => Err(ConfigError::new(
+                "fan_out",
+                "`tree` is 0; it must be 1 or more",
+            )),
+            FanOut::Snapshot(_) | FanOut::Pull(_) if lag.is_some() => Err(ConfigError::new(
+                "lag",
+                "`lag` has no effect with this `fan_out`, because writes travel together; \
+                 remove `lag`",
+            )),
+            _ => Ok(Propagator { fan_out, lag }),
         }
     }
 
     /// Whether writes reach each follower in the order in which they were sent.
-    pub(super) const fn keeps_order(self) -> bool {
-        matches!(self, FanOut::Log | FanOut::Tree(_))
+    pub(super) const fn keeps_order(&self) -> bool {
+        matches!(self.fan_out, FanOut::Log | FanOut::Tree(_))
     }
 
-    /// Checks its values, and that `lag` has an effect.
-    pub(super) fn check(self, lag: Option<&Dist<Span>>) -> Result<(), ConfigError> {
-        let (field, problem) = match self {
-            FanOut::Snapshot(Span::ZERO) => {
-                ("fan_out", "the snapshot interval must be longer than 0s")
-            }
-            FanOut::Pull(Span::ZERO) => ("fan_out", "the pull interval must be longer than 0s"),
-            FanOut::Tree(0) => ("fan_out", "`tree` is 0; it must be 1 or more"),
-            FanOut::Snapshot(_) | FanOut::Pull(_) if lag.is_some() => (
-                "lag",
-                "`lag` has no effect with this `fan_out`, because writes travel together; remove `lag`",
-            ),
-            _ => return Ok(()),
-        };
-        Err(ConfigError::new(field, problem))
+    /// Whether followers forward writes to other followers.
+    pub(super) const fn relays(&self) -> bool {
+        matches!(self.fan_out, FanOut::Tree(_))
     }
 
-    /// Sends the exchange's version from the coordinator's replica to its followers.
-    pub(super) fn send(
-        self,
-        from: ReplicaIx,
-        lag: Option<&Dist<Span>>,
-        exchange: &Exchange,
-        context: &mut PolicyContext,
-    ) {
-        let PolicyContext {
-            placement,
-            now,
-            rng_stream,
-            effects,
-            ..
-        } = context;
-        let lag = |replica| self::lag(lag, exchange, replica);
-        let send = |to, extra_delay, delivery| {
-            let message = Message::Store;
-            Effect::Send {
-                from: Participant::Coordinator,
-                to: Participant::Replica(to),
-                message,
-                extra_delay,
-                delivery,
-            }
+    /// Whether each write goes straight to each follower, without waiting for a period to end.
+    pub(super) const fn is_direct(&self) -> bool {
+        matches!(self.fan_out, FanOut::PerKey | FanOut::Log)
+    }
+
+    /// The time until followers lag as much as in steady state: one interval between transfers, or
+    /// twice the mean lag. Lags count as at most `max`.
+    pub(super) fn typical_lag(&self, max: Span) -> Span {
+        let interval = match self.fan_out {
+            FanOut::Snapshot(every) | FanOut::Pull(every) => every,
+            FanOut::PerKey | FanOut::Log | FanOut::Tree(_) => Span::ZERO,
         };
-        let others = placement.replicas().filter(|&replica| replica != from);
-        match self {
+
+        match &self.lag {
+            Some(lag) => interval + Span::from_nanos_f64(2.0 * lag.clamped_mean(max)),
+            None => interval,
+        }
+    }
+
+    /// Draws the replication lag of a write to a follower.
+    pub(super) fn draw_lag(&self, write: &Exchange, follower: ReplicaIx) -> Span {
+        let Some(lag) = &self.lag else {
+            return Span::ZERO;
+        };
+
+        let stream = write.rng_stream.named("lag");
+        lag.first_of(stream.substream(u64::from(follower.0)))
+    }
+
+    /// Sends a write from `source`, the replica of its coordinator, to the followers.
+    pub(super) fn send(&self, source: ReplicaIx, write: &Exchange, context: &mut PolicyContext) {
+        let placement = context.placement;
+        let followers = placement.replicas_except(source);
+
+        match self.fan_out {
             FanOut::PerKey => {
-                effects.extend(others.map(|to| send(to, lag(to), Delivery::Independent)));
+                for follower in followers {
+                    let lag = self.draw_lag(write, follower);
+                    send_write(follower, lag, Delivery::Independent, context);
+                }
             }
-            FanOut::Log => effects.extend(others.map(|to| send(to, lag(to), Delivery::InOrder))),
+            FanOut::Log => {
+                for follower in followers {
+                    let lag = self.draw_lag(write, follower);
+                    send_write(follower, lag, Delivery::InOrder, context);
+                }
+            }
             FanOut::Snapshot(every) => {
-                let (tick, extra_delay) = now.next_period(every);
-                let delivery = Delivery::Batched(tick as u32);
-                effects.extend(others.map(|to| send(to, extra_delay, delivery)));
+                let (snapshot, wait) = context.now.next_period(every);
+                for follower in followers {
+                    send_write(follower, wait, Delivery::Batched(snapshot as u32), context);
+                }
             }
-            FanOut::Pull(every) => effects.extend(others.map(|to| {
-                let phase = rng_stream
-                    .named("pull")
-                    .substream(u64::from(to.0))
-                    .rng()
-                    .random_range(0..every.as_nanos());
-                let (tick, extra_delay) = now.before(Span::from_nanos(phase)).next_period(every);
-                send(to, extra_delay, Delivery::Batched((tick + 1) as u32))
-            })),
-            FanOut::Tree(_) => {
-                effects.extend(
-                    self.children(from, from, placement)
-                        .map(|to| send(to, lag(to), Delivery::InOrder)),
-                );
+            FanOut::Pull(every) => {
+                for follower in followers {
+                    let phase = poll_phase(follower, every, context.rng_stream);
+                    let (poll, wait) = context.now.before(phase).next_period(every);
+                    let batch = Delivery::Batched((poll + 1) as u32);
+                    send_write(follower, wait, batch, context);
+                }
+            }
+            FanOut::Tree(width) => {
+                for child in children(source, source, width, placement) {
+                    let lag = self.draw_lag(write, child);
+                    send_write(child, lag, Delivery::InOrder, context);
+                }
             }
         }
     }
 
-    /// Forwards a received version to the replicas below this one in the tree.
+    /// Forwards a write that `replica` has received to its children in the tree below `root`. Does
+    /// nothing without a tree.
     pub(super) fn forward(
-        self,
+        &self,
         root: ReplicaIx,
         replica: ReplicaIx,
-        lag: Option<&Dist<Span>>,
-        exchange: &Exchange,
+        write: &Exchange,
         context: &mut PolicyContext,
     ) {
-        let FanOut::Tree(_) = self else { return };
-        let send = |to| Effect::Send {
-            from: Participant::Replica(replica),
-            to: Participant::Replica(to),
-            message: Message::Store,
-            extra_delay: self::lag(lag, exchange, to),
-            delivery: Delivery::InOrder,
+        let FanOut::Tree(width) = self.fan_out else {
+            return;
         };
-        context
-            .effects
-            .extend(self.children(root, replica, context.placement).map(send));
-    }
 
-    /// The children of a replica in the tree. The replicas are sorted by distance from the root;
-    /// the children of the k-th are the (k f + 1)-th to the (k f + f)-th.
-    fn children(
-        self,
-        root: ReplicaIx,
-        replica: ReplicaIx,
-        placement: &Placement,
-    ) -> impl Iterator<Item = ReplicaIx> {
-        let mut order = vec![root];
-        if let FanOut::Tree(_) = self {
-            let nearest = &placement.nearest[placement.at[root].index()];
-            order.extend(nearest.iter().copied().filter(|&other| other != root));
+        for child in children(root, replica, width, context.placement) {
+            context.effects.push(Effect::Send {
+                from: Participant::Replica(replica),
+                to: Participant::Replica(child),
+                message: Message::Store,
+                extra_delay: self.draw_lag(write, child),
+                delivery: Delivery::InOrder,
+            });
         }
-        let width = if let FanOut::Tree(width) = self {
-            usize::from(width)
-        } else {
-            0
-        };
-        let position = order
-            .iter()
-            .position(|&other| other == replica)
-            .unwrap_or(order.len());
-        order.into_iter().skip(position * width + 1).take(width)
     }
 }
 
-/// Draws the additional delay of a write to a replica.
-pub(super) fn lag(lag: Option<&Dist<Span>>, exchange: &Exchange, replica: ReplicaIx) -> Span {
-    lag.map_or(Span::ZERO, |lag| {
-        lag.first_of(
-            exchange
-                .rng_stream
-                .named("lag")
-                .substream(u64::from(replica.0)),
-        )
-    })
+/// Sends the write of an exchange from its coordinator to a follower.
+fn send_write(to: ReplicaIx, extra_delay: Span, delivery: Delivery, context: &mut PolicyContext) {
+    context.effects.push(Effect::Send {
+        from: Participant::Coordinator,
+        to: Participant::Replica(to),
+        message: Message::Store,
+        extra_delay,
+        delivery,
+    });
+}
+
+/// When in each interval a follower polls. It is the same for all writes of the namespace.
+fn poll_phase(follower: ReplicaIx, every: Span, namespace: RngStream) -> Span {
+    let stream = namespace.named("pull").substream(u64::from(follower.0));
+    Span::from_nanos(stream.rng().random_range(0..every.as_nanos()))
+}
+
+/// The children of `parent` in the tree below `root`.
+///
+/// The replicas are sorted by distance from the root and form a heap: the children of the k-th are
+/// the `width` replicas from position k × `width` + 1.
+fn children(
+    root: ReplicaIx,
+    parent: ReplicaIx,
+    width: u16,
+    placement: &Placement,
+) -> impl Iterator<Item = ReplicaIx> {
+    let nearest = &placement.nearest[placement.at[root]];
+    let followers = nearest.iter().copied().filter(move |&other| other != root);
+    let heap = std::iter::once(root).chain(followers);
+
+    let width = usize::from(width);
+    let position = heap.clone().take_while(|&other| other != parent).count();
+    heap.skip(position * width + 1).take(width)
 }

@@ -6,15 +6,17 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::capabilities::{Capabilities, ReadPath};
+use super::config::ConfigError;
 use super::contacts::ContactsSpec;
 use super::context::PolicyContext;
 use super::effect::{Message, Participant};
-use super::epidemic;
+use super::epidemic::Epidemic;
 use super::exchange::{Exchange, ExchangeKind};
 use super::homes::Homes;
-use super::names::KnownNames;
-use super::replicas::{ConfigError, Placement};
-use crate::base::{LocationIx, ReplicaIx};
+use super::placement::Placement;
+use super::protocol::Protocol;
+use crate::base::math::log2;
+use crate::base::{LocationIx, ReplicaIx, Span};
 
 /// Gossip between replicas.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -23,20 +25,49 @@ pub struct GossipSpec(ContactsSpec);
 
 /// A checked gossip policy.
 #[derive(Clone, Debug)]
-pub struct Gossip(ContactsSpec);
+pub struct Gossip {
+    contacts: ContactsSpec,
+}
 
 impl Gossip {
-    pub(super) fn new(
-        spec: &GossipSpec,
-        placement: &Placement,
-        _: &KnownNames,
-    ) -> Result<Gossip, ConfigError> {
-        spec.0
-            .problem(placement.count())
-            .map_or_else(|| Ok(Gossip(spec.0.clone())), Err)
+    pub(super) fn new(spec: &GossipSpec, placement: &Placement) -> Result<Gossip, ConfigError> {
+        let GossipSpec(contacts) = spec;
+        contacts.check(placement.count())?;
+
+        Ok(Gossip {
+            contacts: contacts.clone(),
+        })
     }
 
-    pub(super) fn coordinator(
+    pub(super) fn forgets_deletes(&self) -> bool {
+        self.contacts.forgets_deletes()
+    }
+
+    /// The time in which a write reaches most replicas. At best, each round of contacts doubles the
+    /// number of replicas that have it; this allows for twice as many rounds.
+    pub(super) fn typical_lag(&self, replica_count: u16) -> Span {
+        let rounds = 2.0 * log2(f64::from(replica_count));
+        Span::from_nanos_f64(rounds * self.contacts.every.as_nanos() as f64)
+    }
+
+    fn epidemic(&self, placement: &Placement) -> Epidemic<'_> {
+        Epidemic {
+            spec: &self.contacts,
+            homes: Homes::first(placement.count()),
+        }
+    }
+}
+
+impl Protocol for Gossip {
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            reads: ReadPath::Local,
+            merges: true,
+            ..Capabilities::DEFAULT
+        }
+    }
+
+    fn coordinator(
         &self,
         _: ExchangeKind,
         location: LocationIx,
@@ -45,56 +76,34 @@ impl Gossip {
         placement.at[placement.nearest_to(location)]
     }
 
-    pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        let replica = context.placement.nearest_to(exchange.coordinator);
-        if exchange.kind == ExchangeKind::Read {
-            return context.reply_stored(replica, exchange.key);
-        }
-        context.write_locally(replica, exchange);
-        epidemic::schedule_contact(
-            &self.0,
-            Homes::all(context.placement.count()),
-            exchange,
-            context,
-        );
+    #[inline]
+    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+        ask(placement.nearest_to(read.coordinator));
+        1
     }
 
-    pub(super) fn receive(
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        let replica = context.placement.nearest_to(exchange.coordinator);
+
+        match exchange.kind {
+            ExchangeKind::Read => context.reply_stored(replica, exchange.key),
+            ExchangeKind::Write => {
+                context.write_locally(replica, exchange);
+
+                let epidemic = self.epidemic(context.placement);
+                epidemic.keep_spreading(exchange, context);
+            }
+        }
+    }
+
+    fn receive(
         &self,
         at: Participant,
         message: Message,
         exchange: &mut Exchange,
         context: &mut PolicyContext,
     ) {
-        epidemic::receive(
-            (&self.0, Homes::all(context.placement.count())),
-            at,
-            message,
-            exchange,
-            context,
-        );
-    }
-
-    pub(super) const fn contacts(&self) -> &ContactsSpec {
-        &self.0
-    }
-
-    pub(super) fn capabilities(&self) -> Capabilities {
-        Capabilities {
-            reads: ReadPath::Local,
-            merges: true,
-            ..Capabilities::DEFAULT
-        }
-    }
-
-    #[inline]
-    pub(super) fn asked(
-        &self,
-        exchange: &Exchange,
-        placement: &Placement,
-        mut ask: impl FnMut(ReplicaIx),
-    ) -> u16 {
-        ask(placement.nearest_to(exchange.coordinator));
-        1
+        let epidemic = self.epidemic(context.placement);
+        epidemic.receive(at, message, exchange, context);
     }
 }

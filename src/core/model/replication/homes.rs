@@ -5,29 +5,30 @@ use crate::base::{KeyId, ReplicaIx};
 /// The home replicas of a key: successive ones on a ring.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Homes {
+    /// The position of the first home replica on the ring.
     first: u16,
     count: u16,
-    /// The number of replicas on the ring.
-    ring: u16,
+    /// The ring consists of this number of the namespace's first replicas.
+    ring_size: u16,
 }
 
 impl Homes {
     /// The first `count` replicas, for all keys.
-    pub(super) const fn all(count: u16) -> Homes {
+    pub(super) const fn first(count: u16) -> Homes {
         Homes {
             first: 0,
             count,
-            ring: count,
+            ring_size: count,
         }
     }
 
     /// `count` of the replicas on a ring. Successive keys begin at successive replicas, so each
     /// replica has an equal share.
-    pub(super) const fn on_ring(key: KeyId, count: u16, ring: u16) -> Homes {
+    pub(super) const fn on_ring(key: KeyId, count: u16, ring_size: u16) -> Homes {
         Homes {
-            first: (key.0 % ring as u32) as u16,
+            first: (key.0 % ring_size as u32) as u16,
             count,
-            ring,
+            ring_size,
         }
     }
 
@@ -37,28 +38,28 @@ impl Homes {
     }
 
     /// The number of replicas among which periodic contacts take place.
-    pub(super) const fn ring(self) -> u16 {
-        self.ring
+    pub(super) const fn ring_size(self) -> u16 {
+        self.ring_size
     }
 
     /// Whether a replica stores the key.
     #[inline]
     pub(super) const fn contains(self, replica: ReplicaIx) -> bool {
-        let Homes { first, count, ring } = self;
-        let replica = replica.0;
-        let distance = if replica >= first {
-            replica - first
+        let ReplicaIx(position) = replica;
+        let steps_from_first = if position >= self.first {
+            position - self.first
         } else {
-            replica + ring - first
+            position + self.ring_size - self.first
         };
-        replica < ring && distance < count
+
+        position < self.ring_size && steps_from_first < self.count
     }
 
-    /// The home replicas in the order of their numbers, in which both executions count answers of
-    /// the same instant.
+    /// The home replicas in ascending order, in which both executions count answers of the same
+    /// instant.
     #[inline]
     pub(super) fn iter(self) -> impl Iterator<Item = ReplicaIx> + Clone {
-        (0..self.ring)
+        (0..self.ring_size)
             .map(ReplicaIx)
             .filter(move |&replica| self.contains(replica))
     }

@@ -1,5 +1,5 @@
 //! Isolated writes: writes without concurrent operations. Their progress follows from message
-//! delays alone.
+//! delays alone, so an observer can compute millions of them without events.
 
 use crate::base::{ReplicaIx, Span, Time};
 
@@ -26,54 +26,52 @@ impl ReplicaRoundTrip {
 /// reused for the next write.
 #[derive(Debug)]
 pub struct IsolatedWrite {
-    /// When each replica has applied it.
+    /// When each replica has applied the write.
     pub applied: Vec<Time>,
-    /// When it commits.
+    /// When the write commits.
     pub committed: Time,
-    /// When the acknowledgements reach the coordinator.
+    /// When the acknowledgements reach the coordinator, in no particular order.
     acknowledged: Vec<Time>,
 }
 
 impl IsolatedWrite {
-    /// Creates the buffers for this number of replicas.
-    pub fn new(replicas: u16) -> IsolatedWrite {
-        let replicas = usize::from(replicas);
+    /// Creates the buffers. Their content has no meaning until a policy has computed a write.
+    pub fn new(replica_count: u16) -> IsolatedWrite {
+        let replica_count = usize::from(replica_count);
+
         IsolatedWrite {
-            applied: vec![Time::NEVER; replicas],
+            applied: vec![Time::NEVER; replica_count],
             committed: Time::NEVER,
-            acknowledged: Vec::with_capacity(replicas),
+            acknowledged: Vec::with_capacity(replica_count),
         }
     }
 
-    /// Starts another write.
+    /// Starts another write, which must overwrite the time of every replica.
     pub(super) fn begin(&mut self) {
         self.acknowledged.clear();
     }
 
-    /// A replica receives and acknowledges the write.
-    pub(super) fn store(
-        &mut self,
-        replica: ReplicaIx,
-        ReplicaRoundTrip { out, total }: ReplicaRoundTrip,
-    ) {
-        self.applied[replica] = Time::ZERO + out;
-        self.acknowledged.push(Time::ZERO + total);
+    /// Records that a replica receives and acknowledges the write.
+    pub(super) fn store(&mut self, replica: ReplicaIx, round_trip: ReplicaRoundTrip) {
+        self.applied[replica] = Time::ZERO + round_trip.out;
+        self.acknowledged.push(Time::ZERO + round_trip.total);
     }
 
     /// Commits the write at the `needed`-th acknowledgement; at its start if none is needed.
     pub(super) fn commit(&mut self, needed: u16) {
+        let needed = usize::from(needed);
+        let times = &mut self.acknowledged;
+
         // The minimum and the maximum need no sorting, whose branches processors cannot predict.
-        let acknowledged = &mut self.acknowledged;
-        self.committed = match usize::from(needed) {
-            0 => Time::ZERO,
-            1 => acknowledged.iter().copied().fold(Time::NEVER, Time::min),
-            all if all == acknowledged.len() => {
-                acknowledged.iter().copied().fold(Time::ZERO, Time::max)
-            }
-            needed => {
-                acknowledged.sort_unstable();
-                acknowledged[needed - 1]
-            }
+        self.committed = if needed == 0 {
+            Time::ZERO
+        } else if needed == 1 {
+            times.iter().copied().fold(Time::NEVER, Time::min)
+        } else if needed == times.len() {
+            times.iter().copied().fold(Time::ZERO, Time::max)
+        } else {
+            times.sort_unstable();
+            times[needed - 1]
         };
     }
 }

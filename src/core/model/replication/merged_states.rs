@@ -9,9 +9,14 @@
 //! So for each replica, the first of the included writes are replaced and the others are siblings:
 //! the dotted version vector sets of Preguiça et al. (arXiv:1011.5808), without the values.
 
+use std::iter::zip;
+
 use rustc_hash::FxHashMap;
 
-use crate::base::{KeyId, Version};
+use crate::base::{KeyId, ReplicaIx, Version};
+
+/// A state has this number of rows; [`StateView`] explains them.
+const ROWS_PER_STATE: usize = 3;
 
 /// The values that a write replaces.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -33,119 +38,165 @@ pub struct MergingWrite {
     pub is_delete: bool,
 }
 
-/// All states of a namespace that any replica has had or any read has returned.
-#[derive(Clone, Debug)]
-pub(super) struct States {
-    replicas: usize,
-    /// For each state three rows with one number per replica: how many of the writes it coordinated
-    /// are included; how many of them are replaced; and the last one of them that wrote a value (0:
-    /// none).
-    rows: Vec<u32>,
-    /// For each state, whether the initial value is still present.
-    has_initial: Vec<bool>,
-    /// States that are joins of two others, by key and included writes.
-    joins: FxHashMap<(KeyId, Box<[u32]>), Version>,
-}
-
-/// One state: its three rows, and whether the initial value is still present.
+/// One state of a key.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct State<'a> {
-    pub(super) rows: &'a [u32],
-    pub(super) has_initial: bool,
+pub(super) struct StateView<'a> {
+    /// Three rows with one number for each replica: [`StateView::included`],
+    /// [`StateView::replaced`] and [`StateView::last_value`]. All numbers only grow.
+    rows: &'a [u32],
+    /// Whether the value that the key had before the first write is still present.
+    has_initial: bool,
 }
 
-impl<'a> State<'a> {
+impl<'a> StateView<'a> {
     /// For each replica, the number of writes it coordinated that the state includes.
     pub(super) fn included(self) -> &'a [u32] {
-        &self.rows[..self.rows.len() / 3]
+        self.row(0)
+    }
+
+    /// For each replica, how many of its included writes are replaced. The others are siblings.
+    fn replaced(self) -> &'a [u32] {
+        self.row(1)
+    }
+
+    /// For each replica, the number of its last included write that is no delete; 0 if it has none.
+    fn last_value(self) -> &'a [u32] {
+        self.row(2)
+    }
+
+    fn row(self, index: usize) -> &'a [u32] {
+        let replica_count = self.rows.len() / ROWS_PER_STATE;
+        &self.rows[index * replica_count..][..replica_count]
     }
 
     /// Whether the state includes all writes of another one.
-    pub(super) fn covers(self, other: State) -> bool {
-        self.included()
-            .iter()
-            .zip(other.included())
-            .all(|(own, other)| own >= other)
+    pub(super) fn covers(self, other: StateView) -> bool {
+        zip(self.included(), other.included()).all(|(here, there)| here >= there)
     }
 
-    /// The join of two states: its rows, and whether the initial value is still present.
-    pub(super) fn join(self, other: State) -> (Vec<u32>, bool) {
-        let larger = self.rows.iter().zip(other.rows).map(|(a, b)| *a.max(b));
-        (larger.collect(), self.has_initial && other.has_initial)
+    /// The least state that covers both.
+    pub(super) fn join(self, other: StateView) -> OwnedState {
+        OwnedState {
+            rows: zip(self.rows, other.rows)
+                .map(|(&a, &b)| a.max(b))
+                .collect(),
+            has_initial: self.has_initial && other.has_initial,
+        }
     }
 
-    /// Whether the state contains a value, not only deletes.
-    pub(super) fn has_value(self) -> bool {
-        let (replaced, last_value) =
-            self.rows[self.included().len()..].split_at(self.included().len());
-        self.has_initial
-            || replaced
-                .iter()
-                .zip(last_value)
-                .any(|(replaced, last)| last > replaced)
+    /// The number of siblings, including deletes and the initial value.
+    pub(super) fn siblings(self) -> u32 {
+        let written: u32 = zip(self.included(), self.replaced())
+            .map(|(included, replaced)| included - replaced)
+            .sum();
+
+        written + u32::from(self.has_initial)
+    }
+
+    /// Whether a read finds nothing, because all siblings are deletes.
+    pub(super) fn is_absent(self) -> bool {
+        !self.has_initial
+            && zip(self.last_value(), self.replaced()).all(|(last, replaced)| last <= replaced)
     }
 }
 
-impl States {
+/// A state that is not in the [`StateTable`], or not yet. The fields are those of [`StateView`].
+#[derive(Debug)]
+pub(super) struct OwnedState {
+    rows: Vec<u32>,
+    has_initial: bool,
+}
+
+impl OwnedState {
+    pub(super) fn view(&self) -> StateView<'_> {
+        StateView {
+            rows: &self.rows,
+            has_initial: self.has_initial,
+        }
+    }
+
+    /// Marks the initial value and all writes that `seen` includes as replaced.
+    fn replace(&mut self, seen: StateView) {
+        let [_, replaced, _] = self.rows_mut();
+        for (replaced, &included) in zip(replaced, seen.included()) {
+            *replaced = included.max(*replaced);
+        }
+
+        self.has_initial = false;
+    }
+
+    /// Includes the next write that a replica coordinates, as a sibling.
+    fn include(&mut self, replica: ReplicaIx, write: MergingWrite) {
+        let [included, _, last_value] = self.rows_mut();
+
+        included[replica] += 1;
+        if !write.is_delete {
+            last_value[replica] = included[replica];
+        }
+    }
+
+    fn rows_mut(&mut self) -> [&mut [u32]; ROWS_PER_STATE] {
+        let replica_count = self.rows.len() / ROWS_PER_STATE;
+        let (included, rest) = self.rows.split_at_mut(replica_count);
+        let (replaced, last_value) = rest.split_at_mut(replica_count);
+        [included, replaced, last_value]
+    }
+}
+
+/// All states of a namespace that any replica has had or any read has returned. The number of a
+/// version is the position of its state in this table.
+#[derive(Clone, Debug)]
+pub(super) struct StateTable {
+    replica_count: usize,
+    /// The rows of all states, one state after the other.
+    rows: Vec<u32>,
+    /// For each state, whether the initial value is still present.
+    has_initial: Vec<bool>,
+    /// States that are joins of two others, by key and included writes. Equal joins must be equal
+    /// versions, or replicas would never be found to agree.
+    joins: FxHashMap<(KeyId, Box<[u32]>), Version>,
+}
+
+impl StateTable {
     /// Creates the table with the initial state only, which all keys share.
-    pub(super) fn new(replicas: usize) -> States {
-        States {
-            replicas,
-            rows: vec![0; 3 * replicas],
+    pub(super) fn new(replica_count: usize) -> StateTable {
+        StateTable {
+            replica_count,
+            rows: vec![0; ROWS_PER_STATE * replica_count],
             has_initial: vec![true],
             joins: FxHashMap::default(),
         }
     }
 
     /// The state that a version stands for.
-    pub(super) fn state(&self, version: Version) -> State<'_> {
-        let (width, index) = (3 * self.replicas, version.number() as usize);
+    pub(super) fn state(&self, version: Version) -> StateView<'_> {
+        let index = version.number() as usize;
+        let width = ROWS_PER_STATE * self.replica_count;
+
+        // Keys with and without an initial value share the first state.
         let has_initial = if index == 0 {
             !version.is_absent()
         } else {
             self.has_initial[index]
         };
-        State {
+
+        StateView {
             rows: &self.rows[index * width..][..width],
             has_initial,
         }
     }
 
-    /// For each replica, the number of writes it coordinated that a state includes.
-    pub(super) fn included(&self, state: Version) -> &[u32] {
-        self.state(state).included()
-    }
-
-    /// Whether a state includes all writes of another one.
-    pub(super) fn covers(&self, state: Version, other: Version) -> bool {
-        state.number() == other.number() || self.state(state).covers(self.state(other))
-    }
-
-    /// The number of siblings in a state, including deletes.
-    pub(super) fn siblings(&self, state: Version) -> u32 {
-        let State { rows, has_initial } = self.state(state);
-        let replaced = &rows[self.replicas..];
-        let siblings = self
-            .included(state)
-            .iter()
-            .zip(replaced)
-            .map(|(included, replaced)| included - replaced);
-        siblings.sum::<u32>() + u32::from(has_initial)
-    }
-
-    fn add(&mut self, rows: &[u32], has_initial: bool) -> Version {
-        let number = self.has_initial.len() as u32;
-        self.rows.extend(rows);
-        self.has_initial.push(has_initial);
-        Version::new(number, !State { rows, has_initial }.has_value())
+    /// Whether `held` includes all writes of `version`, of the same key.
+    pub(super) fn covers(&self, held: Version, version: Version) -> bool {
+        held.number() == version.number() || self.state(held).covers(self.state(version))
     }
 
     /// The version of a joined state, if a replica or a client has computed this join before.
-    pub(super) fn known_join(&self, key: KeyId, joined: State) -> Option<Version> {
+    pub(super) fn known_join(&self, key: KeyId, joined: StateView) -> Option<Version> {
         self.joins.get(&(key, joined.included().into())).copied()
     }
 
-    /// The join of two states of a key.
+    /// The join of two states of a key. Adds it to the table if it is new.
     pub(super) fn join(&mut self, key: KeyId, a: Version, b: Version) -> Version {
         if self.covers(a, b) {
             return a;
@@ -153,49 +204,46 @@ impl States {
         if self.covers(b, a) {
             return b;
         }
-        let (rows, has_initial) = self.state(a).join(self.state(b));
-        if let Some(known) = self.known_join(
-            key,
-            State {
-                rows: &rows,
-                has_initial,
-            },
-        ) {
+
+        let joined = self.state(a).join(self.state(b));
+        if let Some(known) = self.known_join(key, joined.view()) {
             return known;
         }
-        let included = rows[..self.replicas].into();
-        let joined = self.add(&rows, has_initial);
-        self.joins.insert((key, included), joined);
-        joined
+
+        let version = self.add(joined.view());
+        let included = joined.view().included().into();
+        self.joins.insert((key, included), version);
+        version
     }
 
     /// The state after a replica with state `held` has merged a write that it coordinates.
     pub(super) fn write(
         &mut self,
         held: Version,
-        replica: usize,
-        context: ReplacedWrites,
-        absent: bool,
+        replica: ReplicaIx,
+        write: MergingWrite,
     ) -> Version {
-        let read = match context {
-            ReplacedWrites::Nothing | ReplacedWrites::Held => held,
-            ReplacedWrites::Read(read) => read,
+        // The client may have read writes that this replica has not received yet.
+        let seen = match write.replaces {
+            ReplacedWrites::Read(read) => self.state(read),
+            ReplacedWrites::Nothing | ReplacedWrites::Held => self.state(held),
         };
-        let (mut rows, has_initial) = self.state(held).join(self.state(read));
-        let (included, others) = rows.split_at_mut(self.replicas);
-        let (replaced, last_value) = others.split_at_mut(self.replicas);
-        if context != ReplacedWrites::Nothing {
-            let read = self.included(read);
-            replaced
-                .iter_mut()
-                .zip(read)
-                .for_each(|(replaced, read)| *replaced = (*replaced).max(*read));
+        let mut merged = self.state(held).join(seen);
+
+        if write.replaces != ReplacedWrites::Nothing {
+            merged.replace(seen);
         }
-        included[replica] += 1;
-        if !absent {
-            last_value[replica] = included[replica];
-        }
-        self.add(&rows, has_initial && context == ReplacedWrites::Nothing)
+        merged.include(replica, write);
+
+        self.add(merged.view())
+    }
+
+    fn add(&mut self, state: StateView) -> Version {
+        let number = self.has_initial.len() as u32;
+
+        self.rows.extend(state.rows);
+        self.has_initial.push(state.has_initial);
+        Version::new(number, state.is_absent())
     }
 }
 
@@ -206,79 +254,122 @@ mod tests {
     use rand::RngExt;
 
     use super::*;
-    use crate::base::RngStream;
+    use crate::base::{Rng, RngStream};
 
     const KEY: KeyId = KeyId(0);
-    const INITIAL: Version = Version::new(0, true);
+    const REPLICA_COUNT: usize = 3;
 
     /// A write, identified by its coordinating replica and its number there.
-    type Dot = (usize, u32);
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+    struct Dot {
+        replica: ReplicaIx,
+        number: usize,
+    }
 
-    /// The definition with sets: the writes that a state includes, those that are replaced, and
-    /// those that are deletes.
+    /// The definition of a state with sets: the writes that it includes, those that are replaced,
+    /// and those that are deletes.
     #[derive(Clone, Default)]
-    struct Sets {
+    struct WriteSets {
         included: BTreeSet<Dot>,
         replaced: BTreeSet<Dot>,
         deletions: BTreeSet<Dot>,
     }
 
-    impl Sets {
-        fn join(&self, other: &Sets) -> Sets {
-            let union = |a: &BTreeSet<Dot>, b: &BTreeSet<Dot>| a.union(b).copied().collect();
-            Sets {
-                included: union(&self.included, &other.included),
-                replaced: union(&self.replaced, &other.replaced),
-                deletions: union(&self.deletions, &other.deletions),
+    impl WriteSets {
+        fn join(&self, other: &WriteSets) -> WriteSets {
+            WriteSets {
+                included: &self.included | &other.included,
+                replaced: &self.replaced | &other.replaced,
+                deletions: &self.deletions | &other.deletions,
             }
         }
 
         fn siblings(&self) -> BTreeSet<Dot> {
-            self.included.difference(&self.replaced).copied().collect()
+            &self.included - &self.replaced
+        }
+
+        fn next_dot(&self, replica: ReplicaIx) -> Dot {
+            let earlier = self.included.iter().filter(|dot| dot.replica == replica);
+            Dot {
+                replica,
+                number: earlier.count() + 1,
+            }
         }
     }
 
-    /// All states that three replicas and their clients see during random writes and exchanges.
-    fn random_states(seed: u64) -> (States, Vec<(Version, Sets)>) {
-        let mut rng = RngStream::of_trial(4, 0)
-            .named("states")
-            .substream(seed)
-            .rng();
-        let mut states = States::new(3);
-        let mut held = vec![(INITIAL, Sets::default()); 3];
-        let mut seen = vec![(INITIAL, Sets::default())];
-        for _ in 0..60 {
-            let replica = rng.random_range(0..3);
-            let other = seen[rng.random_range(0..seen.len())].clone();
-            let (version, sets) = held[replica].clone();
-            held[replica] = if rng.random_range(0..2) == 0 {
-                (states.join(KEY, version, other.0), sets.join(&other.1))
-            } else {
-                let absent = rng.random_range(0..4) == 0;
-                let (context, replaced) = match rng.random_range(0..3) {
-                    0 => (ReplacedWrites::Nothing, None),
-                    1 => (ReplacedWrites::Held, Some(sets.clone())),
-                    _ => (ReplacedWrites::Read(other.0), Some(other.1)),
-                };
-                let mut merged = replaced.iter().fold(sets, |sets, read| sets.join(read));
-                merged
-                    .replaced
-                    .extend(replaced.iter().flat_map(|read| &read.included));
-                let dot = (
-                    replica,
-                    1 + merged
-                        .included
-                        .iter()
-                        .filter(|dot| dot.0 == replica)
-                        .count() as u32,
-                );
-                merged.included.insert(dot);
-                merged.deletions.extend(absent.then_some(dot));
-                (states.write(version, replica, context, absent), merged)
-            };
-            seen.push(held[replica].clone());
+    /// The same state in the table and as sets.
+    #[derive(Clone)]
+    struct MirroredState {
+        version: Version,
+        sets: WriteSets,
+    }
+
+    fn pick<'a>(states: &'a [MirroredState], rng: &mut Rng) -> &'a MirroredState {
+        &states[rng.random_range(0..states.len())]
+    }
+
+    /// A random write at a replica with the state `held`, by a client that has read `read`.
+    fn random_write(
+        table: &mut StateTable,
+        replica: ReplicaIx,
+        held: &MirroredState,
+        read: &MirroredState,
+        rng: &mut Rng,
+    ) -> MirroredState {
+        let is_delete = rng.random_range(0..4) == 0;
+        let (replaces, replaced_sets) = match rng.random_range(0..3) {
+            0 => (ReplacedWrites::Nothing, &WriteSets::default()),
+            1 => (ReplacedWrites::Held, &held.sets),
+            _ => (ReplacedWrites::Read(read.version), &read.sets),
+        };
+
+        let mut sets = held.sets.join(replaced_sets);
+        sets.replaced.extend(&replaced_sets.included);
+        let dot = sets.next_dot(replica);
+        sets.included.insert(dot);
+        if is_delete {
+            sets.deletions.insert(dot);
         }
-        (states, seen)
+
+        let write = MergingWrite {
+            replaces,
+            is_delete,
+        };
+        let version = table.write(held.version, replica, write);
+        MirroredState { version, sets }
+    }
+
+    /// All states that three replicas and their clients see during random writes and exchanges.
+    fn random_states(seed: u64) -> (StateTable, Vec<MirroredState>) {
+        let stream = RngStream::of_trial(4, 0).named("states");
+        let mut rng = stream.substream(seed).rng();
+
+        let initial = MirroredState {
+            version: Version::new(0, true),
+            sets: WriteSets::default(),
+        };
+        let mut table = StateTable::new(REPLICA_COUNT);
+        let mut held = vec![initial.clone(); REPLICA_COUNT];
+        let mut seen = vec![initial];
+
+        for _ in 0..60 {
+            let replica = ReplicaIx::from_position(rng.random_range(0..REPLICA_COUNT));
+            let received = pick(&seen, &mut rng);
+
+            let next = if rng.random_range(0..2) == 0 {
+                MirroredState {
+                    version: table.join(KEY, held[replica].version, received.version),
+                    sets: held[replica].sets.join(&received.sets),
+                }
+            } else {
+                random_write(&mut table, replica, &held[replica], received, &mut rng)
+            };
+
+            held[replica] = next.clone();
+            seen.push(next);
+        }
+
+        (table, seen)
     }
 
     /// The compact states must agree with the sets: the same states cover each other, have the same
@@ -287,14 +378,16 @@ mod tests {
     #[test]
     fn states_agree_with_sets_of_writes() {
         for seed in 0..40 {
-            let (states, seen) = random_states(seed);
-            for (version, sets) in &seen {
+            let (table, seen) = random_states(seed);
+
+            for MirroredState { version, sets } in &seen {
                 let siblings = sets.siblings();
-                assert_eq!(states.siblings(*version) as usize, siblings.len());
+                assert_eq!(table.state(*version).siblings() as usize, siblings.len());
                 assert_eq!(version.is_absent(), siblings.is_subset(&sets.deletions));
-                for (other, other_sets) in &seen {
-                    let covers = sets.included.is_superset(&other_sets.included);
-                    assert_eq!(states.covers(*version, *other), covers);
+
+                for other in &seen {
+                    let covers = sets.included.is_superset(&other.sets.included);
+                    assert_eq!(table.covers(*version, other.version), covers);
                 }
             }
         }
@@ -305,19 +398,35 @@ mod tests {
     #[test]
     fn joins_form_a_semilattice() {
         for seed in 0..40 {
-            let (mut states, seen) = random_states(seed);
+            let (mut table, seen) = random_states(seed);
             let mut rng = RngStream::of_trial(4, 1).substream(seed).rng();
+
             for _ in 0..300 {
-                let [a, b, c] = [(); 3].map(|()| seen[rng.random_range(0..seen.len())].0);
-                let ab = states.join(KEY, a, b);
-                assert_eq!(states.join(KEY, b, a), ab);
-                let (ab_c, bc) = (states.join(KEY, ab, c), states.join(KEY, b, c));
-                assert_eq!(states.join(KEY, a, bc), ab_c);
-                assert_eq!(states.join(KEY, a, a), a);
-                assert!(states.covers(ab, a) && states.covers(ab, b));
-                let is_upper_bound = states.covers(c, a) && states.covers(c, b);
-                assert!(!is_upper_bound || states.covers(c, ab));
+                let a = pick(&seen, &mut rng).version;
+                let b = pick(&seen, &mut rng).version;
+                let c = pick(&seen, &mut rng).version;
+
+                let ab = table.join(KEY, a, b);
+                assert_eq!(table.join(KEY, b, a), ab);
+
+                let ab_c = table.join(KEY, ab, c);
+                let bc = table.join(KEY, b, c);
+                assert_eq!(table.join(KEY, a, bc), ab_c);
+
+                assert_eq!(table.join(KEY, a, a), a);
+
+                assert!(table.covers(ab, a) && table.covers(ab, b));
+                if table.covers(c, a) && table.covers(c, b) {
+                    assert!(table.covers(c, ab));
+                }
             }
+        }
+    }
+
+    fn put(replaces: ReplacedWrites) -> MergingWrite {
+        MergingWrite {
+            replaces,
+            is_delete: false,
         }
     }
 
@@ -325,17 +434,25 @@ mod tests {
     /// that has read it replaces it.
     #[test]
     fn only_writes_that_have_read_the_initial_value_replace_it() {
-        let mut states = States::new(2);
+        let mut table = StateTable::new(2);
         let initial = Version::new(0, false);
-        let sibling = states.write(initial, 0, ReplacedWrites::Nothing, false);
-        let replacement = states.write(initial, 1, ReplacedWrites::Read(initial), false);
-        assert_eq!(
-            [initial, sibling, replacement].map(|state| states.siblings(state)),
-            [1, 2, 1]
-        );
-        let joined = states.join(KEY, sibling, replacement);
-        assert_eq!(states.siblings(joined), 2);
-        let deleted = states.write(joined, 0, ReplacedWrites::Held, true);
-        assert!(deleted.is_absent() && states.siblings(deleted) == 1);
+        assert_eq!(table.state(initial).siblings(), 1);
+
+        let sibling = table.write(initial, ReplicaIx(0), put(ReplacedWrites::Nothing));
+        assert_eq!(table.state(sibling).siblings(), 2);
+
+        let replacement = table.write(initial, ReplicaIx(1), put(ReplacedWrites::Read(initial)));
+        assert_eq!(table.state(replacement).siblings(), 1);
+
+        let joined = table.join(KEY, sibling, replacement);
+        assert_eq!(table.state(joined).siblings(), 2);
+
+        let delete = MergingWrite {
+            replaces: ReplacedWrites::Held,
+            is_delete: true,
+        };
+        let deleted = table.write(joined, ReplicaIx(0), delete);
+        assert!(deleted.is_absent());
+        assert_eq!(table.state(deleted).siblings(), 1);
     }
 }

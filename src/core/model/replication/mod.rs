@@ -3,58 +3,76 @@
 //! A policy is a state machine: it receives messages and fills a buffer of effects, which the
 //! simulation carries out. A policy knows the time only from its inputs. It has no access to the
 //! network, to caches or to the actual commit order.
+//!
+//! Start with [`Policy`], which the simulation calls, and with `protocol.rs`, which says what each
+//! policy implements. An [`Exchange`] is the state of one read or write, [`Placement`] says where
+//! the replicas are, and [`Replicas`] what they store.
 
+// Where replicas are, and what they store.
 mod access;
-mod arrivals;
-mod bounds;
-mod capabilities;
-mod catch_up;
-mod consensus;
-mod contacts;
-mod context;
-mod custom;
-mod custom_trait;
-mod effect;
-mod epidemic;
-mod exchange;
 mod expirations;
-mod fan_out;
-mod gossip;
+mod history;
 mod homes;
-mod isolated;
 mod merged_states;
-mod multi_primary;
-mod names;
-mod primary_backup;
-mod quorum;
-mod read_joins;
+mod placement;
 mod recent_changes;
-mod registry;
 mod replica_set;
 mod replicas;
+
+// The interface between the simulation and the policies.
+mod capabilities;
+mod config;
+mod context;
+mod effect;
+mod exchange;
+mod isolated;
+mod policy;
+mod protocol;
+
+// Mechanisms that several policies share.
+mod bounds;
+mod catch_up;
+mod contacts;
+mod epidemic;
+mod fan_out;
+mod sampling;
+
+// The policies.
+mod consensus;
+mod custom;
+mod gossip;
+mod multi_primary;
+mod primary_backup;
+mod quorum;
 mod single;
 mod stores;
 
-pub use access::ReplicaAccess;
+pub use access::{ReadJoins, ReplicaAccess};
 pub use bounds::{Bounds, WhoWaits};
 pub use capabilities::{Capabilities, Coupling, Election, ReadPath};
 pub use catch_up::CatchUp;
-pub use consensus::ConsensusRead;
+pub use config::ConfigError;
+pub use consensus::{Consensus, ConsensusRead, ConsensusSpec};
 pub use contacts::{Contacts, ContactsSpec, Direction, Timing};
 pub use context::PolicyContext;
-pub use custom_trait::{Operation, ReplicationPolicy};
+pub use custom::{Custom, CustomPolicies, CustomSpec, Operation, ReplicationPolicy};
 pub use effect::{Delivery, Effect, Effects, Message, Participant, Timer};
 pub use exchange::{Exchange, ExchangeKind};
 pub use expirations::Expirations;
 pub use fan_out::FanOut;
+pub use gossip::{Gossip, GossipSpec};
+pub use history::{Applied, VersionHistory};
 pub use isolated::{IsolatedWrite, ReplicaRoundTrip};
 pub use merged_states::{MergingWrite, ReplacedWrites};
-pub use names::{CustomPolicies, KnownNames};
-pub use primary_backup::{BackupMode, ReadFrom};
-pub use quorum::{Coordinator, HintsSpec, QuorumSizes, ReadRepair, ReadsTo, Scope, WritesTo};
-pub use read_joins::ReadJoins;
+pub use multi_primary::{MultiPrimary, MultiPrimarySpec};
+pub use placement::Placement;
+pub use policy::{Policy, PolicyNames, ReplicationSpec};
+pub use primary_backup::{BackupMode, PrimaryBackup, PrimaryBackupSpec, ReadFrom};
+pub use quorum::{
+    Coordinator, HintsSpec, Quorum, QuorumSizes, QuorumSpec, ReadRepair, ReadsTo, Scope, WritesTo,
+};
 pub use recent_changes::RecentChanges;
-pub use registry::*;
 pub use replica_set::ReplicaSet;
-pub use replicas::{Applied, ConfigError, Placement, Replicas, VersionHistory};
-pub use stores::{Ack, Repair, StoreRead};
+pub use replicas::Replicas;
+pub use single::{Single, SingleSpec};
+pub use stores::{Ack, Repair, StoreRead, Stores, StoresSpec};

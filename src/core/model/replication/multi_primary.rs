@@ -5,12 +5,13 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::capabilities::{Capabilities, ReadPath};
+use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::{Message, Participant};
 use super::exchange::{Exchange, ExchangeKind};
-use super::fan_out::FanOut;
-use super::names::KnownNames;
-use super::replicas::{ConfigError, Placement};
+use super::fan_out::{FanOut, Propagator};
+use super::placement::Placement;
+use super::protocol::Protocol;
 use crate::base::{LocationIx, ReplicaIx, Span};
 use crate::dist::Dist;
 
@@ -27,22 +28,40 @@ pub struct MultiPrimarySpec {
 }
 
 /// A checked multi-primary policy.
-pub type MultiPrimary = MultiPrimarySpec;
+#[derive(Clone, Debug)]
+pub struct MultiPrimary {
+    propagator: Propagator,
+}
 
 impl MultiPrimary {
-    pub(super) fn new(
-        spec: &MultiPrimarySpec,
-        _: &Placement,
-        _: &KnownNames,
-    ) -> Result<MultiPrimary, ConfigError> {
+    pub(super) fn new(spec: &MultiPrimarySpec) -> Result<MultiPrimary, ConfigError> {
         if let FanOut::Tree(_) = spec.fan_out {
-            let problem = "`fan_out.tree` needs a single source, but every replica accepts writes; use another `fan_out`";
+            let problem = "`fan_out.tree` needs a single source, but every replica accepts writes; \
+                           use another `fan_out`";
             return Err(ConfigError::new("fan_out", problem));
         }
-        spec.fan_out.check(spec.lag.as_ref()).map(|()| spec.clone())
+
+        let propagator = Propagator::new(spec.fan_out, spec.lag.clone())?;
+        Ok(MultiPrimary { propagator })
     }
 
-    pub(super) fn coordinator(
+    pub(super) fn typical_lag(&self, max: Span) -> Span {
+        self.propagator.typical_lag(max)
+    }
+}
+
+impl Protocol for MultiPrimary {
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            reads: ReadPath::Local,
+            keeps_message_order: self.propagator.keeps_order(),
+            merges: true,
+            resends_missed: true,
+            ..Capabilities::DEFAULT
+        }
+    }
+
+    fn coordinator(
         &self,
         _: ExchangeKind,
         location: LocationIx,
@@ -51,54 +70,36 @@ impl MultiPrimary {
         placement.at[placement.nearest_to(location)]
     }
 
-    pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        let replica = context.placement.nearest_to(exchange.coordinator);
-        if exchange.kind == ExchangeKind::Read {
-            return context.reply_stored(replica, exchange.key);
-        }
-        context.write_locally(replica, exchange);
-        self.fan_out
-            .send(replica, self.lag.as_ref(), exchange, context);
+    #[inline]
+    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+        ask(placement.nearest_to(read.coordinator));
+        1
     }
 
-    pub(super) fn receive(
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        let replica = context.placement.nearest_to(exchange.coordinator);
+
+        match exchange.kind {
+            ExchangeKind::Read => context.reply_stored(replica, exchange.key),
+            ExchangeKind::Write => {
+                context.write_locally(replica, exchange);
+                self.propagator.send(replica, exchange, context);
+            }
+        }
+    }
+
+    fn receive(
         &self,
         at: Participant,
         message: Message,
         exchange: &mut Exchange,
         context: &mut PolicyContext,
     ) {
-        if let (Participant::Replica(replica), Message::Store) = (at, message) {
-            context.apply(replica, exchange.key, exchange.version);
+        // The write has already committed, so nobody waits for an acknowledgement.
+        if let Participant::Replica(replica) = at
+            && message == Message::Store
+        {
+            context.apply(replica, exchange);
         }
-    }
-
-    pub(super) fn lag(&self) -> Option<&Dist<Span>> {
-        self.lag.as_ref()
-    }
-
-    pub(super) const fn fan_out(&self) -> FanOut {
-        self.fan_out
-    }
-
-    pub(super) fn capabilities(&self) -> Capabilities {
-        Capabilities {
-            reads: ReadPath::Local,
-            keeps_message_order: self.fan_out.keeps_order(),
-            merges: true,
-            resends_missed: true,
-            ..Capabilities::DEFAULT
-        }
-    }
-
-    #[inline]
-    pub(super) fn asked(
-        &self,
-        exchange: &Exchange,
-        placement: &Placement,
-        mut ask: impl FnMut(ReplicaIx),
-    ) -> u16 {
-        ask(placement.nearest_to(exchange.coordinator));
-        1
     }
 }

@@ -5,18 +5,22 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::bounds::{self, Bounds};
+use super::bounds::Bounds;
 use super::capabilities::{Capabilities, Coupling, Election, ReadPath};
-use super::context::{PolicyContext, answer, commit_if};
-use super::effect::{Effect, Message, Participant, Timer};
+use super::config::{ConfigError, FindLocation};
+use super::context::PolicyContext;
+use super::effect::{Message, Participant, Timer};
 use super::exchange::{Exchange, ExchangeKind};
-use super::fan_out::FanOut;
+use super::fan_out::{FanOut, Propagator};
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
-use super::names::KnownNames;
+use super::placement::Placement;
+use super::protocol::Protocol;
 use super::replica_set::ReplicaSet;
-use super::replicas::{ConfigError, Placement};
 use crate::base::{LocationIx, ReplicaIx, Span, Time};
 use crate::dist::Dist;
+
+/// In `dynamic` mode, backups that have not acknowledged a write after this time count as down.
+const ACK_TIMEOUT: Span = Span::from_nanos(1_000_000_000);
 
 /// Primary-backup replication.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -76,293 +80,194 @@ pub enum ReadFrom {
     Primary,
 }
 
+/// The number of backups that a write waits for: a checked [`BackupMode`].
+#[derive(Clone, Copy, Debug)]
+enum AwaitedBackups {
+    Exactly(u16),
+    AllUp { at_least: u16 },
+}
+
+impl AwaitedBackups {
+    fn new(mode: BackupMode, backups: u16) -> Result<AwaitedBackups, ConfigError> {
+        if let BackupMode::SemiSynchronous(count) | BackupMode::Dynamic(count) = mode
+            && !(1..=backups).contains(&count)
+        {
+            let problem = format!(
+                "`mode` requires {count} backups; the number must be from 1 to {backups}, \
+                 the number of backups"
+            );
+            return Err(ConfigError::new("mode", problem));
+        }
+
+        Ok(match mode {
+            BackupMode::Asynchronous => AwaitedBackups::Exactly(0),
+            BackupMode::SemiSynchronous(count) => AwaitedBackups::Exactly(count),
+            BackupMode::Synchronous => AwaitedBackups::Exactly(backups),
+            BackupMode::Dynamic(at_least) => AwaitedBackups::AllUp { at_least },
+        })
+    }
+}
+
 /// A checked primary-backup policy.
 #[derive(Clone, Debug)]
 pub struct PrimaryBackup {
-    /// The initial primary.
-    primary: ReplicaIx,
-    needed: Needed,
+    initial_primary: ReplicaIx,
+    awaited: AwaitedBackups,
     read_from: ReadFrom,
-    fan_out: FanOut,
-    lag: Option<Dist<Span>>,
+    propagator: Propagator,
     lead_time: Span,
     promote_after: Option<Span>,
     bounds: Option<Bounds>,
 }
 
-/// Number of backups that a write waits for.
-#[derive(Clone, Copy, Debug)]
-enum Needed {
-    Exactly(u16),
-    AllUp { at_least: u16 },
-}
-
-/// In `dynamic` mode, backups that have not acknowledged a write after this time count as down.
-const ACK_TIMEOUT: Span = Span::from_nanos(1_000_000_000);
-
 impl PrimaryBackup {
     pub(super) fn new(
         spec: &PrimaryBackupSpec,
         placement: &Placement,
-        names: &KnownNames,
+        find_location: FindLocation,
     ) -> Result<PrimaryBackup, ConfigError> {
-        let at = (names.location)(&spec.primary);
-        let primary = placement
-            .at
-            .iter()
-            .position(|&replica| Some(replica) == at)
-            .ok_or_else(|| {
-                let problem = format!(
-                    "primary `{}` is not one of the namespace's replicas",
-                    spec.primary
-                );
-                ConfigError::new("primary", problem)
-            })?;
-        let backups = placement.count() - 1;
-        let needed = match spec.mode {
-            BackupMode::Asynchronous => Needed::Exactly(0),
-            BackupMode::SemiSynchronous(k) if (1..=backups).contains(&k) => Needed::Exactly(k),
-            BackupMode::Dynamic(at_least) if (1..=backups).contains(&at_least) => {
-                Needed::AllUp { at_least }
-            }
-            BackupMode::SemiSynchronous(k) | BackupMode::Dynamic(k) => {
-                let problem = format!(
-                    "`mode` requires {k} backups; the number must be from 1 to {backups}, the number of backups"
-                );
-                return Err(ConfigError::new("mode", problem));
-            }
-            BackupMode::Synchronous => Needed::Exactly(backups),
+        let name = &spec.primary;
+        let primary = find_location(name).and_then(|location| placement.replica_at(location));
+        let Some(initial_primary) = primary else {
+            let problem = format!("primary `{name}` is not one of the namespace's replicas");
+            return Err(ConfigError::new("primary", problem));
         };
-        spec.fan_out.check(spec.lag.as_ref())?;
-        let bounds = spec.bounds;
-        if let Some(problem) = bounds.and_then(Bounds::problem) {
-            return Err(ConfigError::new("bounds", problem));
+
+        let awaited = AwaitedBackups::new(spec.mode, placement.count() - 1)?;
+        let propagator = Propagator::new(spec.fan_out, spec.lag.clone())?;
+
+        if let Some(bounds) = spec.bounds {
+            bounds.check()?;
+            if spec.read_from == ReadFrom::Primary {
+                let problem =
+                    "`bounds` has no effect with `read_from = \"primary\"`; remove one of them";
+                return Err(ConfigError::new("bounds", problem));
+            }
         }
-        if let (Some(_), ReadFrom::Primary) = (bounds, spec.read_from) {
-            let problem =
-                "`bounds` has no effect with `read_from = \"primary\"`; remove one of them";
-            return Err(ConfigError::new("bounds", problem));
-        }
-        let (read_from, fan_out, lag) = (spec.read_from, spec.fan_out, spec.lag.clone());
-        let (primary, lead_time, promote_after) = (
-            ReplicaIx::from_position(primary),
-            spec.lead_time,
-            spec.promote_after,
-        );
+
         Ok(PrimaryBackup {
-            primary,
-            needed,
-            read_from,
-            fan_out,
-            lag,
-            lead_time,
-            promote_after,
-            bounds,
+            initial_primary,
+            awaited,
+            read_from: spec.read_from,
+            propagator,
+            lead_time: spec.lead_time,
+            promote_after: spec.promote_after,
+            bounds: spec.bounds,
         })
     }
 
-    pub(super) fn coordinator(
-        &self,
-        kind: ExchangeKind,
-        location: LocationIx,
-        placement: &Placement,
-    ) -> LocationIx {
-        let replica = match (kind, self.read_from) {
-            (ExchangeKind::Read, ReadFrom::Nearest) => placement.nearest_to(location),
-            _ => self.primary(placement),
+    /// The current primary, which a promotion may have changed.
+    fn primary(&self, placement: &Placement) -> ReplicaIx {
+        placement.leader.unwrap_or(self.initial_primary)
+    }
+
+    fn backups(&self, placement: &Placement) -> impl Iterator<Item = ReplicaIx> + use<> {
+        placement.replicas_except(self.primary(placement))
+    }
+
+    /// The number of backups that the coordinator of a write believes to be available.
+    fn available_backups(&self, write: &Exchange, placement: &Placement) -> u16 {
+        let available = self
+            .backups(placement)
+            .filter(|&backup| !placement.is_known_down(write.coordinator, backup));
+
+        available.count() as u16
+    }
+
+    /// The replica that answers reads from a location.
+    fn reader(&self, location: LocationIx, placement: &Placement) -> ReplicaIx {
+        match self.read_from {
+            ReadFrom::Nearest => placement.nearest_to(location),
+            ReadFrom::Primary => self.primary(placement),
+        }
+    }
+
+    fn read(&self, read: &Exchange, context: &mut PolicyContext) {
+        let replica = self.reader(read.coordinator, context.placement);
+
+        match self.bounds {
+            Some(bounds) => bounds.read(replica, self.primary(context.placement), read, context),
+            None => context.reply_stored(replica, read.key),
+        }
+    }
+
+    /// Applies a write at the primary and sends it to the backups.
+    fn write(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        // A throttled write waits until every backup would be within the bounds after it. It starts
+        // again here whenever one has caught up.
+        if let Some(bounds) = self.bounds
+            && bounds.throttles_writers()
+        {
+            for backup in self.backups(context.placement) {
+                if let Some(version) = bounds.missing_before(write, backup, context) {
+                    context.await_version(backup, version);
+                    return;
+                }
+            }
+        }
+
+        let primary = self.primary(context.placement);
+        context.apply(primary, write);
+
+        match self.awaited {
+            // An asynchronous write needs no acknowledgement, and can commit at once.
+            AwaitedBackups::Exactly(_) => self.try_commit(write, context),
+            AwaitedBackups::AllUp { .. } => context.start_timer(Timer::WaitOver, ACK_TIMEOUT),
+        }
+        if self.lead_time > Span::ZERO {
+            context.start_timer(Timer::WaitOver, self.lead_time);
+        }
+
+        self.propagator.send(primary, write, context);
+    }
+
+    /// Commits a write if it has enough acknowledgements and its commit time has come.
+    fn try_commit(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        let needed = match self.awaited {
+            AwaitedBackups::Exactly(count) => count,
+            // Backups that are still silent count as down.
+            AwaitedBackups::AllUp { at_least } if context.now >= write.begun + ACK_TIMEOUT => {
+                at_least
+            }
+            AwaitedBackups::AllUp { at_least } => {
+                at_least.max(self.available_backups(write, context.placement))
+            }
         };
-        placement.at[replica]
-    }
 
-    pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        match exchange.kind {
-            ExchangeKind::Read => self.read(exchange, context),
-            ExchangeKind::Write => self.write(exchange, context),
+        let commit_time = write.begun + self.lead_time;
+        if context.now >= commit_time && write.responses >= needed {
+            context.commit_once(write);
         }
     }
 
-    fn read(&self, exchange: &Exchange, context: &mut PolicyContext) {
-        let replica = self.reader(exchange, context.placement);
-        bounds::read(
-            self.bounds,
-            (replica, self.primary(context.placement)),
-            exchange,
-            context,
-        );
-    }
-
-    /// If writers are throttled, a write waits until every backup would be within the bounds after
-    /// it.
-    fn write(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        let throttling = self.bounds.filter(|bounds| bounds.throttles_writers());
-        let missing = throttling.and_then(|bounds| {
-            self.backups(context.placement).find_map(|backup| {
-                let version = bounds.missing_version_before(
-                    exchange.version,
-                    backup,
-                    exchange.key,
-                    context,
-                )?;
-                Some((backup, version))
-            })
-        });
-        if let Some((replica, version)) = missing {
-            return context
-                .effects
-                .push(Effect::AwaitVersion { replica, version });
-        }
-        context.apply(
-            self.primary(context.placement),
-            exchange.key,
-            exchange.version,
-        );
-        if let Needed::Exactly(needed) = self.needed {
-            self.commit_with(needed, exchange, context);
-        }
-        let waits_for_backups = matches!(self.needed, Needed::AllUp { .. }).then_some(ACK_TIMEOUT);
-        let waits_for_time = Some(self.lead_time).filter(|lead| *lead > Span::ZERO);
-        for after in waits_for_backups.into_iter().chain(waits_for_time) {
-            let timer = Timer::WaitOver;
-            context.effects.push(Effect::StartTimer {
-                at: Participant::Coordinator,
-                after,
-                timer,
-            });
-        }
-        self.fan_out.send(
-            self.primary(context.placement),
-            self.lag.as_ref(),
-            exchange,
-            context,
-        );
-    }
-
-    pub(super) fn receive(
-        &self,
-        at: Participant,
-        message: Message,
-        exchange: &mut Exchange,
-        context: &mut PolicyContext,
-    ) {
-        match (at, message) {
-            (Participant::Replica(_), Message::CaughtUp)
-                if exchange.kind == ExchangeKind::Write =>
-            {
-                self.write(exchange, context);
-            }
-            (Participant::Replica(_), Message::CaughtUp) => self.read(exchange, context),
-            (Participant::Replica(replica), message) => {
-                answer(replica, message, exchange, context);
-                self.fan_out.forward(
-                    self.primary(context.placement),
-                    replica,
-                    self.lag.as_ref(),
-                    exchange,
-                    context,
-                );
-            }
-            (Participant::Coordinator, message) => {
-                exchange.responses += u16::from(!matches!(message, Message::Timer(_)));
-                let needed = match self.needed {
-                    // Silent backups count as down.
-                    Needed::AllUp { at_least } if context.now >= exchange.begun + ACK_TIMEOUT => {
-                        at_least
-                    }
-                    _ => self.needed(exchange, context.placement),
-                };
-                self.commit_with(needed, exchange, context);
-            }
-        }
-    }
-
-    /// Whether fewer backups than the minimum are known to be available for a write.
-    pub(super) fn is_known_unreachable(&self, exchange: &Exchange, placement: &Placement) -> bool {
-        let is_up = |backup: &ReplicaIx| !placement.is_known_down(exchange.coordinator, *backup);
-        let Needed::AllUp { at_least } = self.needed else {
+    /// Whether the primary knows that fewer backups are available than a `dynamic` write needs.
+    pub(super) fn lacks_backups(&self, exchange: &Exchange, placement: &Placement) -> bool {
+        let AwaitedBackups::AllUp { at_least } = self.awaited else {
             return false;
         };
+
         exchange.kind == ExchangeKind::Write
-            && self.backups(placement).filter(is_up).count() < usize::from(at_least)
+            && self.available_backups(exchange, placement) < at_least
     }
 
-    /// Number of backups that the write must wait for, as currently known.
-    fn needed(&self, exchange: &Exchange, placement: &Placement) -> u16 {
-        match self.needed {
-            Needed::Exactly(needed) => needed,
-            Needed::AllUp { at_least } => {
-                let is_down =
-                    |backup: &ReplicaIx| placement.is_known_down(exchange.coordinator, *backup);
-                let up = self
-                    .backups(placement)
-                    .filter(|backup| !is_down(backup))
-                    .count();
-                (up as u16).max(at_least)
-            }
+    /// The number of replicas that a write waits for while all are up, including the primary.
+    pub(super) fn awaited(&self, replica_count: u16) -> u16 {
+        match self.awaited {
+            AwaitedBackups::Exactly(backups) => 1 + backups,
+            AwaitedBackups::AllUp { .. } => replica_count,
         }
     }
 
-    /// Commits a write if it has this number of acknowledgements and its commit time has come.
-    fn commit_with(&self, needed: u16, exchange: &mut Exchange, context: &mut PolicyContext) {
-        let has_come = context.now >= exchange.begun + self.lead_time;
-        commit_if(has_come && exchange.responses >= needed, exchange, context);
+    pub(super) fn typical_lag(&self, max: Span) -> Span {
+        self.propagator.typical_lag(max)
     }
 
-    pub(super) fn lag(&self) -> Option<&Dist<Span>> {
-        self.lag.as_ref()
-    }
-
-    pub(super) const fn fan_out(&self) -> FanOut {
-        self.fan_out
-    }
-
-    /// Number of replicas that a write waits for, including the primary.
-    pub(super) fn awaited(&self, replicas: u16) -> u16 {
-        match self.needed {
-            Needed::Exactly(backups) => 1 + backups,
-            Needed::AllUp { .. } => replicas,
-        }
-    }
-
-    pub(super) fn capabilities(&self) -> Capabilities {
-        Capabilities {
-            reads: ReadPath::Local,
-            reads_are_fresh: self.read_from == ReadFrom::Primary,
-            coupled: self.bounds.map(|_| Coupling::Waits),
-            keeps_history: self
-                .bounds
-                .is_some_and(super::bounds::Bounds::needs_history),
-            keeps_message_order: self.fan_out.keeps_order(),
-            orders_writes: true,
-            counts_versions: self.bounds.is_some_and(|bounds| bounds.versions.is_some()),
-            leader: Some(self.primary),
-            resends_missed: true,
-            relays: matches!(self.fan_out, FanOut::Tree(_)),
-            election: self.promote_after.map(|timeout| Election {
-                timeout,
-                voters: ReplicaSet::EMPTY,
-                electable: ReplicaSet::FULL,
-                lease: None,
-            }),
-            ..Capabilities::DEFAULT
-        }
-    }
-
-    #[inline]
-    pub(super) fn asked(
-        &self,
-        exchange: &Exchange,
-        placement: &Placement,
-        mut ask: impl FnMut(ReplicaIx),
-    ) -> u16 {
-        ask(self.reader(exchange, placement));
-        1
-    }
-
-    /// Whether writes go directly to each backup.
+    /// Whether a write goes straight to each backup, and waits for nothing but a fixed number of
+    /// acknowledgements.
     pub(super) fn is_isolable(&self) -> bool {
-        matches!(self.fan_out, FanOut::PerKey | FanOut::Log)
+        self.propagator.is_direct()
             && self.bounds.is_none()
-            && matches!(self.needed, Needed::Exactly(_))
+            && matches!(self.awaited, AwaitedBackups::Exactly(_))
             && self.lead_time == Span::ZERO
     }
 
@@ -374,31 +279,93 @@ impl PrimaryBackup {
         mut round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
     ) {
         write.begin();
-        write.applied[self.primary] = Time::ZERO;
+        write.applied[self.initial_primary] = Time::ZERO;
+
         for backup in self.backups(placement) {
-            let lag = super::fan_out::lag(self.lag.as_ref(), exchange, backup);
+            let lag = self.propagator.draw_lag(exchange, backup);
             write.store(backup, round_trip(backup).delayed(lag));
         }
-        if let Needed::Exactly(needed) = self.needed {
+
+        if let AwaitedBackups::Exactly(needed) = self.awaited {
             write.commit(needed);
         }
     }
+}
 
-    fn primary(&self, placement: &Placement) -> ReplicaIx {
-        placement.leader.unwrap_or(self.primary)
+impl Protocol for PrimaryBackup {
+    fn capabilities(&self) -> Capabilities {
+        let promotion = self.promote_after.map(|timeout| Election {
+            timeout,
+            voters: ReplicaSet::EMPTY,
+            electable: ReplicaSet::FULL,
+            lease: None,
+        });
+
+        Capabilities {
+            reads: ReadPath::Local,
+            reads_are_fresh: self.read_from == ReadFrom::Primary,
+            coupled: self.bounds.is_some().then_some(Coupling::Waits),
+            keeps_history: self.bounds.is_some_and(Bounds::needs_history),
+            keeps_message_order: self.propagator.keeps_order(),
+            orders_writes: true,
+            counts_versions: self.bounds.is_some_and(Bounds::counts_versions),
+            leader: Some(self.initial_primary),
+            resends_missed: true,
+            relays: self.propagator.relays(),
+            election: promotion,
+            ..Capabilities::DEFAULT
+        }
     }
 
-    fn backups(&self, placement: &Placement) -> impl Iterator<Item = ReplicaIx> + use<> {
-        let primary = self.primary(placement);
-        placement
-            .replicas()
-            .filter(move |&replica| replica != primary)
+    fn coordinator(
+        &self,
+        kind: ExchangeKind,
+        location: LocationIx,
+        placement: &Placement,
+    ) -> LocationIx {
+        let replica = match kind {
+            ExchangeKind::Read => self.reader(location, placement),
+            ExchangeKind::Write => self.primary(placement),
+        };
+
+        placement.at[replica]
     }
 
-    fn reader(&self, exchange: &Exchange, placement: &Placement) -> ReplicaIx {
-        match self.read_from {
-            ReadFrom::Nearest => placement.nearest_to(exchange.coordinator),
-            ReadFrom::Primary => self.primary(placement),
+    #[inline]
+    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+        ask(self.reader(read.coordinator, placement));
+        1
+    }
+
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        match exchange.kind {
+            ExchangeKind::Read => self.read(exchange, context),
+            ExchangeKind::Write => self.write(exchange, context),
+        }
+    }
+
+    fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        match (at, message) {
+            // The exchange has waited because of the bounds, and checks them again.
+            (Participant::Replica(_), Message::CaughtUp) => self.begin(exchange, context),
+            (Participant::Replica(backup), _) => {
+                context.serve(backup, message, exchange);
+
+                let primary = self.primary(context.placement);
+                self.propagator.forward(primary, backup, exchange, context);
+            }
+            (Participant::Coordinator, Message::Timer(_)) => self.try_commit(exchange, context),
+            // A backup has acknowledged the write.
+            (Participant::Coordinator, _) => {
+                exchange.responses += 1;
+                self.try_commit(exchange, context);
+            }
         }
     }
 }

@@ -1,5 +1,8 @@
-//! The last changes of the replicas of a namespace. A read that is computed ahead asks for the
-//! version that a replica had at a moment since it began.
+//! The last changes of the replicas of a namespace.
+//!
+//! The direct execution computes a read when it begins, without events at the replicas. When the
+//! read ends, it looks back: if a replica has changed meanwhile, it needs the version that the
+//! replica had when the read arrived there.
 
 use std::collections::VecDeque;
 
@@ -7,93 +10,101 @@ use crate::base::{KeyId, ReplicaIx, Span, Time, Version};
 
 /// A replica has stored another version.
 #[derive(Clone, Copy, Debug)]
-struct Change {
+struct VersionChange {
     at: Time,
     key: KeyId,
     replica: ReplicaIx,
     /// The version that the replica had until then.
     before: Version,
-    /// Whether reads of the same instant may have come before.
+    /// Whether reads of the same instant may have come before the change. Usually, the priorities
+    /// of events put them after it.
     is_late: bool,
+}
+
+impl VersionChange {
+    #[inline]
+    fn concerns(&self, replica: ReplicaIx, key: KeyId) -> bool {
+        self.key == key && self.replica == replica
+    }
 }
 
 /// Changes in order of time, as far back as a read needs them.
 #[derive(Clone, Debug, Default)]
 pub struct RecentChanges {
-    changes: VecDeque<Change>,
-    /// The longest time that a read has taken so far; `None` if none is computed ahead.
+    changes: VecDeque<VersionChange>,
+    /// The longest time that a read looks back. `None` if no read does; nothing is recorded then.
     longest_read: Option<Span>,
 }
 
 impl RecentChanges {
-    /// A read begins that looks back after this time.
+    /// Keeps changes for at least this time from now on, because a read begins that takes as long.
     pub fn keep_for(&mut self, read: Span) {
         self.longest_read = self.longest_read.max(Some(read));
     }
 
+    /// Records that a replica has replaced the version `before`, and forgets the changes that no
+    /// read needs any more.
     #[inline]
     pub(super) fn record(&mut self, at: Time, key: KeyId, replica: ReplicaIx, before: Version) {
-        if let Some(longest_read) = self.longest_read {
-            while self
-                .changes
-                .front()
-                .is_some_and(|oldest| oldest.at + longest_read < at)
-            {
-                self.changes.pop_front();
+        let Some(longest_read) = self.longest_read else {
+            return;
+        };
+
+        while let Some(oldest) = self.changes.front()
+            && oldest.at + longest_read < at
+        {
+            self.changes.pop_front();
+        }
+
+        self.changes.push_back(VersionChange {
+            at,
+            key,
+            replica,
+            before,
+            is_late: false,
+        });
+    }
+
+    /// Notes that reads of the current instant, `at`, may have come before its changes.
+    pub fn note_late(&mut self, at: Time) {
+        for change in self.changes.iter_mut().rev() {
+            if change.at != at {
+                break;
             }
-            self.changes.push_back(Change {
-                at,
-                key,
-                replica,
-                before,
-                is_late: false,
-            });
+            change.is_late = true;
         }
     }
 
-    /// Notes that reads of this instant may have come before its changes.
-    pub fn note_late(&mut self, at: Time) {
-        self.changes
-            .iter_mut()
-            .rev()
-            .take_while(|change| change.at == at)
-            .for_each(|change| change.is_late = true);
-    }
-
-    /// Whether a replica has changed its version of a key at this instant, perhaps after reads.
+    /// Whether a replica has changed its version of a key at the instant `at`, perhaps after reads.
     #[inline]
     pub fn is_late(&self, replica: ReplicaIx, key: KeyId, at: Time) -> bool {
-        let mut changes = self
-            .changes
-            .iter()
-            .rev()
-            .take_while(|change| change.at >= at);
-        changes.any(|change| {
-            change.is_late && (change.at, change.key, change.replica) == (at, key, replica)
-        })
+        self.newest_first()
+            .take_while(|change| change.at >= at)
+            .any(|change| change.is_late && change.at == at && change.concerns(replica, key))
     }
 
     /// The version that a replica had at a moment; `None` if it has not changed since.
     #[inline]
     pub(super) fn version_at(&self, replica: ReplicaIx, key: KeyId, at: Time) -> Option<Version> {
-        let later = self
-            .changes
-            .iter()
-            .rev()
-            .take_while(|change| change.at > at);
-        let first = later
-            .filter(|change| change.key == key && change.replica == replica)
-            .last();
-        first.map(|change| change.before)
+        let first_change_since = self
+            .newest_first()
+            .take_while(|change| change.at > at)
+            .filter(|change| change.concerns(replica, key))
+            .last()?;
+
+        Some(first_change_since.before)
     }
 
-    /// Whether any replica has changed its version of a key since a moment.
+    /// Whether any replica has changed its version of a key at or after a moment.
     #[inline]
     pub fn any_since(&self, key: KeyId, since: Time) -> bool {
-        self.changes
-            .iter()
-            .rev()
+        self.newest_first()
             .take_while(|change| change.at >= since)
             .any(|change| change.key == key)
+    }
+
+    #[inline]
+    fn newest_first(&self) -> impl Iterator<Item = &VersionChange> {
+        self.changes.iter().rev()
     }
 }

@@ -42,6 +42,45 @@ impl ReplicaSet {
     pub const fn insert(&mut self, replica: ReplicaIx) {
         self.0 |= bit(replica);
     }
+
+    /// Removes a replica, if it is in the set.
+    #[inline]
+    pub(super) const fn remove(&mut self, replica: ReplicaIx) {
+        self.0 &= !bit(replica);
+    }
+
+    pub(super) const fn union(self, other: ReplicaSet) -> ReplicaSet {
+        ReplicaSet(self.0 | other.0)
+    }
+
+    pub(super) const fn intersection(self, other: ReplicaSet) -> ReplicaSet {
+        ReplicaSet(self.0 & other.0)
+    }
+
+    /// The replicas of this set that are not in `other`.
+    pub(super) const fn difference(self, other: ReplicaSet) -> ReplicaSet {
+        ReplicaSet(self.0 & !other.0)
+    }
+
+    pub(super) const fn is_disjoint(self, other: ReplicaSet) -> bool {
+        self.intersection(other).is_empty()
+    }
+
+    /// The replicas in ascending order, in which both executions count answers of the same instant.
+    #[inline]
+    pub(super) fn iter(self) -> impl Iterator<Item = ReplicaIx> + Clone {
+        let mut remaining = self;
+
+        std::iter::from_fn(move || {
+            if remaining.is_empty() {
+                return None;
+            }
+
+            let lowest = ReplicaIx(remaining.0.trailing_zeros() as u16);
+            remaining.remove(lowest);
+            Some(lowest)
+        })
+    }
 }
 
 impl FromIterator<ReplicaIx> for ReplicaSet {
@@ -61,5 +100,19 @@ const fn bit(replica: ReplicaIx) -> u64 {
         1 << replica.0
     } else {
         0
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_set_lists_its_replicas_in_order_and_ignores_those_beyond_its_capacity() {
+        let set: ReplicaSet = [63, 5, 64, 0, 5].into_iter().map(ReplicaIx).collect();
+
+        let listed: Vec<ReplicaIx> = set.iter().collect();
+        assert_eq!(listed, [ReplicaIx(0), ReplicaIx(5), ReplicaIx(63)]);
+        assert!(!ReplicaSet::FULL.contains(ReplicaIx(64)));
     }
 }

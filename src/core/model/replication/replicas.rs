@@ -4,85 +4,11 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
-use super::arrivals::Arrivals;
 use super::expirations::Expirations;
-use super::merged_states::{MergingWrite, States};
+use super::history::{HeldVersion, VersionHistory, held_at};
+use super::merged_states::{MergingWrite, StateTable};
 use super::recent_changes::RecentChanges;
-use crate::base::{KeyId, KeySet, LocationIx, ReplicaIx, Time, Version};
-
-/// Locations of a namespace's replicas, and the order in which each location prefers them.
-#[derive(Clone, Debug)]
-pub struct Placement {
-    /// The location of each replica.
-    pub at: Vec<LocationIx>,
-    /// For each location of the scenario: the replicas, nearest first.
-    pub nearest: Vec<Vec<ReplicaIx>>,
-    /// For each location of the scenario and each replica: the time since which the location has
-    /// known the replica to be down or unreachable; [`Time::NEVER`] if it is available. Empty while
-    /// all replicas are up.
-    pub down_since: Vec<Vec<Time>>,
-    /// The current leader, if the policy has one and it is no longer the initial leader.
-    pub leader: Option<ReplicaIx>,
-}
-
-impl Placement {
-    /// All replicas are up, and the initial leader leads.
-    pub fn new(at: Vec<LocationIx>, nearest: Vec<Vec<ReplicaIx>>) -> Placement {
-        Placement {
-            at,
-            nearest,
-            down_since: Vec::new(),
-            leader: None,
-        }
-    }
-
-    /// N, the number of replicas.
-    pub fn count(&self) -> u16 {
-        self.at.len() as u16
-    }
-
-    /// All replicas, in the order of the scenario.
-    #[inline]
-    pub fn replicas(&self) -> impl Iterator<Item = ReplicaIx> + Clone + use<> {
-        (0..self.count()).map(ReplicaIx)
-    }
-
-    /// The replica nearest to a location.
-    pub fn nearest_to(&self, location: LocationIx) -> ReplicaIx {
-        self.nearest[location][0]
-    }
-
-    /// The time since which a location has known a replica to be down or unreachable;
-    /// [`Time::NEVER`] if it is available.
-    pub fn down_since(&self, location: LocationIx, replica: ReplicaIx) -> Time {
-        self.down_since
-            .get(location.index())
-            .map_or(Time::NEVER, |since| since[replica])
-    }
-
-    /// Whether a location knows that a replica is down or unreachable.
-    pub fn is_known_down(&self, location: LocationIx, replica: ReplicaIx) -> bool {
-        self.down_since(location, replica) != Time::NEVER
-    }
-}
-
-/// An invalid parameter of a replication policy.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ConfigError {
-    /// The name of the parameter in the scenario; `None` if the policy as a whole is wrong.
-    pub field: Option<&'static str>,
-    /// The problem and the valid values.
-    pub problem: String,
-}
-
-impl ConfigError {
-    pub(super) fn new(field: &'static str, problem: impl Into<String>) -> ConfigError {
-        ConfigError {
-            field: Some(field).filter(|field| !field.is_empty()),
-            problem: problem.into(),
-        }
-    }
-}
+use crate::base::{KeyId, ReplicaIx, Time, Version};
 
 /// The version of each key at each replica, now or at any time of a recorded history.
 #[derive(Clone, Debug)]
@@ -93,95 +19,167 @@ pub enum Replicas {
     Past(Arc<VersionHistory>),
 }
 
-/// The current version of each key at each replica. The versions of one key are adjacent in memory.
-#[derive(Clone, Debug)]
-pub struct CurrentVersions {
-    count: usize,
-    held: Vec<Version>,
-    /// If history is kept: for each key, every new version with the time at which the first replica
-    /// stored it.
-    history: Option<FxHashMap<KeyId, Vec<(Time, Version)>>>,
-    /// If history is kept: the initial version of each key.
-    initial: Vec<Version>,
-    /// If replicas merge concurrent writes: the contents that versions stand for.
-    states: Option<Box<States>>,
-    /// If replicas keep what arrives last: the order of the arrivals.
-    pub(super) arrivals: Option<Box<Arrivals>>,
-    expirations: Expirations,
-    recent: RecentChanges,
-}
-
-/// A replica received a version. It then stores this version, or already stored one that covers it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Applied {
-    /// The key.
-    pub key: KeyId,
-    /// The replica.
-    pub replica: ReplicaIx,
-    /// The version that the replica stores afterwards.
-    pub held: Version,
-    /// The time.
-    pub at: Time,
-}
-
-/// The recorded history of all replicas.
-#[derive(Debug)]
-pub struct VersionHistory {
-    /// Keys that do not exist initially, if there are any.
-    absent: Option<KeySet>,
-    written: Arc<KeySet>,
-    replicas: Vec<Steps>,
-    expirations: Expirations,
-}
-
-/// The recorded history of one replica.
-#[derive(Debug, Default)]
-struct Steps {
-    /// For each written key, the index of its first step; finally, the total number of steps.
-    starts: Vec<u32>,
-    steps: Vec<(Time, Version)>,
-}
-
 impl Replicas {
-    /// All replicas start with the same versions. `keeps_history` also records all later versions.
+    /// Creates `count` replicas that all start with the `initial` version of each key, and keep the
+    /// newest version that they receive. [`Replicas::newest_at`] needs `keeps_history`.
     pub fn new(
         count: u16,
         initial: impl Iterator<Item = Version> + Clone,
         keeps_history: bool,
     ) -> Replicas {
-        let count = usize::from(count);
-        let mut held = Vec::with_capacity(initial.size_hint().0 * count);
-        let first = if keeps_history {
-            initial.clone().collect()
+        let newest = if keeps_history {
+            Some(NewestVersions::new(initial.clone().collect()))
         } else {
-            Vec::new()
+            None
         };
-        initial.for_each(|version| held.extend(std::iter::repeat_n(version, count)));
-        let history = keeps_history.then(FxHashMap::default);
+
+        let replica_count = usize::from(count);
+        let (key_count, _) = initial.size_hint();
+        let mut held = Vec::with_capacity(key_count * replica_count);
+        for version in initial {
+            held.extend(std::iter::repeat_n(version, replica_count));
+        }
+
         Replicas::Live(CurrentVersions {
-            count,
+            replica_count,
             held,
-            history,
-            initial: first,
-            states: None,
-            arrivals: None,
+            rule: JoinRule::Newest,
+            newest,
             expirations: Expirations::default(),
             recent: RecentChanges::default(),
         })
     }
 
-    /// Makes replicas merge received values with their own.
+    /// Makes replicas merge received values with their own, instead of keeping the newest one.
+    #[must_use]
     pub fn with_merging(mut self) -> Replicas {
         if let Replicas::Live(live) = &mut self {
-            live.states = Some(Box::new(States::new(live.count)));
+            live.rule = JoinRule::Merge(Box::new(StateTable::new(live.replica_count)));
         }
         self
     }
 
-    pub(super) fn states(&self) -> Option<&States> {
+    /// Makes replicas keep the change that was [accepted](Replicas::accept) last, instead of the
+    /// newest one.
+    #[must_use]
+    pub fn with_arrivals(mut self) -> Replicas {
+        if let Replicas::Live(live) = &mut self {
+            live.rule = JoinRule::LastAccepted(Box::default());
+        }
+        self
+    }
+
+    /// The version that a replica stores at `now`, expired or not.
+    pub fn version_at(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
         match self {
-            Replicas::Live(live) => live.states.as_deref(),
-            Replicas::Past(_) => None,
+            Replicas::Live(live) => match live.recent.version_at(replica, key, now) {
+                Some(since_replaced) => since_replaced,
+                None => live.held[live.slot(replica, key)],
+            },
+            Replicas::Past(past) => past.version_at(replica, key, now),
+        }
+    }
+
+    /// The version that a replica returns to a read at `now`: the stored version, or "not found"
+    /// after its expiry.
+    #[inline]
+    pub fn read(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
+        let stored = self.version_at(replica, key, now);
+        self.expirations().found(key, stored, now)
+    }
+
+    /// The newest version of a key that any replica stored at a time.
+    ///
+    /// # Panics
+    /// No history is kept.
+    pub fn newest_at(&self, key: KeyId, at: Time) -> Version {
+        if let Replicas::Live(live) = self
+            && let Some(newest) = &live.newest
+        {
+            return newest.at(key, at);
+        }
+
+        panic!("the policy declares that it needs history")
+    }
+
+    /// Loads the memory that a read of a key at a replica will need. The code has no branches that
+    /// depend on loaded data, so the processor can overlap the loads for many keys.
+    ///
+    /// The result has no meaning. The caller must use it, or the compiler removes the load.
+    pub fn prefetch(&self, replica: ReplicaIx, key: KeyId) -> u64 {
+        match self {
+            Replicas::Live(live) => u64::from(live.held[live.slot(replica, key)].number()),
+            Replicas::Past(past) => past.prefetch(replica, key),
+        }
+    }
+
+    /// Stores a version unless the replica has a newer one, or merges it with the stored one.
+    /// Returns the resulting version.
+    ///
+    /// # Panics
+    /// The replicas are a recorded history.
+    pub fn store(
+        &mut self,
+        replica: ReplicaIx,
+        key: KeyId,
+        version: Version,
+        now: Time,
+    ) -> Version {
+        let live = self.live_mut();
+        let slot = live.slot(replica, key);
+
+        let before = live.held[slot];
+        let after = live.rule.join(key, before, version);
+        if after != before {
+            live.held[slot] = after;
+            live.recent.record(now, key, replica, before);
+        }
+
+        if let Some(newest) = &mut live.newest {
+            newest.record(key, version, now);
+        }
+        after
+    }
+
+    /// Replaces the version of a replica, even by an older one. Returns the previous version.
+    ///
+    /// # Panics
+    /// The replicas are a recorded history.
+    pub fn replace(&mut self, replica: ReplicaIx, key: KeyId, version: Version) -> Version {
+        let live = self.live_mut();
+        let slot = live.slot(replica, key);
+        std::mem::replace(&mut live.held[slot], version)
+    }
+
+    /// Like [`Replicas::replace`], but reads that began earlier still find the previous version.
+    pub(super) fn revert(&mut self, replica: ReplicaIx, key: KeyId, version: Version, now: Time) {
+        let before = self.replace(replica, key, version);
+        self.live_mut().recent.record(now, key, replica, before);
+    }
+
+    /// Merges a write into the value of its coordinating replica. Returns the resulting version.
+    ///
+    /// # Panics
+    /// Replicas do not merge.
+    pub fn write(&mut self, replica: ReplicaIx, key: KeyId, write: MergingWrite) -> Version {
+        let live = self.live_mut();
+        let slot = live.slot(replica, key);
+        let JoinRule::Merge(states) = &mut live.rule else {
+            panic!("only merging replicas create versions")
+        };
+
+        let merged = states.write(live.held[slot], replica, write);
+        live.held[slot] = merged;
+        merged
+    }
+
+    /// Records that the store accepts a change, which from now on overwrites all that it has
+    /// accepted before. Does nothing without [`Replicas::with_arrivals`].
+    pub fn accept(&mut self, key: KeyId, version: Version) {
+        if let Replicas::Live(live) = self
+            && let JoinRule::LastAccepted(order) = &mut live.rule
+        {
+            order.accept(key, version);
         }
     }
 
@@ -200,83 +198,89 @@ impl Replicas {
         }
     }
 
+    /// Whether a replica that holds `held` ignores `version` of the same key. Unlike
+    /// [`Replicas::covers`], this allows for old versions that overwrite newer ones.
+    pub(super) fn ignores(&self, key: KeyId, held: Version, version: Version) -> bool {
+        if let Replicas::Live(live) = self
+            && let JoinRule::LastAccepted(order) = &live.rule
+        {
+            return order.last_of(key, held, version) == held;
+        }
+
+        self.covers(held, version)
+    }
+
     /// The join of two versions of a key: the newer one or, with merging replicas, a version that
     /// includes all writes in both.
     pub fn join(&mut self, key: KeyId, a: Version, b: Version) -> Version {
         match self {
-            Replicas::Live(CurrentVersions {
-                states: Some(states),
-                ..
-            }) => states.join(key, a, b),
-            Replicas::Live(CurrentVersions {
-                arrivals: Some(arrivals),
-                ..
-            }) => arrivals.last_of(key, a, b),
-            _ => a.max(b),
+            Replicas::Live(live) => live.rule.join(key, a, b),
+            Replicas::Past(_) => a.max(b),
         }
+    }
+
+    /// The join of every replica's last version of a key.
+    pub fn join_of_all(&mut self, key: KeyId) -> Version {
+        let count = match self {
+            Replicas::Live(live) => live.replica_count as u16,
+            Replicas::Past(past) => past.replica_count(),
+        };
+
+        let mut joined = self.version_at(ReplicaIx(0), key, Time::NEVER);
+        for replica in (1..count).map(ReplicaIx) {
+            let held = self.version_at(replica, key, Time::NEVER);
+            joined = self.join(key, joined, held);
+        }
+        joined
     }
 
     /// For each replica, the number of writes it coordinated that this version includes; empty if
     /// replicas do not merge.
     pub fn included(&self, version: Version) -> &[u32] {
-        self.states().map_or(&[], |states| states.included(version))
+        match self.states() {
+            Some(states) => states.state(version).included(),
+            None => &[],
+        }
     }
 
     /// The number of concurrent siblings in a version; 0 if replicas do not merge.
     pub fn siblings(&self, version: Version) -> u32 {
-        self.states().map_or(0, |states| states.siblings(version))
+        match self.states() {
+            Some(states) => states.state(version).siblings(),
+            None => 0,
+        }
     }
 
-    /// Merges a write into the value of its coordinating replica. Returns the resulting version.
-    ///
-    /// # Panics
-    /// Replicas do not merge.
-    pub fn write(&mut self, replica: ReplicaIx, key: KeyId, write: MergingWrite) -> Version {
-        let Replicas::Live(CurrentVersions {
-            count,
-            held,
-            states: Some(states),
-            ..
-        }) = self
-        else {
-            panic!("only merging replicas create versions")
-        };
-        let held = &mut held[key.index() * *count + replica.index()];
-        *held = states.write(*held, replica.index(), write.replaces, write.is_delete);
-        *held
+    /// What the versions stand for; `None` if replicas do not merge.
+    #[inline]
+    pub(super) fn states(&self) -> Option<&StateTable> {
+        if let Replicas::Live(live) = self
+            && let JoinRule::Merge(states) = &live.rule
+        {
+            return Some(states);
+        }
+
+        None
     }
 
-    /// The join of every replica's version of a key.
-    pub fn join_of_all(&mut self, key: KeyId) -> Version {
-        let count = match self {
-            Replicas::Live(live) => live.count as u16,
-            Replicas::Past(past) => past.replicas.len() as u16,
-        };
-        let first = self.version_at(ReplicaIx(0), key, Time::NEVER);
-        (1..count).map(ReplicaIx).fold(first, |all, replica| {
-            let held = self.version_at(replica, key, Time::NEVER);
-            self.join(key, all, held)
-        })
-    }
-
-    /// When the values expire.
+    /// When the values expire, which is the same at all replicas.
     #[inline]
     pub fn expirations(&self) -> &Expirations {
         match self {
             Replicas::Live(live) => &live.expirations,
-            Replicas::Past(past) => &past.expirations,
+            Replicas::Past(past) => past.expirations(),
         }
     }
 
-    /// Returns when the values expire.
+    /// Gives up the replicas and keeps only when values expire, for a [`VersionHistory`].
     ///
     /// # Panics
     /// The replicas are a recorded history.
     pub fn into_expirations(self) -> Expirations {
-        let Replicas::Live(live) = self else {
-            panic!("a recorded history is shared")
-        };
-        live.expirations
+        match self {
+            Replicas::Live(live) => live.expirations,
+            Replicas::Past(_) => panic!("a recorded history is shared"),
+        }
     }
 
     /// Sets when the value of a version expires.
@@ -284,195 +288,144 @@ impl Replicas {
     /// # Panics
     /// The replicas are a recorded history.
     pub fn set_expiry(&mut self, key: KeyId, version: Version, expires: Time) {
-        let Replicas::Live(live) = self else {
-            panic!("a recorded history is read-only")
-        };
-        live.expirations.insert(key, version, expires);
+        self.live_mut().expirations.insert(key, version, expires);
     }
 
-    /// The version that a replica returns to a read at `now`: the stored version, or "not found"
-    /// after its expiry.
-    #[inline]
-    pub fn read(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
-        self.expirations()
-            .found(key, self.version_at(replica, key, now), now)
-    }
-
-    /// The last changes; `None` for a recorded history.
+    /// The last changes; `None` for a recorded history, which has all of them.
     #[inline]
     pub fn recent(&self) -> Option<&RecentChanges> {
-        if let Replicas::Live(live) = self {
-            Some(&live.recent)
-        } else {
-            None
+        match self {
+            Replicas::Live(live) => Some(&live.recent),
+            Replicas::Past(_) => None,
         }
     }
 
-    /// The last changes, to note something about them.
+    /// Like [`Replicas::recent`], to say how long changes are needed, or that some came late.
     #[inline]
     pub fn recent_mut(&mut self) -> Option<&mut RecentChanges> {
-        if let Replicas::Live(live) = self {
-            Some(&mut live.recent)
+        match self {
+            Replicas::Live(live) => Some(&mut live.recent),
+            Replicas::Past(_) => None,
+        }
+    }
+
+    #[inline]
+    fn live_mut(&mut self) -> &mut CurrentVersions {
+        match self {
+            Replicas::Live(live) => live,
+            Replicas::Past(_) => panic!("a recorded history is read-only"),
+        }
+    }
+}
+
+/// The current version of each key at each replica.
+#[derive(Clone, Debug)]
+pub struct CurrentVersions {
+    replica_count: usize,
+    /// One version for each key and replica, at [`CurrentVersions::slot`].
+    held: Vec<Version>,
+    rule: JoinRule,
+    /// Present only if the policy reads earlier states.
+    newest: Option<NewestVersions>,
+    expirations: Expirations,
+    recent: RecentChanges,
+}
+
+impl CurrentVersions {
+    /// The position of a version in `held`. The versions of one key are adjacent in memory, because
+    /// an operation usually touches several of them.
+    #[inline]
+    fn slot(&self, replica: ReplicaIx, key: KeyId) -> usize {
+        key.index() * self.replica_count + replica.index()
+    }
+}
+
+/// What a replica keeps of two versions of a key.
+#[derive(Clone, Debug)]
+enum JoinRule {
+    /// The one that comes later in the key's write order.
+    Newest,
+    /// The one that was accepted last, even if it is older, as in a store that takes every change
+    /// that a stream delivers.
+    LastAccepted(Box<AcceptanceOrder>),
+    /// A version that includes the writes of both.
+    Merge(Box<StateTable>),
+}
+
+impl JoinRule {
+    #[inline]
+    fn join(&mut self, key: KeyId, a: Version, b: Version) -> Version {
+        match self {
+            JoinRule::Newest => a.max(b),
+            JoinRule::LastAccepted(order) => order.last_of(key, a, b),
+            JoinRule::Merge(states) => states.join(key, a, b),
+        }
+    }
+}
+
+/// The order in which a store has accepted changes. A stream can deliver a change again, which then
+/// moves to the end.
+#[derive(Clone, Debug, Default)]
+struct AcceptanceOrder {
+    /// The number of changes accepted so far.
+    count: u32,
+    /// For each key and number of a version: the value of `count` when it was accepted last.
+    positions: FxHashMap<(KeyId, u32), u32>,
+}
+
+impl AcceptanceOrder {
+    fn accept(&mut self, key: KeyId, version: Version) {
+        self.count += 1;
+        self.positions.insert((key, version.number()), self.count);
+    }
+
+    /// The version that was accepted last; `a` if neither was accepted.
+    fn last_of(&self, key: KeyId, a: Version, b: Version) -> Version {
+        if self.position(key, a) >= self.position(key, b) {
+            a
         } else {
-            None
+            b
         }
     }
 
-    /// The version that a replica stores at `now`.
-    pub fn version_at(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
-        match self {
-            Replicas::Live(live) => match live.recent.version_at(replica, key, now) {
-                None => live.held[key.index() * live.count + replica.index()],
-                Some(earlier) => earlier,
-            },
-            Replicas::Past(past) => past.version_at(replica.index(), key, now),
-        }
+    /// `None`, which compares below all positions, for a version that was never accepted.
+    fn position(&self, key: KeyId, version: Version) -> Option<u32> {
+        self.positions.get(&(key, version.number())).copied()
     }
+}
 
-    /// Stores a version unless the replica has a newer one, or merges it with the stored one.
-    /// Returns the resulting version.
-    ///
-    /// # Panics
-    /// The replicas are a recorded history.
-    pub fn store(
-        &mut self,
-        replica: ReplicaIx,
-        key: KeyId,
-        version: Version,
-        now: Time,
-    ) -> Version {
-        let Replicas::Live(live) = self else {
-            panic!("a recorded history is read-only")
-        };
-        let held = &mut live.held[key.index() * live.count + replica.index()];
-        let before = *held;
-        *held = match (&mut live.states, &live.arrivals) {
-            (Some(states), _) => states.join(key, *held, version),
-            (None, Some(arrivals)) => arrivals.last_of(key, *held, version),
-            (None, None) => (*held).max(version),
-        };
-        if *held != before {
-            live.recent.record(now, key, replica, before);
-        }
-        if let Some(history) = &mut live.history {
-            let steps = history.entry(key).or_default();
-            if steps.last().is_none_or(|&(_, newest)| newest < version) {
-                steps.push((now, version));
-            }
-        }
-        *held
-    }
+/// For each key, which version was the newest at any replica at each time.
+#[derive(Clone, Debug)]
+struct NewestVersions {
+    initial: Vec<Version>,
+    /// For each written key, every new version with the time at which the first replica stored it.
+    later: FxHashMap<KeyId, Vec<HeldVersion>>,
+}
 
-    /// Replaces the version of a replica, even by an older one. Returns the previous version.
-    ///
-    /// # Panics
-    /// The replicas are a recorded history.
-    pub fn replace(&mut self, replica: ReplicaIx, key: KeyId, version: Version) -> Version {
-        let Replicas::Live(live) = self else {
-            panic!("a recorded history is read-only")
-        };
-        std::mem::replace(
-            &mut live.held[key.index() * live.count + replica.index()],
-            version,
-        )
-    }
-
-    /// The newest version of a key that any replica stored at a time.
-    ///
-    /// # Panics
-    /// No history is kept.
-    pub fn newest_at(&self, key: KeyId, at: Time) -> Version {
-        let Replicas::Live(CurrentVersions {
-            history: Some(history),
+impl NewestVersions {
+    fn new(initial: Vec<Version>) -> NewestVersions {
+        NewestVersions {
             initial,
-            ..
-        }) = self
-        else {
-            panic!("the policy declares that it needs history")
-        };
-        let steps = history.get(&key).map_or(&[][..], Vec::as_slice);
-        match steps.partition_point(|&(since, _)| since <= at) {
-            0 => initial[key],
-            count => steps[count - 1].1,
+            later: FxHashMap::default(),
         }
     }
 
-    /// Loads the memory that a read of a key at a replica will need. The code has no branches that
-    /// depend on loaded data, so the processor can overlap the loads for many keys.
-    pub fn prefetch(&self, replica: ReplicaIx, key: KeyId) -> u64 {
-        match self {
-            Replicas::Live(live) => live.held[key.index() * live.count + replica.index()]
-                .number()
-                .into(),
-            Replicas::Past(past) => {
-                let Steps { starts, steps } = &past.replicas[replica];
-                let index = starts[past.written.rank_or_zero(key)] as usize;
-                steps.get(index).map_or(0, |(time, _)| time.ordinal())
-            }
-        }
-    }
-}
+    /// Records that some replica receives a version.
+    fn record(&mut self, key: KeyId, version: Version, now: Time) {
+        let versions = self.later.entry(key).or_default();
 
-impl VersionHistory {
-    /// Builds the history from the initial version of each key and the versions applied to the
-    /// `written` keys, in order of time.
-    pub fn new(
-        count: u16,
-        initial: &[Version],
-        written: Arc<KeySet>,
-        applied: &[Applied],
-        expirations: Expirations,
-    ) -> VersionHistory {
-        let steps_of = |replica| applied.iter().filter(move |step| step.replica == replica);
-        let replicas = (0..count)
-            .map(ReplicaIx)
-            .map(|replica| Steps::new(&written, steps_of(replica)))
-            .collect();
-        let is_absent = |key: KeyId| initial[key].is_absent();
-        let any_absent = initial.iter().any(|version| version.is_absent());
-        let absent = any_absent.then(|| KeySet::new(initial.len(), is_absent));
-        VersionHistory {
-            absent,
-            written,
-            replicas,
-            expirations,
+        if versions.last().is_none_or(|last| last.version < version) {
+            versions.push(HeldVersion {
+                since: now,
+                version,
+            });
         }
     }
 
-    fn version_at(&self, replica: usize, key: KeyId, now: Time) -> Version {
-        if let Some(rank) = self.written.rank(key) {
-            let Steps { starts, steps } = &self.replicas[replica];
-            let steps = &steps[starts[rank] as usize..starts[rank + 1] as usize];
-            let count = steps.partition_point(|&(at, _)| at <= now);
-            if count > 0 {
-                return steps[count - 1].1;
-            }
-        }
-        let is_absent = self
-            .absent
-            .as_ref()
-            .is_some_and(|absent| absent.rank(key).is_some());
-        Version::new(0, is_absent)
-    }
-}
-
-impl Steps {
-    /// Groups the steps of one replica by key and keeps their order.
-    fn new<'a>(written: &KeySet, applied: impl Iterator<Item = &'a Applied> + Clone) -> Steps {
-        let mut starts = vec![0; written.count() + 1];
-        for step in applied.clone() {
-            starts[written.rank_below(step.key) + 1] += 1;
-        }
-        for rank in 1..starts.len() {
-            starts[rank] += starts[rank - 1];
-        }
-        let mut next = starts.clone();
-        let mut steps = vec![(Time::ZERO, Version::new(0, true)); next[written.count()] as usize];
-        for step in applied {
-            let next = &mut next[written.rank_below(step.key)];
-            steps[*next as usize] = (step.at, step.held);
-            *next += 1;
-        }
-        Steps { starts, steps }
+    fn at(&self, key: KeyId, at: Time) -> Version {
+        self.later
+            .get(&key)
+            .and_then(|versions| held_at(versions, at))
+            .unwrap_or(self.initial[key])
     }
 }

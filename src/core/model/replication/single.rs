@@ -5,64 +5,39 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::capabilities::{Capabilities, ReadPath};
+use super::config::ConfigError;
 use super::context::PolicyContext;
 use super::effect::{Message, Participant};
 use super::exchange::{Exchange, ExchangeKind};
-use super::names::KnownNames;
-use super::replicas::{ConfigError, Placement};
+use super::placement::Placement;
+use super::protocol::Protocol;
 use crate::base::{LocationIx, ReplicaIx};
+
+const ONLY_REPLICA: ReplicaIx = ReplicaIx(0);
 
 /// A single replica; the namespace must list exactly one location.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SingleSpec {}
 
-/// A single replica.
+/// The policy of a namespace that has exactly one replica.
 #[derive(Clone, Debug)]
 pub struct Single;
 
 impl Single {
-    pub(super) fn new(
-        _: &SingleSpec,
-        placement: &Placement,
-        _: &KnownNames,
-    ) -> Result<Single, ConfigError> {
-        match placement.count() {
-            1 => Ok(Single),
-            count => {
-                let problem =
-                    format!("`single` needs exactly one replica; the namespace has {count}");
-                Err(ConfigError::new("", problem))
-            }
+    pub(super) fn new(placement: &Placement) -> Result<Single, ConfigError> {
+        let count = placement.count();
+        if count != 1 {
+            let problem = format!("`single` needs exactly one replica; the namespace has {count}");
+            return Err(ConfigError::of_policy(problem));
         }
-    }
 
-    pub(super) fn coordinator(
-        &self,
-        _: ExchangeKind,
-        _: LocationIx,
-        placement: &Placement,
-    ) -> LocationIx {
-        placement.at[0]
+        Ok(Single)
     }
+}
 
-    pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        if exchange.kind == ExchangeKind::Read {
-            return context.reply_stored(ReplicaIx(0), exchange.key);
-        }
-        context.write_locally(ReplicaIx(0), exchange);
-    }
-
-    pub(super) fn receive(
-        &self,
-        _: Participant,
-        _: Message,
-        _: &mut Exchange,
-        _: &mut PolicyContext,
-    ) {
-    }
-
-    pub(super) fn capabilities(&self) -> Capabilities {
+impl Protocol for Single {
+    fn capabilities(&self) -> Capabilities {
         Capabilities {
             reads: ReadPath::Local,
             reads_are_fresh: true,
@@ -71,9 +46,24 @@ impl Single {
         }
     }
 
+    fn coordinator(&self, _: ExchangeKind, _: LocationIx, placement: &Placement) -> LocationIx {
+        placement.at[ONLY_REPLICA]
+    }
+
     #[inline]
-    pub(super) fn asked(&self, _: &Exchange, _: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
-        ask(ReplicaIx(0));
+    fn asked(&self, _: &Exchange, _: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+        ask(ONLY_REPLICA);
         1
+    }
+
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        match exchange.kind {
+            ExchangeKind::Read => context.reply_stored(ONLY_REPLICA, exchange.key),
+            ExchangeKind::Write => context.write_locally(ONLY_REPLICA, exchange),
+        }
+    }
+
+    fn receive(&self, _: Participant, _: Message, _: &mut Exchange, _: &mut PolicyContext) {
+        // Every exchange ends in `begin`, so no message arrives.
     }
 }

@@ -7,13 +7,15 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::capabilities::{Capabilities, Coupling};
-use super::context::{PolicyContext, acknowledge, answer};
+use super::config::ConfigError;
+use super::context::PolicyContext;
 use super::effect::{Delivery, Effect, Message, Participant};
-use super::exchange::{Exchange, ExchangeKind, bit};
+use super::exchange::{Exchange, ExchangeKind};
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
-use super::names::KnownNames;
-use super::replicas::{ConfigError, Placement};
-use crate::base::{LocationIx, Probability, ReplicaIx, RngStream, Span, Time};
+use super::placement::Placement;
+use super::protocol::Protocol;
+use super::replica_set::ReplicaSet;
+use crate::base::{KeyId, LocationIx, Probability, ReplicaIx, RngStream, Span, Time};
 use crate::dist::Dist;
 
 /// Central stores; the namespace's replicas are the stores.
@@ -69,34 +71,52 @@ pub struct Repair {
     pub by_reads: bool,
 }
 
+impl Repair {
+    /// Checks that missed writes are delivered in the end, and that read repair can work.
+    fn check(&self, read: StoreRead, store_count: u16) -> Result<(), ConfigError> {
+        let problem = if self.crawler == Some(Span::ZERO) {
+            "`crawler` must be longer than 0s"
+        } else if self.after.is_none() && self.crawler.is_none() {
+            "`repair` needs a way to deliver missed writes; set `after`, `crawler` or both"
+        } else if self.by_reads && read == StoreRead::Nearest {
+            "`by_reads` needs `read = \"race\"`; a read from one store finds no differences"
+        } else if self.by_reads && store_count > ReplicaSet::CAPACITY {
+            "`by_reads` supports at most 64 stores"
+        } else {
+            return Ok(());
+        };
+
+        Err(ConfigError::new("repair", problem))
+    }
+}
+
 /// A checked set of central stores.
 #[derive(Clone, Debug)]
 pub struct Stores {
+    /// The number of acknowledgements that a write waits for.
     needed: u16,
     read: StoreRead,
     repair: Option<Repair>,
 }
 
 impl Stores {
-    pub(super) fn new(
-        spec: &StoresSpec,
-        placement: &Placement,
-        _: &KnownNames,
-    ) -> Result<Stores, ConfigError> {
-        let n = placement.count();
+    pub(super) fn new(spec: &StoresSpec, placement: &Placement) -> Result<Stores, ConfigError> {
+        let count = placement.count();
         let needed = match spec.ack {
             Ack::First => 1,
-            Ack::All => n,
-            Ack::K(k) if (1..=n).contains(&k) => k,
+            Ack::All => count,
+            Ack::K(k) if (1..=count).contains(&k) => k,
             Ack::K(k) => {
                 let problem =
-                    format!("`ack` is {k}; it must be from 1 to the number of stores ({n})");
+                    format!("`ack` is {k}; it must be from 1 to the number of stores ({count})");
                 return Err(ConfigError::new("ack", problem));
             }
         };
+
         if let Some(repair) = &spec.repair {
-            check(repair, spec.read, n)?;
+            repair.check(spec.read, count)?;
         }
+
         Ok(Stores {
             needed,
             read: spec.read,
@@ -104,105 +124,57 @@ impl Stores {
         })
     }
 
-    pub(super) fn coordinator(
-        &self,
-        _: ExchangeKind,
-        location: LocationIx,
-        _: &Placement,
-    ) -> LocationIx {
-        location
-    }
-
-    pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        let PolicyContext {
-            placement,
-            effects,
-            now,
-            rng_stream,
-            ..
-        } = context;
-        let (now, rng_stream) = (*now, *rng_stream);
-        match exchange.kind {
-            ExchangeKind::Read => {
-                let send_read = |store| {
-                    effects.push(Effect::send(
-                        Participant::Coordinator,
-                        Participant::Replica(store),
-                        Message::Read,
-                    ));
-                };
-                self.asked(exchange, placement, send_read);
-            }
-            ExchangeKind::Write => {
-                effects.extend(placement.replicas().map(|store| Effect::Send {
-                    from: Participant::Coordinator,
-                    to: Participant::Replica(store),
-                    message: Message::Store,
-                    extra_delay: self.repair_delay(exchange, store, now, rng_stream),
-                    delivery: Delivery::Independent,
-                }));
-            }
-        }
-    }
-
-    pub(super) fn receive(
-        &self,
-        at: Participant,
-        message: Message,
-        exchange: &mut Exchange,
-        context: &mut PolicyContext,
-    ) {
-        match (at, message) {
-            (Participant::Replica(store), message) => answer(store, message, exchange, context),
-            (
-                Participant::Coordinator,
-                Message::ReadReply {
-                    by,
-                    version,
-                    read_at,
-                },
-            ) => {
-                exchange.add_response(by, version, read_at, &mut context.replicas);
-                if exchange.responses == 1 {
-                    context.effects.push(Effect::Reply { version, read_at });
-                } else if self.repairs_by_reads() {
-                    send_to_stale(exchange, context);
-                }
-            }
-            (Participant::Coordinator, _) if exchange.kind == ExchangeKind::Read => {}
-            (Participant::Coordinator, _) => acknowledge(exchange, self.needed, context),
-        }
-    }
-
     /// The number of acknowledgements that a write waits for.
     pub(super) const fn awaited(&self) -> u16 {
         self.needed
-    }
-
-    pub(super) fn capabilities(&self) -> Capabilities {
-        Capabilities {
-            coupled: self.repairs_by_reads().then_some(Coupling::Repairs),
-            resends_missed: true,
-            ..Capabilities::DEFAULT
-        }
     }
 
     fn repairs_by_reads(&self) -> bool {
         self.repair.as_ref().is_some_and(|repair| repair.by_reads)
     }
 
-    #[inline]
-    pub(super) fn asked(
-        &self,
-        exchange: &Exchange,
-        placement: &Placement,
-        mut ask: impl FnMut(ReplicaIx),
-    ) -> u16 {
-        match self.read {
-            StoreRead::Race => placement.replicas().for_each(ask),
-            StoreRead::Nearest => ask(placement.nearest_to(exchange.coordinator)),
+    /// Sends a write to all stores. A missed write and its repair are one message that leaves late.
+    fn write(&self, write: &Exchange, context: &mut PolicyContext) {
+        for store in context.placement.replicas() {
+            let extra_delay = self.repair_delay(write, store, context.now, context.rng_stream);
+            context.effects.push(Effect::Send {
+                from: Participant::Coordinator,
+                to: Participant::Replica(store),
+                message: Message::Store,
+                extra_delay,
+                delivery: Delivery::Independent,
+            });
         }
-        1
+    }
+
+    /// The time until the retry queue or the crawler, whichever is first, delivers a write that
+    /// starts now. Zero if the store does not miss the write.
+    fn repair_delay(
+        &self,
+        write: &Exchange,
+        store: ReplicaIx,
+        now: Time,
+        namespace: RngStream,
+    ) -> Span {
+        let Some(repair) = &self.repair else {
+            return Span::ZERO;
+        };
+
+        let stream = write.rng_stream.substream(u64::from(store.0));
+        if !repair.missed.occurs(stream.bits()) {
+            return Span::ZERO;
+        }
+
+        let by_queue = repair.after.as_ref().map(|after| after.first_of(stream));
+        let by_crawler = repair
+            .crawler
+            .map(|every| time_to_next_visit(write.key, every, now, namespace));
+
+        match (by_queue, by_crawler) {
+            (Some(by_queue), Some(by_crawler)) => by_queue.min(by_crawler),
+            (Some(delay), None) | (None, Some(delay)) => delay,
+            (None, None) => unreachable!("`Repair::check` requires a queue or a crawler"),
+        }
     }
 
     /// Whether the propagation of a write is independent of its start time.
@@ -220,73 +192,94 @@ impl Stores {
         mut round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
     ) {
         write.begin();
+
         for store in placement.replicas() {
-            let repair_delay = self.repair_delay(exchange, store, Time::ZERO, exchange.rng_stream);
-            write.store(store, round_trip(store).delayed(repair_delay));
+            // Without a crawler, neither the time nor the stream of the namespace matters.
+            let delay = self.repair_delay(exchange, store, Time::ZERO, exchange.rng_stream);
+            write.store(store, round_trip(store).delayed(delay));
         }
+
         write.commit(self.needed);
     }
+}
 
-    /// The repair delay of a write that starts now; zero if the store does not miss it.
-    fn repair_delay(
-        &self,
-        exchange: &Exchange,
-        store: ReplicaIx,
-        now: Time,
-        namespace: RngStream,
-    ) -> Span {
-        let Some(repair) = &self.repair else {
-            return Span::ZERO;
-        };
-        let rng_stream = exchange.rng_stream.substream(u64::from(store.0));
-        if !repair.missed.occurs(rng_stream.bits()) {
-            return Span::ZERO;
+impl Protocol for Stores {
+    fn capabilities(&self) -> Capabilities {
+        Capabilities {
+            coupled: self.repairs_by_reads().then_some(Coupling::Repairs),
+            resends_missed: true,
+            ..Capabilities::DEFAULT
         }
-        let queue = repair
-            .after
-            .as_ref()
-            .map(|after| after.first_of(rng_stream));
-        let crawler = repair.crawler.map(|period| {
-            let key_stream = namespace
-                .named("crawler")
-                .substream(u64::from(exchange.key.0));
-            let phase = key_stream.rng().random_range(0..period.as_nanos());
-            now.before(Span::from_nanos(phase)).next_period(period).1
-        });
-        queue.into_iter().chain(crawler).min().unwrap_or(Span::ZERO)
+    }
+
+    fn coordinator(&self, _: ExchangeKind, location: LocationIx, _: &Placement) -> LocationIx {
+        location
+    }
+
+    #[inline]
+    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+        match self.read {
+            StoreRead::Race => {
+                for store in placement.replicas() {
+                    ask(store);
+                }
+            }
+            StoreRead::Nearest => ask(placement.nearest_to(read.coordinator)),
+        }
+
+        1
+    }
+
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        match exchange.kind {
+            ExchangeKind::Read => {
+                self.asked(exchange, context.placement, |store| {
+                    context.send_to(store, Message::Read);
+                });
+            }
+            ExchangeKind::Write => self.write(exchange, context),
+        }
+    }
+
+    fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        if let Participant::Replica(store) = at {
+            context.serve(store, message, exchange);
+            return;
+        }
+
+        match message {
+            Message::ReadReply {
+                by,
+                version,
+                read_at,
+            } => {
+                exchange.add_response(by, version, read_at, &mut context.replicas);
+
+                if exchange.responses == 1 {
+                    context.effects.push(Effect::Reply { version, read_at });
+                } else if self.repairs_by_reads() {
+                    context.repair_outdated(exchange);
+                    exchange.mark_repaired();
+                }
+            }
+            // Nobody waits for the acknowledgement of a read repair.
+            _ if exchange.kind == ExchangeKind::Read => {}
+            _ => context.count_acknowledgement(exchange, self.needed),
+        }
     }
 }
 
-/// Checks for contradictory parameters.
-fn check(repair: &Repair, read: StoreRead, stores: u16) -> Result<(), ConfigError> {
-    let problem = match (repair.after.is_some(), repair.crawler) {
-        (_, Some(Span::ZERO)) => "`crawler` must be longer than 0s",
-        (false, None) => {
-            "`repair` needs a way to deliver missed writes; set `after`, `crawler` or both"
-        }
-        _ if repair.by_reads && read == StoreRead::Nearest => {
-            "`by_reads` needs `read = \"race\"`; a read from one store finds no differences"
-        }
-        _ if repair.by_reads && stores > 64 => "`by_reads` supports at most 64 stores",
-        _ => return Ok(()),
-    };
-    Err(ConfigError::new("repair", problem))
-}
+/// The time until the crawler visits a key. Each key has its own fixed phase within the interval.
+fn time_to_next_visit(key: KeyId, every: Span, now: Time, namespace: RngStream) -> Span {
+    let stream = namespace.named("crawler").substream(u64::from(key.0));
+    let phase = Span::from_nanos(stream.rng().random_range(0..every.as_nanos()));
 
-/// Sends the newest version found by a read to the stores that returned older ones.
-fn send_to_stale(exchange: &mut Exchange, context: &mut PolicyContext) {
-    let stale = exchange.responded & !exchange.up_to_date;
-    let stale_stores = context
-        .placement
-        .replicas()
-        .filter(|&store| stale & bit(store) != 0);
-    let send = |store| {
-        Effect::send(
-            Participant::Coordinator,
-            Participant::Replica(store),
-            Message::Store,
-        )
-    };
-    context.effects.extend(stale_stores.map(send));
-    exchange.up_to_date |= stale;
+    let (_, wait) = now.before(phase).next_period(every);
+    wait
 }

@@ -5,10 +5,11 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::base::{Rate, ReplicaIx, Span, Time, defaults};
+use crate::model::replication::config::ConfigError;
 use crate::model::replication::context::PolicyContext;
 use crate::model::replication::effect::{Delivery, Effect, Message, Participant, Timer};
-use crate::model::replication::exchange::{Exchange, bit};
-use crate::model::replication::replicas::Placement;
+use crate::model::replication::exchange::Exchange;
+use crate::model::replication::placement::Placement;
 
 /// Hinted handoff: writes that a replica missed are stored and delivered later.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
@@ -30,31 +31,36 @@ pub struct HintsSpec {
 }
 
 impl HintsSpec {
-    /// The error in the settings, if any.
-    pub(super) fn problem(&self) -> Option<&'static str> {
-        match (self.retry, self.rate) {
-            (Span::ZERO, _) => Some("`retry` must be longer than 0s"),
-            (_, Some(rate)) if rate.as_per_second() <= 0.0 => {
-                Some("`rate` must be greater than 0/s")
-            }
-            _ => None,
+    /// Checks that time passes between delivery attempts, and that hints can be delivered at all.
+    pub(super) fn check(&self) -> Result<(), ConfigError> {
+        if self.retry == Span::ZERO {
+            return Err(ConfigError::new("hints", "`retry` must be longer than 0s"));
         }
+        if self.rate.is_some_and(|rate| rate.as_per_second() <= 0.0) {
+            return Err(ConfigError::new("hints", "`rate` must be greater than 0/s"));
+        }
+
+        Ok(())
     }
 
-    /// Whether to store hints for this replica.
-    pub(super) fn applies_to(
+    /// Whether `home` had been down for no longer than the `window` when a write began.
+    pub(super) fn is_within_window(
         &self,
         home: ReplicaIx,
-        exchange: &Exchange,
+        write: &Exchange,
         placement: &Placement,
     ) -> bool {
-        let down_for = exchange
-            .begun
-            .since(placement.down_since(exchange.coordinator, home));
-        self.window.is_none_or(|window| down_for <= window)
+        let Some(window) = self.window else {
+            return true;
+        };
+
+        // For a replica that is not known to be down, this is `NEVER`, and the difference is zero.
+        let down_since = placement.down_since(write.coordinator, home);
+        write.begun.since(down_since) <= window
     }
 
-    /// Schedules the next delivery attempt of a hint.
+    /// Schedules the next attempt of `holder` to deliver a hint to `home`. A hint is nothing but
+    /// this timer in the exchange of its write.
     pub(super) fn schedule_delivery(
         &self,
         holder: Participant,
@@ -68,33 +74,39 @@ impl HintsSpec {
         });
     }
 
-    /// Delivers the hint, unless the replica is known to be down or a delivery is in transit, and
-    /// schedules the next check.
+    /// Makes one attempt to deliver a hint. The attempts end when `home` has the write.
     pub(super) fn hand_off(
         &self,
         holder: Participant,
         home: ReplicaIx,
-        exchange: &Exchange,
+        write: &Exchange,
         context: &mut PolicyContext,
     ) {
-        if context.now >= Time::END || context.holds(home, exchange) {
+        if context.now >= Time::END || context.holds(home, write) {
             return;
         }
-        let is_known_down = context.placement.is_known_down(exchange.coordinator, home);
-        if !is_known_down && exchange.up_to_date & bit(home) == 0 {
-            let delivery = match self.rate {
-                Some(rate) => Delivery::Paced(Span::from_nanos_f64(1e9 / rate.as_per_second())),
-                None => Delivery::Independent,
-            };
-            let (from, to, message) = (holder, Participant::Replica(home), Message::Store);
+
+        let is_known_down = context.placement.is_known_down(write.coordinator, home);
+        let is_in_transit = write.up_to_date.contains(home);
+        if !is_known_down && !is_in_transit {
             context.effects.push(Effect::Send {
-                from,
-                to,
-                message,
+                from: holder,
+                to: Participant::Replica(home),
+                message: Message::Store,
                 extra_delay: Span::ZERO,
-                delivery,
+                delivery: self.delivery(),
             });
         }
+
+        // Also after sending, because the message can be lost.
         self.schedule_delivery(holder, home, context);
+    }
+
+    /// With a `rate`, hints keep the distance from one another that follows from it.
+    fn delivery(&self) -> Delivery {
+        match self.rate {
+            Some(rate) => Delivery::Paced(Span::from_nanos_f64(1e9 / rate.as_per_second())),
+            None => Delivery::Independent,
+        }
     }
 }

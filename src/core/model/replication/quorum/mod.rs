@@ -2,368 +2,162 @@
 //! by PBS (Bailis et al., VLDB 2012). A write commits when its W-th acknowledgement, counted as the
 //! scope defines, reaches the coordinator. Reads change replicas only through read repair.
 
-mod availability;
-mod check;
-mod chosen_replicas;
-mod classical;
 mod hints;
 mod regions;
 mod spec;
 
-pub use classical::QuorumSizes;
 pub use hints::HintsSpec;
 pub use spec::{Coordinator, QuorumSpec, ReadRepair, ReadsTo, Scope, WritesTo};
 
+use rand::RngExt;
+
 use super::capabilities::{Capabilities, Coupling, ReadPath};
+use super::config::{ConfigError, FindLocation};
 use super::contacts::ContactsSpec;
-use super::context::{PolicyContext, acknowledge, answer, commit_if};
-use super::effect::{Effect, Message, Participant, Timer};
-use super::epidemic;
-use super::exchange::{Exchange, ExchangeKind, bit};
+use super::context::PolicyContext;
+use super::effect::{Message, Participant, Timer};
+use super::epidemic::Epidemic;
+use super::exchange::{Exchange, ExchangeKind};
+use super::homes::Homes;
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
-use super::names::KnownNames;
-use super::replicas::{ConfigError, Placement};
-use crate::base::{LocationIx, ReplicaIx};
+use super::placement::Placement;
+use super::protocol::Protocol;
+use super::replica_set::ReplicaSet;
+use super::sampling::SelectionSampler;
+use crate::base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use crate::stats::HedgeAfter;
-use check::{check, copies};
-use chosen_replicas::choose_random;
 use regions::Regions;
 
-/// A checked quorum policy.
-#[derive(Clone, Debug)]
-pub struct Quorum {
-    n: u16,
-    r: u16,
-    /// Number of acknowledgements that a write waits for.
-    pub(super) w: u16,
-    coordinator: CoordinatorPlace,
-    reads_to: ReadsTo,
-    writes_to: WritesTo,
-    scope: Scope,
-    /// Present unless the scope is all replicas.
-    regions: Option<Regions>,
-    read_repair: ReadRepair,
-    pub(super) hints: Option<HintsSpec>,
-    sloppy: bool,
-    /// Whether there are more replicas than copies, and different keys have different home
-    /// replicas.
-    has_ring: bool,
-    pub(super) anti_entropy: Option<ContactsSpec>,
-    pub(super) hedge: Option<HedgeAfter>,
+/// The three numbers that define a quorum.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct QuorumSizes {
+    /// The number of replicas that store a key.
+    pub n: u16,
+    /// The number of responses that a read waits for.
+    pub r: u16,
+    /// The number of acknowledgements that a write waits for.
+    pub w: u16,
 }
 
-#[derive(Clone, Copy, Debug)]
+/// A [`Coordinator`] whose location has been looked up.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum CoordinatorPlace {
     Nearest,
     Local,
     At(LocationIx),
 }
 
+impl CoordinatorPlace {
+    fn new(spec: &Coordinator, find_location: FindLocation) -> Result<Self, ConfigError> {
+        match spec {
+            Coordinator::Nearest => Ok(CoordinatorPlace::Nearest),
+            Coordinator::Local => Ok(CoordinatorPlace::Local),
+            Coordinator::At(name) => match find_location(name) {
+                Some(location) => Ok(CoordinatorPlace::At(location)),
+                None => Err(ConfigError::new(
+                    "coordinator",
+                    format!("unknown location `{name}`"),
+                )),
+            },
+        }
+    }
+}
+
+/// A checked quorum policy. [`QuorumSpec`] explains the fields of the same names.
+#[derive(Clone, Debug)]
+pub struct Quorum {
+    n: u16,
+    r: u16,
+    w: u16,
+    coordinator: CoordinatorPlace,
+    reads_to: ReadsTo,
+    writes_to: WritesTo,
+    /// `None` if the responses of all replicas count alike.
+    regions: Option<Regions>,
+    read_repair: ReadRepair,
+    hints: Option<HintsSpec>,
+    sloppy: bool,
+    /// Whether there are more replicas than copies, and different keys have different home
+    /// replicas.
+    has_ring: bool,
+    anti_entropy: Option<ContactsSpec>,
+    hedge: Option<HedgeAfter>,
+}
+
+/// Construction, and what follows from the parameters alone.
 impl Quorum {
     pub(super) fn new(
         spec: &QuorumSpec,
         placement: &Placement,
-        names: &KnownNames,
+        find_location: FindLocation,
     ) -> Result<Quorum, ConfigError> {
-        let n = copies(spec, placement)?;
-        let regions = match spec.scope {
-            Scope::All => None,
-            Scope::Local | Scope::Each => Some(Regions::new(spec, placement, names)?),
+        let replica_count = placement.count();
+        let n = spec.copies(replica_count)?;
+        let regions = if spec.is_regional() {
+            Some(Regions::new(spec, placement, find_location)?)
+        } else {
+            None
         };
-        for (name, value) in [("r", spec.r), ("w", spec.w)] {
-            if value == 0 || value > n {
-                let problem = format!(
-                    "`{name}` is {value}; it must be from 1 to n, the number of replicas ({n})"
-                );
-                return Err(ConfigError::new(name, problem));
-            }
-        }
-        check(
-            spec,
-            n,
-            placement.count(),
-            regions.as_ref().map_or(n, Regions::smallest),
-        )?;
-        let coordinator = match &spec.coordinator {
-            Coordinator::Nearest => CoordinatorPlace::Nearest,
-            Coordinator::Local => CoordinatorPlace::Local,
-            Coordinator::At(name) => {
-                let unknown =
-                    || ConfigError::new("coordinator", format!("unknown location `{name}`"));
-                CoordinatorPlace::At((names.location)(name).ok_or_else(unknown)?)
-            }
-        };
+
+        spec.check_sizes(n, "n, the number of replicas")?;
+        spec.check_replica_count(replica_count)?;
+        spec.check_combinations()?;
+        spec.check_hedge(regions.as_ref().map_or(n, Regions::smallest_size))?;
+        spec.check_repair(n, replica_count)?;
+
         Ok(Quorum {
             n,
             r: spec.r,
             w: spec.w,
-            coordinator,
+            coordinator: CoordinatorPlace::new(&spec.coordinator, find_location)?,
             reads_to: spec.reads_to,
             writes_to: spec.writes_to,
-            scope: spec.scope,
             regions,
             read_repair: spec.read_repair,
             hints: spec.hints,
             sloppy: spec.sloppy,
-            has_ring: !spec.sloppy && n < placement.count(),
+            has_ring: !spec.sloppy && n < replica_count,
             anti_entropy: spec.anti_entropy.clone(),
             hedge: spec.hedge,
         })
     }
 
-    pub(super) fn coordinator(
-        &self,
-        _: ExchangeKind,
-        location: LocationIx,
-        placement: &Placement,
-    ) -> LocationIx {
-        match self.coordinator {
-            CoordinatorPlace::Nearest => placement.at[placement.nearest_to(location)],
-            CoordinatorPlace::Local => location,
-            CoordinatorPlace::At(location) => location,
+    /// N, R and W of a quorum in its textbook form, for which formulas are known: each operation is
+    /// coordinated where it enters, goes to all replicas, and has no other effects. `None` for all
+    /// other quorums.
+    pub fn classical(&self) -> Option<QuorumSizes> {
+        let is_classical = self.coordinator == CoordinatorPlace::Local
+            && self.reads_to == ReadsTo::All
+            && self.writes_to == WritesTo::All
+            && self.regions.is_none()
+            && self.read_repair == ReadRepair::None
+            && !self.sloppy
+            && self.anti_entropy.is_none()
+            && self.hedge.is_none();
+        if !is_classical {
+            return None;
         }
+
+        Some(QuorumSizes {
+            n: self.n,
+            r: self.r,
+            w: self.w,
+        })
     }
 
-    pub(super) fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
-        match exchange.kind {
-            ExchangeKind::Read => self.read(exchange, context),
-            ExchangeKind::Write => self.write(exchange, context),
-        }
+    /// The number of acknowledgements that a write waits for.
+    pub(super) const fn awaited(&self) -> u16 {
+        self.w
     }
 
-    fn read(&self, exchange: &Exchange, context: &mut PolicyContext) {
-        let placement = context.placement;
-        self.asked(exchange, placement, |replica| {
-            let replica = self.home_or_stand_in(replica, exchange, placement);
-            context
-                .effects
-                .push(send(Participant::Coordinator, replica, Message::Read));
-        });
-        let latencies = context.read_latencies;
-        if let Some(after) = self
-            .hedge
-            .and_then(|after| latencies.hedge_delay(exchange.coordinator, after))
-        {
-            context.effects.push(Effect::StartTimer {
-                at: Participant::Coordinator,
-                after,
-                timer: Timer::Hedge,
-            });
-        }
+    /// Whether every read quorum overlaps every write quorum.
+    fn is_strict(&self) -> bool {
+        self.regions.is_none() && self.r + self.w > self.n
     }
 
-    fn write(&self, exchange: &Exchange, context: &mut PolicyContext) {
-        let homes = self.homes(exchange.key, context.placement);
-        if self.writes_to == WritesTo::Random {
-            choose_random(exchange, context.placement, self.w, homes, |replica| {
-                context
-                    .effects
-                    .push(send(Participant::Coordinator, replica, Message::Store));
-            });
-        } else if let Some(regions) = &self.regions {
-            regions.send(exchange, context);
-        } else {
-            for home in homes.iter() {
-                let replica = self.home_or_stand_in(home, exchange, context.placement);
-                context
-                    .effects
-                    .push(send(Participant::Coordinator, replica, Message::Store));
-            }
-        }
-        if let Some(hints) = &self.hints {
-            let (at, after, timer) = (Participant::Coordinator, hints.after, Timer::AckTimeout);
-            context
-                .effects
-                .push(Effect::StartTimer { at, after, timer });
-        }
-        if let Some(contacts) = &self.anti_entropy {
-            epidemic::schedule_contact(contacts, homes, exchange, context);
-        }
-    }
-
-    pub(super) fn receive(
-        &self,
-        at: Participant,
-        message: Message,
-        exchange: &mut Exchange,
-        context: &mut PolicyContext,
-    ) {
-        match (at, message) {
-            (
-                _,
-                Message::Timer(Timer::Contact)
-                | Message::Spread
-                | Message::Revive(_)
-                | Message::Pull { .. },
-            ) => {
-                if let Some(contacts) = &self.anti_entropy {
-                    let homes = self.homes(exchange.key, context.placement);
-                    epidemic::receive((contacts, homes), at, message, exchange, context);
-                }
-            }
-            (holder, Message::Timer(Timer::HandOff(home))) => {
-                // Hints expire with the tombstones in them.
-                let has_expired = |it: &ContactsSpec| it.has_expired(exchange, context.now);
-                if let Some(hints) = &self.hints
-                    && !self.anti_entropy.as_ref().is_some_and(has_expired)
-                {
-                    hints.hand_off(holder, home, exchange, context);
-                }
-            }
-            (Participant::Coordinator, Message::Timer(Timer::AckTimeout)) => {
-                self.store_hints(exchange, context);
-            }
-            (Participant::Coordinator, Message::Timer(Timer::Hedge)) => {
-                self.send_hedged_read(exchange, context);
-            }
-            (Participant::Replica(replica), Message::Relay) => {
-                answer(replica, Message::Store, exchange, context);
-                self.regions
-                    .iter()
-                    .for_each(|regions| regions.forward(replica, context));
-            }
-            (Participant::Replica(replica), message) => answer(replica, message, exchange, context),
-            (Participant::Coordinator, Message::ReadReply { .. }) => {
-                self.receive_read_reply(message, exchange, context);
-            }
-            (Participant::Coordinator, Message::Stored { by })
-                if exchange.kind == ExchangeKind::Read =>
-            {
-                self.receive_repair_ack(by, exchange, context);
-            }
-            (Participant::Coordinator, Message::Stored { by }) => {
-                self.receive_ack(by, exchange, context)
-            }
-            (Participant::Coordinator, _) => {}
-        }
-    }
-
-    /// Handles the acknowledgement of a write. A replica that received the write twice, once as a
-    /// hint, acknowledges twice but counts once.
-    fn receive_ack(&self, by: ReplicaIx, exchange: &mut Exchange, context: &mut PolicyContext) {
-        if exchange.responded & bit(by) != 0 {
-            return;
-        }
-        let Some(regions) = &self.regions else {
-            exchange.responded |= bit(by);
-            return acknowledge(exchange, self.w, context);
-        };
-        let replica = context.placement.nearest_to(exchange.coordinator);
-        let has_enough =
-            |acknowledged| regions.has_enough(self.scope, replica, self.w, acknowledged);
-        exchange.responded |= bit(by);
-        commit_if(has_enough(exchange.responded), exchange, context);
-    }
-
-    /// Handles a replica's response to a read.
-    fn receive_read_reply(
-        &self,
-        message: Message,
-        exchange: &mut Exchange,
-        context: &mut PolicyContext,
-    ) {
-        let Message::ReadReply {
-            by,
-            version,
-            read_at,
-        } = message
-        else {
-            return;
-        };
-        let is_late = exchange.responses >= self.r;
-        // A replica that a hedged read asked twice counts once.
-        let is_duplicate = exchange.responded & bit(by) != 0;
-        if is_duplicate || is_late && self.read_repair != ReadRepair::Asynchronous {
-            return;
-        }
-        exchange.add_response(by, version, read_at, &mut context.replicas);
-        if exchange.responses < self.r {
-            return;
-        }
-        let stale = exchange.responded & !exchange.up_to_date;
-        if self.read_repair != ReadRepair::None && stale != 0 {
-            let stale_replicas = context
-                .placement
-                .replicas()
-                .filter(|&replica| stale & bit(replica) != 0);
-            context.effects.extend(
-                stale_replicas.map(|to| send(Participant::Coordinator, to, Message::Store)),
-            );
-        }
-        match self.read_repair {
-            ReadRepair::Blocking if stale != 0 => {}
-            ReadRepair::Asynchronous => {
-                // The repair is on its way; do not send it again.
-                exchange.up_to_date |= stale;
-                if !is_late {
-                    reply(exchange, context);
-                }
-            }
-            ReadRepair::None | ReadRepair::Blocking => reply(exchange, context),
-        }
-    }
-
-    /// Handles the acknowledgement of a read repair.
-    fn receive_repair_ack(
-        &self,
-        by: ReplicaIx,
-        exchange: &mut Exchange,
-        context: &mut PolicyContext,
-    ) {
-        exchange.up_to_date |= bit(by);
-        if self.read_repair == ReadRepair::Blocking
-            && exchange.responded & !exchange.up_to_date == 0
-        {
-            reply(exchange, context);
-        }
-    }
-
-    /// Stores hints for replicas that have not acknowledged the write before the timeout.
-    fn store_hints(&self, exchange: &Exchange, context: &mut PolicyContext) {
-        let Some(hints) = &self.hints else { return };
-        let placement = context.placement;
-        let needs_hint = |&home: &ReplicaIx| {
-            exchange.responded & bit(home) == 0 && hints.applies_to(home, exchange, placement)
-        };
-        for home in self
-            .homes(exchange.key, placement)
-            .iter()
-            .filter(needs_hint)
-        {
-            let stand_in = self.stand_in(home, placement);
-            let holder = if self.sloppy {
-                // The stand-in may already have the write, as the stand-in for another replica.
-                if exchange.responded & bit(stand_in) == 0 {
-                    context
-                        .effects
-                        .push(send(Participant::Coordinator, stand_in, Message::Store));
-                }
-                Participant::Replica(stand_in)
-            } else {
-                Participant::Coordinator
-            };
-            hints.schedule_delivery(holder, home, context);
-        }
-    }
-
-    pub(super) fn capabilities(&self) -> Capabilities {
-        let is_plain =
-            self.hedge.is_none() && self.read_repair != ReadRepair::Blocking && !self.sloppy;
-        let reaches_replicas = self.writes_to == WritesTo::All || self.anti_entropy.is_some();
-        Capabilities {
-            reaches_all: reaches_replicas && !self.sloppy && !self.has_ring,
-            reads: if is_plain {
-                ReadPath::Collected
-            } else {
-                ReadPath::AfterStep
-            },
-            reads_are_fresh: self.is_strict() && !self.sloppy && !self.forgets_deletes(),
-            coupled: (self.read_repair != ReadRepair::None).then_some(Coupling::Repairs),
-            merges: matches!(self.coordinator, CoordinatorPlace::Nearest)
-                && self.writes_to == WritesTo::All
-                && !self.has_ring,
-            ..Capabilities::DEFAULT
-        }
+    /// Whether a read is one round of requests to home replicas, and nothing else before its reply.
+    fn has_plain_reads(&self) -> bool {
+        self.hedge.is_none() && self.read_repair != ReadRepair::Blocking && !self.sloppy
     }
 
     /// Whether reads can miss the writes that a replica never receives after a fault. Reads of a
@@ -372,52 +166,512 @@ impl Quorum {
         let repairs = self.hints.is_some()
             || self.anti_entropy.is_some()
             || self.read_repair != ReadRepair::None;
+
         !self.is_strict() && !repairs
     }
 
     pub(super) fn forgets_deletes(&self) -> bool {
         self.anti_entropy
             .as_ref()
-            .is_some_and(|contacts| contacts.tombstones.is_some())
+            .is_some_and(ContactsSpec::forgets_deletes)
     }
 
-    fn is_strict(&self) -> bool {
-        self.regions.is_none() && self.r + self.w > self.n
+    #[inline]
+    pub(super) fn hedges_by_quantile(&self) -> bool {
+        matches!(self.hedge, Some(HedgeAfter::Quantile(_)))
+    }
+
+    pub(super) fn paces_hints(&self) -> bool {
+        self.hints.is_some_and(|hints| hints.rate.is_some())
     }
 
     /// Whether a write consists only of W acknowledgements from all replicas, and a read of one
     /// round.
     pub(super) fn is_isolable(&self) -> bool {
-        let has_one_round = self.hedge.is_none() && self.read_repair != ReadRepair::Blocking;
-        has_one_round
+        self.has_plain_reads()
             && self.regions.is_none()
-            && !self.sloppy
             && !self.has_ring
             && self.anti_entropy.is_none()
+    }
+}
+
+/// Which replicas an operation contacts.
+impl Quorum {
+    /// The home replicas of a key. A sloppy quorum has the same ones for all keys.
+    #[inline]
+    fn homes(&self, key: KeyId, placement: &Placement) -> Homes {
+        if self.has_ring {
+            Homes::on_ring(key, self.n, placement.count())
+        } else {
+            Homes::first(self.n)
+        }
+    }
+
+    /// Whether a replica may store a key, as one of its homes or as a stand-in.
+    pub(super) fn stores(&self, replica: ReplicaIx, key: KeyId, placement: &Placement) -> bool {
+        self.sloppy || self.homes(key, placement).contains(replica)
+    }
+
+    /// The stand-in for a home replica of a sloppy quorum. The replicas after the first N stand in,
+    /// and are assigned to the home replicas in turn.
+    fn stand_in(&self, home: ReplicaIx, placement: &Placement) -> ReplicaIx {
+        let stand_in_count = placement.count() - self.n;
+        ReplicaIx(self.n + home.0 % stand_in_count)
+    }
+
+    /// The home replica, or its stand-in if the quorum is sloppy and the home replica is known to
+    /// be down.
+    fn home_or_stand_in(
+        &self,
+        home: ReplicaIx,
+        exchange: &Exchange,
+        placement: &Placement,
+    ) -> ReplicaIx {
+        if self.sloppy && placement.is_known_down(exchange.coordinator, home) {
+            self.stand_in(home, placement)
+        } else {
+            home
+        }
+    }
+
+    /// The region to which a read is confined; `None` without regions.
+    #[inline]
+    fn region_of(&self, read: &Exchange, placement: &Placement) -> Option<ReplicaSet> {
+        let regions = self.regions.as_ref()?;
+        Some(regions.around(read.coordinator, placement))
+    }
+
+    /// The replicas that a read can ask, nearest first.
+    #[inline]
+    fn readable(
+        &self,
+        read: &Exchange,
+        placement: &Placement,
+    ) -> impl Iterator<Item = ReplicaIx> + Clone {
+        let homes = self.homes(read.key, placement);
+        let region = self.region_of(read, placement);
+
+        let nearest = placement.nearest[read.coordinator].iter().copied();
+        nearest.filter(move |&replica| match region {
+            Some(region) => region.contains(replica),
+            None => homes.contains(replica),
+        })
+    }
+
+    /// Chooses `needed` of the home replicas at random, all subsets equally likely. Replicas that
+    /// the coordinator knows to be down are chosen only if the others do not suffice.
+    fn choose_random_homes(
+        &self,
+        needed: u16,
+        exchange: &Exchange,
+        placement: &Placement,
+        mut choose: impl FnMut(ReplicaIx),
+    ) {
+        let homes = self.homes(exchange.key, placement);
+        let is_down = |home| placement.is_known_down(exchange.coordinator, home);
+
+        let down = homes.iter().filter(|&home| is_down(home)).count() as u16;
+        let up = homes.count() - down;
+        let mut among_up = SelectionSampler {
+            needed: needed.min(up),
+            remaining: up,
+        };
+        let mut among_down = SelectionSampler {
+            needed: needed.saturating_sub(up),
+            remaining: down,
+        };
+
+        let mut rng = exchange.rng_stream.rng();
+        for home in homes.iter() {
+            let sampler = if is_down(home) {
+                &mut among_down
+            } else {
+                &mut among_up
+            };
+            if sampler.chooses_next(&mut rng) {
+                choose(home);
+            }
+        }
+    }
+
+    /// Whether the coordinator knows that too few replicas are available for an operation.
+    pub(super) fn lacks_replicas(&self, exchange: &Exchange, placement: &Placement) -> bool {
+        // The count is separate, because a plain quorum can have more replicas than a set holds.
+        let mut available = ReplicaSet::EMPTY;
+        let mut count = 0;
+        let mut count_if_available = |home| {
+            let replica = self.home_or_stand_in(home, exchange, placement);
+            let is_down = placement.is_known_down(exchange.coordinator, replica);
+
+            // One stand-in for two home replicas counts once.
+            if !is_down && !available.contains(replica) {
+                available.insert(replica);
+                count += 1;
+            }
+        };
+
+        if exchange.kind == ExchangeKind::Read {
+            let needed = self.asked(exchange, placement, count_if_available);
+            return count < needed;
+        }
+
+        for home in self.homes(exchange.key, placement).iter() {
+            count_if_available(home);
+        }
+        match &self.regions {
+            Some(regions) => {
+                !regions.is_write_quorum(available, self.w, exchange.coordinator, placement)
+            }
+            None => count < self.w,
+        }
+    }
+}
+
+/// Reads, with hedging and read repair.
+impl Quorum {
+    fn read(&self, read: &Exchange, context: &mut PolicyContext) {
+        let placement = context.placement;
+        self.asked(read, placement, |home| {
+            let replica = self.home_or_stand_in(home, read, placement);
+            context.send_to(replica, Message::Read);
+        });
+
+        if let Some(hedge) = self.hedge
+            && let Some(delay) = context.read_latencies.hedge_delay(read.coordinator, hedge)
+        {
+            context.start_timer(Timer::Hedge, delay);
+        }
+    }
+
+    /// Sends a read that still waits to a replica not asked so far: the nearest one, or a random
+    /// one if reads go to random replicas.
+    fn send_hedged_read(&self, read: &Exchange, context: &mut PolicyContext) {
+        if read.responses >= self.r {
+            return;
+        }
+
+        let placement = context.placement;
+        let mut asked = ReplicaSet::EMPTY;
+        self.asked(read, placement, |home| asked.insert(home));
+
+        let mut candidates = self
+            .readable(read, placement)
+            .filter(|&home| !asked.contains(home))
+            .map(|home| self.home_or_stand_in(home, read, placement))
+            .filter(|&replica| !placement.is_known_down(read.coordinator, replica));
+        let count = candidates.clone().count();
+
+        let position = if self.reads_to == ReadsTo::Random && count > 0 {
+            read.rng_stream.named("hedge").rng().random_range(0..count)
+        } else {
+            0
+        };
+        if let Some(replica) = candidates.nth(position) {
+            context.send_to(replica, Message::Read);
+        }
+    }
+
+    /// Handles a replica's response to a read. The R-th response answers the client, unless a
+    /// blocking repair must come first.
+    fn receive_read_reply(
+        &self,
+        by: ReplicaIx,
+        version: Version,
+        read_at: Time,
+        read: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        // A replica that a hedged read has asked twice counts once.
+        if read.responded.contains(by) {
+            return;
+        }
+
+        // After the first R responses, only asynchronous repair has a use for more.
+        let is_late = read.responses >= self.r;
+        if is_late && self.read_repair != ReadRepair::Asynchronous {
+            return;
+        }
+
+        read.add_response(by, version, read_at, &mut context.replicas);
+        if read.responses < self.r {
+            return;
+        }
+
+        match self.read_repair {
+            ReadRepair::None => context.reply_collected(read),
+            ReadRepair::Asynchronous => {
+                context.repair_outdated(read);
+                read.mark_repaired();
+                if !is_late {
+                    context.reply_collected(read);
+                }
+            }
+            ReadRepair::Blocking if read.outdated().is_empty() => context.reply_collected(read),
+            ReadRepair::Blocking => context.repair_outdated(read),
+        }
+    }
+
+    /// Handles the acknowledgement of a read repair. The last one ends a blocking repair.
+    fn receive_repair_ack(&self, by: ReplicaIx, read: &mut Exchange, context: &mut PolicyContext) {
+        read.up_to_date.insert(by);
+
+        if self.read_repair == ReadRepair::Blocking && read.outdated().is_empty() {
+            context.reply_collected(read);
+        }
+    }
+}
+
+/// Writes, with hinted handoff and anti-entropy.
+impl Quorum {
+    fn write(&self, write: &Exchange, context: &mut PolicyContext) {
+        let placement = context.placement;
+
+        if self.writes_to == WritesTo::Random {
+            self.choose_random_homes(self.w, write, placement, |home| {
+                context.send_to(home, Message::Store);
+            });
+        } else if let Some(regions) = &self.regions {
+            regions.send(write, context);
+        } else {
+            for home in self.homes(write.key, placement).iter() {
+                let replica = self.home_or_stand_in(home, write, placement);
+                context.send_to(replica, Message::Store);
+            }
+        }
+
+        if let Some(hints) = &self.hints {
+            context.start_timer(Timer::AckTimeout, hints.after);
+        }
+        if let Some(epidemic) = self.epidemic(write.key, placement) {
+            epidemic.keep_spreading(write, context);
+        }
+    }
+
+    fn receive_write_ack(&self, by: ReplicaIx, write: &mut Exchange, context: &mut PolicyContext) {
+        // A replica that has received the write twice, once as a hint, counts once.
+        if write.responded.contains(by) {
+            return;
+        }
+        write.responded.insert(by);
+
+        let Some(regions) = &self.regions else {
+            context.count_acknowledgement(write, self.w);
+            return;
+        };
+        if regions.is_write_quorum(
+            write.responded,
+            self.w,
+            write.coordinator,
+            context.placement,
+        ) {
+            context.commit_once(write);
+        }
+    }
+
+    /// Stores hints for the home replicas that have not acknowledged a write before the timeout. In
+    /// a sloppy quorum their stand-ins hold the hints, otherwise the coordinator does.
+    fn store_hints(&self, write: &Exchange, context: &mut PolicyContext) {
+        let Some(hints) = &self.hints else {
+            return;
+        };
+
+        let placement = context.placement;
+        for home in self.homes(write.key, placement).iter() {
+            if write.responded.contains(home) || !hints.is_within_window(home, write, placement) {
+                continue;
+            }
+
+            if self.sloppy {
+                // The stand-in may already have the write, as the stand-in for another replica.
+                let stand_in = self.stand_in(home, placement);
+                if !write.responded.contains(stand_in) {
+                    context.send_to(stand_in, Message::Store);
+                }
+                hints.schedule_delivery(Participant::Replica(stand_in), home, context);
+            } else {
+                hints.schedule_delivery(Participant::Coordinator, home, context);
+            }
+        }
+    }
+
+    /// Makes one attempt to deliver the hint that `holder` has for `home`.
+    fn hand_off(
+        &self,
+        holder: Participant,
+        home: ReplicaIx,
+        write: &Exchange,
+        context: &mut PolicyContext,
+    ) {
+        // Hints expire with the tombstones in them.
+        if let Some(contacts) = &self.anti_entropy
+            && contacts.tombstone_has_expired(write, context.now)
+        {
+            return;
+        }
+
+        if let Some(hints) = &self.hints {
+            hints.hand_off(holder, home, write, context);
+        }
+    }
+
+    /// The spread of a key's writes by anti-entropy; `None` without it.
+    fn epidemic(&self, key: KeyId, placement: &Placement) -> Option<Epidemic<'_>> {
+        Some(Epidemic {
+            spec: self.anti_entropy.as_ref()?,
+            homes: self.homes(key, placement),
+        })
     }
 
     pub(super) fn isolated_write(
         &self,
-        _: &Exchange,
         placement: &Placement,
         write: &mut IsolatedWrite,
         mut round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
     ) {
         write.begin();
-        placement
-            .replicas()
-            .for_each(|replica| write.store(replica, round_trip(replica)));
+        for replica in placement.replicas() {
+            write.store(replica, round_trip(replica));
+        }
         write.commit(self.w);
     }
 }
 
-const fn send(from: Participant, to: ReplicaIx, message: Message) -> Effect {
-    Effect::send(from, Participant::Replica(to), message)
+/// Which of the steps above a message leads to.
+impl Quorum {
+    fn receive_at_replica(
+        &self,
+        replica: ReplicaIx,
+        message: Message,
+        exchange: &Exchange,
+        context: &mut PolicyContext,
+    ) {
+        if message == Message::Relay {
+            context.serve(replica, Message::Store, exchange);
+            if let Some(regions) = &self.regions {
+                regions.forward(replica, context);
+            }
+        } else {
+            context.serve(replica, message, exchange);
+        }
+    }
+
+    fn receive_at_coordinator(
+        &self,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        match message {
+            Message::ReadReply {
+                by,
+                version,
+                read_at,
+            } => {
+                self.receive_read_reply(by, version, read_at, exchange, context);
+            }
+            Message::Stored { by } => match exchange.kind {
+                ExchangeKind::Read => self.receive_repair_ack(by, exchange, context),
+                ExchangeKind::Write => self.receive_write_ack(by, exchange, context),
+            },
+            Message::Timer(Timer::Hedge) => self.send_hedged_read(exchange, context),
+            Message::Timer(Timer::AckTimeout) => self.store_hints(exchange, context),
+            _ => {}
+        }
+    }
 }
 
-fn reply(exchange: &Exchange, context: &mut PolicyContext) {
-    context.effects.push(Effect::Reply {
-        version: exchange.version,
-        read_at: exchange.read_at,
-    });
+impl Protocol for Quorum {
+    fn capabilities(&self) -> Capabilities {
+        let reaches_homes = self.writes_to == WritesTo::All || self.anti_entropy.is_some();
+        let all_are_homes = !self.sloppy && !self.has_ring;
+        let reads = if self.has_plain_reads() {
+            ReadPath::Collected
+        } else {
+            ReadPath::AfterStep
+        };
+
+        // To merge a write, its coordinator must be a replica that stores the key.
+        let merges = self.coordinator == CoordinatorPlace::Nearest
+            && self.writes_to == WritesTo::All
+            && !self.has_ring;
+
+        Capabilities {
+            reaches_all: reaches_homes && all_are_homes,
+            reads,
+            reads_are_fresh: self.is_strict() && !self.sloppy && !self.forgets_deletes(),
+            coupled: (self.read_repair != ReadRepair::None).then_some(Coupling::Repairs),
+            merges,
+            ..Capabilities::DEFAULT
+        }
+    }
+
+    fn coordinator(
+        &self,
+        _: ExchangeKind,
+        location: LocationIx,
+        placement: &Placement,
+    ) -> LocationIx {
+        match self.coordinator {
+            CoordinatorPlace::Nearest => placement.at[placement.nearest_to(location)],
+            CoordinatorPlace::Local => location,
+            CoordinatorPlace::At(fixed) => fixed,
+        }
+    }
+
+    #[inline]
+    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+        match (self.reads_to, self.region_of(read, placement)) {
+            (ReadsTo::All, Some(region)) => {
+                for replica in region.iter() {
+                    ask(replica);
+                }
+            }
+            (ReadsTo::All, None) => {
+                for home in self.homes(read.key, placement).iter() {
+                    ask(home);
+                }
+            }
+            (ReadsTo::Nearest, _) => {
+                for replica in self.readable(read, placement).take(usize::from(self.r)) {
+                    ask(replica);
+                }
+            }
+            (ReadsTo::Random, _) => self.choose_random_homes(self.r, read, placement, ask),
+        }
+
+        self.r
+    }
+
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        match exchange.kind {
+            ExchangeKind::Read => self.read(exchange, context),
+            ExchangeKind::Write => self.write(exchange, context),
+        }
+    }
+
+    fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        match message {
+            Message::Timer(Timer::Contact)
+            | Message::Spread
+            | Message::Revive(_)
+            | Message::Pull { .. } => {
+                if let Some(epidemic) = self.epidemic(exchange.key, context.placement) {
+                    epidemic.receive(at, message, exchange, context);
+                }
+            }
+            Message::Timer(Timer::HandOff(home)) => self.hand_off(at, home, exchange, context),
+            _ => match at {
+                Participant::Replica(replica) => {
+                    self.receive_at_replica(replica, message, exchange, context);
+                }
+                Participant::Coordinator => self.receive_at_coordinator(message, exchange, context),
+            },
+        }
+    }
 }

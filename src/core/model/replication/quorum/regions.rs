@@ -1,175 +1,194 @@
-//! Regions of replicas, for quorums within a region.
+//! Regions of replicas, for quorums within a region, such as LOCAL_QUORUM and EACH_QUORUM in
+//! Cassandra.
 
 use rand::RngExt;
 
 use super::spec::{QuorumSpec, Scope};
 use crate::base::{LocationIx, ReplicaIx};
+use crate::model::replication::config::{ConfigError, FindLocation};
 use crate::model::replication::context::PolicyContext;
-use crate::model::replication::effect::{Effect, Message, Participant};
-use crate::model::replication::exchange::{Exchange, bit};
-use crate::model::replication::names::KnownNames;
-use crate::model::replication::replicas::{ConfigError, Placement};
+use crate::model::replication::effect::{Message, Participant};
+use crate::model::replication::exchange::Exchange;
+use crate::model::replication::placement::Placement;
+use crate::model::replication::replica_set::ReplicaSet;
 
-/// The replicas of each region as a bit set.
+/// A partition of all replicas into regions, and which of them a write waits for.
 #[derive(Clone, Debug)]
-pub(super) struct Regions(Vec<u64>);
+pub(super) struct Regions {
+    /// The replicas of each region.
+    members: Vec<ReplicaSet>,
+    /// Whether a write needs a quorum in each region, or only in that of its coordinator.
+    waits_for_each: bool,
+}
 
 impl Regions {
-    /// Groups locations as the scenario specifies; by default, each location is a region.
+    /// Groups the replicas as the scenario specifies; by default, each location is a region.
     pub(super) fn new(
         spec: &QuorumSpec,
         placement: &Placement,
-        known: &KnownNames,
+        find_location: FindLocation,
     ) -> Result<Regions, ConfigError> {
-        let replicas_at = |at: LocationIx| {
-            let replicas = placement
-                .replicas()
-                .zip(&placement.at)
-                .filter(|&(_, &replica)| replica == at);
-            replicas.fold(0, |bits, (replica, _)| bits | bit(replica))
+        let members = match &spec.regions {
+            Some(lists) => listed_regions(lists, placement, find_location)?,
+            None => one_region_per_location(placement),
         };
-        let mut regions = Vec::new();
-        let mut all = 0;
-        match &spec.regions {
-            None => placement.at.iter().for_each(|&at| {
-                if all & replicas_at(at) == 0 {
-                    regions.push(replicas_at(at));
-                }
-                all |= replicas_at(at);
-            }),
-            Some(named) => {
-                for names in named {
-                    let mut region = 0;
-                    for name in names {
-                        let bits = (known.location)(name).map_or(0, replicas_at);
-                        let problem = match bits {
-                            0 => format!(
-                                "`{name}` is listed in `regions`, but the namespace has no replica there"
-                            ),
-                            _ if all & bits != 0 => format!("`{name}` is in two regions"),
-                            _ => {
-                                region |= bits;
-                                all |= bits;
-                                continue;
-                            }
-                        };
-                        return Err(ConfigError::new("regions", problem));
-                    }
-                    if region == 0 {
-                        return Err(ConfigError::new(
-                            "regions",
-                            "a region has no replicas; remove it".to_owned(),
-                        ));
-                    }
-                    regions.push(region);
-                }
-            }
-        }
-        let (inside, count) = (all.count_ones(), placement.count());
-        if inside != u32::from(count) {
-            let outside = u32::from(count) - inside;
+
+        let count = placement.count();
+        let inside: u16 = members.iter().map(|region| region.count()).sum();
+        if inside != count {
+            let outside = count - inside;
             let problem = format!(
                 "{outside} of {count} replicas are in no region; add their locations to `regions`"
             );
             return Err(ConfigError::new("regions", problem));
         }
-        let regions = Regions(regions);
-        let smallest = regions.smallest();
-        for (name, value) in [("r", spec.r), ("w", spec.w)] {
-            if value == 0 || value > smallest {
-                let problem = format!(
-                    "`{name}` is {value}; it must be from 1 to the number of replicas in the smallest \
-                     region ({smallest})"
-                );
-                return Err(ConfigError::new(name, problem));
-            }
-        }
+
+        let regions = Regions {
+            members,
+            waits_for_each: spec.scope == Scope::Each,
+        };
+        spec.check_sizes(
+            regions.smallest_size(),
+            "the number of replicas in the smallest region",
+        )?;
         Ok(regions)
     }
 
     /// The number of replicas in the smallest region.
-    pub(super) fn smallest(&self) -> u16 {
-        self.0
-            .iter()
-            .map(|region| region.count_ones() as u16)
-            .min()
-            .unwrap_or(0)
+    pub(super) fn smallest_size(&self) -> u16 {
+        let sizes = self.members.iter().map(|region| region.count());
+        sizes.min().unwrap_or(0)
     }
 
-    /// The replicas in the same region as this one.
-    pub(super) fn of(&self, replica: ReplicaIx) -> u64 {
-        self.0
-            .iter()
-            .copied()
-            .find(|region| region & bit(replica) != 0)
-            .unwrap_or(0)
+    /// The replicas in the region of a coordinator, which is that of its nearest replica.
+    pub(super) fn around(&self, coordinator: LocationIx, placement: &Placement) -> ReplicaSet {
+        self.containing(placement.nearest_to(coordinator))
+    }
+
+    fn containing(&self, replica: ReplicaIx) -> ReplicaSet {
+        let region = self.members.iter().find(|region| region.contains(replica));
+        *region.expect("every replica is in a region")
     }
 
     /// Sends a write to each replica in the region of the coordinator. In every other region, one
     /// random replica that is not known to be down receives it and forwards it to the others, as in
     /// Cassandra (`StorageProxy.pickReplica`).
-    pub(super) fn send(&self, exchange: &Exchange, context: &mut PolicyContext) {
-        let PolicyContext {
-            placement, effects, ..
-        } = context;
-        let own = self.of(placement.nearest_to(exchange.coordinator));
-        let mut rng = exchange.rng_stream.named("relay").rng();
-        for &region in &self.0 {
-            let mut send = |to, message| {
-                effects.push(Effect::send(
-                    Participant::Coordinator,
-                    Participant::Replica(to),
-                    message,
-                ));
-            };
-            if region == own {
-                members(region).for_each(|replica| send(replica, Message::Store));
+    pub(super) fn send(&self, write: &Exchange, context: &mut PolicyContext) {
+        let placement = context.placement;
+        let local_region = self.around(write.coordinator, placement);
+        let mut rng = write.rng_stream.named("relay").rng();
+
+        for &region in &self.members {
+            if region == local_region {
+                for replica in region.iter() {
+                    context.send_to(replica, Message::Store);
+                }
                 continue;
             }
-            let mut available = members(region)
-                .filter(|&replica| !placement.is_known_down(exchange.coordinator, replica));
+
+            let mut available = region
+                .iter()
+                .filter(|&replica| !placement.is_known_down(write.coordinator, replica));
             let count = available.clone().count();
             if count > 0
-                && let Some(replica) = available.nth(rng.random_range(0..count))
+                && let Some(relay) = available.nth(rng.random_range(0..count))
             {
-                send(replica, Message::Relay);
+                context.send_to(relay, Message::Relay);
             }
         }
     }
 
-    /// Forwards a write to the other replicas in the region of this one.
-    pub(super) fn forward(&self, replica: ReplicaIx, context: &mut PolicyContext) {
-        let others = members(self.of(replica)).filter(|&other| other != replica);
-        let send = |to| {
-            Effect::send(
+    /// Forwards a write from the replica that has received it to the others in its region.
+    pub(super) fn forward(&self, relay: ReplicaIx, context: &mut PolicyContext) {
+        let mut others = self.containing(relay);
+        others.remove(relay);
+
+        for replica in others.iter() {
+            context.send(
+                Participant::Replica(relay),
                 Participant::Replica(replica),
-                Participant::Replica(to),
                 Message::Store,
-            )
-        };
-        context.effects.extend(others.map(send));
+            );
+        }
     }
 
-    /// Whether a write coordinated by this replica has enough acknowledgements.
-    pub(super) fn has_enough(
+    /// Whether `replicas` include `w` replicas of each region that a write waits for.
+    pub(super) fn is_write_quorum(
         &self,
-        scope: Scope,
-        coordinator: ReplicaIx,
-        needed: u16,
-        acknowledged: u64,
+        replicas: ReplicaSet,
+        w: u16,
+        coordinator: LocationIx,
+        placement: &Placement,
     ) -> bool {
-        let is_quorum = |region: u64| (acknowledged & region).count_ones() >= u32::from(needed);
-        match scope {
-            Scope::Each => self.0.iter().copied().all(is_quorum),
-            Scope::Local | Scope::All => is_quorum(self.of(coordinator)),
+        let has_quorum_in = |region: ReplicaSet| replicas.intersection(region).count() >= w;
+
+        if self.waits_for_each {
+            self.members.iter().copied().all(has_quorum_in)
+        } else {
+            has_quorum_in(self.around(coordinator, placement))
         }
     }
 }
 
-/// The replicas in a bit set, in the order in which both executions count answers of the same
-/// instant.
-pub(super) fn members(region: u64) -> impl Iterator<Item = ReplicaIx> + Clone {
-    (0..64)
-        .map(ReplicaIx)
-        .filter(move |&replica| region & bit(replica) != 0)
+/// The default regions, in the order of their first replicas.
+fn one_region_per_location(placement: &Placement) -> Vec<ReplicaSet> {
+    let mut regions = Vec::new();
+
+    for &location in &placement.at {
+        let region = replicas_at(location, placement);
+        if !regions.contains(&region) {
+            regions.push(region);
+        }
+    }
+
+    regions
+}
+
+/// The regions that the scenario lists by the names of their locations.
+fn listed_regions(
+    lists: &[Vec<String>],
+    placement: &Placement,
+    find_location: FindLocation,
+) -> Result<Vec<ReplicaSet>, ConfigError> {
+    let mut regions = Vec::new();
+    let mut assigned = ReplicaSet::EMPTY;
+
+    for names in lists {
+        if names.is_empty() {
+            let problem = "a region has no replicas; remove it";
+            return Err(ConfigError::new("regions", problem));
+        }
+
+        let mut region = ReplicaSet::EMPTY;
+        for name in names {
+            let replicas = match find_location(name) {
+                Some(location) => replicas_at(location, placement),
+                None => ReplicaSet::EMPTY,
+            };
+
+            if replicas.is_empty() {
+                let problem = format!(
+                    "`{name}` is listed in `regions`, but the namespace has no replica there"
+                );
+                return Err(ConfigError::new("regions", problem));
+            }
+            if !replicas.is_disjoint(assigned) {
+                let problem = format!("`{name}` is in two regions");
+                return Err(ConfigError::new("regions", problem));
+            }
+
+            region = region.union(replicas);
+            assigned = assigned.union(replicas);
+        }
+        regions.push(region);
+    }
+
+    Ok(regions)
+}
+
+fn replicas_at(location: LocationIx, placement: &Placement) -> ReplicaSet {
+    placement
+        .replicas()
+        .filter(|&replica| placement.at[replica] == location)
+        .collect()
 }

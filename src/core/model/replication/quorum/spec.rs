@@ -1,10 +1,12 @@
-//! Settings of a leaderless quorum.
+//! The parameters of a leaderless quorum, and the checks that they fit together.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::hints::HintsSpec;
+use crate::model::replication::config::ConfigError;
 use crate::model::replication::contacts::ContactsSpec;
+use crate::model::replication::replica_set::ReplicaSet;
 use crate::stats::HedgeAfter;
 
 /// Leaderless quorum replication with N, R and W.
@@ -114,4 +116,140 @@ pub enum ReadRepair {
     Asynchronous,
     /// Responds to the client only after they have acknowledged the newest version.
     Blocking,
+}
+
+impl QuorumSpec {
+    /// N, the number of copies of each key, checked against the number of replicas.
+    pub(super) fn copies(&self, replica_count: u16) -> Result<u16, ConfigError> {
+        let n = self.n.unwrap_or(replica_count);
+
+        let problem = if self.sloppy && !(1..replica_count).contains(&n) {
+            format!(
+                "a sloppy quorum needs more than `n` replicas; the namespace has {replica_count}, \
+                 so set `n` from 1 to {}",
+                replica_count - 1
+            )
+        } else if !(1..=replica_count).contains(&n) {
+            format!("`n` is {n}, but the namespace has {replica_count} replicas")
+        } else if n < replica_count && self.is_regional() {
+            format!(
+                "`scope` needs a copy on each replica; the namespace has {replica_count}, \
+                 so remove `n`"
+            )
+        } else {
+            return Ok(n);
+        };
+
+        Err(ConfigError::new("n", problem))
+    }
+
+    /// Whether responses count by region.
+    pub(super) fn is_regional(&self) -> bool {
+        self.scope != Scope::All
+    }
+
+    /// Checks that R and W are from 1 to `max`. The message describes this limit as `max_name`.
+    pub(super) fn check_sizes(&self, max: u16, max_name: &str) -> Result<(), ConfigError> {
+        for (field, size) in [("r", self.r), ("w", self.w)] {
+            if !(1..=max).contains(&size) {
+                let problem =
+                    format!("`{field}` is {size}; it must be from 1 to {max_name} ({max})");
+                return Err(ConfigError::new(field, problem));
+            }
+        }
+
+        Ok(())
+    }
+
+    /// Checks that all replicas fit into a [`ReplicaSet`], if an option needs such sets.
+    pub(super) fn check_replica_count(&self, replica_count: u16) -> Result<(), ConfigError> {
+        let needs_sets = self.read_repair != ReadRepair::None
+            || self.sloppy
+            || self.hints.is_some()
+            || self.hedge.is_some()
+            || self.is_regional();
+
+        if needs_sets && replica_count > ReplicaSet::CAPACITY {
+            let problem = "read repair, hints, hedged reads, regions and sloppy quorums support at \
+                           most 64 replicas";
+            return Err(ConfigError::new("n", problem));
+        }
+
+        Ok(())
+    }
+
+    /// Checks for options that contradict each other, or have no effect without another one.
+    pub(super) fn check_combinations(&self) -> Result<(), ConfigError> {
+        if self.read_repair == ReadRepair::Blocking && self.r == 1 {
+            let problem = "blocking read repair has no effect with R = 1; set `r` to 2 or more, \
+                           or remove `read_repair`";
+            return Err(ConfigError::new("read_repair", problem));
+        }
+
+        if self.sloppy && self.hints.is_none() {
+            let problem = "a sloppy quorum needs hinted handoff; add `hints = {}`";
+            return Err(ConfigError::new("sloppy", problem));
+        }
+
+        if self.writes_to == WritesTo::Random && (self.hints.is_some() || self.is_regional()) {
+            let problem = "`writes_to = \"random\"` cannot be combined with `hints` or `scope`; \
+                           remove `writes_to` or the others";
+            return Err(ConfigError::new("writes_to", problem));
+        }
+
+        if self.is_regional() && (self.coordinator != Coordinator::Nearest || self.sloppy) {
+            let problem =
+                "`scope` needs `coordinator = \"nearest\"` and cannot be combined with `sloppy`";
+            return Err(ConfigError::new("scope", problem));
+        }
+
+        if self.reads_to == ReadsTo::Random && self.is_regional() {
+            let problem =
+                "`reads_to = \"random\"` cannot be combined with `scope`; remove one of them";
+            return Err(ConfigError::new("reads_to", problem));
+        }
+
+        if self.regions.is_some() && !self.is_regional() {
+            let problem =
+                "`regions` needs `scope = \"local\"` or \"each\"; set `scope` or remove `regions`";
+            return Err(ConfigError::new("regions", problem));
+        }
+
+        Ok(())
+    }
+
+    /// Checks hedged reads. `readable` is the smallest number of replicas that a read can ask.
+    pub(super) fn check_hedge(&self, readable: u16) -> Result<(), ConfigError> {
+        let Some(hedge) = self.hedge else {
+            return Ok(());
+        };
+
+        if self.reads_to == ReadsTo::All || self.r >= readable {
+            let problem = "`hedge` needs another replica to ask: set `reads_to` to \"nearest\" or \
+                           \"random\", and `r` below the number of replicas";
+            return Err(ConfigError::new("hedge", problem));
+        }
+
+        match hedge.problem() {
+            Some(problem) => Err(ConfigError::new("hedge", problem)),
+            None => Ok(()),
+        }
+    }
+
+    /// Checks the settings of anti-entropy and of hinted handoff, with `n` copies of each key.
+    pub(super) fn check_repair(&self, n: u16, replica_count: u16) -> Result<(), ConfigError> {
+        if let Some(contacts) = &self.anti_entropy {
+            // The stand-ins of a sloppy quorum take no part in anti-entropy.
+            let participants = if self.sloppy { n } else { replica_count };
+            contacts
+                .check(participants)
+                .map_err(|error| ConfigError::new("anti_entropy", error.problem))?;
+        }
+
+        if let Some(hints) = &self.hints {
+            hints.check()?;
+        }
+
+        Ok(())
+    }
 }

@@ -1,0 +1,33 @@
+//! What all policies need to check their parameters.
+
+use crate::base::LocationIx;
+
+/// Finds a location of the scenario by its name.
+pub(super) type FindLocation<'a> = &'a dyn Fn(&str) -> Option<LocationIx>;
+
+/// An invalid parameter of a replication policy.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ConfigError {
+    /// The name of the parameter in the scenario; `None` if the policy as a whole is wrong.
+    pub field: Option<&'static str>,
+    /// What is wrong, and which values are valid.
+    pub problem: String,
+}
+
+impl ConfigError {
+    /// An error that the diagnostic shows at the parameter `field`.
+    pub(super) fn new(field: &'static str, problem: impl Into<String>) -> ConfigError {
+        ConfigError {
+            field: Some(field),
+            problem: problem.into(),
+        }
+    }
+
+    /// An error for which no single parameter is to blame.
+    pub(super) fn of_policy(problem: impl Into<String>) -> ConfigError {
+        ConfigError {
+            field: None,
+            problem: problem.into(),
+        }
+    }
+}

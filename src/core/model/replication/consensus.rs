@@ -1,0 +1,540 @@
+//! A replicated log with majority consensus, as in Raft (Ongaro, Ousterhout, USENIX ATC 2014) or
+//! Multi-Paxos. The leader sends each write to all voters, in order. A write commits when the
+//! leader knows that a majority, including itself, has it in the log. The leader then applies it
+//! and notifies the followers of the commit.
+//!
+//! When the leader fails, the new leader has every write that a majority had. A write without
+//! majority acknowledgement to the old leader is lost, and its client times out. (Raft might still
+//! commit it; its client cannot tell the difference.)
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::bounds::Bounds;
+use super::capabilities::{Capabilities, Coupling, Election, ReadPath};
+use super::config::{ConfigError, FindLocation};
+use super::context::PolicyContext;
+use super::effect::{Delivery, Effect, Message, Participant, Timer};
+use super::exchange::{Exchange, ExchangeKind};
+use super::placement::Placement;
+use super::protocol::Protocol;
+use super::replica_set::ReplicaSet;
+use crate::base::{LocationIx, ReplicaIx, Span, defaults};
+
+/// A replicated log with a leader and majority consensus, as in Raft.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConsensusSpec {
+    /// Location of the initial leader; one of the namespace's replicas.
+    pub leader: String,
+    /// How reads are served; default `lease`.
+    #[serde(default)]
+    pub reads: ConsensusRead,
+    /// Locations of replicas that vote but serve no reads and never lead.
+    #[serde(default)]
+    pub witnesses: Vec<String>,
+    /// Locations of replicas that follow the log but do not vote. Writes do not wait for them.
+    #[serde(default)]
+    pub learners: Vec<String>,
+    /// Election timeout; default 1s. A replica starts an election after one to two times this time
+    /// without contact to the leader.
+    #[serde(default = "defaults::seconds::<1>")]
+    pub election_timeout: Span,
+    /// Leader lease: how long the leader may answer reads alone after its last contact with a
+    /// majority. At most, and by default, `election_timeout`, so that two leaders never serve reads
+    /// at once. Relevant only if faults isolate the leader.
+    pub lease: Option<Span>,
+    /// Delay before the leader sends the commit notice to the followers; default 0s. Use the
+    /// heartbeat interval if notices travel with the next heartbeat.
+    #[serde(default)]
+    pub commit_notice: Span,
+    /// Time a write waits after its majority acknowledgement, as the commit wait of Spanner;
+    /// default 0s.
+    #[serde(default)]
+    pub commit_wait: Span,
+    /// Maximum staleness of reads at followers; needs `reads = "local"`. Default unlimited.
+    pub bounds: Option<Bounds>,
+}
+
+/// How reads are served.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum ConsensusRead {
+    /// By the leader alone while its lease is valid. Linearizable.
+    #[default]
+    Lease,
+    /// By the leader, after a majority has confirmed its leadership. Each member requests one
+    /// confirmation at a time; reads that arrive meanwhile share the next one. As in etcd,
+    /// whichever member a client asks. Linearizable.
+    ReadIndex,
+    /// By the leader, after a majority has the read in its log. Linearizable.
+    Log,
+    /// By the nearest replica, after it has applied everything that the leader had committed when
+    /// asked; the leader needs its lease. As `sync` in ZooKeeper. Linearizable.
+    Follower,
+    /// By the nearest replica, from its applied state. Reads can be stale.
+    Local,
+    /// By the nearest replica, from the state committed this long ago: reads at a closed timestamp.
+    Past(Span),
+}
+
+impl ConsensusSpec {
+    /// Checks the election timeout, and that the lease ends before another leader can be elected.
+    fn check_timeouts(&self) -> Result<(), ConfigError> {
+        let timeout = self.election_timeout;
+
+        if let Some(lease) = self.lease
+            && lease > timeout
+        {
+            let problem = format!(
+                "the lease of {lease} is longer than the election timeout of {timeout}, so two \
+                 leaders could be active; set `lease` to at most {timeout}"
+            );
+            return Err(ConfigError::new("lease", problem));
+        }
+
+        if timeout == Span::ZERO {
+            let problem = "`election_timeout` must be longer than 0s";
+            return Err(ConfigError::new("election_timeout", problem));
+        }
+
+        Ok(())
+    }
+
+    fn check_bounds(&self) -> Result<(), ConfigError> {
+        let Some(bounds) = self.bounds else {
+            return Ok(());
+        };
+
+        if self.reads != ConsensusRead::Local {
+            let problem = "`bounds` needs `reads = \"local\"`";
+            return Err(ConfigError::new("bounds", problem));
+        }
+        if bounds.throttles_writers() {
+            let problem = "`waits = \"writer\"` needs `primary-backup`";
+            return Err(ConfigError::new("bounds", problem));
+        }
+
+        bounds.check()
+    }
+}
+
+impl ConsensusRead {
+    /// Whether the leader answers, rather than the nearest replica.
+    fn is_at_leader(self) -> bool {
+        match self {
+            ConsensusRead::Lease | ConsensusRead::ReadIndex | ConsensusRead::Log => true,
+            ConsensusRead::Follower | ConsensusRead::Local | ConsensusRead::Past(_) => false,
+        }
+    }
+
+    /// How the leader's requests for confirmation and their answers travel. A read through the log
+    /// queues behind the writes in it.
+    fn confirmation_delivery(self) -> Delivery {
+        if self == ConsensusRead::Log {
+            Delivery::InOrder
+        } else {
+            Delivery::Independent
+        }
+    }
+}
+
+/// Which replica does what.
+#[derive(Clone, Copy, Debug)]
+struct Roles {
+    initial_leader: ReplicaIx,
+    /// All replicas except the learners.
+    voters: ReplicaSet,
+    /// The voters that serve no reads and never lead.
+    witnesses: ReplicaSet,
+}
+
+impl Roles {
+    /// Finds the replicas that the scenario names, and checks that each has only one role.
+    fn new(
+        spec: &ConsensusSpec,
+        placement: &Placement,
+        find_location: FindLocation,
+    ) -> Result<Roles, ConfigError> {
+        let count = placement.count();
+        if count > ReplicaSet::CAPACITY {
+            let problem =
+                format!("the namespace has {count} replicas; `consensus` supports at most 64");
+            return Err(ConfigError::new("leader", problem));
+        }
+
+        let leader = named_replica("leader", &spec.leader, placement, find_location)?;
+        let witnesses = named_replicas("witnesses", &spec.witnesses, placement, find_location)?;
+        let learners = named_replicas("learners", &spec.learners, placement, find_location)?;
+
+        for name in &spec.learners {
+            if spec.witnesses.contains(name) {
+                let problem = format!(
+                    "`{name}` is both a witness and a learner; remove it from one of the lists"
+                );
+                return Err(ConfigError::new("learners", problem));
+            }
+        }
+
+        if witnesses.contains(leader) || learners.contains(leader) {
+            let problem = format!(
+                "the leader `{}` cannot be a witness or a learner; remove it from that list",
+                spec.leader
+            );
+            return Err(ConfigError::new("leader", problem));
+        }
+
+        let all: ReplicaSet = placement.replicas().collect();
+        Ok(Roles {
+            initial_leader: leader,
+            voters: all.difference(learners),
+            witnesses,
+        })
+    }
+}
+
+/// The replica at the location that the parameter `field` names.
+fn named_replica(
+    field: &'static str,
+    name: &str,
+    placement: &Placement,
+    find_location: FindLocation,
+) -> Result<ReplicaIx, ConfigError> {
+    let replica = find_location(name).and_then(|location| placement.replica_at(location));
+
+    replica.ok_or_else(|| {
+        let problem = format!("`{name}` is not one of the namespace's replicas");
+        ConfigError::new(field, problem)
+    })
+}
+
+/// The replicas at the locations that the parameter `field` lists.
+fn named_replicas(
+    field: &'static str,
+    names: &[String],
+    placement: &Placement,
+    find_location: FindLocation,
+) -> Result<ReplicaSet, ConfigError> {
+    let mut replicas = ReplicaSet::EMPTY;
+
+    for name in names {
+        let replica = named_replica(field, name, placement, find_location)?;
+        if replicas.contains(replica) {
+            return Err(ConfigError::new(field, format!("`{name}` is listed twice")));
+        }
+        replicas.insert(replica);
+    }
+
+    Ok(replicas)
+}
+
+/// A checked consensus policy.
+#[derive(Clone, Debug)]
+pub struct Consensus {
+    roles: Roles,
+    spec: ConsensusSpec,
+}
+
+impl Consensus {
+    pub(super) fn new(
+        spec: &ConsensusSpec,
+        placement: &Placement,
+        find_location: FindLocation,
+    ) -> Result<Consensus, ConfigError> {
+        let roles = Roles::new(spec, placement, find_location)?;
+        spec.check_timeouts()?;
+        spec.check_bounds()?;
+
+        Ok(Consensus {
+            roles,
+            spec: spec.clone(),
+        })
+    }
+
+    /// The current leader, which an election may have changed.
+    fn leader(&self, placement: &Placement) -> ReplicaIx {
+        placement.leader.unwrap_or(self.roles.initial_leader)
+    }
+
+    /// The voters except the current leader.
+    pub(super) fn other_voters(&self, placement: &Placement) -> ReplicaSet {
+        let mut voters = self.roles.voters;
+        voters.remove(self.leader(placement));
+        voters
+    }
+
+    fn majority(&self) -> u16 {
+        self.roles.voters.count() / 2 + 1
+    }
+
+    /// The replica that answers reads from a location.
+    fn reader(&self, location: LocationIx, placement: &Placement) -> ReplicaIx {
+        if self.spec.reads.is_at_leader() {
+            return self.leader(placement);
+        }
+
+        placement.nearest[location]
+            .iter()
+            .copied()
+            .find(|&replica| !self.roles.witnesses.contains(replica))
+            .unwrap_or(self.roles.initial_leader)
+    }
+
+    fn send_to_voters(&self, message: Message, delivery: Delivery, context: &mut PolicyContext) {
+        for voter in self.other_voters(context.placement).iter() {
+            context.effects.push(Effect::Send {
+                from: Participant::Coordinator,
+                to: Participant::Replica(voter),
+                message,
+                extra_delay: Span::ZERO,
+                delivery,
+            });
+        }
+    }
+
+    fn write(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        self.send_to_voters(Message::Store, Delivery::InOrder, context);
+
+        // The leader's own log counts towards the majority.
+        self.count_acknowledgement(write, context);
+    }
+
+    /// Counts one more voter that has the write in its log.
+    fn count_acknowledgement(&self, write: &mut Exchange, context: &mut PolicyContext) {
+        write.responses += 1;
+        if write.responses != self.majority() {
+            return;
+        }
+
+        if self.spec.commit_wait == Span::ZERO {
+            self.commit(write, context);
+        } else {
+            context.start_timer(Timer::WaitOver, self.spec.commit_wait);
+        }
+    }
+
+    /// Applies a write at the leader, responds to the client, and lets all other replicas apply it.
+    fn commit(&self, write: &Exchange, context: &mut PolicyContext) {
+        let leader = self.leader(context.placement);
+        context.write_locally(leader, write);
+
+        for follower in context.placement.replicas_except(leader) {
+            context.effects.push(Effect::Send {
+                from: Participant::Coordinator,
+                to: Participant::Replica(follower),
+                message: Message::Apply,
+                extra_delay: self.spec.commit_notice,
+                delivery: Delivery::InOrder,
+            });
+        }
+    }
+
+    fn read(&self, read: &mut Exchange, context: &mut PolicyContext) {
+        let replica = self.reader(read.coordinator, context.placement);
+        let leader = self.leader(context.placement);
+
+        match self.spec.reads {
+            // The simulation holds back reads at a leader whose lease has expired.
+            ConsensusRead::Lease | ConsensusRead::Local => match self.spec.bounds {
+                Some(bounds) => bounds.read(replica, leader, read, context),
+                None => context.reply_stored(replica, read.key),
+            },
+            ConsensusRead::ReadIndex | ConsensusRead::Log => {
+                let delivery = self.spec.reads.confirmation_delivery();
+                self.send_to_voters(Message::ConfirmLeader, delivery, context);
+
+                // The leader's own vote counts towards the majority.
+                self.count_confirmation(read, context);
+            }
+            ConsensusRead::Follower => context.send_to(leader, Message::ReadIndex),
+            ConsensusRead::Past(age) => read_past(replica, age, read, context),
+        }
+    }
+
+    /// Counts one more voter that has confirmed the leader.
+    fn count_confirmation(&self, read: &mut Exchange, context: &mut PolicyContext) {
+        read.responses += 1;
+        if read.responses == self.majority() {
+            context.reply_stored(self.leader(context.placement), read.key);
+        }
+    }
+
+    fn receive_at_replica(
+        &self,
+        replica: ReplicaIx,
+        message: Message,
+        exchange: &Exchange,
+        context: &mut PolicyContext,
+    ) {
+        match message {
+            // The write is only in the log. Reads find it after `Apply`.
+            Message::Store => {
+                let stored = Message::Stored { by: replica };
+                respond(replica, stored, Delivery::InOrder, context);
+            }
+            Message::Apply => context.apply(replica, exchange),
+            Message::ConfirmLeader => {
+                let delivery = self.spec.reads.confirmation_delivery();
+                respond(replica, Message::LeaderConfirmed, delivery, context);
+            }
+            // A former leader stays silent, because it does not know the latest commits.
+            Message::ReadIndex if replica == self.leader(context.placement) => {
+                let index = Message::ReadIndexReply(context.read(replica, exchange.key));
+                respond(replica, index, Delivery::Independent, context);
+            }
+            Message::CaughtUp => match self.spec.reads {
+                ConsensusRead::Past(age) => read_past(replica, age, exchange, context),
+                _ => context.reply_stored(replica, exchange.key),
+            },
+            _ => {}
+        }
+    }
+
+    fn receive_at_coordinator(
+        &self,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        let placement = context.placement;
+
+        // This is the only message to a coordinator that need not be the leader.
+        if let Message::ReadIndexReply(version) = message {
+            let follower = self.reader(exchange.coordinator, placement);
+            context.await_version(follower, version);
+            return;
+        }
+
+        // A coordinator that has lost its leadership ignores late responses: the voters have
+        // notified it of the new leader.
+        if placement.at[self.leader(placement)] != exchange.coordinator {
+            return;
+        }
+
+        match message {
+            Message::Stored { .. } => self.count_acknowledgement(exchange, context),
+            Message::LeaderConfirmed => self.count_confirmation(exchange, context),
+            Message::Timer(Timer::WaitOver) => self.commit(exchange, context),
+            _ => {}
+        }
+    }
+
+    fn election(&self) -> Election {
+        let timeout = self.spec.election_timeout;
+
+        // Other reads ask a majority each time, or do not involve the leader.
+        let lease = match self.spec.reads {
+            ConsensusRead::Lease | ConsensusRead::Follower => {
+                Some(self.spec.lease.unwrap_or(timeout))
+            }
+            _ => None,
+        };
+
+        Election {
+            timeout,
+            voters: self.roles.voters,
+            electable: self.roles.voters.difference(self.roles.witnesses),
+            lease,
+        }
+    }
+}
+
+impl Protocol for Consensus {
+    fn capabilities(&self) -> Capabilities {
+        let ConsensusSpec { reads, bounds, .. } = self.spec;
+
+        let read_path = match reads {
+            ConsensusRead::Lease | ConsensusRead::Local => ReadPath::Local,
+            ConsensusRead::ReadIndex | ConsensusRead::Log => ReadPath::AfterStep,
+            ConsensusRead::Follower | ConsensusRead::Past(_) => ReadPath::OtherVersion,
+        };
+        let coupled = match reads {
+            ConsensusRead::Lease | ConsensusRead::Local => {
+                bounds.is_some().then_some(Coupling::Waits)
+            }
+            ConsensusRead::ReadIndex => Some(Coupling::SharedConfirmations),
+            ConsensusRead::Log => Some(Coupling::Ordered),
+            ConsensusRead::Follower => Some(Coupling::Waits),
+            ConsensusRead::Past(_) => Some(Coupling::Past),
+        };
+        let reads_past = matches!(reads, ConsensusRead::Past(_));
+
+        Capabilities {
+            reads: read_path,
+            reads_are_fresh: reads.is_at_leader(),
+            coupled,
+            keeps_history: reads_past || bounds.is_some_and(Bounds::needs_history),
+            counts_versions: bounds.is_some_and(Bounds::counts_versions),
+            keeps_message_order: true,
+            orders_writes: true,
+            leader: Some(self.roles.initial_leader),
+            resends_missed: true,
+            election: Some(self.election()),
+            ..Capabilities::DEFAULT
+        }
+    }
+
+    fn coordinator(
+        &self,
+        kind: ExchangeKind,
+        location: LocationIx,
+        placement: &Placement,
+    ) -> LocationIx {
+        let replica = match kind {
+            ExchangeKind::Read => self.reader(location, placement),
+            ExchangeKind::Write => self.leader(placement),
+        };
+
+        placement.at[replica]
+    }
+
+    #[inline]
+    fn asked(&self, read: &Exchange, placement: &Placement, mut ask: impl FnMut(ReplicaIx)) -> u16 {
+        ask(self.reader(read.coordinator, placement));
+        1
+    }
+
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        match exchange.kind {
+            ExchangeKind::Read => self.read(exchange, context),
+            ExchangeKind::Write => self.write(exchange, context),
+        }
+    }
+
+    fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        match at {
+            Participant::Replica(replica) => {
+                self.receive_at_replica(replica, message, exchange, context);
+            }
+            Participant::Coordinator => self.receive_at_coordinator(message, exchange, context),
+        }
+    }
+}
+
+/// Answers with the version committed `age` ago, as soon as the replica has it.
+fn read_past(replica: ReplicaIx, age: Span, read: &Exchange, context: &mut PolicyContext) {
+    let version = context.newest_before(read.key, age);
+
+    if context.read(replica, read.key) >= version {
+        context.reply(version);
+    } else {
+        context.await_version(replica, version);
+    }
+}
+
+/// Sends a replica's response to the coordinator.
+fn respond(replica: ReplicaIx, message: Message, delivery: Delivery, context: &mut PolicyContext) {
+    context.effects.push(Effect::Send {
+        from: Participant::Replica(replica),
+        to: Participant::Coordinator,
+        message,
+        extra_delay: Span::ZERO,
+        delivery,
+    });
+}

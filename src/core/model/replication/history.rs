@@ -1,0 +1,160 @@
+//! What each replica held when. If nothing couples reads and writes, the direct execution runs all
+//! writes first and records this history; the reads then look their versions up in it.
+
+use std::sync::Arc;
+
+use super::expirations::Expirations;
+use crate::base::{KeyId, KeySet, ReplicaIx, Time, Version};
+
+/// A replica received a version. It then stores this version, or already stored one that covers it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Applied {
+    /// The key that was written.
+    pub key: KeyId,
+    /// The replica that received the version.
+    pub replica: ReplicaIx,
+    /// The version that the replica stores afterwards.
+    pub held: Version,
+    /// From when reads at the replica find `held`.
+    pub at: Time,
+}
+
+/// A version, and the time from which it was stored.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct HeldVersion {
+    pub(super) since: Time,
+    pub(super) version: Version,
+}
+
+/// The version that was stored at a time, given all versions of a key in order of time. `None`
+/// before the first one.
+#[inline]
+pub(super) fn held_at(versions: &[HeldVersion], at: Time) -> Option<Version> {
+    let stored_by_then = versions.partition_point(|held| held.since <= at);
+    let latest = versions[..stored_by_then].last()?;
+    Some(latest.version)
+}
+
+/// The recorded history of all replicas.
+#[derive(Debug)]
+pub struct VersionHistory {
+    /// Keys that do not exist initially, if there are any.
+    initially_absent: Option<KeySet>,
+    /// Only these keys have entries in `replicas`, by their rank in this set.
+    written: Arc<KeySet>,
+    replicas: Vec<ReplicaHistory>,
+    expirations: Expirations,
+}
+
+impl VersionHistory {
+    /// Builds the history of `count` replicas from the initial version of each key and the versions
+    /// applied to the `written` keys, in order of time.
+    pub fn new(
+        count: u16,
+        initial: &[Version],
+        written: Arc<KeySet>,
+        applied: &[Applied],
+        expirations: Expirations,
+    ) -> VersionHistory {
+        let replicas = (0..count)
+            .map(|replica| ReplicaHistory::new(ReplicaIx(replica), &written, applied))
+            .collect();
+
+        let initially_absent = if initial.iter().any(|version| version.is_absent()) {
+            Some(KeySet::new(initial.len(), |key| initial[key].is_absent()))
+        } else {
+            None
+        };
+
+        VersionHistory {
+            initially_absent,
+            written,
+            replicas,
+            expirations,
+        }
+    }
+
+    pub(super) fn replica_count(&self) -> u16 {
+        self.replicas.len() as u16
+    }
+
+    #[inline]
+    pub(super) fn expirations(&self) -> &Expirations {
+        &self.expirations
+    }
+
+    /// The version that a replica stored at a time, expired or not.
+    #[inline]
+    pub(super) fn version_at(&self, replica: ReplicaIx, key: KeyId, at: Time) -> Version {
+        if let Some(rank) = self.written.rank(key)
+            && let Some(version) = held_at(self.replicas[replica].versions_of(rank), at)
+        {
+            return version;
+        }
+
+        let is_absent = self
+            .initially_absent
+            .as_ref()
+            .is_some_and(|absent| absent.rank(key).is_some());
+        Version::new(0, is_absent)
+    }
+
+    /// See [`Replicas::prefetch`](super::Replicas::prefetch).
+    #[inline]
+    pub(super) fn prefetch(&self, replica: ReplicaIx, key: KeyId) -> u64 {
+        let history = &self.replicas[replica];
+        let start = history.starts[self.written.rank_or_zero(key)] as usize;
+        let first = history.versions.get(start);
+        first.map_or(0, |held| held.since.ordinal())
+    }
+}
+
+/// The recorded history of one replica, in two flat lists instead of one list for each key.
+#[derive(Debug)]
+struct ReplicaHistory {
+    /// For each written key, where its versions start; finally, the total number of versions.
+    starts: Vec<u32>,
+    /// Grouped by key, and within a key in order of time.
+    versions: Vec<HeldVersion>,
+}
+
+impl ReplicaHistory {
+    /// Groups what one replica has applied by key, with a counting sort, which keeps the order of
+    /// time.
+    fn new(replica: ReplicaIx, written: &KeySet, applied: &[Applied]) -> ReplicaHistory {
+        let applied_here = applied.iter().filter(|step| step.replica == replica);
+
+        let mut starts: Vec<u32> = vec![0; written.count() + 1];
+        for step in applied_here.clone() {
+            starts[written.rank_below(step.key) + 1] += 1;
+        }
+        for rank in 1..starts.len() {
+            starts[rank] += starts[rank - 1];
+        }
+
+        let placeholder = HeldVersion {
+            since: Time::ZERO,
+            version: Version::new(0, true),
+        };
+        let mut versions = vec![placeholder; starts[written.count()] as usize];
+        let mut next_free = starts.clone();
+        for step in applied_here {
+            let position = &mut next_free[written.rank_below(step.key)];
+            versions[*position as usize] = HeldVersion {
+                since: step.at,
+                version: step.held,
+            };
+            *position += 1;
+        }
+
+        ReplicaHistory { starts, versions }
+    }
+
+    /// The versions of the written key with this rank.
+    #[inline]
+    fn versions_of(&self, rank: usize) -> &[HeldVersion] {
+        let start = self.starts[rank] as usize;
+        let end = self.starts[rank + 1] as usize;
+        &self.versions[start..end]
+    }
+}

@@ -1,0 +1,350 @@
+//! The list of all replication policies, and what the rest of the program can ask about each.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::capabilities::Capabilities;
+use super::config::ConfigError;
+use super::consensus::{Consensus, ConsensusSpec};
+use super::context::PolicyContext;
+use super::custom::{Custom, CustomPolicies, CustomSpec};
+use super::effect::{Message, Participant};
+use super::exchange::{Exchange, ExchangeKind};
+use super::gossip::{Gossip, GossipSpec};
+use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
+use super::multi_primary::{MultiPrimary, MultiPrimarySpec};
+use super::placement::Placement;
+use super::primary_backup::{PrimaryBackup, PrimaryBackupSpec};
+use super::protocol::Protocol;
+use super::quorum::{Coordinator, Quorum, QuorumSpec};
+use super::replica_set::ReplicaSet;
+use super::single::{Single, SingleSpec};
+use super::stores::{Stores, StoresSpec};
+use crate::base::{KeyId, LocationIx, ReplicaIx, Span};
+
+/// Replication policy of a namespace.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub enum ReplicationSpec {
+    /// Leaderless quorum: writes go to all replicas and wait for W acknowledgements; reads wait for
+    /// R responses.
+    Quorum(QuorumSpec),
+    /// Primary-backup: one replica orders all writes, and the others follow.
+    PrimaryBackup(PrimaryBackupSpec),
+    /// Multi-primary: every replica accepts writes and sends them to all others afterwards.
+    MultiPrimary(MultiPrimarySpec),
+    /// Consensus: a replicated log with a leader and majority agreement, as in Raft.
+    Consensus(ConsensusSpec),
+    /// Gossip: every replica accepts writes, and periodic contacts between replicas spread them.
+    Gossip(GossipSpec),
+    /// A single replica without followers.
+    Single(SingleSpec),
+    /// Central stores: a few stores are written in parallel; a write waits for the first, for k or
+    /// for all of them.
+    Stores(StoresSpec),
+    /// The name of a policy of your own, written in Rust. Only for programs that use edgelag as a
+    /// library.
+    Custom(CustomSpec),
+}
+
+/// What the parameters of a replication policy can refer to by name.
+pub struct PolicyNames<'a> {
+    /// Finds a location of the scenario.
+    pub location: &'a dyn Fn(&str) -> Option<LocationIx>,
+    /// The policies that the program has added.
+    pub policies: &'a CustomPolicies,
+}
+
+impl ReplicationSpec {
+    /// Checks the parameters against the namespace's replicas.
+    ///
+    /// # Errors
+    /// A parameter is invalid; the message gives the valid values.
+    pub fn resolve(
+        &self,
+        placement: &Placement,
+        names: &PolicyNames,
+    ) -> Result<Policy, ConfigError> {
+        match self {
+            Self::Quorum(spec) => Quorum::new(spec, placement, names.location).map(Policy::Quorum),
+            Self::PrimaryBackup(spec) => {
+                PrimaryBackup::new(spec, placement, names.location).map(Policy::PrimaryBackup)
+            }
+            Self::MultiPrimary(spec) => MultiPrimary::new(spec).map(Policy::MultiPrimary),
+            Self::Consensus(spec) => {
+                Consensus::new(spec, placement, names.location).map(Policy::Consensus)
+            }
+            Self::Gossip(spec) => Gossip::new(spec, placement).map(Policy::Gossip),
+            Self::Single(_) => Single::new(placement).map(Policy::Single),
+            Self::Stores(spec) => Stores::new(spec, placement).map(Policy::Stores),
+            Self::Custom(spec) => Custom::new(spec, placement, names.policies).map(Policy::Custom),
+        }
+    }
+
+    /// The location that the policy names in addition to the replicas, if any.
+    pub fn named_location(&self) -> Option<&str> {
+        match self {
+            Self::Quorum(spec) => match &spec.coordinator {
+                Coordinator::At(name) => Some(name),
+                Coordinator::Nearest | Coordinator::Local => None,
+            },
+            Self::PrimaryBackup(spec) => Some(&spec.primary),
+            Self::Consensus(spec) => Some(&spec.leader),
+            _ => None,
+        }
+    }
+}
+
+/// A replication policy, checked against its namespace.
+#[derive(Clone, Debug)]
+pub enum Policy {
+    /// From [`ReplicationSpec::Quorum`].
+    Quorum(Quorum),
+    /// From [`ReplicationSpec::PrimaryBackup`].
+    PrimaryBackup(PrimaryBackup),
+    /// From [`ReplicationSpec::MultiPrimary`].
+    MultiPrimary(MultiPrimary),
+    /// From [`ReplicationSpec::Consensus`].
+    Consensus(Consensus),
+    /// From [`ReplicationSpec::Gossip`].
+    Gossip(Gossip),
+    /// From [`ReplicationSpec::Single`].
+    Single(Single),
+    /// From [`ReplicationSpec::Stores`].
+    Stores(Stores),
+    /// From [`ReplicationSpec::Custom`].
+    Custom(Custom),
+}
+
+/// Evaluates `$call` with `$protocol` bound to the [`Protocol`] inside a [`Policy`]. Unlike a trait
+/// object, the `match` lets the compiler inline the calls that each operation makes.
+macro_rules! dispatch {
+    ($policy:expr, $protocol:ident => $call:expr) => {
+        match $policy {
+            Policy::Quorum($protocol) => $call,
+            Policy::PrimaryBackup($protocol) => $call,
+            Policy::MultiPrimary($protocol) => $call,
+            Policy::Consensus($protocol) => $call,
+            Policy::Gossip($protocol) => $call,
+            Policy::Single($protocol) => $call,
+            Policy::Stores($protocol) => $call,
+            Policy::Custom($protocol) => $call,
+        }
+    };
+}
+
+impl Policy {
+    /// The properties of the policy that other parts of the simulation need.
+    pub fn capabilities(&self) -> Capabilities {
+        dispatch!(self, protocol => protocol.capabilities())
+    }
+
+    /// The location that coordinates an operation which enters at `location`.
+    #[inline]
+    pub fn coordinator(
+        &self,
+        kind: ExchangeKind,
+        location: LocationIx,
+        placement: &Placement,
+    ) -> LocationIx {
+        dispatch!(self, protocol => protocol.coordinator(kind, location, placement))
+    }
+
+    /// Starts an exchange at its coordinator.
+    pub fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext) {
+        dispatch!(self, protocol => protocol.begin(exchange, context));
+    }
+
+    /// Handles a message that arrives at the participant `at`, or a timer that expires there.
+    pub fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    ) {
+        dispatch!(self, protocol => protocol.receive(at, message, exchange, context));
+    }
+
+    /// Calls `ask` for each replica that a read contacts. Returns the number of responses that the
+    /// read waits for, 1 or more.
+    #[inline]
+    pub fn asked(&self, read: &Exchange, placement: &Placement, ask: impl FnMut(ReplicaIx)) -> u16 {
+        dispatch!(self, protocol => protocol.asked(read, placement, ask))
+    }
+
+    /// The replicas that a read contacts, in the coordinator's order of preference.
+    pub fn asked_by_preference(&self, read: &Exchange, placement: &Placement) -> Vec<ReplicaIx> {
+        let mut replicas = Vec::new();
+        self.asked(read, placement, |replica| replicas.push(replica));
+
+        let preferred = &placement.nearest[read.coordinator];
+        replicas.sort_by_key(|replica| preferred.iter().position(|other| other == replica));
+        replicas
+    }
+
+    /// Whether the coordinator rejects an operation, because it knows that too few replicas are
+    /// available. Cassandra (`UnavailableException`) and Kafka (`NotEnoughReplicasException`) then
+    /// store nothing. Other policies wait for the replicas to return, as PostgreSQL and etcd do.
+    #[inline]
+    pub fn rejects(&self, exchange: &Exchange, placement: &Placement) -> bool {
+        // No replica has been down yet.
+        if placement.down_since.is_empty() {
+            return false;
+        }
+
+        match self {
+            Policy::Quorum(quorum) => quorum.lacks_replicas(exchange, placement),
+            Policy::PrimaryBackup(policy) => policy.lacks_backups(exchange, placement),
+            _ => false,
+        }
+    }
+
+    /// Whether [`Policy::isolated_write`] supports this policy with these parameters.
+    pub fn is_isolable(&self) -> bool {
+        match self {
+            Policy::Quorum(quorum) => quorum.is_isolable(),
+            Policy::PrimaryBackup(policy) => policy.is_isolable(),
+            Policy::Stores(stores) => stores.is_isolable(),
+            _ => false,
+        }
+    }
+
+    /// Computes when a write without concurrent writes is applied at each replica, and when it
+    /// commits. `round_trip` returns the travel time of [`Message::Store`] to a replica and of
+    /// [`Message::Stored`] back; it is called once for each replica that receives a message.
+    ///
+    /// # Panics
+    /// The policy has no closed form for isolated writes; see [`Policy::is_isolable`].
+    pub fn isolated_write(
+        &self,
+        exchange: &Exchange,
+        placement: &Placement,
+        write: &mut IsolatedWrite,
+        round_trip: impl FnMut(ReplicaIx) -> ReplicaRoundTrip,
+    ) {
+        match self {
+            Policy::Quorum(quorum) => quorum.isolated_write(placement, write, round_trip),
+            Policy::PrimaryBackup(policy) => {
+                policy.isolated_write(exchange, placement, write, round_trip);
+            }
+            Policy::Stores(stores) => stores.isolated_write(exchange, placement, write, round_trip),
+            _ => panic!("only isolable policies draw isolated writes"),
+        }
+    }
+
+    /// The current leader; `None` if the policy has none.
+    pub fn leader(&self, placement: &Placement) -> Option<ReplicaIx> {
+        placement.leader.or(self.capabilities().leader)
+    }
+
+    /// The replicas that a leader asks to confirm its leadership; none unless it was voted for.
+    pub fn confirming_voters(&self, placement: &Placement) -> impl Iterator<Item = ReplicaIx> {
+        let voters = match self {
+            Policy::Consensus(consensus) => consensus.other_voters(placement),
+            _ => ReplicaSet::EMPTY,
+        };
+
+        voters.iter()
+    }
+
+    /// Whether two replicas send each other writes while all are up.
+    pub fn exchange_writes(&self, a: ReplicaIx, b: ReplicaIx, placement: &Placement) -> bool {
+        // Central stores receive all writes from the gateways.
+        if let Policy::Stores(_) = self {
+            return false;
+        }
+        if self.capabilities().relays {
+            return true;
+        }
+
+        match self.leader(placement) {
+            Some(leader) => leader == a || leader == b,
+            None => true,
+        }
+    }
+
+    /// Whether the coordinator's own replica reads and stores locally, without a message.
+    pub fn coordinator_stores(&self) -> bool {
+        !matches!(
+            self,
+            Policy::Quorum(_) | Policy::Stores(_) | Policy::Custom(_)
+        )
+    }
+
+    /// Whether a write is resent until a replica that had no room for it has stored it. Followers
+    /// always catch up this way. Quorum coordinators and central stores rely on repair instead.
+    pub fn resends_writes(&self) -> bool {
+        !matches!(
+            self,
+            Policy::Quorum(_) | Policy::Stores(_) | Policy::Custom(_)
+        )
+    }
+
+    /// Whether replicas never receive writes that they miss in a fault, so that reads stay stale
+    /// after it.
+    pub fn keeps_gaps(&self) -> bool {
+        matches!(self, Policy::Quorum(quorum) if quorum.keeps_gaps())
+    }
+
+    /// Whether replicas can forget a delete, and take an older value back.
+    pub fn forgets_deletes(&self) -> bool {
+        match self {
+            Policy::Quorum(quorum) => quorum.forgets_deletes(),
+            Policy::Gossip(gossip) => gossip.forgets_deletes(),
+            _ => false,
+        }
+    }
+
+    /// Whether the latencies of earlier reads determine when a coordinator hedges a read.
+    #[inline]
+    pub fn hedges_by_quantile(&self) -> bool {
+        matches!(self, Policy::Quorum(quorum) if quorum.hedges_by_quantile())
+    }
+
+    /// Whether hints wait for one another, because their rate is limited.
+    pub fn paces_hints(&self) -> bool {
+        matches!(self, Policy::Quorum(quorum) if quorum.paces_hints())
+    }
+
+    /// The approximate number of replicas, nearest first, that have a write before its client
+    /// receives the response.
+    pub fn awaited(&self, replica_count: u16) -> u16 {
+        match self {
+            Policy::Quorum(quorum) => quorum.awaited(),
+            Policy::Stores(stores) => stores.awaited(),
+            Policy::PrimaryBackup(policy) => policy.awaited(replica_count),
+            // What a custom policy waits for is unknown; a majority is the best guess.
+            Policy::Consensus(_) | Policy::Custom(_) => replica_count / 2 + 1,
+            Policy::MultiPrimary(_) | Policy::Gossip(_) | Policy::Single(_) => 1,
+        }
+    }
+
+    /// The time until replicas lag as much as in steady state, without network delays. Random lags
+    /// count as at most `max`, so that a heavy tail has a mean.
+    pub fn typical_lag(&self, replica_count: u16, max: Span) -> Span {
+        match self {
+            Policy::PrimaryBackup(policy) => policy.typical_lag(max),
+            Policy::MultiPrimary(policy) => policy.typical_lag(max),
+            Policy::Gossip(gossip) => gossip.typical_lag(replica_count),
+            _ => Span::ZERO,
+        }
+    }
+
+    /// Whether a replica may store a key. Only a quorum can have fewer copies than replicas.
+    pub fn stores(&self, replica: ReplicaIx, key: KeyId, placement: &Placement) -> bool {
+        match self {
+            Policy::Quorum(quorum) => quorum.stores(replica, key, placement),
+            _ => true,
+        }
+    }
+
+    /// The number of replicas that may store a key, which is the same for all keys.
+    pub fn copies(&self, placement: &Placement) -> u16 {
+        let holders = placement
+            .replicas()
+            .filter(|&replica| self.stores(replica, KeyId(0), placement));
+
+        holders.count() as u16
+    }
+}

@@ -1,0 +1,44 @@
+//! What each built-in replication policy implements.
+
+use super::capabilities::Capabilities;
+use super::context::PolicyContext;
+use super::effect::{Message, Participant};
+use super::exchange::{Exchange, ExchangeKind};
+use super::placement::Placement;
+use crate::base::{LocationIx, ReplicaIx};
+
+/// The behaviour of a replication policy. [`Policy`](super::Policy) calls it with static dispatch,
+/// and offers the same methods to the simulation.
+///
+/// All trials share one value, so a policy keeps the state of an operation in its [`Exchange`].
+pub(super) trait Protocol {
+    /// What the rest of the program may assume. Start from [`Capabilities::DEFAULT`].
+    fn capabilities(&self) -> Capabilities;
+
+    /// The location that coordinates an operation which enters at `location`.
+    fn coordinator(
+        &self,
+        kind: ExchangeKind,
+        location: LocationIx,
+        placement: &Placement,
+    ) -> LocationIx;
+
+    /// Calls `ask` for each replica that a read contacts. Returns the number of responses that the
+    /// read waits for, 1 or more.
+    ///
+    /// This must agree with [`Protocol::begin`]: the direct execution and the observers compute
+    /// reads from it, without messages.
+    fn asked(&self, read: &Exchange, placement: &Placement, ask: impl FnMut(ReplicaIx)) -> u16;
+
+    /// Starts an exchange at its coordinator.
+    fn begin(&self, exchange: &mut Exchange, context: &mut PolicyContext);
+
+    /// Handles a message that arrives at the participant `at`, or a timer that expires there.
+    fn receive(
+        &self,
+        at: Participant,
+        message: Message,
+        exchange: &mut Exchange,
+        context: &mut PolicyContext,
+    );
+}
