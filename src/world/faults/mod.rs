@@ -26,7 +26,8 @@ pub(crate) struct Faults<'a> {
     pub(crate) windows: Vec<Occurrence>,
     /// For each occurrence a random number, which follows from its fault and its start.
     labels: Vec<u64>,
-    /// When faults begin, are detected or end from now on, the latest first.
+    /// When faults begin, are detected or end, or connections resume, from now on; the latest
+    /// first.
     changes: Vec<Time>,
     /// The faults that are active now.
     pub(crate) active: Vec<ActiveFault<'a>>,

@@ -241,3 +241,28 @@ fn outages_concern_only_the_replicas_of_their_namespace() {
                 outages = [{ replicas = [\"NRT\"], at = \"500ms\", for = \"100ms\" }]\n";
     agree(text, "");
 }
+
+/// The connections of London resume 100 ms after both faults have ended. The replicas then catch
+/// up, and reads from Sydney that are on their way go to another one.
+#[test]
+fn reads_notice_a_catch_up_after_connections_resume() {
+    let text = r#"
+        trials = 5
+        horizon = "1s"
+        fault.cut = { what.cut-off.at = "LHR", at = "20ms", for = "100ms" }
+        fault.down = { what.site-down.at = "NRT", at = "0ms", for = "100ms", noticed_after = "4ms" }
+
+        [namespace.kv]
+        replicas = ["NRT", "LHR"]
+        keys.count = 2
+        replication.multi-primary = { fan_out = "log" }
+        catch_up.serves = false
+
+        [client.users]
+        at = ["LHR", "SYD"]
+        namespace = "kv"
+        arrivals.poisson = "500/s"
+        mix = { read = 0.7, write = 0.3 }
+    "#;
+    agree(text, "");
+}
