@@ -1,7 +1,7 @@
 //! Queries for estimates.
 
 use super::{CostPart, Error, Estimate, Metric, Op, Results, Stat};
-use edgelag_core::case::Selection;
+use edgelag_core::case::RowSelection;
 use edgelag_experiment::Row;
 
 /// Reads a cell of a row.
@@ -16,7 +16,7 @@ type Cell = fn(&Row) -> &str;
 #[must_use]
 pub struct Query<'r> {
     results: &'r Results,
-    rows: Selection,
+    rows: RowSelection,
     stat: Option<Stat>,
     case: Option<String>,
 }
@@ -26,7 +26,7 @@ impl<'r> Query<'r> {
         let metric =
             edgelag_core::case::Metric::named(metric.name()).expect("all metrics are in the table");
         let op = metric.ops.first().copied().filter(|op| *op == "*");
-        let rows = Selection {
+        let rows = RowSelection {
             metric,
             namespace: None,
             location: None,
@@ -105,9 +105,9 @@ impl<'r> Query<'r> {
             .collect()
     }
 
-    fn selection(&self) -> Selection {
+    fn selection(&self) -> RowSelection {
         let first = self.rows.metric.default_stat(self.rows.location.as_deref());
-        Selection {
+        RowSelection {
             stat: self.stat.map_or(first, Stat::name),
             ..self.rows.clone()
         }
@@ -115,7 +115,7 @@ impl<'r> Query<'r> {
 
     /// Names the first criterion that no estimate of the metric meets.
     fn no_match_message(&self) -> String {
-        let Selection {
+        let RowSelection {
             metric,
             namespace,
             location,

@@ -31,7 +31,7 @@ impl InputFile {
     /// What `run.json` stores of the file.
     pub(super) fn for_manifest(&self) -> Result<ScenarioInput, CliError> {
         let content = InputContent::of(&self.path.display().to_string(), &self.content);
-        let content = content.map_err(|reason| self.read_error(&reason))?;
+        let content = content.map_err(|error| self.read_error(&error.to_string()))?;
         Ok(ScenarioInput {
             variant: self.variant.clone(),
             name: self.name.clone(),
@@ -41,7 +41,7 @@ impl InputFile {
 
     /// What a shard stores of the file.
     pub(super) fn for_shard(&self) -> Result<(String, StoredFile), CliError> {
-        let read_error = |reason: String| self.read_error(&reason);
+        let read_error = |error: std::io::Error| self.read_error(&error.to_string());
         let path = self.path.display().to_string();
         let stored = match self.content.read_if_within_limit().map_err(read_error)? {
             Some(content) => StoredFile::Whole { path, content },
@@ -77,7 +77,10 @@ impl InputFile {
         let read_error = |reason: String| user_error(format!("cannot read {shown}: {reason}"));
         let content = input::open_source(Path::new(path), &input::IoFailureFlag::default());
         let content = content.map_err(read_error)?;
-        if content.sha256().map_err(read_error)? == *expected {
+        let hash = content
+            .sha256()
+            .map_err(|error| read_error(error.to_string()))?;
+        if hash == *expected {
             Ok(file(path, content))
         } else {
             Err(user_error(format!(
@@ -102,7 +105,7 @@ pub(super) fn open_input(
             display_path(path)
         )
     })?;
-    if content.matches(&file)? {
+    if content.matches(&file).map_err(|error| error.to_string())? {
         Ok(file)
     } else {
         Err(format!("{} has changed since the run", display_path(path)))

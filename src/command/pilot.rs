@@ -7,7 +7,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use edgelag_core::base::{Span, Time};
-use edgelag_core::case::{Case, Futures};
+use edgelag_core::case::{Case, Uncertainty};
 use edgelag_experiment::Plan;
 use edgelag_memory::{allocated, max_allocated};
 use edgelag_world::{Execution, TrialError, run_trial};
@@ -181,7 +181,7 @@ fn extended(parts: &[TrialNeeds], share: f64, value: fn(&TrialNeeds) -> f64) -> 
 fn shortened(case: &Case, share: f64) -> Case {
     let part = |span: Span| Span::from_nanos_f64(share * span.as_nanos() as f64);
     let mut shortened = Case {
-        futures: Futures::default(),
+        uncertainty: Uncertainty::default(),
         ..case.clone()
     };
     shortened.warmup = Time::ZERO + part(case.warmup.since(Time::ZERO));

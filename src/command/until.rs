@@ -24,7 +24,7 @@ impl UntilArg {
         if scenario
             .cases
             .iter()
-            .any(|case| !case.futures.inputs.is_empty())
+            .any(|case| !case.uncertainty.inputs.is_empty())
         {
             let problem =
                 "--until cannot add trials to a scenario with uncertain numbers; set --trials";

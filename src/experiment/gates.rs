@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{EVERY_NAMESPACE, EVERYWHERE, Row};
-use edgelag_core::case::{Case, Comparison, EACH_LOCATION, Gate, Selection};
+use edgelag_core::case::{Case, EACH_LOCATION, GateCondition, GateOperator, RowSelection};
 use edgelag_core::stats::{Estimate, additional_trials_needed};
 
 /// The verdict of a gate for one row of the summary.
@@ -15,7 +15,7 @@ pub struct GateResult {
     /// The label of the case; empty if there is only one.
     pub case: String,
     /// The gate.
-    pub gate: Gate,
+    pub gate: GateCondition,
     /// The row; `None` if no row matches the gate.
     pub row: Option<Row>,
     /// The number of trials behind the verdict.
@@ -68,7 +68,7 @@ pub(super) fn evaluate_gates(case: &Case, trials: u32, rows: &[Row]) -> Vec<Gate
         .collect()
 }
 
-fn evaluate_gate(gate: &Gate, case: &str, trials: u32, rows: &[Row]) -> Vec<GateResult> {
+fn evaluate_gate(gate: &GateCondition, case: &str, trials: u32, rows: &[Row]) -> Vec<GateResult> {
     let result = |row: Option<&Row>, verdict, more_trials| GateResult {
         case: case.to_owned(),
         gate: gate.clone(),
@@ -91,11 +91,11 @@ fn evaluate_gate(gate: &Gate, case: &str, trials: u32, rows: &[Row]) -> Vec<Gate
     let silent: Vec<GateResult> = silent_locations(&gate.rows, rows)
         .into_iter()
         .map(|location| {
-            let rows = Selection {
+            let rows = RowSelection {
                 location: Some(location.to_owned()),
                 ..gate.rows.clone()
             };
-            let gate = Gate {
+            let gate = GateCondition {
                 rows,
                 ..gate.clone()
             };
@@ -116,7 +116,7 @@ fn evaluate_gate(gate: &Gate, case: &str, trials: u32, rows: &[Row]) -> Vec<Gate
 
 /// The locations at which the selected operations begin, but which have no selected row, if the
 /// selection is for each location.
-pub(super) fn silent_locations<'r>(selection: &Selection, rows: &'r [Row]) -> BTreeSet<&'r str> {
+pub(super) fn silent_locations<'r>(selection: &RowSelection, rows: &'r [Row]) -> BTreeSet<&'r str> {
     let with_row: BTreeSet<&str> = selected(selection, rows)
         .iter()
         .map(|row| &*row.location)
@@ -140,7 +140,7 @@ pub(super) fn silent_locations<'r>(selection: &Selection, rows: &'r [Row]) -> BT
 
 /// The selected rows. Without a namespace in the selection, the rows for all namespaces together
 /// are preferred.
-pub(super) fn selected<'r>(selection: &Selection, rows: &'r [Row]) -> Vec<&'r Row> {
+pub(super) fn selected<'r>(selection: &RowSelection, rows: &'r [Row]) -> Vec<&'r Row> {
     let matching: Vec<&Row> = rows
         .iter()
         .filter(|row| is_selected(selection, row))
@@ -154,7 +154,7 @@ pub(super) fn selected<'r>(selection: &Selection, rows: &'r [Row]) -> Vec<&'r Ro
 }
 
 /// Whether a row matches a selection.
-pub fn is_selected(selection: &Selection, row: &Row) -> bool {
+pub fn is_selected(selection: &RowSelection, row: &Row) -> bool {
     let location_matches = match selection.location.as_deref() {
         Some(EACH_LOCATION) => row.location != EVERYWHERE,
         Some(location) => row.location == location,
@@ -169,9 +169,9 @@ pub fn is_selected(selection: &Selection, row: &Row) -> bool {
         && selection.op.is_none_or(|op| row.op == op)
 }
 
-fn verdict(gate: &Gate, estimate: &Estimate) -> GateVerdict {
+fn verdict(gate: &GateCondition, estimate: &Estimate) -> GateVerdict {
     // Observed counts and maxima are exact and need no interval.
-    let is_exact = gate.side == Comparison::Exactly || gate.rows.stat == "max";
+    let is_exact = gate.operator == GateOperator::Equal || gate.rows.stat == "max";
     let (lo, hi) = match (estimate.interval, is_exact) {
         (_, true) => (estimate.value, estimate.value),
         (Some(interval), false) => interval,
@@ -185,13 +185,13 @@ fn verdict(gate: &Gate, estimate: &Estimate) -> GateVerdict {
 }
 
 /// Whether a value meets the condition of a gate.
-pub(super) fn holds(gate: &Gate, value: f64) -> bool {
-    match gate.side {
-        Comparison::Below => value < gate.bound,
-        Comparison::UpTo => value <= gate.bound,
-        Comparison::Above => value > gate.bound,
-        Comparison::From => value >= gate.bound,
-        Comparison::Exactly => value == gate.bound,
+pub(super) fn holds(gate: &GateCondition, value: f64) -> bool {
+    match gate.operator {
+        GateOperator::Less => value < gate.bound,
+        GateOperator::LessOrEqual => value <= gate.bound,
+        GateOperator::Greater => value > gate.bound,
+        GateOperator::GreaterOrEqual => value >= gate.bound,
+        GateOperator::Equal => value == gate.bound,
     }
 }
 
@@ -200,22 +200,22 @@ mod tests {
     use super::*;
     use edgelag_core::case::METRICS;
 
-    fn gate(side: Comparison, bound: f64, stat: &'static str) -> Gate {
+    fn gate(operator: GateOperator, bound: f64, stat: &'static str) -> GateCondition {
         let metric = METRICS
             .iter()
             .find(|metric| metric.name == "latency")
             .unwrap();
-        let rows = Selection {
+        let rows = RowSelection {
             metric,
             namespace: None,
             location: None,
             op: None,
             stat,
         };
-        Gate {
+        GateCondition {
             text: String::new(),
             rows,
-            side,
+            operator,
             bound,
         }
     }
@@ -230,23 +230,23 @@ mod tests {
             trials: 5,
             n: 9,
         };
-        let verdicts = |side| {
-            [0.5, 1.0, 1.5, 2.0, 2.5].map(|bound| verdict(&gate(side, bound, "p99"), &estimate))
+        let verdicts = |operator| {
+            [0.5, 1.0, 1.5, 2.0, 2.5].map(|bound| verdict(&gate(operator, bound, "p99"), &estimate))
         };
         assert_eq!(
-            verdicts(Comparison::Below),
+            verdicts(GateOperator::Less),
             [Fail, Fail, Inconclusive, Inconclusive, Pass]
         );
         assert_eq!(
-            verdicts(Comparison::UpTo),
+            verdicts(GateOperator::LessOrEqual),
             [Fail, Inconclusive, Inconclusive, Pass, Pass]
         );
         assert_eq!(
-            verdicts(Comparison::Above),
+            verdicts(GateOperator::Greater),
             [Pass, Inconclusive, Inconclusive, Fail, Fail]
         );
         assert_eq!(
-            verdicts(Comparison::From),
+            verdicts(GateOperator::GreaterOrEqual),
             [Pass, Pass, Inconclusive, Inconclusive, Fail]
         );
     }

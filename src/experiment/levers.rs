@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use super::solve::{over_first, same_metric, significant_order, violation};
 use super::{GateResult, Point, Row, SearchResult, Solution};
-use edgelag_core::case::Axis;
+use edgelag_core::case::SweepAxis;
 
 /// The swept key that moves a failed gate most, seen from the point that is closest to meeting all
 /// gates.
@@ -28,7 +28,7 @@ pub struct Lever<'s> {
 
 /// Finds the lever; `None` if a point meets all gates, or if no key significantly improves the
 /// failed gate.
-pub fn nearest_lever<'s>(solved: &'s SearchResult, axes: &[Axis]) -> Option<Lever<'s>> {
+pub fn nearest_lever<'s>(solved: &'s SearchResult, axes: &[SweepAxis]) -> Option<Lever<'s>> {
     let Solution::Infeasible(closest) = solved.answer else {
         return None;
     };
@@ -86,7 +86,7 @@ pub fn nearest_lever<'s>(solved: &'s SearchResult, axes: &[Axis]) -> Option<Leve
 
 /// The points that differ from `point` only on one axis, in the order of its values, including
 /// `point`.
-fn line(axes: &[Axis], axis: usize, point: usize) -> Vec<usize> {
+fn line(axes: &[SweepAxis], axis: usize, point: usize) -> Vec<usize> {
     let stride: usize = axes[axis + 1..]
         .iter()
         .map(|axis| axis.values.len())
@@ -98,7 +98,7 @@ fn line(axes: &[Axis], axis: usize, point: usize) -> Vec<usize> {
 }
 
 /// Whether a point has the smallest (`Less`) or the greatest number on its axis; `None` if neither.
-fn end(axis: &Axis, line: &[usize], point: usize) -> Option<Ordering> {
+fn end(axis: &SweepAxis, line: &[usize], point: usize) -> Option<Ordering> {
     let own = *axis
         .numbers
         .get(line.iter().position(|&other| other == point)?)?;
@@ -123,7 +123,7 @@ fn differ(a: &Row, b: &Row) -> bool {
 /// Extrapolates from the closest point, which must have the smallest or the largest number on its
 /// axis.
 fn needed<'s>(
-    axis: &Axis,
+    axis: &SweepAxis,
     line: &[usize],
     closest: usize,
     bound: f64,
@@ -157,7 +157,10 @@ const TOLERANCE: f64 = 1e-3;
 
 /// The swept keys that change the objective, or a gate that some point fails, by less than 0.1 %:
 /// the position of each key with the text of the objective or the gate.
-pub fn axes_without_effect<'s>(solved: &'s SearchResult, axes: &[Axis]) -> Vec<(usize, &'s str)> {
+pub fn axes_without_effect<'s>(
+    solved: &'s SearchResult,
+    axes: &[SweepAxis],
+) -> Vec<(usize, &'s str)> {
     let Some(first) = solved.points.first() else {
         return Vec::new();
     };
@@ -194,7 +197,7 @@ pub fn axes_without_effect<'s>(solved: &'s SearchResult, axes: &[Axis]) -> Vec<(
 /// Whether neighbours on an axis have the same value, over their common trials, at all points.
 fn is_unchanged<'s>(
     solved: &'s SearchResult,
-    axes: &[Axis],
+    axes: &[SweepAxis],
     axis: usize,
     row_of: impl Fn(&'s Point) -> Option<&'s Row>,
 ) -> bool {

@@ -6,7 +6,6 @@ mod curves;
 mod effective_sample;
 mod fault_intervals;
 mod fault_phases;
-mod futures;
 mod gates;
 mod leaders;
 mod levers;
@@ -23,6 +22,7 @@ mod standings;
 mod summary;
 mod system_limits;
 mod theory;
+mod uncertainty;
 mod validation;
 pub mod why;
 
@@ -36,8 +36,6 @@ pub use curves::{
 pub use edgelag_measurements::Observation;
 pub use fault_intervals::{FAULT_LABELS, FaultInterval, fault_label};
 pub use fault_phases::FaultPhase;
-pub use futures::InFutures;
-use futures::in_futures;
 use gates::evaluate_gates;
 pub use gates::{GateResult, GateVerdict, is_selected, overall_verdict};
 pub use leaders::{Leaders, are_same_latency, beats, highest, leaders, low_availabilities};
@@ -59,4 +57,6 @@ pub use summary::{
 };
 pub use system_limits::BeyondLimits;
 pub use theory::{Formula, TheoryRow, beside_theory};
+pub use uncertainty::Sensitivity;
+use uncertainty::sensitivities;
 pub use validation::{Validated, overall as overall_validation, predict};

@@ -6,7 +6,7 @@ use super::system_limits::beyond_limits;
 use super::why::{StaleKey, TypicalRead};
 use super::{
     CaseTrials, Curves, GateResult, Map, Summary, TheoryRow, beside_theory, curves, evaluate_gates,
-    in_futures, maps,
+    maps, sensitivities,
 };
 use edgelag_core::base::parallel;
 use edgelag_core::case::Case;
@@ -60,7 +60,7 @@ impl Summary {
         let rows = summarise_case(outcome, failure_metrics);
         let (sites, beyond_limits) = (timelines(outcome), beyond_limits(outcome.case));
         Summary {
-            futures: in_futures(outcome, &rows),
+            sensitivities: sensitivities(outcome, &rows),
             rows,
             sites,
             beyond_limits,
@@ -81,7 +81,7 @@ impl Summary {
         self.rows.extend(more.rows);
         self.sites.extend(more.sites);
         self.beyond_limits.extend(more.beyond_limits);
-        self.futures.extend(more.futures);
+        self.sensitivities.extend(more.sensitivities);
     }
 }
 

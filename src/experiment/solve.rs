@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use super::gates::evaluate_gates;
 use super::summary::rows_for_gates;
 use super::{CaseTrials, GateResult, GateVerdict, Plan, Row, TrialId, beats, overall_verdict};
-use edgelag_core::case::{Comparison, Objective};
+use edgelag_core::case::{GateOperator, Objective};
 use edgelag_core::stats::{InterimAnalyses, SampledEstimate, interim_difference};
 use objective::{is_worse, minimised, worst_first};
 pub use regret::Regret;
@@ -196,7 +196,7 @@ impl<'p> Search<'p> {
         self.plan
             .cases
             .iter()
-            .any(|case| !case.futures.inputs.is_empty())
+            .any(|case| !case.uncertainty.inputs.is_empty())
     }
 
     /// Ends the search and returns the result.
@@ -376,10 +376,10 @@ fn mark_front(points: &mut [Point], objective: &Objective) {
         let objectives = own.objective.as_ref().zip(other.objective.as_ref());
         let objectives = objectives.map(|(own, other)| (other, own, objective.minimise));
         let gates = own.gates.iter().filter_map(|result| {
-            let less_is_better = match result.gate.side {
-                Comparison::Above | Comparison::From => false,
-                Comparison::Below | Comparison::UpTo => true,
-                Comparison::Exactly => result.gate.bound <= 0.0,
+            let less_is_better = match result.gate.operator {
+                GateOperator::Greater | GateOperator::GreaterOrEqual => false,
+                GateOperator::Less | GateOperator::LessOrEqual => true,
+                GateOperator::Equal => result.gate.bound <= 0.0,
             };
             Some((
                 same_metric(other, result)?,

@@ -10,11 +10,11 @@ mod sessions;
 mod updates;
 
 use super::effective_sample::EffectiveSample;
-use super::futures::mean_over_futures;
 use super::per_trial::per_trial;
 use super::recovery::{RecoveryMetric, recovery_metrics};
 use super::system_limits::BeyondLimits;
-use super::{CaseTrials, InFutures};
+use super::uncertainty::mean_over_realisations;
+use super::{CaseTrials, Sensitivity};
 use answers::per_second;
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::observe::{LocationTally, NamespaceTally, PROPAGATION_SHARES};
@@ -38,7 +38,7 @@ pub struct Summary {
     /// Cases that exceed published limits of their system.
     pub beyond_limits: Vec<BeyondLimits>,
     /// How the estimates over all locations depend on uncertain inputs.
-    pub futures: Vec<InFutures>,
+    pub sensitivities: Vec<Sensitivity>,
     /// On request, the values of single trials, each with the number of its trial.
     pub trials: Vec<(u32, Row)>,
 }
@@ -76,7 +76,8 @@ pub const EVERY_NAMESPACE: &str = "*";
 
 /// The estimates of one outcome.
 pub(super) fn summarise_case(outcome: &CaseTrials, failure_metrics: &FailureMetrics) -> Vec<Row> {
-    let mut rows = mean_over_futures(outcome, |trials| case_rows(trials, failure_metrics, true));
+    let mut rows =
+        mean_over_realisations(outcome, |trials| case_rows(trials, failure_metrics, true));
     // Each may be one of several analyses.
     rows.iter_mut()
         .for_each(|row| row.change(|sampled| sampled.with_interim_interval(outcome.analyses)));
@@ -117,8 +118,9 @@ fn case_rows(outcome: &CaseTrials, failure_metrics: &FailureMetrics, in_detail: 
 /// The estimates over all locations. Outcomes without trials are skipped.
 pub fn summarise_overall(outcomes: &[CaseTrials]) -> Summary {
     let failure_metrics = FailureMetrics::of(outcomes);
-    let overall =
-        |outcome| mean_over_futures(outcome, |trials| case_rows(trials, &failure_metrics, false));
+    let overall = |outcome| {
+        mean_over_realisations(outcome, |trials| case_rows(trials, &failure_metrics, false))
+    };
     let started = outcomes.iter().filter(|outcome| !outcome.trials.is_empty());
     Summary {
         rows: started.flat_map(overall).collect(),

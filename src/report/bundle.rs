@@ -3,7 +3,7 @@
 use super::parts::page_parts;
 use super::{PAGE, PageContent, Report, ResultFile, ScenarioInput, why};
 use edgelag_core::base::parallel;
-use edgelag_core::case::Axis;
+use edgelag_core::case::SweepAxis;
 use edgelag_experiment::{Comparison, Results, SearchResult};
 use edgelag_scenario::Scenario;
 
@@ -23,7 +23,7 @@ pub struct Bundle<'a> {
     /// The differences between variants, if they are compared.
     pub comparison: Option<&'a Comparison>,
     /// The axes of a sweep; empty without one.
-    pub axes: &'a [Axis],
+    pub axes: &'a [SweepAxis],
     /// The solution, for `solve`.
     pub solved: Option<&'a SearchResult>,
     /// The files that the scenario names.

@@ -1,7 +1,7 @@
 //! The tables of a results folder and their columns. Headers and the guide's reference are made
 //! from this list.
 
-use edgelag_core::case::Axis;
+use edgelag_core::case::SweepAxis;
 
 /// A table.
 #[derive(Clone, Copy, Debug)]
@@ -411,7 +411,7 @@ pub static TABLES: &[TableFile] = &[
 ];
 
 /// The header of a table.
-pub(super) fn header(name: &str, axes: &[Axis]) -> Vec<String> {
+pub(super) fn header(name: &str, axes: &[SweepAxis]) -> Vec<String> {
     let table = TABLES.iter().find(|table| table.name == name);
     let names = table
         .into_iter()

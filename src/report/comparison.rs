@@ -5,7 +5,7 @@ use std::fmt::Write;
 use super::Report;
 use super::cost::namespace_label;
 use super::format::{format_estimate, percent, percentage_points};
-use super::key_metrics::{KEY_METRICS, KeyMetric, Quantity, format_quantity};
+use super::key_metrics::{KEY_METRICS, KeyMetric, QuantityKind, format_quantity};
 use edgelag_core::stats::{Difference, Estimate};
 use edgelag_experiment::{
     Compared, DifferenceVerdict, ENOUGH_ANSWERED, EVERYWHERE, FailingVariant, Unanswered,
@@ -119,7 +119,7 @@ fn with_remark(finding: String, row: &Compared, [a, b]: [&str; 2]) -> String {
     format!("{finding}; {answers} of the {op}s")
 }
 
-fn finding(row: &Compared, quantity: Quantity) -> String {
+fn finding(row: &Compared, quantity: QuantityKind) -> String {
     let amount = || format_difference(&row.difference, quantity);
     match row.verdict {
         DifferenceVerdict::A => format!("{} better by {}", row.a.case, amount()),
@@ -191,7 +191,7 @@ pub(super) fn insignificance(row: &Compared) -> Option<&'static str> {
 }
 
 /// The absolute difference with its interval.
-pub(super) fn format_difference(difference: &Difference, quantity: Quantity) -> String {
+pub(super) fn format_difference(difference: &Difference, quantity: QuantityKind) -> String {
     let Difference {
         value, interval, ..
     } = *difference;
@@ -201,7 +201,7 @@ pub(super) fn format_difference(difference: &Difference, quantity: Quantity) -> 
         interval
     };
     let format_value = match quantity {
-        Quantity::Share => percentage_points,
+        QuantityKind::Share => percentage_points,
         other => format_quantity(other),
     };
     format_estimate(
@@ -255,13 +255,13 @@ mod tests {
             )
         };
         assert_eq!(
-            formatted(-0.032, Some((-0.036, -0.028)), Quantity::Share),
+            formatted(-0.032, Some((-0.036, -0.028)), QuantityKind::Share),
             "3.2 ± 0.4 points"
         );
         assert_eq!(
-            formatted(0.032, Some((0.012, 0.036)), Quantity::Seconds),
+            formatted(0.032, Some((0.012, 0.036)), QuantityKind::Seconds),
             "32 ms (12 ms to 36 ms)"
         );
-        assert_eq!(formatted(0.5, Some((0.5, 0.5)), Quantity::Count), "0.5");
+        assert_eq!(formatted(0.5, Some((0.5, 0.5)), QuantityKind::Count), "0.5");
     }
 }

@@ -6,7 +6,7 @@ use super::chart::{Axis, Dot, DotGroup, Dots, Order, Panel, Scale, Unit};
 use super::colours::Colours;
 use super::comparison_heat;
 use super::cost::namespace_label;
-use super::key_metrics::{KEY_METRICS, KeyMetric, Quantity, capitalised};
+use super::key_metrics::{KEY_METRICS, KeyMetric, QuantityKind, capitalised};
 use super::overview::distinct;
 use edgelag_core::case::Better;
 use edgelag_experiment::{Compared, DifferenceVerdict, EVERYWHERE, better};
@@ -68,10 +68,10 @@ fn dots(
     colours: &Colours,
 ) -> Dots {
     let (unit, unit_size, relation) = match key_metric.quantity {
-        Quantity::Share => (Unit::Number, 0.01, "percentage points above"),
-        Quantity::Seconds => (Unit::Seconds, 1.0, "difference from"),
-        Quantity::Count => (Unit::Number, 1.0, "difference from"),
-        Quantity::Dollars => (Unit::Number, 1.0, "US dollars above"),
+        QuantityKind::Share => (Unit::Number, 0.01, "percentage points above"),
+        QuantityKind::Seconds => (Unit::Seconds, 1.0, "difference from"),
+        QuantityKind::Count => (Unit::Number, 1.0, "difference from"),
+        QuantityKind::Dollars => (Unit::Number, 1.0, "US dollars above"),
     };
     let dot = |row: &&Compared| Dot {
         label: row.b.case.clone(),

@@ -6,7 +6,7 @@ use super::Report;
 use super::chart::{Heat, HeatCell, HeatRow, Panel};
 use super::comparison::may_be_chance;
 use super::format::amount;
-use super::key_metrics::{KEY_METRICS, KeyMetric, Quantity, format_metric};
+use super::key_metrics::{KEY_METRICS, KeyMetric, QuantityKind, format_metric};
 use edgelag_experiment::{Compared, EVERYWHERE, Row};
 
 /// Case and namespace.
@@ -96,14 +96,14 @@ fn key(row: &Row) -> Key {
 /// The unit of money is in the heading.
 fn text(key_metric: &KeyMetric, value: f64) -> String {
     match key_metric.quantity {
-        Quantity::Dollars => amount(value),
+        QuantityKind::Dollars => amount(value),
         _ => format_metric(key_metric)(value),
     }
 }
 
 fn heading(key_metric: &KeyMetric) -> String {
     match key_metric.quantity {
-        Quantity::Dollars => format!("{}, USD", key_metric.name),
+        QuantityKind::Dollars => format!("{}, USD", key_metric.name),
         _ => key_metric.name.to_owned(),
     }
 }

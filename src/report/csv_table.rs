@@ -2,7 +2,7 @@
 
 use super::ResultFile;
 use super::columns::header;
-use edgelag_core::case::Axis;
+use edgelag_core::case::SweepAxis;
 
 /// Writes a table of [`TABLES`](super::TABLES).
 pub(super) fn csv(name: &str, rows: impl Iterator<Item = Vec<String>>) -> ResultFile {
@@ -12,7 +12,7 @@ pub(super) fn csv(name: &str, rows: impl Iterator<Item = Vec<String>>) -> Result
 /// Writes a table with a column for each axis of a sweep.
 pub(super) fn csv_by_axes(
     name: &str,
-    axes: &[Axis],
+    axes: &[SweepAxis],
     rows: impl Iterator<Item = Vec<String>>,
 ) -> ResultFile {
     let mut writer = csv::Writer::from_writer(Vec::new());

@@ -8,7 +8,7 @@ use super::csv_table::csv;
 use super::format::{csv_interval, csv_number, csv_text, format_estimate, formatter};
 use super::{Report, ResultFile};
 use edgelag_core::base::limits::TRIALS;
-use edgelag_core::case::Comparison;
+use edgelag_core::case::GateOperator;
 use edgelag_experiment::{EVERYWHERE, GateResult, GateVerdict, Row};
 
 /// `gates.csv`.
@@ -58,10 +58,10 @@ pub(super) fn by_badness(a: &GateResult, b: &GateResult) -> Ordering {
         let above = result.row.as_ref().map_or(f64::NEG_INFINITY, |row| {
             row.estimate.value - result.gate.bound
         });
-        match result.gate.side {
-            Comparison::Below | Comparison::UpTo => above,
-            Comparison::Above | Comparison::From => -above,
-            Comparison::Exactly => above.abs(),
+        match result.gate.operator {
+            GateOperator::Less | GateOperator::LessOrEqual => above,
+            GateOperator::Greater | GateOperator::GreaterOrEqual => -above,
+            GateOperator::Equal => above.abs(),
         }
     };
     a.verdict

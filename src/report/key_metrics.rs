@@ -3,15 +3,15 @@
 use super::format::{dollars, percent, seconds, short};
 use edgelag_experiment::Row;
 
-pub(super) use edgelag_core::case::{KEY_METRICS, KeyMetric, Quantity};
+pub(super) use edgelag_core::case::{KEY_METRICS, KeyMetric, QuantityKind};
 
 /// Formats values of this quantity.
-pub(super) fn format_quantity(quantity: Quantity) -> fn(f64) -> String {
+pub(super) fn format_quantity(quantity: QuantityKind) -> fn(f64) -> String {
     match quantity {
-        Quantity::Share => percent,
-        Quantity::Seconds => seconds,
-        Quantity::Count => short,
-        Quantity::Dollars => dollars,
+        QuantityKind::Share => percent,
+        QuantityKind::Seconds => seconds,
+        QuantityKind::Count => short,
+        QuantityKind::Dollars => dollars,
     }
 }
 

@@ -11,7 +11,6 @@ mod csv_table;
 mod details;
 mod fault_phases;
 mod format;
-mod futures;
 mod gates;
 mod grid;
 mod history;
@@ -33,6 +32,7 @@ mod solve;
 mod split_median;
 mod sweep;
 mod tables;
+mod uncertainty;
 mod validation;
 mod verdict;
 mod verification;
@@ -71,7 +71,7 @@ pub use validation::{measured_name, validation, validation_chart, validation_jso
 pub use verification::Verification;
 
 use edgelag_core::base::parallel;
-use edgelag_core::case::Axis;
+use edgelag_core::case::SweepAxis;
 use edgelag_experiment::{Comparison, Results, SearchResult};
 
 /// A result file: its name and its content.
@@ -101,7 +101,7 @@ pub struct Report<'a> {
     /// The differences of the variants, for `compare`.
     pub comparison: Option<&'a Comparison>,
     /// The axes of a sweep; empty for other commands.
-    pub axes: &'a [Axis],
+    pub axes: &'a [SweepAxis],
     /// The solution, for `solve`.
     pub solved: Option<&'a SearchResult>,
     /// If trials are missing: the numbers of finished and of requested trials.

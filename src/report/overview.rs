@@ -4,7 +4,7 @@ use super::Report;
 use super::comparison::short_verdict;
 use super::format::{format_estimate, join_names, percent};
 use super::grid::{Cell, Grid};
-use super::key_metrics::{KEY_METRICS, KeyMetric, Quantity, format_metric};
+use super::key_metrics::{KEY_METRICS, KeyMetric, QuantityKind, format_metric};
 use super::split_median::split_median;
 use edgelag_experiment::{Curves, EVERYWHERE, Row};
 
@@ -53,7 +53,7 @@ pub(super) fn key_metrics_table(report: &Report, width: usize) -> Grid {
         key_metrics.sort_by_key(|key_metric| !key_metric.in_single_runs);
         if let Some(cost) = key_metrics
             .iter()
-            .position(|it| it.quantity == Quantity::Dollars)
+            .position(|it| it.quantity == QuantityKind::Dollars)
         {
             key_metrics[cost.min(COST_COLUMN)..=cost].rotate_right(1);
         }

@@ -6,13 +6,13 @@ use serde::{Deserialize, Serialize};
 use super::cost::costs;
 use super::details::{sessions, write_visibility};
 use super::fault_phases::{failing_locations, fault_phases_table};
-use super::futures::{futures_table, regret_table};
 use super::grid::{Grid, escape_markdown};
 use super::overview::{MAX_ROWS, causes, key_metrics_table};
 use super::read_backs::read_backs;
 use super::recovery::recovery_lines;
 use super::server_load::{SATURATED, server_load};
 use super::solve::{confidence_note, points_table, solution_sentences};
+use super::uncertainty::{regret_table, sensitivity_table};
 use super::verdict::verdict;
 use super::visibility_note::visibility_note;
 use super::{Report, comparison, gates};
@@ -159,7 +159,7 @@ pub fn reasons(report: &Report) -> Vec<Part> {
             lines: failing_locations(report),
             ..part
         }),
-        unless_solved(Part::table("Uncertain inputs", futures_table(report))),
+        unless_solved(Part::table("Uncertain inputs", sensitivity_table(report))),
         Part::table(
             "If the forecast is wrong",
             report.solved.and_then(regret_table),

@@ -1,6 +1,8 @@
 //! The files that a scenario names, as stored in `run.json`: small ones with their text, others by
 //! path and hash.
 
+use std::io;
+
 use serde::{Deserialize, Serialize};
 
 use edgelag_core::base::SourceFile;
@@ -41,7 +43,7 @@ impl InputContent {
     ///
     /// # Errors
     /// The file cannot be read.
-    pub fn of(path: &str, file: &SourceFile) -> Result<InputContent, String> {
+    pub fn of(path: &str, file: &SourceFile) -> io::Result<InputContent> {
         if let Some(text) = file
             .read_up_to(MAX_TEXT)?
             .and_then(|bytes| String::from_utf8(bytes).ok())
@@ -60,7 +62,7 @@ impl InputContent {
     ///
     /// # Errors
     /// The file cannot be read.
-    pub fn matches(&self, file: &SourceFile) -> Result<bool, String> {
+    pub fn matches(&self, file: &SourceFile) -> io::Result<bool> {
         match self {
             InputContent::Text(_) => Ok(true),
             InputContent::File { sha256, .. } => Ok(hexadecimal(file.sha256()?) == *sha256),

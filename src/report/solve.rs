@@ -5,13 +5,13 @@ use std::cmp::Ordering;
 use super::csv_table::csv_by_axes;
 use super::figures::city;
 use super::format::{csv_number, csv_text, format_estimate, formatter, percent};
-use super::futures::safest;
 use super::gates::{by_badness, missing_interval, why_no_interval};
 use super::grid::{Cell, Grid};
 use super::key_metrics::name_of;
 use super::sweep::first_cells;
+use super::uncertainty::safest;
 use super::{Report, ResultFile};
-use edgelag_core::case::{Axis, EACH_LOCATION};
+use edgelag_core::case::{EACH_LOCATION, SweepAxis};
 use edgelag_experiment::{
     EVERYWHERE, GateResult, GateVerdict, Lever, Point, PointStatus, Row, SearchResult, Solution,
     axes_without_effect, distance_to_gates, nearest_lever,
@@ -262,7 +262,7 @@ pub(super) fn solution_sentences(report: &Report, solved: &SearchResult) -> Vec<
         .collect()
 }
 
-fn describe_lever(lever: &Lever, solved: &SearchResult, axes: &[Axis]) -> String {
+fn describe_lever(lever: &Lever, solved: &SearchResult, axes: &[SweepAxis]) -> String {
     let Lever {
         gate,
         axis,

@@ -4,7 +4,7 @@ use super::csv_table::csv_by_axes;
 use super::format::{csv_estimate, csv_number, csv_text};
 use super::key_metrics::KEY_METRICS;
 use super::{Report, ResultFile};
-use edgelag_core::case::Axis;
+use edgelag_core::case::SweepAxis;
 use edgelag_experiment::{EVERYWHERE, Row, is_selected};
 
 /// One row for each estimate, with a column for each axis; numbers are in s, 1/s, B or 1.
@@ -58,7 +58,7 @@ pub(super) fn cases<'r>(report: &'r Report) -> Vec<&'r str> {
 }
 
 /// The position of a case on each axis.
-pub(super) fn positions(axes: &[Axis], case: usize) -> Vec<usize> {
+pub(super) fn positions(axes: &[SweepAxis], case: usize) -> Vec<usize> {
     let stride = |at: usize| {
         axes[at + 1..]
             .iter()

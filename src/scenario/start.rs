@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use edgelag_core::base::{LocationIx, NamespaceIx, Span, Time};
-use edgelag_core::case::client_keys::KeyMix;
+use edgelag_core::case::KeyMix;
 use edgelag_core::case::{Case, Namespace, Population, Stream};
 use edgelag_core::model::cache::{Capacity, EvictionSpec, PurgeSpec};
 use edgelag_core::model::faults::Schedule;
@@ -95,7 +95,7 @@ fn settling_time(case: &Case, index: NamespaceIx) -> Span {
         .typical_lag(namespace.placement.count(), case.horizon.since(Time::ZERO));
 
     let mut lifetime = longest_lifetime(namespace);
-    if case.clients(index).any(Population::list_keys) {
+    if case.clients(index).any(Population::lists_keys) {
         lifetime = lifetime.max(namespace.list_ttl);
     }
 
@@ -140,7 +140,7 @@ fn has_plain_traffic(clients: &Population) -> bool {
     let is_steady = |stream: &Stream| {
         matches!(stream.process, ArrivalProcess::Steady(_)) && stream.key().is_none()
     };
-    clients.own_keys(OpKind::Read).is_none() && clients.streams.iter().all(is_steady)
+    clients.keys_for(OpKind::Read).is_none() && clients.streams.iter().all(is_steady)
 }
 
 /// Time until the slowest cache that cannot hold all keys has replaced its contents. The time in
@@ -198,7 +198,7 @@ fn is_governed_by_eviction(case: &Case, index: NamespaceIx) -> bool {
     let has_other_caches = namespace.upper.is_some() || namespace.local.is_some();
     let writes_or_lists = case
         .clients(index)
-        .any(|clients| clients.writes_per_second() > 0.0 || clients.list_keys());
+        .any(|clients| clients.writes_per_second() > 0.0 || clients.lists_keys());
     if has_other_caches || writes_or_lists || namespace.change_stream.is_some() {
         return false;
     }

@@ -167,7 +167,7 @@ fn check(scenario: &Scenario, no_traffic: bool) -> Result<(), CliError> {
             clients.name
         )));
     }
-    let lists = |clients: &&Population| clients.list_keys();
+    let lists = |clients: &&Population| clients.lists_keys();
     if let Some(clients) = case.populations.iter().find(lists).filter(|_| !no_traffic) {
         return Err(CliError::user(format!(
             "clients `{}` list keys, which `serve` does not simulate\n  = help: remove all simulated clients: \

@@ -5,7 +5,7 @@ use crate::direct::by_location;
 use crate::namespace::Truth;
 use crate::runs::{run_recorded, run_until_end};
 use crate::session::history::History;
-use crate::trace::{OperationEnd, RequestTrace, Trace, Tracer};
+use crate::trace::{KeyTrace, OperationEnd, RequestTrace, Tracer};
 use crate::trial::{Part, Trial};
 use crate::trial_error::TrialError;
 use edgelag_core::base::{KeyId, NamespaceIx, Time, Version};
@@ -64,7 +64,7 @@ pub struct TracedTrial {
     /// All operations of clients.
     pub history: History,
     /// Everything that happened to the key.
-    pub trace: Trace,
+    pub trace: KeyTrace,
 }
 
 /// Runs one trial as [`record_trial`](crate::record_trial) does, and also records everything that
@@ -84,7 +84,7 @@ pub fn trace_trial(
     Ok(TracedTrial {
         observations,
         history,
-        trace: Trace { steps },
+        trace: KeyTrace { steps },
     })
 }
 

@@ -76,7 +76,7 @@ impl LatencyControl {
         numbers: &[u32],
         trials: &[Observations],
     ) -> Option<Self> {
-        if !case.faults.is_empty() || !case.futures.inputs.is_empty() {
+        if !case.faults.is_empty() || !case.uncertainty.inputs.is_empty() {
             return None;
         }
         let stream = RngStream::of_trial(case.seed, u32::MAX).named("control");

@@ -58,7 +58,7 @@ pub use observer::{HypotheticalRead, Question, ask};
 pub use runs::{TracedKey, record_trial, replay, run_trial, trace_key, trace_key_until};
 pub use session::history::{History, Outcome, Record, Status};
 pub use trace::{
-    OperationEnd, Payload, ReadResult, ReplicaChange, RequestTrace, Step, StepKind, Tier, Trace,
+    KeyTrace, OperationEnd, Payload, ReadResult, ReplicaChange, RequestTrace, Step, StepKind, Tier,
 };
 pub use trial::OnProgress;
 pub use trial_error::{QueueOverflow, TrialError};

@@ -5,7 +5,7 @@ use crate::execution::Execution;
 use crate::observer::isolated;
 use crate::session::history::History;
 use crate::session::recorder::Recorder;
-use crate::trace::{OperationEnd, Recording, RequestTrace, Trace, Tracer};
+use crate::trace::{KeyTrace, OperationEnd, Recording, RequestTrace, Tracer};
 use crate::trial::{OnProgress, Part, Trial};
 use crate::trial_error::TrialError;
 use crate::{World, direct};
@@ -64,7 +64,7 @@ pub struct TracedKey {
     /// All operations on the key.
     pub history: History,
     /// The steps.
-    pub trace: Trace,
+    pub trace: KeyTrace,
     /// The faults of the trial, sorted by start.
     pub faults: Vec<FaultPeriod>,
 }
@@ -124,7 +124,7 @@ impl TracedKey {
             .map_or_else(Vec::new, |faults| faults.occurrences());
         TracedKey {
             history,
-            trace: Trace { steps },
+            trace: KeyTrace { steps },
             faults,
         }
     }

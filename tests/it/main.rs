@@ -60,8 +60,6 @@ mod docs;
 mod executions;
 /// Values that expire.
 mod expiry;
-/// Uncertain numbers.
-mod futures;
 /// Gates and their verdicts.
 mod gates;
 /// The published results and the README's output.
@@ -153,6 +151,8 @@ mod tidy;
 mod tier_ttls;
 /// The values of single trials.
 mod trials;
+/// Uncertain numbers.
+mod uncertainty;
 /// Trials that run too long.
 mod unending;
 /// Metrics in the terms of users, counted again from the history of a trial.

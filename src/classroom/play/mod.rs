@@ -101,7 +101,7 @@ fn inputs(source: &Source) -> BTreeMap<String, String> {
                 Err(_) => "it is not UTF-8 text".to_owned(),
             },
             Ok(None) => format!("it exceeds {} MiB", INPUT_BYTES >> 20),
-            Err(reason) => reason,
+            Err(error) => error.to_string(),
         };
         print_message(&format!(
             "warning: the page does not contain {}: {problem}",

@@ -1,5 +1,6 @@
 //! Coordinates on the earth, and the network areas of the world.
 
+use super::Problem;
 use super::math::{asin, cos, sin};
 
 /// Mean radius R1 of the WGS 84 ellipsoid, as the IUGG defines it.
@@ -18,16 +19,16 @@ impl Coordinates {
     /// # Errors
     ///
     /// A value is outside its range or not a number.
-    pub fn new(latitude_deg: f64, longitude_deg: f64) -> Result<Self, String> {
+    pub fn new(latitude_deg: f64, longitude_deg: f64) -> Result<Self, Problem> {
         if !(-90.0..=90.0).contains(&latitude_deg) {
-            return Err(format!(
+            return Err(Problem::new(format!(
                 "latitude {latitude_deg} is not between -90 and 90 degrees"
-            ));
+            )));
         }
         if !(-180.0..=180.0).contains(&longitude_deg) {
-            return Err(format!(
+            return Err(Problem::new(format!(
                 "longitude {longitude_deg} is not between -180 and 180 degrees"
-            ));
+            )));
         }
         Ok(Self {
             latitude_deg,
@@ -181,11 +182,13 @@ mod tests {
         assert!(
             Coordinates::new(90.1, 0.0)
                 .unwrap_err()
+                .message
                 .starts_with("latitude 90.1 ")
         );
         assert!(
             Coordinates::new(0.0, -180.5)
                 .unwrap_err()
+                .message
                 .starts_with("longitude -180.5 ")
         );
         assert!(Coordinates::new(f64::NAN, 0.0).is_err());

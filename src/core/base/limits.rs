@@ -34,20 +34,40 @@ pub const ENTRIES: usize = 5_000;
 /// Maximum number of scenario values, over all cases, per case that `limits.cases` allows.
 pub const VALUES_OF_A_CASE: usize = 1_000;
 
-/// Lists and tables of a scenario with their own limit, and the name of their contents; `*` matches
-/// any name.
-pub const LIST_LIMITS: [(&str, usize, &str); 13] = [
-    ("gates", 1_000, "gates"),
-    ("namespace", 200, "namespaces"),
-    ("client", 2_000, "client populations"),
-    ("fault", 1_000, "faults"),
-    ("site", LOCATIONS, "sites"),
-    ("locations.own", LOCATIONS, "locations"),
-    ("locations.edges", LOCATIONS, "locations"),
-    ("client.*.at", LOCATIONS, "locations"),
-    ("client.*.flash", 1_000, "flash crowds"),
-    ("network.link", LINKS, "links"),
-    ("namespace.*.replicas", LOCATIONS, "locations"),
-    ("namespace.*.outages", 1_000, "outages"),
-    ("namespace.*.visibility.delays", DELAYS, "delays"),
+/// The limit of a list or table of a scenario for which [`ENTRIES`] does not fit.
+#[derive(Clone, Copy, Debug)]
+pub struct ListLimit {
+    /// The dotted path of the list or table; `*` matches any name.
+    pub path: &'static str,
+    /// Maximum number of its entries.
+    pub max_entries: usize,
+    /// What messages call its entries, in the plural.
+    pub entry_name: &'static str,
+}
+
+impl ListLimit {
+    const fn new(path: &'static str, max_entries: usize, entry_name: &'static str) -> ListLimit {
+        ListLimit {
+            path,
+            max_entries,
+            entry_name,
+        }
+    }
+}
+
+/// All lists and tables with a limit of their own.
+pub const LIST_LIMITS: &[ListLimit] = &[
+    ListLimit::new("gates", 1_000, "gates"),
+    ListLimit::new("namespace", 200, "namespaces"),
+    ListLimit::new("client", 2_000, "client populations"),
+    ListLimit::new("fault", 1_000, "faults"),
+    ListLimit::new("site", LOCATIONS, "sites"),
+    ListLimit::new("locations.own", LOCATIONS, "locations"),
+    ListLimit::new("locations.edges", LOCATIONS, "locations"),
+    ListLimit::new("client.*.at", LOCATIONS, "locations"),
+    ListLimit::new("client.*.flash", 1_000, "flash crowds"),
+    ListLimit::new("network.link", LINKS, "links"),
+    ListLimit::new("namespace.*.replicas", LOCATIONS, "locations"),
+    ListLimit::new("namespace.*.outages", 1_000, "outages"),
+    ListLimit::new("namespace.*.visibility.delays", DELAYS, "delays"),
 ];

@@ -29,4 +29,4 @@ pub use quantity::{Bandwidth, Bytes, Probability, Quantity, Rate, format_memory}
 pub use rng_stream::{Rng, RngStream};
 pub use source_file::SourceFile;
 pub use spanned::Spanned;
-pub use time::{Span, Time};
+pub use time::{NextPeriod, Span, Time};

@@ -309,28 +309,6 @@ macro_rules! impl_deserialize_and_schema {
 
 impl_deserialize_and_schema!(Span, Rate, Probability, Bytes, Bandwidth);
 
-impl fmt::Display for Span {
-    fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        humantime::format_duration(Duration::from_nanos(self.as_nanos())).fmt(formatter)
-    }
-}
-
-impl Span {
-    /// With `digits` significant digits and one unit, as scenarios have it: `13.1ms`.
-    pub fn rounded(self, digits: usize) -> String {
-        let nanos = self.as_nanos() as f64;
-        let rounded: f64 = format!("{nanos:.0$e}", digits - 1)
-            .parse()
-            .expect("a formatted float can be parsed");
-        let units = [("s", 1e9), ("ms", 1e6), ("us", 1e3)];
-        let (unit, size) = units
-            .into_iter()
-            .find(|(_, size)| rounded >= *size)
-            .unwrap_or(("ns", 1.0));
-        format!("{}{unit}", rounded / size)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,4 +1,4 @@
-//! A file that belongs to a scenario. The provider of the file supplies the function that opens it.
+//! A file that belongs to a scenario, such as a trace or a table of round trips.
 
 use std::fmt;
 use std::io::{self, Cursor, Read};
@@ -8,22 +8,25 @@ use sha2::{Digest, Sha256};
 
 use super::limits::FILE_BYTES;
 
-/// Bytes that are hashed at once.
-const CHUNK: usize = 1 << 16;
+/// The size of the buffer through which a file is hashed.
+const HASH_BUFFER_BYTES: usize = 1 << 16;
 
 /// Opens the file at its beginning.
-type Open = dyn Fn() -> io::Result<Box<dyn Read + Send>> + Send + Sync;
+type Opener = dyn Fn() -> io::Result<Box<dyn Read + Send>> + Send + Sync;
 
 /// A file that can be read as a whole, or opened repeatedly.
+///
+/// The simulator never touches the file system itself: the caller supplies the function that opens
+/// the file. So in a browser or a test, the file can be bytes in memory.
 #[derive(Clone)]
 pub struct SourceFile {
-    open: Arc<Open>,
-    /// The SHA-256 of the content when it was first read as a whole.
+    open: Arc<Opener>,
+    /// The SHA-256 of the content when it was first read as a whole. Clones share it.
     sha256_as_read: Arc<OnceLock<[u8; 32]>>,
 }
 
 impl SourceFile {
-    /// Creates a file from the function that opens it.
+    /// Creates a file from the function that opens it at its beginning.
     pub fn new(
         open: impl Fn() -> io::Result<Box<dyn Read + Send>> + Send + Sync + 'static,
     ) -> SourceFile {
@@ -41,20 +44,22 @@ impl SourceFile {
         (self.open)()
     }
 
-    /// Reads all bytes. The error is a message for the user.
+    /// Reads all bytes.
     ///
     /// # Errors
-    /// The file cannot be read or exceeds the size limit.
-    pub fn read_all(&self) -> Result<Vec<u8>, String> {
-        self.read_if_within_limit()?
-            .ok_or_else(|| format!("it exceeds the limit of {} MiB", FILE_BYTES >> 20))
+    /// The file cannot be read, or it is longer than [`FILE_BYTES`].
+    pub fn read_all(&self) -> io::Result<Vec<u8>> {
+        self.read_if_within_limit()?.ok_or_else(|| {
+            let message = format!("it exceeds the limit of {} MiB", FILE_BYTES >> 20);
+            io::Error::new(io::ErrorKind::FileTooLarge, message)
+        })
     }
 
-    /// Reads all bytes; `None` if the file exceeds the size limit.
+    /// Reads all bytes; `None` if there are more than [`FILE_BYTES`].
     ///
     /// # Errors
     /// The file cannot be read.
-    pub fn read_if_within_limit(&self) -> Result<Option<Vec<u8>>, String> {
+    pub fn read_if_within_limit(&self) -> io::Result<Option<Vec<u8>>> {
         self.read_up_to(FILE_BYTES)
     }
 
@@ -62,17 +67,17 @@ impl SourceFile {
     ///
     /// # Errors
     /// The file cannot be read.
-    pub fn read_up_to(&self, limit: u64) -> Result<Option<Vec<u8>>, String> {
+    pub fn read_up_to(&self, limit: u64) -> io::Result<Option<Vec<u8>>> {
+        // One more byte shows whether the file is longer than the limit.
         let mut bytes = Vec::new();
-        let read = self
-            .open()
-            .and_then(|file| file.take(limit + 1).read_to_end(&mut bytes));
-        read.map_err(|error| error.to_string())?;
-        Ok((bytes.len() as u64 <= limit).then(|| {
-            self.sha256_as_read
-                .get_or_init(|| Sha256::digest(&bytes).into());
-            bytes
-        }))
+        self.open()?.take(limit + 1).read_to_end(&mut bytes)?;
+        if bytes.len() as u64 > limit {
+            return Ok(None);
+        }
+
+        self.sha256_as_read
+            .get_or_init(|| Sha256::digest(&bytes).into());
+        Ok(Some(bytes))
     }
 
     /// The SHA-256 of the content when it was first read as a whole; `None` if that has not
@@ -81,25 +86,27 @@ impl SourceFile {
         self.sha256_as_read.get().copied()
     }
 
-    /// Records that a content with this SHA-256 has been read as a whole.
+    /// Records the SHA-256 of a content that the caller has read to its end after
+    /// [`SourceFile::open`]. Only the first reading counts.
     pub fn record_read(&self, sha256: [u8; 32]) {
         self.sha256_as_read.get_or_init(|| sha256);
     }
 
-    /// The SHA-256 of the content.
+    /// Computes the SHA-256 of the present content, which may have any length.
     ///
     /// # Errors
     /// The file cannot be read.
-    pub fn sha256(&self) -> Result<[u8; 32], String> {
-        let reason = |error: io::Error| error.to_string();
-        let (mut file, mut hash, mut chunk) =
-            (self.open().map_err(reason)?, Sha256::new(), vec![0; CHUNK]);
+    pub fn sha256(&self) -> io::Result<[u8; 32]> {
+        let mut file = self.open()?;
+        let mut hasher = Sha256::new();
+        let mut buffer = vec![0; HASH_BUFFER_BYTES];
+
         loop {
-            match file.read(&mut chunk) {
-                Ok(0) => return Ok(hash.finalize().into()),
-                Ok(read) => hash.update(&chunk[..read]),
+            match file.read(&mut buffer) {
+                Ok(0) => return Ok(hasher.finalize().into()),
+                Ok(length) => hasher.update(&buffer[..length]),
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) => return Err(reason(error)),
+                Err(error) => return Err(error),
             }
         }
     }
@@ -108,18 +115,18 @@ impl SourceFile {
 impl From<Vec<u8>> for SourceFile {
     fn from(bytes: Vec<u8>) -> SourceFile {
         let bytes: Arc<[u8]> = bytes.into();
-        SourceFile::new(move || Ok(Box::new(Cursor::new(bytes.clone()))))
+        SourceFile::new(move || Ok(Box::new(Cursor::new(Arc::clone(&bytes)))))
     }
 }
 
 impl From<&str> for SourceFile {
     fn from(text: &str) -> SourceFile {
-        text.as_bytes().to_vec().into()
+        SourceFile::from(text.as_bytes().to_vec())
     }
 }
 
 impl fmt::Debug for SourceFile {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        formatter.write_str("Beside")
+        formatter.debug_struct("SourceFile").finish_non_exhaustive()
     }
 }

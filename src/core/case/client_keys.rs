@@ -6,7 +6,7 @@ use crate::model::workload::{HomeKeys, OpKind, Popularity};
 
 /// Keys that a population uses in its own way.
 #[derive(Clone, Debug)]
-pub struct OwnKeys {
+pub struct PopulationKeys {
     /// How its operations are distributed over the keys.
     pub popularity: Popularity,
     /// The random stream of the order in which the keys are popular. `None`: by number, as in the
@@ -19,7 +19,7 @@ pub struct OwnKeys {
 
 impl Population {
     /// The keys for operations of this kind; `None` for the popularity of the namespace.
-    pub fn own_keys(&self, kind: OpKind) -> Option<&OwnKeys> {
+    pub fn keys_for(&self, kind: OpKind) -> Option<&PopulationKeys> {
         let keys = match kind {
             OpKind::Read | OpKind::List => &self.read_keys,
             OpKind::Write | OpKind::Update | OpKind::Delete => &self.write_keys,
@@ -52,7 +52,8 @@ impl<'a> KeyMix<'a> {
                 .map(|stream| stream.per_second * stream.mix.share(kind));
             let rate: f64 = rates.sum();
             total += rate;
-            let Some(OwnKeys { popularity, .. }) = clients.own_keys(kind).filter(|_| rate > 0.0)
+            let Some(PopulationKeys { popularity, .. }) =
+                clients.keys_for(kind).filter(|_| rate > 0.0)
             else {
                 continue;
             };

@@ -83,7 +83,7 @@ impl Case {
             || self
                 .populations
                 .iter()
-                .any(|clients| clients.keys_per_read > 1 || clients.list_keys())
+                .any(|clients| clients.keys_per_read > 1 || clients.lists_keys())
             || !self.sites.is_empty()
             || self.namespaces.iter().any(needs_order)
             || self.writes_share_capacity()
@@ -100,7 +100,7 @@ impl Case {
     /// Each group must be served at once by its share of the servers.
     pub fn key_groups(&self, threads: usize) -> usize {
         let joins_keys = |it: &Population| {
-            it.acts_on_answers() || it.sessions.is_some() || it.list_keys() || it.trace.is_some()
+            it.acts_on_answers() || it.sessions.is_some() || it.lists_keys() || it.trace.is_some()
         };
         let sites = || self.sites.iter().flatten();
         let are_joined = self.keys_interact()

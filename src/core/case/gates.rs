@@ -4,23 +4,23 @@ use crate::case::metrics::Metric;
 
 /// A condition that the results must meet.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Gate {
+pub struct GateCondition {
     /// The text, with a single space for each run of spaces and line breaks.
     pub text: String,
     /// The selected rows.
-    pub rows: Selection,
+    pub rows: RowSelection,
     /// The comparison.
-    pub side: Comparison,
+    pub operator: GateOperator,
     /// The bound, in the unit of the metric.
     pub bound: f64,
 }
 
-/// Stands for each location in a [`Selection`].
+/// Stands for each location in a [`RowSelection`].
 pub const EACH_LOCATION: &str = "each";
 
 /// Selected rows of `summary.csv`.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Selection {
+pub struct RowSelection {
     /// The metric.
     pub metric: &'static Metric,
     /// The namespace; all if `None`.
@@ -33,7 +33,7 @@ pub struct Selection {
     pub stat: &'static str,
 }
 
-impl Selection {
+impl RowSelection {
     /// The location, if a single one is selected.
     pub fn single_location(&self) -> Option<&str> {
         self.location
@@ -46,7 +46,7 @@ impl Selection {
 #[derive(Clone, PartialEq, Debug)]
 pub struct Precision {
     /// The rows whose intervals count; the headline figures if `None`.
-    pub rows: Option<Selection>,
+    pub rows: Option<RowSelection>,
     /// The greatest half-width of an interval: relative to the value, or in the unit of the metric.
     pub half_width: f64,
     /// Whether it is relative to the value.
@@ -55,17 +55,17 @@ pub struct Precision {
 
 /// The comparison of a gate.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Comparison {
+pub enum GateOperator {
     /// `<`
-    Below,
+    Less,
     /// `<=`
-    UpTo,
+    LessOrEqual,
     /// `>`
-    Above,
+    Greater,
     /// `>=`
-    From,
+    GreaterOrEqual,
     /// `==`: none of the observed events, or all of them.
-    Exactly,
+    Equal,
 }
 
 /// The objective of `edgelag solve`.
@@ -74,7 +74,7 @@ pub struct Objective {
     /// Its text in the scenario.
     pub text: String,
     /// The row of the summary that is optimised.
-    pub rows: Selection,
+    pub rows: RowSelection,
     /// Whether it is minimised; otherwise it is maximised.
     pub minimise: bool,
 }

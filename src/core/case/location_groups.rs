@@ -6,7 +6,7 @@ use crate::case::Case;
 impl Case {
     /// The locations that read or probe, grouped by shared upper caches. If writes are simulated
     /// before reads, the groups are independent of each other.
-    pub fn groups(&self) -> Vec<Vec<LocationIx>> {
+    pub fn location_groups(&self) -> Vec<Vec<LocationIx>> {
         let mut group_of: Vec<usize> = (0..self.locations.len()).collect();
         for upper in self
             .namespaces

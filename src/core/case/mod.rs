@@ -1,20 +1,20 @@
 //! One case of a scenario with all names resolved. A `Case` is always valid.
 
-pub mod change_stream;
-pub mod client_keys;
+mod change_stream;
+mod client_keys;
 mod coupling;
-mod futures;
-pub mod gates;
+mod gates;
 mod location_groups;
-pub mod metrics;
+mod metrics;
 mod population;
-pub mod sessions;
-pub mod sites;
+mod sessions;
+mod sites;
 mod sweep_axis;
-pub mod system_limits;
+mod system_limits;
 mod token;
-pub mod trace;
-pub mod traffic;
+mod trace;
+mod traffic;
+mod uncertainty;
 
 use std::sync::Arc;
 
@@ -30,21 +30,21 @@ use crate::model::topology::Location;
 use crate::model::workload::{ArrivalProcess, Keys, OpKind};
 
 pub use change_stream::ChangeStream;
-pub use client_keys::OwnKeys;
-pub use futures::{Futures, UncertainInput};
-pub use gates::{Comparison, EACH_LOCATION, Gate, Objective, Precision, Selection};
-pub use metrics::key_metrics::{KEY_METRICS, KeyMetric, Quantity};
+pub use client_keys::{KeyMix, PopulationKeys};
+pub use gates::{EACH_LOCATION, GateCondition, GateOperator, Objective, Precision, RowSelection};
+pub use metrics::key_metrics::{KEY_METRICS, KeyMetric, QuantityKind};
 pub use metrics::{
     Better, IgnoredFailures, Independent, METRICS, Metric, MetricName, name_in_tables,
 };
 pub use population::Population;
-pub use sessions::{ReadBack, Sessions};
+pub use sessions::{ReadBack, UserSessions};
 pub use sites::{LimitedCaches, ReplacedTable, Site};
-pub use sweep_axis::Axis;
+pub use sweep_axis::SweepAxis;
 pub use system_limits::SystemLimits;
 pub use token::{Token, WhenBehind};
-pub use trace::{Trace, TraceCounts, TraceCoupling};
+pub use trace::{LocationShare, Trace, TraceCounts, TraceCoupling};
 pub use traffic::{FlashCrowd, Stream};
+pub use uncertainty::{UncertainInput, Uncertainty};
 
 /// One simulated case: a point of a sweep, a variant, or the whole scenario.
 #[derive(Clone, Debug)]
@@ -80,12 +80,12 @@ pub struct Case {
     /// The `[site]` tables without effect at a location.
     pub replaced_tables: Vec<ReplacedTable>,
     /// Conditions that the results must meet.
-    pub gates: Vec<Gate>,
+    pub gates: Vec<GateCondition>,
     /// What `edgelag solve` optimises, if anything.
     pub objective: Option<Objective>,
     /// The case of each trial, if numbers of the scenario are uncertain. The case itself has their
     /// middle values.
-    pub futures: Futures,
+    pub uncertainty: Uncertainty,
 }
 
 /// Keys with the same placement, replication and caches.
@@ -117,7 +117,7 @@ pub struct Namespace {
     /// The stream that brings its writes, if clients write to another namespace.
     pub change_stream: Option<ChangeStream>,
     /// How the visibility of its writes is observed.
-    pub visibility: Visibility,
+    pub visibility: VisibilityPlan,
     /// How conflicting writes of a key are resolved.
     pub conflicts: ConflictsSpec,
     /// How replicas that were down catch up.
@@ -160,7 +160,7 @@ pub enum CacheGroup {
 
 /// How the visibility of writes is observed.
 #[derive(Clone, Debug)]
-pub struct Visibility {
+pub struct VisibilityPlan {
     /// Delays between a commit and its probes.
     pub delays: Vec<Span>,
     /// Locations that send probes.
@@ -380,7 +380,7 @@ impl Namespace {
     }
 }
 
-impl Visibility {
+impl VisibilityPlan {
     /// Whether clients or probes read at a location.
     pub fn reads_at(&self, location: LocationIx) -> bool {
         self.readers.contains(&location) || self.from.contains(&location)

@@ -2,8 +2,8 @@
 
 use crate::base::{LocationIx, NamespaceIx, Span};
 use crate::case::Token;
-use crate::case::client_keys::OwnKeys;
-use crate::case::sessions::Sessions;
+use crate::case::client_keys::PopulationKeys;
+use crate::case::sessions::UserSessions;
 use crate::case::trace::Trace;
 use crate::case::traffic::Stream;
 use crate::dist::Dist;
@@ -27,9 +27,9 @@ pub struct Population {
     /// Mix of operations, without flash crowds.
     pub mix: Mix,
     /// The keys that they read, if not by the popularity of the namespace.
-    pub read_keys: Option<Arc<OwnKeys>>,
+    pub read_keys: Option<Arc<PopulationKeys>>,
     /// The keys that they write, update and delete, if not by the popularity of the namespace.
-    pub write_keys: Option<Arc<OwnKeys>>,
+    pub write_keys: Option<Arc<PopulationKeys>>,
     /// Number of keys that each read requests at once.
     pub keys_per_read: u16,
     /// Number of keys with the same prefix, which a list returns.
@@ -41,7 +41,7 @@ pub struct Population {
     /// One-way delay between a client and its location.
     pub access_delay: Option<Dist<Span>>,
     /// Their user sessions, if simulated.
-    pub sessions: Option<Sessions>,
+    pub sessions: Option<UserSessions>,
     /// The session token of their users, if they have one.
     pub token: Option<Token>,
     /// How failed operations are retried.
@@ -63,7 +63,7 @@ impl super::Case {
 
 impl Population {
     /// Whether they list keys.
-    pub fn list_keys(&self) -> bool {
+    pub fn lists_keys(&self) -> bool {
         self.mix.share(OpKind::List) > 0.0
     }
 

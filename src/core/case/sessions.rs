@@ -5,7 +5,7 @@ use crate::dist::Dist;
 
 /// How the users of a population move, and their additional reads.
 #[derive(Clone, Debug)]
-pub struct Sessions {
+pub struct UserSessions {
     /// Number of users at each location of the population.
     pub users: u32,
     /// Probability that an operation enters at another location than the user's current one.

@@ -2,7 +2,7 @@
 
 /// A key that a sweep varies.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Axis {
+pub struct SweepAxis {
     /// The dotted key.
     pub path: String,
     /// Its name in labels: the last part of the path if that is unique.
@@ -16,7 +16,7 @@ pub struct Axis {
     pub unit: &'static str,
 }
 
-impl Axis {
+impl SweepAxis {
     /// Whether a logarithmic scale fits better: all values are positive, and the largest is at
     /// least twenty times the smallest.
     pub fn suits_log_scale(&self) -> bool {

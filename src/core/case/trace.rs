@@ -20,23 +20,30 @@ pub struct Trace {
     /// Counts of its rows.
     pub counts: TraceCounts,
     /// Locations for rows without one, each with its cumulative share.
-    pub location_shares: Vec<(LocationIx, f64)>,
+    pub location_shares: Vec<LocationShare>,
     /// Names of the columns that are ignored.
-    pub unread: Vec<String>,
+    pub ignored_columns: Vec<String>,
     /// Its replayed rows; `None` if there are too many to keep them in memory.
     pub rows: Option<Arc<CompactRows>>,
     /// If reads and writes coincide because their times are coarse: the resolution, in seconds.
     pub coarse_seconds: Option<u64>,
     /// The file itself. Each trial reads it again, to check or to replay it.
-    pub beside: SourceFile,
+    pub source: SourceFile,
     /// How its rows are parsed.
-    pub reading: TraceReader,
+    pub reader: TraceReader,
     /// The time of the file at which trials start.
     pub start: u64,
     /// The first row that cannot be replayed, with its line number and the problem.
     pub first_bad: Option<String>,
     /// Why it could not be replayed as it was checked, if that happened.
     pub broken: Arc<OnceLock<String>>,
+}
+
+/// A location for rows without one.
+#[derive(Clone, Copy, Debug)]
+pub struct LocationShare {
+    pub location: LocationIx,
+    pub cumulative: f64,
 }
 
 /// Counts of the rows of a trace.
@@ -129,7 +136,7 @@ impl Trace {
     /// Its rows from the beginning. If the file cannot be opened any more, returns `None` and marks
     /// the trace as broken.
     pub fn open(&self) -> Option<TraceRows> {
-        let rows = TraceRows::open(&self.beside, &self.reading);
+        let rows = TraceRows::open(&self.source, &self.reader);
         rows.map_err(|reason| self.mark_broken(reason.to_string().replace("\nhelp: ", "; ")))
             .ok()
     }
@@ -137,23 +144,23 @@ impl Trace {
     /// The time in the trial of a time as written in the file, if it is not before the start; and
     /// the period over which rows with this time are spread.
     pub fn time_in_trial(&self, text: &str) -> Option<(Time, Span)> {
-        let at = self.reading.time_in_trial(text, self.start)?;
-        Some((at, self.reading.resolution().unwrap_or(Span::ZERO)))
+        let at = self.reader.time_in_trial(text, self.start)?;
+        Some((at, self.reader.resolution().unwrap_or(Span::ZERO)))
     }
 
     /// Whether the text is a time as written in the file.
     pub fn is_time(&self, text: &str) -> bool {
-        self.reading.is_time(text)
+        self.reader.is_time(text)
     }
 
     /// The time of the file at which trials start; `None` if it is 0.
     pub fn start(&self) -> Option<String> {
-        (self.start > 0).then(|| self.reading.describe_time(self.start))
+        (self.start > 0).then(|| self.reader.describe_time(self.start))
     }
 
     /// The seconds of the file until a time of the trial.
     pub fn recorded_seconds(&self, until: Time) -> f64 {
-        self.reading.recorded_seconds(until.since(Time::ZERO))
+        self.reader.recorded_seconds(until.since(Time::ZERO))
     }
 
     /// Records why the trace cannot be replayed as it was checked.

@@ -1,29 +1,29 @@
-//! How each point does in each future, if inputs are uncertain.
+//! How each point does in each realisation, if inputs are uncertain.
 
 use super::{Point, minimised, worst_first};
-use crate::futures::each_future;
 use crate::gates::{evaluate_gates, holds};
 use crate::summary::rows_for_gates;
+use crate::uncertainty::each_realisation;
 use crate::{CaseTrials, GateResult};
 use edgelag_core::case::Objective;
 
 /// How a point does if the forecast is wrong.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Regret {
-    /// The share of the futures in which it meets all gates.
+    /// The share of the realisations in which it meets all gates.
     pub meets_gates: f64,
-    /// The share of the futures in which it is the best point that meets all gates.
+    /// The share of the realisations in which it is the best point that meets all gates.
     pub is_best: f64,
     /// How much worse it is than that point, in the unit of the objective: the mean over the
-    /// futures in which it meets all gates; 0 if there are none.
+    /// realisations in which it meets all gates; 0 if there are none.
     pub mean: f64,
 }
 
-/// The objective of a point in each future, lower is better; `None` if the point fails a gate
+/// The objective of a point in each realisation, lower is better; `None` if the point fails a gate
 /// there, or never gets a value.
 pub(super) fn costs(outcome: &CaseTrials, objective: &Objective) -> Vec<Option<f64>> {
-    let cost = |future: CaseTrials| {
-        let rows = rows_for_gates(&future);
+    let cost = |realisation: CaseTrials| {
+        let rows = rows_for_gates(&realisation);
         let is_met = |result: &GateResult| {
             result
                 .row
@@ -37,7 +37,7 @@ pub(super) fn costs(outcome: &CaseTrials, objective: &Objective) -> Vec<Option<f
             .filter(|_| meets_gates)?;
         Some(minimised(row.estimate.value, objective)).filter(|cost| cost.is_finite())
     };
-    each_future(outcome).map(cost).collect()
+    each_realisation(outcome).map(cost).collect()
 }
 
 /// Sets the regret of each point; none without uncertain inputs.

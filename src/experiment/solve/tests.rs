@@ -1,7 +1,7 @@
 //! The distance of points from the gates that they fail.
 
 use super::*;
-use edgelag_core::case::{Comparison, Gate, METRICS, Selection};
+use edgelag_core::case::{GateCondition, GateOperator, METRICS, RowSelection};
 use edgelag_core::stats::sampled_ratio;
 
 fn row(metric: &'static str, stat: &'static str, value: f64) -> Row {
@@ -23,9 +23,9 @@ fn row(metric: &'static str, stat: &'static str, value: f64) -> Row {
     }
 }
 
-fn selection(name: &str, stat: &'static str) -> Selection {
+fn selection(name: &str, stat: &'static str) -> RowSelection {
     let metric = METRICS.iter().find(|metric| metric.name == name).unwrap();
-    Selection {
+    RowSelection {
         metric,
         namespace: None,
         location: None,
@@ -38,10 +38,10 @@ fn selection(name: &str, stat: &'static str) -> Selection {
 fn point(case: &str, stale: f64, p99: f64, cost: f64) -> Point {
     let failed = |metric, stat, value, bound| GateResult {
         case: case.to_owned(),
-        gate: Gate {
+        gate: GateCondition {
             text: format!("{metric} < {bound}"),
             rows: selection(metric, stat),
-            side: Comparison::Below,
+            operator: GateOperator::Less,
             bound,
         },
         row: Some(row(metric, stat, value)),

@@ -2,7 +2,7 @@
 
 use super::{Row, Summary};
 use crate::gates::selected;
-use edgelag_core::case::Selection;
+use edgelag_core::case::RowSelection;
 use edgelag_core::stats::{Estimate, SampledEstimate};
 
 impl Row {
@@ -53,7 +53,7 @@ impl Summary {
     }
 
     /// The estimates that a gate with this selection names.
-    pub fn selected(&self, selection: &Selection) -> Vec<&Row> {
+    pub fn selected(&self, selection: &RowSelection) -> Vec<&Row> {
         selected(selection, &self.rows)
     }
 }

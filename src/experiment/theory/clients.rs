@@ -23,7 +23,7 @@ pub(super) fn poisson_clients(case: &Case, at: NamespaceIx) -> Option<Vec<&Popul
 
 fn is_poisson(clients: &Population) -> bool {
     let moves =
-        |sessions: &edgelag_core::case::Sessions| sessions.route_change != Probability::ZERO;
+        |sessions: &edgelag_core::case::UserSessions| sessions.route_change != Probability::ZERO;
     clients.trace.is_none()
         && clients.read_keys.is_none()
         && clients.write_keys.is_none()

@@ -76,7 +76,7 @@ impl Expected {
 /// The estimates of a case for which a formula is known. `rows` are the estimates of the case.
 pub fn beside_theory(case: &Case, rows: &[Row]) -> Vec<TheoryRow> {
     // The value for the middle of uncertain numbers is not the mean over all futures.
-    if !case.futures.inputs.is_empty() {
+    if !case.uncertainty.inputs.is_empty() {
         return Vec::new();
     }
     let namespaces = (0..case.namespaces.len()).map(NamespaceIx::from_position);

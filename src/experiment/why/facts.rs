@@ -10,7 +10,9 @@ use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::Message;
 use edgelag_core::truth::{AnswerSource, Cause};
-use edgelag_world::{History, Outcome, Payload, Record, RequestTrace, Step, StepKind, Tier, Trace};
+use edgelag_world::{
+    History, KeyTrace, Outcome, Payload, Record, RequestTrace, Step, StepKind, Tier,
+};
 
 /// The reconstructed events.
 #[derive(Clone, Debug)]
@@ -119,7 +121,7 @@ impl ReadHistory {
         (case, needed): (&Case, RequiredReplies),
         history: &History,
         read: &Record,
-        trace: &Trace,
+        trace: &KeyTrace,
     ) -> ReadHistory {
         let steps = &trace.steps;
         let (trace_id, sub, source, snapshot) = find_answer(read, steps);

@@ -25,7 +25,7 @@ use edgelag_core::base::SourceFile;
 use edgelag_core::case::Case;
 use edgelag_core::model::replication::ReplicationSpec;
 use edgelag_scenario::{SingleCase, quoted};
-use edgelag_world::{History, Trace, TracedKey, trace_key};
+use edgelag_world::{History, KeyTrace, TracedKey, trace_key};
 use missed_write::RequiredReplies;
 
 /// Opens a file that the scenario names; callable from any thread.
@@ -71,7 +71,7 @@ fn reconstruct(
     (case, single_case): (&Case, &SingleCase),
     history: &History,
     pick: SelectedRead,
-    trace: &Trace,
+    trace: &KeyTrace,
 ) -> ReadHistory {
     let record = &history.records[pick.record];
     let namespace = quoted(&case.namespaces[record.namespace].name);

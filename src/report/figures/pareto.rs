@@ -12,7 +12,7 @@ use crate::gates::by_badness;
 use crate::key_metrics::title_of;
 use crate::solve::with_plain_labels;
 use edgelag_core::base::math::pow;
-use edgelag_core::case::Selection;
+use edgelag_core::case::RowSelection;
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{
     EVERYWHERE, GateResult, GateVerdict, Point, PointStatus, Row, SearchResult, overall_verdict,
@@ -131,7 +131,7 @@ fn series(solved: &SearchResult, gate_result: &GateResult, colours: &Colours) ->
 
 fn panel(solved: &SearchResult, gate_result: &GateResult, colours: &Colours) -> Panel {
     let rows = &gate_result.gate.rows;
-    let axis_of = |text: &str, rows: &Selection| {
+    let axis_of = |text: &str, rows: &RowSelection| {
         let (scale, unit) = scale_of(quantity(rows.metric.unit, rows.stat));
         let suffix = match rows.metric.unit {
             "USD" => ", USD per month".to_owned(),

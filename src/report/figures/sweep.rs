@@ -9,9 +9,9 @@ use crate::Report;
 use crate::chart::{Figure, Lines, Panel, ReferenceLine, Scale, Series, Shape, Tint, Unit};
 use crate::colours::Colours;
 use crate::gates::by_badness;
-use crate::key_metrics::{KEY_METRICS, KeyMetric, Quantity, capitalised, title_of};
+use crate::key_metrics::{KEY_METRICS, KeyMetric, QuantityKind, capitalised, title_of};
 use crate::sweep::{cases, positions};
-use edgelag_core::case::Axis;
+use edgelag_core::case::SweepAxis;
 use edgelag_experiment::{GateResult, Row, is_selected};
 
 /// The most panels that fit a page. Gated metrics come first.
@@ -28,7 +28,7 @@ const DEFAULTS: [[&str; 3]; 5] = [
 /// The content of a panel.
 struct PanelSpec<'r> {
     title: String,
-    quantity: Quantity,
+    quantity: QuantityKind,
     rows: Vec<&'r Row>,
     reference_lines: Vec<ReferenceLine>,
 }
@@ -102,8 +102,8 @@ fn panel_specs<'r>(report: &'r Report) -> Vec<PanelSpec<'r>> {
     specs.extend(key_metrics.map(|key_metric: &KeyMetric| {
         PanelSpec {
             title: match key_metric.quantity {
-                Quantity::Dollars => format!("{}, USD", capitalised(key_metric.name)),
-                Quantity::Share | Quantity::Seconds | Quantity::Count => {
+                QuantityKind::Dollars => format!("{}, USD", capitalised(key_metric.name)),
+                QuantityKind::Share | QuantityKind::Seconds | QuantityKind::Count => {
                     capitalised(key_metric.name)
                 }
             },
@@ -165,19 +165,19 @@ pub(super) fn metric_of(gate: &str) -> String {
     gate[..end].trim().to_owned()
 }
 
-pub(super) fn quantity(unit: &str, stat: &str) -> Quantity {
+pub(super) fn quantity(unit: &str, stat: &str) -> QuantityKind {
     match (unit, stat) {
-        ("s", _) => Quantity::Seconds,
-        ("1", "rate") => Quantity::Share,
-        _ => Quantity::Count,
+        ("s", _) => QuantityKind::Seconds,
+        ("1", "rate") => QuantityKind::Share,
+        _ => QuantityKind::Count,
     }
 }
 
-pub(super) fn scale_of(quantity: Quantity) -> (Scale, Unit) {
+pub(super) fn scale_of(quantity: QuantityKind) -> (Scale, Unit) {
     match quantity {
-        Quantity::Share => (Scale::Linear, Unit::Share),
-        Quantity::Seconds => (Scale::Log, Unit::Seconds),
-        Quantity::Count | Quantity::Dollars => (Scale::Linear, Unit::Number),
+        QuantityKind::Share => (Scale::Linear, Unit::Share),
+        QuantityKind::Seconds => (Scale::Log, Unit::Seconds),
+        QuantityKind::Count | QuantityKind::Dollars => (Scale::Linear, Unit::Number),
     }
 }
 
@@ -245,7 +245,7 @@ fn panel(report: &Report, x_axis: usize, spec: PanelSpec) -> Option<Panel> {
     }))
 }
 
-fn axis_of(swept: &Axis) -> super::Axis {
+fn axis_of(swept: &SweepAxis) -> super::Axis {
     let scale = if swept.suits_log_scale() {
         Scale::Log
     } else {

@@ -35,7 +35,7 @@ pub(crate) fn check_lists<'a>(
                     keys.span(),
                     "Workers KV returns up to 1,000 keys at once",
                 );
-            } else if !population.list_keys() {
+            } else if !population.lists_keys() {
                 let problem =
                     "`keys_per_list` has no effect: these clients have no lists".to_owned();
                 report(
@@ -45,7 +45,7 @@ pub(crate) fn check_lists<'a>(
                 );
             }
         }
-        let Some(mix) = clients.mix.as_ref().filter(|_| population.list_keys()) else {
+        let Some(mix) = clients.mix.as_ref().filter(|_| population.lists_keys()) else {
             continue;
         };
         let others = [

@@ -3,14 +3,14 @@
 use indexmap::IndexMap;
 
 use edgelag_core::base::{LocationIx, Probability};
-use edgelag_core::case::gates::{Gate, Selection};
 use edgelag_core::case::{Case, Namespace, Population};
+use edgelag_core::case::{GateCondition, RowSelection};
 use edgelag_core::model::cache::TierSpec;
 use edgelag_core::model::workload::OpKind;
 
 /// A warning for each gate without a result in some case.
 pub(crate) fn gates_without_results(cases: &[Case]) -> Vec<String> {
-    let mut cases_with_gate: IndexMap<&str, Vec<(&Case, &Gate)>> = IndexMap::new();
+    let mut cases_with_gate: IndexMap<&str, Vec<(&Case, &GateCondition)>> = IndexMap::new();
     for case in cases {
         for gate in &case.gates {
             cases_with_gate
@@ -19,9 +19,9 @@ pub(crate) fn gates_without_results(cases: &[Case]) -> Vec<String> {
                 .push((case, gate));
         }
     }
-    let warning = |(text, cases_with_gate): (&str, Vec<(&Case, &Gate)>)| {
+    let warning = |(text, cases_with_gate): (&str, Vec<(&Case, &GateCondition)>)| {
         let total = cases_with_gate.len();
-        let missing_reason = |(case, gate): (&Case, &Gate)| {
+        let missing_reason = |(case, gate): (&Case, &GateCondition)| {
             Some((case.label.clone(), why_no_rows(case, &gate.rows)?))
         };
         let mut reasons = cases_with_gate.into_iter().filter_map(missing_reason);
@@ -48,7 +48,7 @@ const CAPACITY_METRICS: [&str; 4] = [
 ];
 
 /// The reason why the results of this case have no such rows; `None` if they may have some.
-pub fn why_no_rows(case: &Case, rows: &Selection) -> Option<String> {
+pub fn why_no_rows(case: &Case, rows: &RowSelection) -> Option<String> {
     let metric = rows.metric.name;
     let is_of_sites = SITES.contains(&metric) || (metric == "overloaded" && rows.op == Some("*"));
     if is_of_sites {
@@ -76,7 +76,7 @@ pub fn why_no_rows(case: &Case, rows: &Selection) -> Option<String> {
 }
 
 /// Metrics of servers and links cover all namespaces together.
-fn why_no_site(case: &Case, rows: &Selection) -> Option<String> {
+fn why_no_site(case: &Case, rows: &RowSelection) -> Option<String> {
     let metric = rows.metric.name;
     if let Some(name) = rows.namespace.as_deref().filter(|name| *name != "*") {
         return Some(format!(
@@ -113,7 +113,7 @@ fn why_no_site(case: &Case, rows: &Selection) -> Option<String> {
     (!is_present).then(|| format!("{place} {feature}"))
 }
 
-fn why_no_feature(case: &Case, rows: &Selection, namespace: &Namespace) -> Option<String> {
+fn why_no_feature(case: &Case, rows: &RowSelection, namespace: &Namespace) -> Option<String> {
     let Namespace { name, .. } = namespace;
     let metric = rows.metric.name;
     let edge = metric.strip_prefix("upper_").unwrap_or(metric);
@@ -190,7 +190,7 @@ fn has_clients(
 }
 
 /// For metrics of operations: checks that clients perform them at the location.
-fn why_no_clients(case: &Case, rows: &Selection, namespace: usize) -> Option<String> {
+fn why_no_clients(case: &Case, rows: &RowSelection, namespace: usize) -> Option<String> {
     let metric = rows.metric.name;
     let is_of_clients = !rows.metric.at_locations.is_empty()
         && rows.metric.ops[0] != "*"

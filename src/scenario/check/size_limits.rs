@@ -50,11 +50,9 @@ fn limit(path: &[&str]) -> (usize, &'static str) {
                 .is_some_and(|expected| expected == "*" || expected == *key)
         }) && keys.next().is_none()
     };
-    let specific = LIST_LIMITS
-        .iter()
-        .find(|(pattern, ..)| matches_path(pattern));
-    specific.map_or((ENTRIES, "entries"), |&(_, max_entries, entry_name)| {
-        (max_entries, entry_name)
+    let specific = LIST_LIMITS.iter().find(|limit| matches_path(limit.path));
+    specific.map_or((ENTRIES, "entries"), |limit| {
+        (limit.max_entries, limit.entry_name)
     })
 }
 

@@ -173,7 +173,7 @@ fn read_scenario_file(path: &str, files: &Files) -> Result<Vec<u8>, Problem> {
             .help("use a file whose name ends in .toml"));
     }
     files(path)
-        .and_then(|file| file.read_all())
+        .and_then(|file| file.read_all().map_err(|error| error.to_string()))
         .map_err(|reason| Problem::new(format!("cannot read `{path}`: {reason}")))
 }
 

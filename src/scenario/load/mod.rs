@@ -22,7 +22,7 @@ mod warnings;
 mod workloads;
 
 use edgelag_core::base::Bytes;
-use edgelag_core::case::{Axis, Case};
+use edgelag_core::case::{Case, SweepAxis};
 use edgelag_core::model::replication::CustomPolicies;
 
 use crate::check::size_limits::{check_counts, check_total_size};
@@ -61,7 +61,7 @@ pub struct Scenario {
     /// Its cases: the points of a sweep in order, the variants, or the whole scenario.
     pub cases: Vec<Case>,
     /// The swept keys, the fastest-varying one last; empty without a sweep.
-    pub axes: Vec<Axis>,
+    pub axes: Vec<SweepAxis>,
     /// The variants, in the order of `cases`; empty if nothing is compared.
     pub variants: Vec<Variant>,
     /// The merged text; empty if several scenarios are compared, as each variant then has its own.
@@ -304,7 +304,7 @@ fn resolve_point(
 
     let mut case = resolve(&file, &document, &point.label, common)
         .map_err(|errors| at_point(with_unknown_names(errors, &document), point))?;
-    case.futures = uncertain::futures(&uncertain, &mut document, &case, count, common)?;
+    case.uncertainty = uncertain::futures(&uncertain, &mut document, &case, count, common)?;
     Ok((case, file))
 }
 

@@ -29,7 +29,7 @@ impl Scenario {
             None => self.sweep_case(index),
         };
         if let Some(case) = self.cases.get(index) {
-            single.settings.extend(case.futures.settings(trial));
+            single.settings.extend(case.uncertainty.settings(trial));
         }
         single
     }

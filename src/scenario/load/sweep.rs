@@ -5,7 +5,7 @@ mod range;
 
 use std::collections::BTreeMap;
 
-use edgelag_core::case::Axis;
+use edgelag_core::case::SweepAxis;
 
 use super::SWEEP;
 use super::quantity::{BaseQuantity, DIMENSIONLESS};
@@ -17,7 +17,7 @@ use crate::text::{
 
 /// A sweep, expanded to its points.
 pub(super) struct Sweep {
-    pub(super) axes: Vec<Axis>,
+    pub(super) axes: Vec<SweepAxis>,
     /// All combinations of values. The last axis varies fastest.
     pub(super) points: Vec<SweepPoint>,
 }
@@ -104,7 +104,7 @@ pub(super) struct WrittenAxis {
 
 impl WrittenAxis {
     /// The axis for tables and charts, which call it `name`.
-    fn to_axis(&self, name: &str) -> Axis {
+    fn to_axis(&self, name: &str) -> SweepAxis {
         let quantities: Option<Vec<BaseQuantity>> =
             self.values.iter().map(BaseQuantity::read).collect();
         let quantities = quantities.unwrap_or_default();
@@ -117,7 +117,7 @@ impl WrittenAxis {
             Vec::new()
         };
 
-        Axis {
+        SweepAxis {
             path: self.path.clone(),
             name: name.to_owned(),
             values: self.value_names.clone(),

@@ -8,7 +8,7 @@
 //! rule, 0.3 low + 0.4 mid + 0.3 high (Hurst, Brown and Swanson, AAPG Bulletin 84, 2000).
 
 use edgelag_core::base::RngStream;
-use edgelag_core::case::{Case, Futures, UncertainInput};
+use edgelag_core::case::{Case, UncertainInput, Uncertainty};
 
 use super::CaseCount;
 use super::base::CHOICES;
@@ -225,9 +225,9 @@ pub(super) fn futures(
     case: &Case,
     count: CaseCount,
     common: &mut Common,
-) -> Result<Futures, Diagnostics> {
+) -> Result<Uncertainty, Diagnostics> {
     let Some(first) = numbers.first() else {
-        return Ok(Futures::default());
+        return Ok(Uncertainty::default());
     };
     let trials = case.trials as usize;
     let all_futures = count.actual.saturating_mul(trials);
@@ -257,9 +257,9 @@ pub(super) fn futures(
         cases.push(trial_case);
     }
 
-    Ok(Futures {
+    Ok(Uncertainty {
         inputs: samples.iter().map(SampledNumber::to_input).collect(),
-        cases: cases.into(),
+        realisations: cases.into(),
     })
 }
 

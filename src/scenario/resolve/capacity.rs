@@ -7,7 +7,7 @@ use crate::spec::sites::{CacheSpec, SiteSpec};
 use crate::text::Diagnostic;
 use edgelag_core::base::{Bytes, LocationIx, Spanned};
 use edgelag_core::case::Case;
-use edgelag_core::case::sites::Site;
+use edgelag_core::case::Site;
 use edgelag_core::model::cache::{AdmissionSpec, Capacity, EvictionSpec, Limit};
 
 /// Moves the capacities out of `sites` into a list by location, which is empty if none is limited.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::text::Files;
 use edgelag_core::base::limits::COMPACT_TRACE_ROWS;
 use edgelag_core::base::{LocationIx, SourceFile, Span, Time};
-use edgelag_core::case::trace::{Trace, TraceCounts};
+use edgelag_core::case::{Trace, TraceCounts};
 use edgelag_core::model::workload::{
     BadRow, CompactRows, Mix, ReplayedRow, RowBlock, TraceKeys, TraceReader, TraceRow, TraceRows,
 };
@@ -201,9 +201,9 @@ fn read(
         location_shares: Vec::new(),
         rows: compact,
         coarse_seconds,
-        unread: rows.unread().to_vec(),
-        beside: source.clone(),
-        reading: reader.clone(),
+        ignored_columns: rows.unread().to_vec(),
+        source: source.clone(),
+        reader: reader.clone(),
         start: rows.start().unwrap_or_default(),
         first_bad: bad.describe(file).next(),
         broken: Arc::default(),

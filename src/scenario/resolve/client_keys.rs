@@ -6,7 +6,7 @@ use crate::spec::clients::ClientKeysSpec;
 use crate::spec::file::ScenarioFile;
 use crate::text::Diagnostic;
 use edgelag_core::base::{LocationIx, Spanned};
-use edgelag_core::case::client_keys::OwnKeys;
+use edgelag_core::case::PopulationKeys;
 use edgelag_core::case::{Namespace, Population};
 use edgelag_core::model::workload::{HomeKeys, Popularity, PopularitySpec};
 
@@ -65,7 +65,7 @@ fn own_keys(
     name: &'static str,
     default: &Popularity,
     rates: &[(LocationIx, f64)],
-) -> Result<OwnKeys, (String, &'static str)> {
+) -> Result<PopulationKeys, (String, &'static str)> {
     let popularity = spec.popularity.unwrap_or_else(|| default.spec());
     if spec.shuffled && matches!(popularity, PopularitySpec::Uniform) {
         let problem = "`shuffled` has no effect: all keys are equally popular";
@@ -87,7 +87,7 @@ fn own_keys(
     let popularity = popularity
         .over(default.count())
         .map_err(|problem| (problem.message, ""))?;
-    Ok(OwnKeys {
+    Ok(PopulationKeys {
         popularity,
         order: spec.shuffled.then_some(name),
         home,

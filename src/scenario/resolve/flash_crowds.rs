@@ -5,7 +5,7 @@ use crate::spec::clients::FlashSpec;
 use crate::spec::file::ClientSpec;
 use crate::text::{Diagnostic, check_name};
 use edgelag_core::base::{KeyId, Spanned, Time};
-use edgelag_core::case::traffic::{FlashCrowd, Stream};
+use edgelag_core::case::{FlashCrowd, Stream};
 use edgelag_core::model::workload::{ArrivalProcess, ArrivalsSpec, Mix, OpKind, Pulses};
 
 /// The arrival streams of a flash crowd, one for each location.

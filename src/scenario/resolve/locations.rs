@@ -396,7 +396,9 @@ fn ambiguous(name: &str, locations: &[&BuiltInLocation], place: Range<usize>) ->
 fn own_location(name: &str, place: OwnLocation) -> Result<Location, String> {
     let coordinates = match (place.latitude, place.longitude) {
         (None, None) => None,
-        (Some(latitude), Some(longitude)) => Some(Coordinates::new(latitude, longitude)?),
+        (Some(latitude), Some(longitude)) => {
+            Some(Coordinates::new(latitude, longitude).map_err(|problem| problem.message)?)
+        }
         _ => return Err(format!("`{name}` needs both `latitude` and `longitude`")),
     };
     Ok(Location {

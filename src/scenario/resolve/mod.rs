@@ -48,7 +48,7 @@ use crate::start::set_start;
 use crate::text::{Diagnostic, Diagnostics, Document, Files, quoted, suggestion};
 use edgelag_core::base::limits::TRIALS;
 use edgelag_core::base::{NamespaceIx, Time};
-use edgelag_core::case::{Case, Futures, Namespace, Population};
+use edgelag_core::case::{Case, Namespace, Population, Uncertainty};
 use edgelag_core::model::replication::CustomPolicies;
 use edgelag_core::model::workload::{Keys, TraceKeys};
 
@@ -204,7 +204,7 @@ pub(crate) fn resolve(
         replaced_tables,
         gates: Vec::new(),
         objective: None,
-        futures: Futures::default(),
+        uncertainty: Uncertainty::default(),
     };
     set_start(&mut case, file.start);
     check_services(&file.site, &site_tables, &case, document, &mut errors);

@@ -14,7 +14,7 @@ use crate::resolve::visibility::{VisibilityContext, visibility};
 use crate::spec::file::{ClientSpec, NamespaceSpec};
 use crate::text::Diagnostic;
 use edgelag_core::base::{LocationIx, ReplicaIx, Span, Time};
-use edgelag_core::case::sites::Site;
+use edgelag_core::case::Site;
 use edgelag_core::case::{Namespace, Population, UpperTier};
 use edgelag_core::model::cache::{LocalSpec, PurgeBy, TierSpec};
 use edgelag_core::model::conflicts::UpdatesSpec;
@@ -198,7 +198,7 @@ impl NamedLocations {
             .unwrap_or_default();
         let has_lists = context
             .clients_of(name)
-            .any(|(_, clients)| clients.list_keys());
+            .any(|(_, clients)| clients.lists_keys());
         Some(Namespace {
             name: name.to_owned(),
             begins: Time::ZERO,

@@ -263,7 +263,7 @@ fn matrix(
 ) -> Result<RoundTrips, Diagnostic> {
     let problem = |text: String| Diagnostic::new(text, span.clone(), "");
     let bytes = files(path)
-        .and_then(|file| file.read_all())
+        .and_then(|file| file.read_all().map_err(|error| error.to_string()))
         .map_err(|reason| problem(format!("cannot read `{path}`: {reason}")))?;
     RoundTrips::from_csv(&bytes).map_err(|reason| problem(format!("`{path}`: {reason}")))
 }

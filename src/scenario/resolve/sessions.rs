@@ -6,7 +6,7 @@ use crate::resolve::locations::Locations;
 use crate::spec::clients::{ReadBackSpec, SessionsSpec};
 use crate::text::Diagnostic;
 use edgelag_core::base::Probability;
-use edgelag_core::case::sessions::{ReadBack, Sessions};
+use edgelag_core::case::{ReadBack, UserSessions};
 use edgelag_core::model::workload::{Mix, OpKind};
 
 /// Number of users of a population at one location.
@@ -20,7 +20,7 @@ impl SessionsSpec {
         mix: &Mix,
         places: &mut Locations,
         errors: &mut Vec<Diagnostic>,
-    ) -> Sessions {
+    ) -> UserSessions {
         let users = *self.users.get_ref();
         if !USERS.contains(&users) {
             let problem =
@@ -50,7 +50,7 @@ impl SessionsSpec {
                 after: after.clone(),
             })
         });
-        Sessions {
+        UserSessions {
             users,
             route_change,
             sticky: self.sticky,

@@ -8,7 +8,7 @@ use crate::spec::sites::SiteSpec;
 use crate::text::{Diagnostic, Document};
 use edgelag_core::base::{LocationIx, Span, Spanned};
 use edgelag_core::case::Case;
-use edgelag_core::case::sites::{ReplacedTable, Site};
+use edgelag_core::case::{ReplacedTable, Site};
 use edgelag_core::model::site::{ServiceKind, ServiceTimes, StationSpec};
 
 /// Maximum number of servers of a location.

@@ -8,8 +8,8 @@ use crate::resolve::checked_traces::{CheckedTrace, KnownTraces, Reading};
 use crate::spec::file::{ClientSpec, ScenarioFile};
 use crate::text::{Diagnostic, Files, escape, quoted};
 use edgelag_core::base::{LocationIx, NamespaceIx, Spanned, Time};
-use edgelag_core::case::trace::{Trace, TraceCounts};
 use edgelag_core::case::{Case, Population};
+use edgelag_core::case::{Trace, TraceCounts};
 use edgelag_core::model::topology::names_of;
 use edgelag_core::model::workload::{MANY_ROWS, TraceKeys, TraceReader, TraceSpec};
 
@@ -193,7 +193,7 @@ pub(crate) fn warnings(client: &str, trace: &Trace, horizon: Time) -> Vec<String
              \"{seconds}s\" in `trace`"
         )
     });
-    let unit = trace.reading.probable_unit(trace.start).map(|unit| {
+    let unit = trace.reader.probable_unit(trace.start).map(|unit| {
         format!("the times in `{file}` are those of our days if they are in {unit}; set unit = \"{unit}\" in `trace`")
     });
     let TraceCounts {
@@ -237,7 +237,7 @@ pub(crate) fn warnings(client: &str, trace: &Trace, horizon: Time) -> Vec<String
         .chain(coarse)
         .chain(ttls)
         .chain(ends_early)
-        .chain(ignored_columns_warning(&trace.unread, &file))
+        .chain(ignored_columns_warning(&trace.ignored_columns, &file))
         .collect()
 }
 

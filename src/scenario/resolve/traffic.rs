@@ -8,8 +8,8 @@ use crate::resolve::weights;
 use crate::spec::file::ClientSpec;
 use crate::text::Diagnostic;
 use edgelag_core::base::{LocationIx, NamespaceIx, Span, Spanned, Time};
-use edgelag_core::case::trace::Trace;
-use edgelag_core::case::traffic::Stream;
+use edgelag_core::case::Stream;
+use edgelag_core::case::{LocationShare, Trace};
 use edgelag_core::model::workload::{
     ArrivalProcess, ArrivalsSpec, BurstsSpec, DailyVariation, Keys, Mix, PopularitySpec, Pulses,
     TraceSpec,
@@ -190,7 +190,10 @@ fn trace_traffic(
         } else {
             (mix, rows * share / total)
         };
-        checked.trace.location_shares.push((location, cumulative));
+        checked.trace.location_shares.push(LocationShare {
+            location,
+            cumulative,
+        });
         streams.push(Stream::new(
             location,
             ArrivalProcess::Replayed(rows / seconds),

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use crate::spec::file::VisibilitySpec;
 use crate::text::Diagnostic;
 use edgelag_core::base::{LocationIx, Probability, Span, Time};
-use edgelag_core::case::{Population, UpperTier, Visibility};
+use edgelag_core::case::{Population, UpperTier, VisibilityPlan};
 use edgelag_core::model::cache::TierSpec;
 use edgelag_core::model::replication::{Policy, ReadPath};
 use edgelag_core::model::workload::OpKind;
@@ -40,7 +40,7 @@ pub(crate) fn visibility(
     probe_locations: Option<Vec<LocationIx>>,
     context: &VisibilityContext,
     errors: &mut Vec<Diagnostic>,
-) -> Visibility {
+) -> VisibilityPlan {
     let readers = readers(context.populations);
     let from = probe_locations.unwrap_or_else(|| pick_evenly(&readers, PROBING_LOCATIONS));
     let lifetime = lifetime(context);
@@ -68,7 +68,7 @@ pub(crate) fn visibility(
             Probability::new((observed / all).min(1.0)).unwrap_or(Probability::ONE)
         })
     };
-    Visibility {
+    VisibilityPlan {
         probed_share: share(delays.len() * from.len()),
         // Writes that are not sent to all replicas never spread. And if replicas answer reads with
         // other versions than they hold, their state does not show what a location would serve.

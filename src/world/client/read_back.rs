@@ -3,7 +3,7 @@
 
 use crate::event::{Event, ReadBackId};
 use crate::requests::{Arrival, Operation, sub_cache};
-use crate::session::recorder::{OwnWrite, ReadBack};
+use crate::session::recorder::{OwnWrite, PendingReadBack};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
 use edgelag_core::model::workload::OpKind;
@@ -42,7 +42,7 @@ impl World<'_> {
             version: operation.snapshot.version,
             answered: now,
         };
-        let id = recorder.read_backs.insert(ReadBack {
+        let id = recorder.read_backs.insert(PendingReadBack {
             client,
             location: read_back.at,
             arrival,
@@ -63,7 +63,7 @@ impl World<'_> {
         };
         let read_back = recorder.read_backs.remove(id.0 as usize);
         recorder.open_read_back(case, &read_back);
-        let ReadBack {
+        let PendingReadBack {
             client,
             location,
             arrival,

@@ -10,7 +10,7 @@ use crate::requests::{Arrival, RowTtls, sub_cache};
 use crate::trial::Trial;
 use crate::trial::streams::Purpose;
 use edgelag_core::base::{LocationIx, PopulationIx, RngStream, Time};
-use edgelag_core::case::{Trace, TraceCounts};
+use edgelag_core::case::{LocationShare, Trace, TraceCounts};
 use edgelag_core::model::workload::{CompactReader, CompactRows, ReplayedRow, TraceRow, TraceRows};
 
 const CHANGED: &str = "it has changed since the scenario was loaded";
@@ -144,14 +144,14 @@ impl RowSource {
             };
             return Some(RowSource::File(Box::new(replay)));
         };
-        match trace.beside.sha256() {
+        match trace.source.sha256() {
             Ok(sha256) if sha256 == rows.sha256() => {
                 return Some(RowSource::Memory(
                     CompactReader::new(rows.clone()).enumerate(),
                 ));
             }
             Ok(_) => trace.mark_broken(CHANGED.to_owned()),
-            Err(reason) => trace.mark_broken(reason),
+            Err(error) => trace.mark_broken(error.to_string()),
         }
         None
     }
@@ -232,7 +232,7 @@ impl FileReplay {
 #[inline]
 pub(crate) fn location_of(row: &ReplayedRow, trace: &Trace, operation: RngStream) -> LocationIx {
     match (row.location, &trace.location_shares[..]) {
-        (Some(location), _) | (None, &[(location, _)]) => location,
+        (Some(location), _) | (None, &[LocationShare { location, .. }]) => location,
         _ => draw_location(trace, operation),
     }
 }
@@ -242,8 +242,8 @@ fn draw_location(trace: &Trace, rng_stream: RngStream) -> LocationIx {
     let point: f64 = Purpose::Placed.of(rng_stream).rng().random();
     let at = trace
         .location_shares
-        .partition_point(|&(_, cumulative)| cumulative <= point);
-    trace.location_shares[at.min(trace.location_shares.len() - 1)].0
+        .partition_point(|share| share.cumulative <= point);
+    trace.location_shares[at.min(trace.location_shares.len() - 1)].location
 }
 
 /// The fields of a trace row that an [`Arrival`] does not contain.

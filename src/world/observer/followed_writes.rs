@@ -5,7 +5,7 @@ use rustc_hash::FxHashMap;
 use slab::Slab;
 
 use edgelag_core::base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
-use edgelag_core::case::Visibility;
+use edgelag_core::case::VisibilityPlan;
 use edgelag_core::model::replication::Replicas;
 
 /// The followed writes of a namespace.
@@ -14,7 +14,7 @@ pub(super) struct FollowedWrites {
     pub(super) writes: Slab<FollowedWrite>,
     /// For each key, the writes that a change of the key can affect.
     pub(super) by_key: FxHashMap<KeyId, Vec<u32>>,
-    /// The watched locations, as indices into [`Visibility::readers`].
+    /// The watched locations, as indices into [`VisibilityPlan::readers`].
     pub(super) watched: Vec<u16>,
     /// Results for writes that were simulated before the reads.
     pub(super) served_since: Vec<ServedSince>,
@@ -25,7 +25,7 @@ pub(super) struct FollowedWrites {
 pub(crate) struct ServedSince {
     /// The index of the write among the observed writes of its namespace.
     pub(crate) write: u32,
-    /// The location, as an index into [`Visibility::readers`].
+    /// The location, as an index into [`VisibilityPlan::readers`].
     pub(crate) reader: u16,
     pub(crate) since: Time,
 }
@@ -106,7 +106,7 @@ impl FollowedWrites {
     /// Watches the reading locations that `is_watched` selects.
     pub(super) fn watch(
         &mut self,
-        visibility: &Visibility,
+        visibility: &VisibilityPlan,
         is_watched: impl Fn(LocationIx) -> bool,
     ) {
         self.watched.clear();

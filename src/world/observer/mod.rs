@@ -29,7 +29,7 @@ use crate::trial::Part;
 use crate::write_log::ScheduledEvent;
 use crate::{World, priority};
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Probability, Time};
-use edgelag_core::case::{Case, Visibility};
+use edgelag_core::case::{Case, VisibilityPlan};
 use edgelag_core::model::replication::Effects;
 use edgelag_core::observe::{Merge, NamespaceTally, Observations};
 use followed_writes::FollowedWrites;
@@ -104,7 +104,7 @@ impl Observers {
             .iter()
             .any(|clients| clients.read_backs_per_second() > 0.0);
         let is_observed =
-            |it: &Visibility| is_positive(it.probed_share) || is_positive(it.followed_share);
+            |it: &VisibilityPlan| is_positive(it.probed_share) || is_positive(it.followed_share);
         if !has_read_backs && !visibility().any(is_observed) {
             return None;
         }

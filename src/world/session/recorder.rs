@@ -10,7 +10,7 @@ use crate::trial::streams::Purpose;
 use edgelag_core::base::{
     Failure, KeyId, LocationIx, NamespaceIx, PopulationIx, RngStream, Time, Version,
 };
-use edgelag_core::case::{Case, Population, Sessions};
+use edgelag_core::case::{Case, Population, UserSessions};
 use edgelag_core::model::workload::OpKind;
 use edgelag_core::truth::{Cause, ClientId, Verdict};
 
@@ -35,7 +35,7 @@ pub(crate) struct Recorder {
     /// before time zero. Each has a single operation.
     sessionless: FxHashMap<(PopulationIx, LocationIx, bool), u32>,
     /// Scheduled reads of users' own writes.
-    pub(crate) read_backs: Slab<ReadBack>,
+    pub(crate) read_backs: Slab<PendingReadBack>,
     /// Whether any population has session tokens.
     keeps_tokens: bool,
     /// The newest version of each key that a client has read or written. Used only for session
@@ -57,7 +57,7 @@ enum RecordingScope {
 
 /// A scheduled read of a user's own write.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct ReadBack {
+pub(crate) struct PendingReadBack {
     pub(crate) client: ClientId,
     pub(crate) location: LocationIx,
     pub(crate) arrival: Arrival,
@@ -195,7 +195,7 @@ impl Recorder {
     fn route(
         &mut self,
         clients: &Population,
-        sessions: &Sessions,
+        sessions: &UserSessions,
         client: ClientId,
         rng: &mut edgelag_core::base::Rng,
     ) -> LocationIx {
@@ -214,8 +214,8 @@ impl Recorder {
     }
 
     /// Adds the record of a read-back that begins.
-    pub(crate) fn open_read_back(&mut self, case: &Case, read_back: &ReadBack) {
-        let ReadBack {
+    pub(crate) fn open_read_back(&mut self, case: &Case, read_back: &PendingReadBack) {
+        let PendingReadBack {
             client,
             location,
             arrival,

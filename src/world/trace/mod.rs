@@ -4,7 +4,7 @@
 pub(crate) mod outcome;
 pub(crate) mod step;
 
-pub use outcome::{OperationEnd, ReadResult, Trace};
+pub use outcome::{KeyTrace, OperationEnd, ReadResult};
 pub use step::{Payload, ReplicaChange, RequestTrace, Step, StepKind, Tier};
 pub(crate) use step::{Subject, tier_of};
 

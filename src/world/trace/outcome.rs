@@ -6,7 +6,7 @@ use edgelag_core::truth::Verdict;
 
 /// Everything that happened to one key in a trial.
 #[derive(Clone, Debug)]
-pub struct Trace {
+pub struct KeyTrace {
     /// The steps in order of time.
     pub steps: Vec<Step>,
 }

@@ -55,7 +55,7 @@ impl ReadRates {
                     .filter(|stream| stream.key().is_none())
             };
             let kinds = [OpKind::Read, OpKind::Update];
-            if kinds.iter().all(|&kind| clients.own_keys(kind).is_none()) {
+            if kinds.iter().all(|&kind| clients.keys_for(kind).is_none()) {
                 streams().for_each(|stream| common[stream.location] += stream.gets_per_second());
                 continue;
             }

@@ -26,7 +26,7 @@ impl<'a> ClientKeys<'a> {
     pub(crate) fn of_case(case: &'a Case, trial: RngStream) -> Vec<ClientKeys<'a>> {
         let of = |clients: &'a Population| {
             let choice = |kind| {
-                let Some(own) = clients.own_keys(kind) else {
+                let Some(own) = clients.keys_for(kind) else {
                     let popularity = case.namespaces[clients.namespace].catalogue.popularity();
                     return KeyChoice {
                         popularity,

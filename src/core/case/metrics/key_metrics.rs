@@ -1,7 +1,7 @@
 //! The key metrics: those in the first table and in comparisons. Gates know them by these names,
 //! too.
 
-use Quantity::{Count, Dollars, Seconds, Share};
+use QuantityKind::{Count, Dollars, Seconds, Share};
 
 /// A key metric.
 #[derive(Clone, Copy, Debug)]
@@ -12,21 +12,25 @@ pub struct KeyMetric {
     pub heading: &'static str,
     /// Operation, metric and stat.
     pub key: [&'static str; 3],
-    pub quantity: Quantity,
+    pub quantity: QuantityKind,
     /// Whether it is shown for single runs too, or only in comparisons.
     pub in_single_runs: bool,
 }
 
 /// The kind of quantity, which selects the number format.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Quantity {
+pub enum QuantityKind {
     Share,
     Seconds,
     Count,
     Dollars,
 }
 
-const fn key_metric(name: &'static str, key: [&'static str; 3], quantity: Quantity) -> KeyMetric {
+const fn key_metric(
+    name: &'static str,
+    key: [&'static str; 3],
+    quantity: QuantityKind,
+) -> KeyMetric {
     KeyMetric {
         name,
         heading: name,
@@ -46,7 +50,7 @@ const fn headed(heading: &'static str, key_metric: KeyMetric) -> KeyMetric {
 const fn comparison_only(
     name: &'static str,
     key: [&'static str; 3],
-    quantity: Quantity,
+    quantity: QuantityKind,
 ) -> KeyMetric {
     KeyMetric {
         name,

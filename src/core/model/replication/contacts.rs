@@ -137,7 +137,7 @@ impl Contacts {
         now: Time,
         rng_stream: RngStream,
     ) -> Time {
-        let (mut period, _) = now.period(spec.every);
+        let mut period = now.period(spec.every);
 
         // With Poisson timing, a period can pass without any contact.
         loop {
@@ -158,7 +158,7 @@ impl Contacts {
         now: Time,
         rng_stream: RngStream,
     ) -> impl Iterator<Item = &Contact> {
-        let (period, _) = now.period(spec.every);
+        let period = now.period(spec.every);
         let contacts = self.of_period(spec, homes.ring_size(), period, rng_stream);
 
         let start = contacts.partition_point(|contact| contact.at < now);

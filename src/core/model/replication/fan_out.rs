@@ -123,17 +123,18 @@ impl Propagator {
                 }
             }
             FanOut::Snapshot(every) => {
-                let (snapshot, wait) = context.now.next_period(every);
+                let snapshot = context.now.next_period(every);
                 for follower in followers {
-                    send_write(follower, wait, Delivery::Batched(snapshot as u32), context);
+                    let batch = Delivery::Batched(snapshot.number as u32);
+                    send_write(follower, snapshot.begins_in, batch, context);
                 }
             }
             FanOut::Pull(every) => {
                 for follower in followers {
                     let phase = poll_phase(follower, every, context.rng_stream);
-                    let (poll, wait) = context.now.before(phase).next_period(every);
-                    let batch = Delivery::Batched((poll + 1) as u32);
-                    send_write(follower, wait, batch, context);
+                    let poll = context.now.before(phase).next_period(every);
+                    let batch = Delivery::Batched((poll.number + 1) as u32);
+                    send_write(follower, poll.begins_in, batch, context);
                 }
             }
             FanOut::Tree(width) => {

@@ -280,6 +280,5 @@ fn time_to_next_visit(key: KeyId, every: Span, now: Time, namespace: RngStream) 
     let stream = namespace.named("crawler").substream(u64::from(key.0));
     let phase = Span::from_nanos(stream.rng().random_range(0..every.as_nanos()));
 
-    let (_, wait) = now.before(phase).next_period(every);
-    wait
+    now.before(phase).next_period(every).begins_in
 }

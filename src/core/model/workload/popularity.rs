@@ -188,7 +188,7 @@ impl Popularity {
     /// its key, and a key into its age.
     #[inline]
     fn newest_minus(&self, number: u32, now: Time, every: Span) -> u32 {
-        let (newest, _) = now.period(every);
+        let newest = now.period(every);
         (newest - i64::from(number)).rem_euclid(i64::from(self.count)) as u32
     }
 

@@ -6,8 +6,8 @@ use std::cell::LazyCell;
 use indexmap::IndexMap;
 
 use edgelag_core::base::{KeyId, LocationIx, Probability, RngStream, Span, Time};
-use edgelag_core::case::sites::ReplacedTable;
-use edgelag_core::case::traffic::Stream;
+use edgelag_core::case::ReplacedTable;
+use edgelag_core::case::Stream;
 use edgelag_core::case::{Case, Namespace, Population};
 use edgelag_core::model::faults::FaultEffect;
 use edgelag_core::model::replication::{Exchange, ExchangeKind};

@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::TextError;
 use crate::text::parse_quantity;
 use edgelag_core::base::{Bytes, Problem, Rate, Span};
-use edgelag_core::case::metrics::Metric;
+use edgelag_core::case::Metric;
 
 /// Parses the value for a statistic of a metric.
 pub(crate) fn bound(

@@ -12,7 +12,7 @@ use std::ops::Range;
 
 use crate::text::{Diagnostic, Diagnostics, Document};
 use edgelag_core::base::Spanned;
-use edgelag_core::case::gates::Gate;
+use edgelag_core::case::GateCondition;
 use parse::gate;
 use syntax::normalise_spaces;
 
@@ -59,8 +59,8 @@ pub(crate) fn parse_gates(
     texts: &[Spanned<String>],
     document: &Document,
     known: &KnownNames,
-) -> Result<Vec<Gate>, Diagnostics> {
-    let mut gates: Vec<Gate> = Vec::new();
+) -> Result<Vec<GateCondition>, Diagnostics> {
+    let mut gates: Vec<GateCondition> = Vec::new();
     let (mut errors, mut seen) = (Vec::new(), BTreeMap::new());
     for text in texts {
         let first = *seen

@@ -7,7 +7,7 @@ use crate::resolve::gates::syntax::normalise_spaces;
 use crate::spec::run::SolveSpec;
 use crate::text::{Diagnostics, Document};
 use edgelag_core::case::Case;
-use edgelag_core::case::gates::Objective;
+use edgelag_core::case::Objective;
 
 /// Parses the objective and checks that the case has what it names.
 ///

@@ -8,9 +8,9 @@ use crate::resolve::gates::syntax::{Label, Part, Reader, normalise_spaces};
 use crate::resolve::gates::table_names::in_gate_syntax;
 use crate::text::{nearest, suggestion};
 use edgelag_core::case::Case;
-use edgelag_core::case::gates::{Comparison, EACH_LOCATION, Gate, Selection};
-use edgelag_core::case::metrics::Metric;
-use edgelag_core::case::metrics::table::METRICS;
+use edgelag_core::case::METRICS;
+use edgelag_core::case::Metric;
+use edgelag_core::case::{EACH_LOCATION, GateCondition, GateOperator, RowSelection};
 use edgelag_core::model::topology::locations_named;
 
 /// The names that a gate may use.
@@ -45,21 +45,21 @@ impl<'c> KnownNames<'c> {
     }
 }
 
-const COMPARISONS: [(&str, Comparison); 5] = [
-    ("<", Comparison::Below),
-    ("<=", Comparison::UpTo),
-    (">", Comparison::Above),
-    (">=", Comparison::From),
-    ("==", Comparison::Exactly),
+const COMPARISONS: [(&str, GateOperator); 5] = [
+    ("<", GateOperator::Less),
+    ("<=", GateOperator::LessOrEqual),
+    (">", GateOperator::Greater),
+    (">=", GateOperator::GreaterOrEqual),
+    ("==", GateOperator::Equal),
 ];
 
 /// Parses a whole gate.
-pub(crate) fn gate(text: &str, known: &KnownNames) -> Result<Gate, TextError> {
+pub(crate) fn gate(text: &str, known: &KnownNames) -> Result<GateCondition, TextError> {
     parse_gate(text, known).map_err(|error| with_gate_syntax(text, error))
 }
 
 /// Parses a selection of rows without a comparison.
-pub(crate) fn selection(text: &str, known: &KnownNames) -> Result<Selection, TextError> {
+pub(crate) fn selection(text: &str, known: &KnownNames) -> Result<RowSelection, TextError> {
     parse_selection(text, known).map_err(|error| with_gate_syntax(text, error))
 }
 
@@ -72,12 +72,12 @@ fn with_gate_syntax(text: &str, error: TextError) -> TextError {
     }
 }
 
-fn parse_gate(text: &str, known: &KnownNames) -> Result<Gate, TextError> {
+fn parse_gate(text: &str, known: &KnownNames) -> Result<GateCondition, TextError> {
     let mut reader = Reader::new(text);
     let rows = parse_rows(&mut reader, known)?;
     let (sign, at) = reader.comparison();
-    let side = COMPARISONS.iter().find(|(symbol, _)| *symbol == sign);
-    let Some(&(_, side)) = side else {
+    let operator = COMPARISONS.iter().find(|(symbol, _)| *symbol == sign);
+    let Some(&(_, operator)) = operator else {
         let at = if sign.is_empty() { reader.here() } else { at };
         let found_text = if sign.is_empty() {
             String::new()
@@ -95,16 +95,16 @@ fn parse_gate(text: &str, known: &KnownNames) -> Result<Gate, TextError> {
         ));
     }
     let bound = bound(value, value_at.clone(), rows.metric, rows.stat)?;
-    check_comparison(side, at, value_at, bound, &rows)?;
-    Ok(Gate {
+    check_comparison(operator, at, value_at, bound, &rows)?;
+    Ok(GateCondition {
         text: normalise_spaces(text, " "),
         rows,
-        side,
+        operator,
         bound,
     })
 }
 
-fn parse_selection(text: &str, known: &KnownNames) -> Result<Selection, TextError> {
+fn parse_selection(text: &str, known: &KnownNames) -> Result<RowSelection, TextError> {
     let mut reader = Reader::new(text);
     let rows = parse_rows(&mut reader, known)?;
     match reader.remainder() {
@@ -115,13 +115,13 @@ fn parse_selection(text: &str, known: &KnownNames) -> Result<Selection, TextErro
 
 /// Rejects comparisons that no number of trials can decide, and those that always or never hold.
 fn check_comparison(
-    side: Comparison,
+    operator: GateOperator,
     sign: Range<usize>,
     value: Range<usize>,
     bound: f64,
-    rows: &Selection,
+    rows: &RowSelection,
 ) -> Result<(), TextError> {
-    let Selection {
+    let RowSelection {
         metric: Metric { name, .. },
         stat,
         ..
@@ -129,8 +129,8 @@ fn check_comparison(
     let is_share = rows.metric.is_share(stat);
     let is_extreme = bound == 0.0 || (bound == 1.0 && is_share);
     let (always, never) = ("so the gate always passes", "so the gate always fails");
-    let decided = match side {
-        Comparison::Exactly if !is_extreme => {
+    let decided = match operator {
+        GateOperator::Equal if !is_extreme => {
             let problem = format!("`{name}` cannot be tested for exactly this value");
             let help =
                 "`==` works only with 0 (none was observed) and, for shares, with 100% (all were)";
@@ -138,11 +138,11 @@ fn check_comparison(
                 .help(help)
                 .help("otherwise use <, <=, > or >="));
         }
-        Comparison::Exactly => None,
-        Comparison::Below => (bound == 0.0).then_some(("below", never)),
-        Comparison::UpTo => (bound == 1.0 && is_share).then_some(("above", always)),
-        Comparison::Above => (bound == 1.0 && is_share).then_some(("above", never)),
-        Comparison::From => (bound == 0.0).then_some(("below", always)),
+        GateOperator::Equal => None,
+        GateOperator::Less => (bound == 0.0).then_some(("below", never)),
+        GateOperator::LessOrEqual => (bound == 1.0 && is_share).then_some(("above", always)),
+        GateOperator::Greater => (bound == 1.0 && is_share).then_some(("above", never)),
+        GateOperator::GreaterOrEqual => (bound == 0.0).then_some(("below", always)),
     };
     match decided {
         None => Ok(()),
@@ -161,9 +161,9 @@ fn check_comparison(
     }
 }
 
-fn parse_rows(reader: &mut Reader, known: &KnownNames) -> Result<Selection, TextError> {
+fn parse_rows(reader: &mut Reader, known: &KnownNames) -> Result<RowSelection, TextError> {
     let metric = find_metric(reader.metric()?)?;
-    let mut rows = Selection {
+    let mut rows = RowSelection {
         metric,
         namespace: None,
         location: None,

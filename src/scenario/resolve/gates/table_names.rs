@@ -1,7 +1,7 @@
 //! Translates the names of metrics in tables, such as `read p99`, to the syntax of gates.
 
-use edgelag_core::case::metrics::key_metrics::KEY_METRICS;
-use edgelag_core::case::metrics::{METRICS, Metric, name_in_tables};
+use edgelag_core::case::KEY_METRICS;
+use edgelag_core::case::{METRICS, Metric, name_in_tables};
 
 /// If a gate or an objective names its metric as tables do: this name, and the metric in the syntax
 /// of gates, such as `latency{op=read}.p99` for `read p99`. `None` for single words.

@@ -34,7 +34,7 @@ pub(crate) fn run(
     threads: usize,
     on_progress: &OnProgress,
 ) -> Result<Observations, TrialError> {
-    let groups = trial.case.groups();
+    let groups = trial.case.location_groups();
     let part = 1.0 / (groups.len() + 1) as f64;
     let on_progress = |done: f64| on_progress(done * part);
     let (mut observations, log) = phases::write(trial, &on_progress)?;

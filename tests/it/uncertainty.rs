@@ -65,7 +65,7 @@ fn futures_count_equally_whatever_their_traffic() {
     let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
     let summary = experiment::summarise(&outcomes);
     let stale = summary
-        .futures
+        .sensitivities
         .iter()
         .find(|it| it.row.metric == "stale_rate")
         .unwrap();
@@ -90,7 +90,7 @@ fn a_fault_with_an_uncertain_start_differs_between_trials() {
     let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
     let maps = experiment::maps(&outcomes[0]);
     let found: Vec<f64> = maps[0].faults.iter().map(|fault| fault.from).collect();
-    assert_eq!(found, scenario.cases[0].futures.inputs[0].numbers);
+    assert_eq!(found, scenario.cases[0].uncertainty.inputs[0].numbers);
 }
 
 /// The sum of two rates, of which one varies twice as much as the other: 4/5 and 1/5 of the
@@ -112,7 +112,7 @@ fn the_variance_is_attributed_to_the_inputs() {
     let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true).unwrap();
     let summary = experiment::summarise(&outcomes);
     let reads = summary
-        .futures
+        .sensitivities
         .iter()
         .find(|it| (it.row.op, it.row.metric) == ("read", "operations"));
     let [(most, large), (some, small)] = &reads.unwrap().inputs[..] else {
@@ -141,7 +141,7 @@ fn values_come_from_equal_parts_of_the_law() {
         .text()
         .replace("rtt.constant = '0s'", "rtt.constant = RTT");
     let scenario = load(&text.replace("RTT", "{ low = '10ms', mid = '0.02s', high = '30ms' }"));
-    let mut drawn = scenario.cases[0].futures.inputs[0].numbers.clone();
+    let mut drawn = scenario.cases[0].uncertainty.inputs[0].numbers.clone();
     drawn.sort_by(f64::total_cmp);
     let is_close = |(found, millis): (&f64, f64)| (found * 1e3 - millis).abs() < 0.001;
     assert!(
@@ -173,7 +173,7 @@ fn a_future_is_a_scenario_with_certain_numbers() {
             .single_case(0, trial)
             .with(&[], &|_| Err(String::new()))
             .unwrap();
-        assert!(certain.futures.inputs.is_empty());
+        assert!(certain.uncertainty.inputs.is_empty());
         let observed = edgelag_world::run_trial(&certain, trial, Execution::Direct, 1, &|_| true);
         assert_eq!(observed.unwrap().fingerprint, fingerprint);
     }
@@ -187,7 +187,7 @@ fn cases_share_their_futures() {
     let drawn = |settings: &[&str]| -> Vec<Vec<f64>> {
         let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
         let scenario = load_with(&text, &settings);
-        let inputs = scenario.cases.iter().map(|case| &case.futures.inputs);
+        let inputs = scenario.cases.iter().map(|case| &case.uncertainty.inputs);
         inputs
             .map(|inputs| {
                 inputs
@@ -229,7 +229,7 @@ fn setting_one_percentile_keeps_the_others() {
     let settings = [access, "access.p50='3ms'"].map(|setting| format!("client.readers.{setting}"));
     let scenario = load_with(&text, &settings);
     assert_eq!(
-        scenario.cases[0].futures.inputs[0].path,
+        scenario.cases[0].uncertainty.inputs[0].path,
         "client.readers.access.p90"
     );
 }

@@ -1,4 +1,4 @@
-//! How estimates vary between futures, and from which uncertain inputs.
+//! How estimates vary between realisations, and from which uncertain inputs.
 
 use std::collections::BTreeMap;
 
@@ -6,9 +6,9 @@ use super::{CaseTrials, EVERYWHERE, Row};
 use edgelag_core::case::UncertainInput;
 use edgelag_core::stats::{ExplainedShare, explained_shares};
 
-/// An estimate in the futures that the trials drew.
+/// An estimate in the realisations that the trials drew.
 #[derive(Clone, PartialEq, Debug)]
-pub struct InFutures {
+pub struct Sensitivity {
     /// The estimate.
     pub row: Row,
     /// The range of its values without the lowest and the highest tenth.
@@ -19,28 +19,30 @@ pub struct InFutures {
 }
 
 /// The trials one by one; none without uncertain inputs.
-pub(super) fn each_future<'a>(outcome: &CaseTrials<'a>) -> impl Iterator<Item = CaseTrials<'a>> {
+pub(super) fn each_realisation<'a>(
+    outcome: &CaseTrials<'a>,
+) -> impl Iterator<Item = CaseTrials<'a>> {
     outcome
         .one_by_one()
-        .take(if outcome.case.futures.inputs.is_empty() {
+        .take(if outcome.case.uncertainty.inputs.is_empty() {
             0
         } else {
             usize::MAX
         })
 }
 
-/// The estimates of a case. With uncertain inputs, each is the mean of its values in the futures,
-/// so a future with more traffic does not count more. Maxima and times until recovery, which may be
+/// The estimates of a case. With uncertain inputs, each is the mean of its values in the realisations,
+/// so a realisation with more traffic does not count more. Maxima and times until recovery, which may be
 /// infinite, are those of all trials together.
-pub(super) fn mean_over_futures(
+pub(super) fn mean_over_realisations(
     outcome: &CaseTrials,
     estimate: impl Fn(&CaseTrials) -> Vec<Row>,
 ) -> Vec<Row> {
-    let futures: Vec<Row> = each_future(outcome)
-        .flat_map(|future| estimate(&future))
+    let realisations: Vec<Row> = each_realisation(outcome)
+        .flat_map(|realisation| estimate(&realisation))
         .collect();
     let mut values: BTreeMap<[&str; 5], Vec<f64>> = BTreeMap::new();
-    for row in &futures {
+    for row in &realisations {
         values
             .entry(row.key())
             .or_default()
@@ -61,8 +63,8 @@ pub(super) fn mean_over_futures(
 
 /// The estimates over all locations that have a value for each trial; none without uncertain
 /// inputs, or with fewer than ten trials.
-pub(super) fn in_futures(outcome: &CaseTrials, rows: &[Row]) -> Vec<InFutures> {
-    let inputs = &outcome.case.futures.inputs;
+pub(super) fn sensitivities(outcome: &CaseTrials, rows: &[Row]) -> Vec<Sensitivity> {
+    let inputs = &outcome.case.uncertainty.inputs;
     let of_trials = |input: &UncertainInput| {
         outcome
             .numbers
@@ -74,14 +76,14 @@ pub(super) fn in_futures(outcome: &CaseTrials, rows: &[Row]) -> Vec<InFutures> {
     let has_values = |row: &&Row| {
         row.location == EVERYWHERE && row.spread.deviations.len() == outcome.numbers.len()
     };
-    let in_futures = |row: &Row| {
+    let sensitivity = |row: &Row| {
         let shares = explained_shares(&row.spread.deviations, &numbers).into_iter();
         let mut deviations = row.spread.deviations.clone();
         deviations.sort_by(f64::total_cmp);
         let tenth = deviations.len() / 10;
         let [low, high] =
             [tenth, deviations.len() - 1 - tenth].map(|at| row.estimate.value + deviations[at]);
-        InFutures {
+        Sensitivity {
             row: row.clone(),
             range: (low, high),
             inputs: shares
@@ -92,6 +94,6 @@ pub(super) fn in_futures(outcome: &CaseTrials, rows: &[Row]) -> Vec<InFutures> {
     rows.iter()
         .filter(|_| !inputs.is_empty() && outcome.trials.len() >= 10)
         .filter(has_values)
-        .map(in_futures)
+        .map(sensitivity)
         .collect()
 }

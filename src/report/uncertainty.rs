@@ -5,18 +5,18 @@ use super::format::{formatter, percent};
 use super::grid::Grid;
 use super::key_metrics::{KEY_METRICS, KeyMetric, format_metric};
 use super::overview::{MAX_ROWS, short_label};
-use edgelag_experiment::{Curves, InFutures, Point, Regret, Row, SearchResult};
+use edgelag_experiment::{Curves, Point, Regret, Row, SearchResult, Sensitivity};
 use edgelag_scenario::text::escape;
 
 /// The key metrics that depend on uncertain inputs: their range over the futures, how much of its
 /// variance comes from the inputs, and the input that matters most. `None` if there are none.
-pub(super) fn futures_table(report: &Report) -> Option<Grid> {
+pub(super) fn sensitivity_table(report: &Report) -> Option<Grid> {
     let cells = |curves: &Curves,
-                 InFutures {
+                 Sensitivity {
                      row,
                      range: (low, high),
                      inputs,
-                 }: &InFutures| {
+                 }: &Sensitivity| {
         let (most, _) = inputs.first()?;
         let is_of_row = |metric: &&KeyMetric| metric.key == [row.op, row.metric, row.stat];
         let metric = KEY_METRICS
@@ -34,12 +34,12 @@ pub(super) fn futures_table(report: &Report) -> Option<Grid> {
         Some([name, range, percent(share), escape(most)])
     };
     let rows = report.curves.iter().flat_map(|curves| {
-        let is_own = |it: &&InFutures| {
+        let is_own = |it: &&Sensitivity| {
             (&it.row.case, &it.row.namespace) == (&curves.case, &curves.namespace)
         };
         report
             .summary
-            .futures
+            .sensitivities
             .iter()
             .filter(is_own)
             .filter_map(move |it| cells(curves, it))

@@ -6,21 +6,24 @@ use super::Case;
 
 /// The futures of a case; empty if all its numbers are certain.
 #[derive(Clone, Debug, Default)]
-pub struct Futures {
+pub struct Uncertainty {
     /// The uncertain numbers.
     pub inputs: Vec<UncertainInput>,
     /// The case of each trial.
-    pub cases: Arc<[Case]>,
+    pub realisations: Arc<[Case]>,
 }
 
 impl Case {
     /// The case that a trial simulates.
     pub fn in_trial(&self, trial: u32) -> &Case {
-        self.futures.cases.get(trial as usize).unwrap_or(self)
+        self.uncertainty
+            .realisations
+            .get(trial as usize)
+            .unwrap_or(self)
     }
 }
 
-impl Futures {
+impl Uncertainty {
     /// The assignments `key.path=value` that give a trial its future.
     pub fn settings(&self, trial: u32) -> impl Iterator<Item = String> {
         let assignment = move |input: &UncertainInput| {
