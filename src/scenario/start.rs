@@ -13,7 +13,7 @@ use edgelag_core::model::faults::Schedule;
 use edgelag_core::model::workload::{ArrivalProcess, OpKind};
 
 use crate::check::warnings::Warning;
-use crate::spec::run::StartSpec;
+use crate::spec::file::StartSpec;
 
 /// Time after which the lag of replicas has usually reached its long-run distribution.
 const LAG_SETTLING_TIME: Span = Span::from_nanos(1_000_000_000);

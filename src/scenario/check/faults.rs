@@ -1,89 +1,54 @@
 //! Reports faults without effect, and faults that the rest of a scenario does not support.
 
+use std::collections::BTreeSet;
+use std::ops::Range;
+
 use crate::spec::file::ScenarioFile;
-use crate::text::Diagnostic;
-use edgelag_core::base::{LocationIx, NamespaceIx};
+use crate::text::{Diagnostic, SourceRange};
+use edgelag_core::base::{LocationIx, NamespaceIx, Time};
 use edgelag_core::case::{Case, Namespace};
 use edgelag_core::model::faults::{ClientsOfSite, Disk, Fault, FaultEffect, LinkEnds, Schedule};
+use edgelag_core::model::replication::ExchangeKind;
 
-/// Checks the faults of a case.
+/// A trial identifies a fault by 16 bits.
+const MAX_FAULTS: usize = u16::MAX as usize;
+
+/// Checks the faults and outages of a case.
 pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
-    check_outages(case, file, errors);
-    let limit = usize::from(u16::MAX);
-    if case.faults.len() > limit {
-        let problem = format!(
-            "{} faults and outages exceed the limit of {limit}",
-            case.faults.len()
-        );
-        return errors.push(Diagnostic::new(problem, 0..0, ""));
+    for (namespace, spec) in case.namespaces.iter().zip(file.namespace.values()) {
+        if let Some(outage) = spec.outages.iter().find(|outage| outage.disk == Disk::Lost) {
+            check_lost_disks(namespace, outage.replicas.span(), errors);
+        }
     }
-    for (at, fault) in case.faults.iter().enumerate() {
-        let Some((name, spec)) = file
+
+    let count = case.faults.len();
+    if count > MAX_FAULTS {
+        let message = format!("{count} faults and outages exceed the limit of {MAX_FAULTS}");
+        errors.push(Diagnostic::unlabelled(message, 0..0));
+        return;
+    }
+
+    for (position, fault) in case.faults.iter().enumerate() {
+        let table = file
             .fault
             .iter()
-            .find(|(name, _)| *name.get_ref() == fault.name)
-        else {
-            continue;
-        };
-        let mut report = |problem: String, help: &str| {
-            errors.push(Diagnostic::at(problem, spec.what.span(), help));
-        };
-        match &fault.effect {
-            FaultEffect::Link { ends, .. } if !is_used(case, ends) => report(
-                "no messages are sent over this link".to_owned(),
-                "use client locations at one end, and replicas or upper caches at the other; or two replicas",
-            ),
-            FaultEffect::Clock { .. }
-                if !case.namespaces.iter().any(|it| it.conflicts.by_clock()) =>
-            {
-                report(
-                    "clock faults have no effect: no namespace orders its writes by clocks"
-                        .to_owned(),
-                    "set conflicts.clock or conflicts.hybrid-clock in a namespace",
-                );
-            }
-            FaultEffect::Purges { to, .. } if !is_purged(case, to.as_deref()) => report(
-                "purge losses have no effect: no purges are sent".to_owned(),
-                "enable purges for a cache tier: cache.edge.purge = {}",
-            ),
-            FaultEffect::Slow { at, factor, .. }
-                if *factor > 1.0 && !at.iter().any(|&at| case.station(at).is_some()) =>
-            {
-                report(
-                    format!(
-                        "`factor` has no effect: `{}` has no servers with a service time",
-                        case.locations[at[0].index()].name
-                    ),
-                    "add servers, such as [site.slow] at = \"FRA\", service.replica_read = \"1ms\"; or use `added`",
-                );
-            }
-            FaultEffect::Site {
-                at,
-                disk: Disk::Lost,
-                ..
-            } => {
-                for namespace in case
-                    .namespaces
-                    .iter()
-                    .filter(|namespace| has_replica_at(namespace, at))
-                {
-                    if let Some(problem) = problem_with_lost_disks(namespace) {
-                        report(problem, KEEP_DISKS);
-                    }
-                }
-            }
-            _ => {}
-        }
-        if let Some(other) = case.faults[..at]
+            .find(|(name, _)| *name.get_ref() == fault.name);
+        // Outages have no `[fault.NAME]` table.
+        let Some((name, spec)) = table else { continue };
+
+        check_effect(&fault.effect, spec.what.span(), case, errors);
+
+        let earlier_faults = &case.faults[..position];
+        if let Some(earlier) = earlier_faults
             .iter()
-            .find(|other| overlaps(other, fault))
+            .find(|earlier| overlap(earlier, fault))
         {
-            let problem = format!(
+            let message = format!(
                 "this fault overlaps with the fault `{}` at the same locations",
-                other.name
+                earlier.name
             );
             errors.push(Diagnostic::at(
-                problem,
+                message,
                 name.span(),
                 "combine them into one",
             ));
@@ -91,66 +56,159 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
     }
 }
 
-fn is_purged(case: &Case, to: Option<&[LocationIx]>) -> bool {
-    let all = (0..case.namespaces.len()).map(NamespaceIx::from_position);
-    let mut purged_locations = all.flat_map(|at| {
-        let namespace = &case.namespaces[at];
-        case.purged_caches(at)
-            .into_iter()
-            .filter_map(|caches| Some(caches.purge(namespace)?.0))
-            .collect::<Vec<_>>()
-    });
-    purged_locations.any(|at| to.is_none_or(|to| to.contains(&at)))
+fn check_effect(
+    effect: &FaultEffect,
+    place: SourceRange,
+    case: &Case,
+    errors: &mut Vec<Diagnostic>,
+) {
+    match effect {
+        FaultEffect::Link { ends, .. } if !carries_messages(case, ends) => {
+            errors.push(Diagnostic::at(
+                "no messages are sent over this link",
+                place,
+                "use client locations at one end, and replicas or upper caches at the other; or \
+                 two replicas",
+            ));
+        }
+        FaultEffect::Clock { .. } if !uses_clocks(case) => {
+            errors.push(Diagnostic::at(
+                "clock faults have no effect: no namespace orders its writes by clocks",
+                place,
+                "set conflicts.clock or conflicts.hybrid-clock in a namespace",
+            ));
+        }
+        FaultEffect::Purges { to, .. } if !sends_purges(case, to.as_deref()) => {
+            errors.push(Diagnostic::at(
+                "purge losses have no effect: no purges are sent",
+                place,
+                "enable purges for a cache tier: cache.edge.purge = {}",
+            ));
+        }
+        FaultEffect::Slow { at, factor, .. } if *factor > 1.0 && !has_servers(case, at) => {
+            let location = &case.locations[at[0]].name;
+            errors.push(Diagnostic::at(
+                format!("`factor` has no effect: `{location}` has no servers with a service time"),
+                place,
+                "add servers, such as [site.slow] at = \"FRA\", service.replica_read = \"1ms\"; \
+                 or use `added`",
+            ));
+        }
+        FaultEffect::Site {
+            at,
+            disk: Disk::Lost,
+            ..
+        } => {
+            for namespace in &case.namespaces {
+                if has_replica_at(namespace, at) {
+                    check_lost_disks(namespace, place.clone(), errors);
+                }
+            }
+        }
+        _ => {}
+    }
 }
 
-/// Whether messages can pass between two ends: one has replicas, upper caches, coordinators or
-/// other locations that clients use, and the other has clients or any of them.
-fn is_used(case: &Case, ends: &LinkEnds) -> bool {
-    let all_locations = || (0..case.locations.len()).map(LocationIx::from_position);
-    case.namespaces.iter().enumerate().any(|(at, namespace)| {
-        let upper = namespace.upper.iter().flat_map(|upper| &upper.at);
-        let mut servers: Vec<LocationIx> = namespace
-            .placement
-            .at
-            .iter()
-            .chain(upper)
-            .copied()
-            .collect();
-        let clients = case
-            .populations
-            .iter()
-            .filter(|clients| clients.namespace.index() == at);
-        let clients: Vec<LocationIx> = clients
+/// Checks that the replicas of a namespace can be rebuilt after they have lost their disks.
+fn check_lost_disks(namespace: &Namespace, place: SourceRange, errors: &mut Vec<Diagnostic>) {
+    let reason = if namespace.conflicts.merges() {
+        "merging replicas need the record of the writes that each one has coordinated"
+    } else if namespace.capabilities.keeps_history {
+        "their replication policy needs their older versions"
+    } else {
+        return;
+    };
+
+    let message = format!(
+        "replicas of `{}` cannot lose their disks: {reason}",
+        namespace.name
+    );
+    errors.push(Diagnostic::at(message, place, "set disk = \"kept\""));
+}
+
+/// Whether a namespace has a replica at one of the locations.
+pub(crate) fn has_replica_at(namespace: &Namespace, locations: &[LocationIx]) -> bool {
+    have_common_item(&namespace.placement.at, locations)
+}
+
+fn has_servers(case: &Case, locations: &[LocationIx]) -> bool {
+    locations.iter().any(|&at| case.station(at).is_some())
+}
+
+fn uses_clocks(case: &Case) -> bool {
+    case.namespaces
+        .iter()
+        .any(|namespace| namespace.conflicts.by_clock())
+}
+
+/// Whether writes purge caches at one of the locations `to`, or anywhere if that is `None`.
+fn sends_purges(case: &Case, to: Option<&[LocationIx]>) -> bool {
+    for (position, namespace) in case.namespaces.iter().enumerate() {
+        for caches in case.purged_caches(NamespaceIx::from_position(position)) {
+            if let Some((location, _)) = caches.purge(namespace)
+                && to.is_none_or(|to| to.contains(&location))
+            {
+                return true;
+            }
+        }
+    }
+    false
+}
+
+/// Whether messages can pass between two ends: one has a location that serves a namespace, and the
+/// other has another such location, or clients of the namespace.
+fn carries_messages(case: &Case, ends: &LinkEnds) -> bool {
+    for namespace in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
+        let clients: BTreeSet<LocationIx> = case
+            .clients(namespace)
             .flat_map(|clients| clients.at.iter().copied())
             .collect();
-        let coordinators = clients.iter().map(|&client| {
-            let write = edgelag_core::model::replication::ExchangeKind::Write;
-            namespace
-                .policy
-                .coordinator(write, client, &namespace.placement)
-        });
-        servers.extend(coordinators.collect::<Vec<_>>());
-        if can_switch_location(case, at) {
-            servers.extend(&clients);
+        let servers = serving_locations(case, namespace, &clients);
+
+        for &server in &servers {
+            for &peer in servers.union(&clients) {
+                if ends.affects(server, peer) || ends.affects(peer, server) {
+                    return true;
+                }
+            }
         }
-        let is_endpoint =
-            |location: &LocationIx| servers.contains(location) || clients.contains(location);
-        all_locations().filter(is_endpoint).any(|other| {
-            servers
-                .iter()
-                .any(|&one| ends.affects(one, other) || ends.affects(other, one))
-        })
-    })
+    }
+    false
+}
+
+/// The locations that can receive the requests of a namespace whose clients are at `clients`.
+fn serving_locations(
+    case: &Case,
+    index: NamespaceIx,
+    clients: &BTreeSet<LocationIx>,
+) -> BTreeSet<LocationIx> {
+    let Namespace {
+        policy,
+        placement,
+        upper,
+        ..
+    } = &case.namespaces[index];
+
+    let mut servers: BTreeSet<LocationIx> = placement.at.iter().copied().collect();
+    if let Some(upper) = upper {
+        servers.extend(&upper.at);
+    }
+    for &client in clients {
+        servers.insert(policy.coordinator(ExchangeKind::Write, client, placement));
+    }
+    if can_switch_location(case, index) {
+        servers.extend(clients);
+    }
+    servers
 }
 
 /// Whether clients of a namespace may send requests to other clients' locations, for hedged reads
 /// or if a site is down.
-fn can_switch_location(case: &Case, namespace: usize) -> bool {
-    let mut clients = case
-        .populations
-        .iter()
-        .filter(|clients| clients.namespace.index() == namespace);
-    let is_rerouted = |fault: &Fault| {
+fn can_switch_location(case: &Case, namespace: NamespaceIx) -> bool {
+    let hedges = case
+        .clients(namespace)
+        .any(|clients| clients.hedge.is_some());
+    let fails_over = case.faults.iter().any(|fault| {
         matches!(
             fault.effect,
             FaultEffect::Site {
@@ -158,66 +216,36 @@ fn can_switch_location(case: &Case, namespace: usize) -> bool {
                 ..
             }
         )
-    };
-    clients.any(|clients| clients.hedge.is_some()) || case.faults.iter().any(is_rerouted)
+    });
+    hedges || fails_over
 }
 
-/// Whether a namespace has a replica at one of the locations.
-pub(crate) fn has_replica_at(namespace: &Namespace, at: &[LocationIx]) -> bool {
-    namespace
-        .placement
-        .at
-        .iter()
-        .any(|location| at.contains(location))
-}
-
-/// Checks the outages that destroy disks.
-fn check_outages(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
-    for (namespace, spec) in case.namespaces.iter().zip(file.namespace.values()) {
-        let outage = spec.outages.iter().find(|outage| outage.disk == Disk::Lost);
-        if let Some((outage, problem)) = outage.zip(problem_with_lost_disks(namespace)) {
-            errors.push(Diagnostic::at(problem, outage.replicas.span(), KEEP_DISKS));
-        }
-    }
-}
-
-const KEEP_DISKS: &str = "set disk = \"kept\"";
-
-fn problem_with_lost_disks(namespace: &Namespace) -> Option<String> {
-    let reason = match namespace.conflicts.merges() {
-        true => "merging replicas need the record of the writes that each one has coordinated",
-        false if namespace.capabilities.keeps_history => {
-            "their replication policy needs their older versions"
-        }
-        false => return None,
-    };
-    Some(format!(
-        "replicas of `{}` cannot lose their disks: {reason}",
-        namespace.name
-    ))
-}
-
-/// Whether two faults stop the same things at the same time, as far as the scenario determines
-/// this.
-fn overlaps(one: &Fault, other: &Fault) -> bool {
-    let (
-        Schedule::At { from, until },
-        Schedule::At {
-            from: other_from,
-            until: other_until,
-        },
-    ) = (&one.schedule, &other.schedule)
+/// Whether two faults stop the same site or store at the same time. Random times do not count.
+fn overlap(first: &Fault, second: &Fault) -> bool {
+    let (Some(first_period), Some(second_period)) = (fixed_period(first), fixed_period(second))
     else {
         return false;
     };
-    let share_targets = match (&one.effect, &other.effect) {
-        (FaultEffect::Site { at, .. }, FaultEffect::Site { at: others, .. }) => {
-            at.iter().any(|at| others.contains(at))
+    if first_period.end <= second_period.start || second_period.end <= first_period.start {
+        return false;
+    }
+
+    match (&first.effect, &second.effect) {
+        (FaultEffect::Site { at: a, .. }, FaultEffect::Site { at: b, .. }) => {
+            have_common_item(a, b)
         }
-        (FaultEffect::Store(namespaces), FaultEffect::Store(others)) => namespaces
-            .iter()
-            .any(|namespace| others.contains(namespace)),
+        (FaultEffect::Store(a), FaultEffect::Store(b)) => have_common_item(a, b),
         _ => false,
-    };
-    share_targets && from < other_until && other_from < until
+    }
+}
+
+fn fixed_period(fault: &Fault) -> Option<Range<Time>> {
+    match fault.schedule {
+        Schedule::At { from, until } => Some(from..until),
+        Schedule::Drawn { .. } => None,
+    }
+}
+
+fn have_common_item<T: PartialEq>(a: &[T], b: &[T]) -> bool {
+    a.iter().any(|item| b.contains(item))
 }

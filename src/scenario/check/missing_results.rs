@@ -2,44 +2,14 @@
 
 use indexmap::IndexMap;
 
-use edgelag_core::base::{LocationIx, Probability};
-use edgelag_core::case::{Case, Namespace, Population};
-use edgelag_core::case::{GateCondition, RowSelection};
-use edgelag_core::model::cache::TierSpec;
-use edgelag_core::model::workload::OpKind;
+use edgelag_core::base::{LocationIx, NamespaceIx, Probability};
+use edgelag_core::case::{Case, Metric, Population, RowSelection, Stream};
+use edgelag_core::model::workload::{Mix, OpKind};
 
-/// A warning for each gate without a result in some case.
-pub(crate) fn gates_without_results(cases: &[Case]) -> Vec<String> {
-    let mut cases_with_gate: IndexMap<&str, Vec<(&Case, &GateCondition)>> = IndexMap::new();
-    for case in cases {
-        for gate in &case.gates {
-            cases_with_gate
-                .entry(&gate.text)
-                .or_default()
-                .push((case, gate));
-        }
-    }
-    let warning = |(text, cases_with_gate): (&str, Vec<(&Case, &GateCondition)>)| {
-        let total = cases_with_gate.len();
-        let missing_reason = |(case, gate): (&Case, &GateCondition)| {
-            Some((case.label.clone(), why_no_rows(case, &gate.rows)?))
-        };
-        let mut reasons = cases_with_gate.into_iter().filter_map(missing_reason);
-        let (case, reason) = reasons.next()?;
-        Some(match reasons.count() + 1 {
-            count if count == total => format!("the gate `{text}` has no result: {reason}"),
-            some => {
-                format!(
-                    "the gate `{text}` has no result in {some} of {total} cases, such as {case}: {reason}"
-                )
-            }
-        })
-    };
-    cases_with_gate.into_iter().filter_map(warning).collect()
-}
+/// The metrics of servers and links, which cover all namespaces together.
+const SITE_METRICS: [&str; 4] = ["utilisation", "queue_wait", "queue_length", "egress"];
 
-const SITES: [&str; 4] = ["utilisation", "queue_wait", "queue_length", "egress"];
-const RECOVERY: [&str; 3] = ["recovery", "recovered", "origin_surge"];
+/// The metrics of edge caches of limited capacity. Those of the upper tier start with `upper_`.
 const CAPACITY_METRICS: [&str; 4] = [
     "byte_hit_ratio",
     "evictions",
@@ -47,214 +17,294 @@ const CAPACITY_METRICS: [&str; 4] = [
     "cache_bytes",
 ];
 
+/// The cases that have a gate with the same text.
+#[derive(Default)]
+struct CasesWithGate<'c> {
+    count: usize,
+    without_result: Vec<MissingResult<'c>>,
+}
+
+struct MissingResult<'c> {
+    case: &'c Case,
+    reason: String,
+}
+
+/// A warning for each gate without a result in some case.
+pub(crate) fn gates_without_results(cases: &[Case]) -> Vec<String> {
+    let mut cases_by_gate: IndexMap<&str, CasesWithGate> = IndexMap::new();
+    for case in cases {
+        for gate in &case.gates {
+            let cases = cases_by_gate.entry(&gate.text).or_default();
+            cases.count += 1;
+            if let Some(reason) = why_no_rows(case, &gate.rows) {
+                cases.without_result.push(MissingResult { case, reason });
+            }
+        }
+    }
+
+    let mut warnings = Vec::new();
+    for (gate, cases) in cases_by_gate {
+        let Some(MissingResult { case, reason }) = cases.without_result.first() else {
+            continue;
+        };
+        let missing = cases.without_result.len();
+        if missing == cases.count {
+            warnings.push(format!("the gate `{gate}` has no result: {reason}"));
+        } else {
+            warnings.push(format!(
+                "the gate `{gate}` has no result in {missing} of {} cases, such as {}: {reason}",
+                cases.count, case.label
+            ));
+        }
+    }
+    warnings
+}
+
 /// The reason why the results of this case have no such rows; `None` if they may have some.
 pub fn why_no_rows(case: &Case, rows: &RowSelection) -> Option<String> {
     let metric = rows.metric.name;
-    let is_of_sites = SITES.contains(&metric) || (metric == "overloaded" && rows.op == Some("*"));
-    if is_of_sites {
-        return why_no_site(case, rows);
+    if SITE_METRICS.contains(&metric) || (metric == "overloaded" && rows.op == Some("*")) {
+        return why_no_site_rows(case, rows);
     }
-    let all = || case.namespaces.iter().enumerate();
     if rows.namespace.as_deref() == Some("*") && metric != "cost" {
         return Some(format!(
             "`{metric}` is reported for each namespace separately"
         ));
     }
-    let is_selected = |namespace: &Namespace| {
-        rows.namespace
-            .as_ref()
-            .is_none_or(|name| name == "*" || *name == namespace.name)
-    };
-    let mut reasons =
-        all()
-            .filter(|(_, namespace)| is_selected(namespace))
-            .map(|(at, namespace)| {
-                why_no_feature(case, rows, namespace).or_else(|| why_no_clients(case, rows, at))
-            });
-    let first = reasons.next()??;
-    reasons.all(|reason| reason.is_some()).then_some(first)
+
+    let mut first_reason = None;
+    for (position, namespace) in case.namespaces.iter().enumerate() {
+        if single_namespace(rows).is_some_and(|selected| selected != namespace.name) {
+            continue;
+        }
+        let index = NamespaceIx::from_position(position);
+        // One namespace with rows is enough.
+        let reason =
+            why_no_feature(case, rows, index).or_else(|| why_no_clients(case, rows, index))?;
+        first_reason.get_or_insert(reason);
+    }
+    first_reason
 }
 
-/// Metrics of servers and links cover all namespaces together.
-fn why_no_site(case: &Case, rows: &RowSelection) -> Option<String> {
+/// The namespace that the rows name; `None` if they are of all namespaces.
+fn single_namespace(rows: &RowSelection) -> Option<&str> {
+    rows.namespace.as_deref().filter(|name| *name != "*")
+}
+
+fn selects_location(case: &Case, rows: &RowSelection, location: LocationIx) -> bool {
+    rows.single_location()
+        .is_none_or(|selected| selected == case.locations[location].name)
+}
+
+/// For metrics of servers and links: checks that a selected location has them.
+fn why_no_site_rows(case: &Case, rows: &RowSelection) -> Option<String> {
     let metric = rows.metric.name;
-    if let Some(name) = rows.namespace.as_deref().filter(|name| *name != "*") {
+    if let Some(name) = single_namespace(rows) {
         return Some(format!(
             "`{metric}` is reported for all namespaces together, not for `{name}`"
         ));
     }
-    let is_selected = |name: &str| {
-        rows.single_location()
-            .is_none_or(|location| location == name)
+
+    let mut sites = (0..case.sites.len())
+        .map(LocationIx::from_position)
+        .filter(|&at| selects_location(case, rows, at))
+        .filter_map(|at| case.sites[at].as_ref());
+    let (is_present, feature) = match metric {
+        "egress" => (sites.next().is_some(), "servers or a link"),
+        "overloaded" => (
+            sites.any(|site| {
+                site.station
+                    .as_ref()
+                    .is_some_and(|station| station.queue.is_some())
+            }),
+            "servers with a queue that can be full",
+        ),
+        _ => (sites.any(|site| site.station.is_some()), "servers"),
     };
-    let mut sites = case
-        .sites
-        .iter()
-        .zip(&case.locations)
-        .filter(|(_, place)| is_selected(&place.name));
-    let is_present = sites.any(|(site, _)| {
-        let station = site.as_ref().and_then(|site| site.station.as_ref());
-        match metric {
-            "egress" => site.is_some(),
-            "overloaded" => station.is_some_and(|station| station.queue.is_some()),
-            _ => station.is_some(),
-        }
-    });
-    let feature = match metric {
-        "egress" => "has servers or a link",
-        "overloaded" => "has servers with a queue that can be full",
-        _ => "has servers",
-    };
-    let place = rows
-        .single_location()
-        .map_or("no location".to_owned(), |name| {
-            format!("no [site] at {name}")
-        });
-    (!is_present).then(|| format!("{place} {feature}"))
+    if is_present {
+        return None;
+    }
+
+    Some(match rows.single_location() {
+        Some(location) => format!("no [site] at {location} has {feature}"),
+        None => format!("no location has {feature}"),
+    })
 }
 
-fn why_no_feature(case: &Case, rows: &RowSelection, namespace: &Namespace) -> Option<String> {
-    let Namespace { name, .. } = namespace;
-    let metric = rows.metric.name;
-    let edge = metric.strip_prefix("upper_").unwrap_or(metric);
-    let is_upper = edge != metric;
-    let purge = |rules: Option<&TierSpec>| rules.is_some_and(|rules| rules.purge.is_some());
+/// Checks that the namespace has the feature that the metric measures.
+fn why_no_feature(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Option<String> {
+    let namespace = &case.namespaces[index];
+    let name = &namespace.name;
+    if let Some(missing) = missing_feature(case, index, rows.metric.name) {
+        return Some(format!("`{name}` has {missing}"));
+    }
+
+    // The "operations" of the cost are the items of the bill.
+    if rows.metric.name == "cost"
+        && let Some(item) = rows.op
+        && item != "*"
+        && let Some(price) = &namespace.price
+        && !price.parts.iter().any(|(priced, _)| priced.name() == item)
+    {
+        return Some(format!("`{name}` has no price of {item}"));
+    }
+    None
+}
+
+/// What keeps a namespace from having a metric, as the end of the sentence "`NAME` has …".
+fn missing_feature(case: &Case, index: NamespaceIx, metric: &str) -> Option<&'static str> {
+    let namespace = &case.namespaces[index];
+    let edge = namespace.edge.as_ref();
     let upper = namespace.upper.as_ref().map(|upper| &upper.rules);
-    let (is_present, missing_feature) = match edge {
+    let is_upper_capacity_metric = metric
+        .strip_prefix("upper_")
+        .is_some_and(|edge_metric| CAPACITY_METRICS.contains(&edge_metric));
+
+    let (is_present, missing) = match metric {
         "cost" => (namespace.price.is_some(), "no price"),
-        _ if RECOVERY.contains(&metric) => (namespace.has_faults, "no faults or outages"),
+        "recovery" | "recovered" | "origin_surge" => (namespace.has_faults, "no faults or outages"),
+
         "local_hit_ratio" => (namespace.local.is_some(), "no local caches"),
-        "hit_ratio" | "coalesced_ratio" if !is_upper => {
-            (namespace.edge.is_some(), "no edge caches")
-        }
-        "hit_ratio" => (upper.is_some(), "no upper tier of caches"),
-        "purges" => (purge(upper), "no purges of its upper tier"),
+        "hit_ratio" | "coalesced_ratio" => (edge.is_some(), "no edge caches"),
+        "upper_hit_ratio" => (upper.is_some(), "no upper tier of caches"),
+        "upper_purges" => (
+            upper.is_some_and(|upper| upper.purge.is_some()),
+            "no purges of its upper tier",
+        ),
         "edge_purges" => (
-            purge(namespace.edge.as_ref()),
+            edge.is_some_and(|edge| edge.purge.is_some()),
             "no purges of its edge caches",
         ),
-        _ if CAPACITY_METRICS.contains(&edge) && is_upper => (
+        _ if is_upper_capacity_metric => (
             case.limits_caches() && upper.is_some(),
             "no upper caches of limited capacity",
         ),
-        _ if CAPACITY_METRICS.contains(&edge) => (
-            case.limits_caches() && namespace.edge.is_some(),
+        _ if CAPACITY_METRICS.contains(&metric) => (
+            case.limits_caches() && edge.is_some(),
             "no edge caches of limited capacity",
         ),
+
         _ if metric.starts_with("propagation_") => (
             namespace.visibility.followed_share != Probability::ZERO,
             "no writes that are followed",
         ),
-        "concurrent_updates" => (namespace.conflicts.merges(), "no replicas that merge"),
         "hot_keys_stale_rate" | "other_keys_stale_rate" => (
             namespace.catalogue.hottest() > 0,
             "no keys that are hotter than others",
         ),
-        "stale_read_backs" | "read_back_lag" => {
-            let reads_back = |clients: &Population| clients.read_backs_per_second() > 0.0;
-            (
-                has_clients(case, namespace, reads_back),
-                "no clients who read back their writes",
-            )
-        }
+
+        "stale_read_backs" | "read_back_lag" => (
+            case.clients(index)
+                .any(|clients| clients.read_backs_per_second() > 0.0),
+            "no clients who read back their writes",
+        ),
         "step_back" => (
-            has_clients(case, namespace, |clients| clients.sessions.is_some()),
+            case.clients(index)
+                .any(|clients| clients.sessions.is_some()),
             "no clients with sessions",
         ),
+
+        "concurrent_updates" => (namespace.conflicts.merges(), "no replicas that merge"),
         "lost_writes" if namespace.conflicts.merges() => (false, "replicas that merge"),
         "lost_writes" => (
             case.loses_writes(),
             "no faults that destroy disks or promote backups",
         ),
+
         _ => return None,
     };
-    if !is_present {
-        return Some(format!("`{name}` has {missing_feature}"));
-    }
-    let cost_item = rows.op.filter(|op| metric == "cost" && *op != "*")?;
-    let is_priced = namespace
-        .price
-        .iter()
-        .flat_map(|price| &price.parts)
-        .any(|(priced, _)| priced.name() == cost_item);
-    (!is_priced).then(|| format!("`{name}` has no price of {cost_item}"))
+    if is_present { None } else { Some(missing) }
 }
 
-fn has_clients(
-    case: &Case,
-    namespace: &Namespace,
-    is_wanted: impl Fn(&Population) -> bool,
-) -> bool {
-    let is_user = |clients: &&Population| case.namespaces[clients.namespace].name == namespace.name;
-    case.populations.iter().filter(is_user).any(is_wanted)
-}
-
-/// For metrics of operations: checks that clients perform them at the location.
-fn why_no_clients(case: &Case, rows: &RowSelection, namespace: usize) -> Option<String> {
-    let metric = rows.metric.name;
-    let is_of_clients = !rows.metric.at_locations.is_empty()
-        && rows.metric.ops[0] != "*"
-        // Read-backs can enter where no client is at home.
-        && metric != "stale_read_backs"
-        && !metric.ends_with("byte_hit_ratio");
-    if !is_of_clients {
+/// For metrics of operations: checks that clients perform them at the selected location.
+fn why_no_clients(case: &Case, rows: &RowSelection, index: NamespaceIx) -> Option<String> {
+    if !counts_client_operations(rows.metric) {
         return None;
     }
-    let is_selected = |at: &LocationIx| {
-        rows.single_location()
-            .is_none_or(|location| case.locations[*at].name == location)
+    let name = &case.namespaces[index].name;
+    let at_location = match rows.single_location() {
+        Some(location) => format!(" at {location}"),
+        None => String::new(),
     };
-    let name = &case.namespaces[namespace].name;
-    let place = rows
-        .single_location()
-        .map_or(String::new(), |location| format!(" at {location}"));
-    let namespace_clients = case
-        .populations
-        .iter()
-        .filter(|clients| clients.namespace.index() == namespace);
-    let is_local = |clients: &&Population| {
-        clients.at.iter().any(is_selected)
-            || clients
-                .streams
+
+    let local_clients: Vec<&Population> = case
+        .clients(index)
+        .filter(|clients| {
+            clients
+                .at
                 .iter()
-                .any(|stream| is_selected(&stream.location))
-    };
-    let local_clients: Vec<&Population> = namespace_clients.filter(is_local).collect();
+                .any(|&at| selects_location(case, rows, at))
+                || selected_streams(case, rows, clients).next().is_some()
+        })
+        .collect();
     if local_clients.is_empty() {
-        return Some(format!("`{name}` has no clients{place}"));
+        return Some(format!("`{name}` has no clients{at_location}"));
     }
-    if metric.ends_with("_violations")
-        && local_clients
-            .iter()
-            .all(|clients| clients.sessions.is_none())
-    {
-        return Some(format!("`{name}` has no clients with sessions{place}"));
+
+    let has_sessions = local_clients
+        .iter()
+        .any(|clients| clients.sessions.is_some());
+    if is_session_guarantee(rows.metric) && !has_sessions {
+        return Some(format!(
+            "`{name}` has no clients with sessions{at_location}"
+        ));
     }
-    let ops: &[&str] = match rows.op {
-        Some("read") if rows.metric.ops.len() == 1 || metric.ends_with("_violations") => {
+
+    let operations = counted_operations(rows);
+    let counts_any_of = |mix: &Mix| {
+        OpKind::ALL
+            .into_iter()
+            .any(|kind| operations.contains(&kind.name()) && mix.share(kind) > 0.0)
+    };
+    for clients in local_clients {
+        // The streams of traces and of flash crowds have mixes of their own.
+        if counts_any_of(&clients.mix)
+            || selected_streams(case, rows, clients).any(|stream| counts_any_of(&stream.mix))
+        {
+            return None;
+        }
+    }
+    Some(format!(
+        "no client of `{name}`{at_location} performs the operation {}",
+        operations.join(" or ")
+    ))
+}
+
+fn selected_streams<'c>(
+    case: &Case,
+    rows: &RowSelection,
+    clients: &'c Population,
+) -> impl Iterator<Item = &'c Stream> {
+    clients
+        .streams
+        .iter()
+        .filter(|stream| selects_location(case, rows, stream.location))
+}
+
+/// Whether a metric has rows only where clients start its operations.
+fn counts_client_operations(metric: &Metric) -> bool {
+    !metric.at_locations.is_empty()
+        && metric.ops[0] != "*"
+        // Read-backs can enter where no client is at home.
+        && metric.name != "stale_read_backs"
+        && !metric.name.ends_with("byte_hit_ratio")
+}
+
+fn is_session_guarantee(metric: &Metric) -> bool {
+    metric.name.ends_with("_violations")
+}
+
+/// The kinds of operations that count in these rows. An update consists of a read and a write, so
+/// it counts in metrics that have no rows for updates.
+fn counted_operations(rows: &RowSelection) -> &[&'static str] {
+    let metric = rows.metric;
+    match &rows.op {
+        Some("read") if metric.ops.len() == 1 || is_session_guarantee(metric) => {
             &["read", "update"]
         }
-        Some("write") if metric.ends_with("_violations") => &["write", "update", "delete"],
-        Some(ref op) => std::slice::from_ref(op),
-        None if rows.metric.ops == ["read"] => &["read", "update"],
-        None => rows.metric.ops,
-    };
-    let is_performed = OpKind::ALL
-        .into_iter()
-        .filter(|op| ops.contains(&op.name()))
-        .any(|op| {
-            local_clients.iter().any(|clients| {
-                let mut streams = clients
-                    .streams
-                    .iter()
-                    .filter(|stream| is_selected(&stream.location));
-                clients.mix.share(op) > 0.0 || streams.any(|stream| stream.mix.share(op) > 0.0)
-            })
-        });
-    (!is_performed).then(|| {
-        format!(
-            "no client of `{name}`{place} performs the operation {}",
-            ops.join(" or ")
-        )
-    })
+        Some("write") if is_session_guarantee(metric) => &["write", "update", "delete"],
+        Some(op) => std::slice::from_ref(op),
+        None if metric.ops == ["read"] => &["read", "update"],
+        None => metric.ops,
+    }
 }

@@ -1,23 +1,64 @@
-//! Checks of the names that a scenario gives to its tables.
+//! Checks the names of a scenario's tables, and the references to them.
 
-use crate::text::{Diagnostic, SimilarNames, check_name};
-use edgelag_core::base::Spanned;
+use crate::spec::file::ScenarioFile;
+use crate::text::{Diagnostic, SimilarNames, SourceRange, check_name, suggestion};
+use edgelag_core::base::{NamespaceIx, Spanned};
+
+/// Checks that there are namespaces and clients, and that their names are valid.
+pub(crate) fn check_required_tables(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
+    if file.namespace.is_empty() {
+        errors.push(missing_table("namespace"));
+    }
+    check_table_names(file.namespace.keys(), errors);
+
+    if file.client.is_empty() {
+        errors.push(missing_table("client"));
+    }
+    check_table_names(file.client.keys(), errors);
+}
+
+fn missing_table(kind: &str) -> Diagnostic {
+    Diagnostic::at(
+        format!("the scenario has no {kind}"),
+        0..0,
+        format!("add one: [{kind}.some-name]"),
+    )
+}
 
 /// Reports invalid names, and names that differ only in upper and lower case.
 pub(crate) fn check_table_names<'a>(
     names: impl Iterator<Item = &'a Spanned<String>>,
     errors: &mut Vec<Diagnostic>,
 ) {
-    let mut known_names = SimilarNames::default();
+    let mut earlier_names = SimilarNames::default();
     for name in names {
         if let Err(problem) = check_name(name.get_ref()) {
             errors.push(Diagnostic::from_problem(problem, name.span()));
         }
-        if let Some(similar_name) = known_names.add(name.get_ref()) {
-            let problem = format!(
-                "two names differ only in upper and lower case; the other one is `{similar_name}`"
+        if let Some(similar) = earlier_names.add(name.get_ref()) {
+            let message = format!(
+                "two names differ only in upper and lower case; the other one is `{similar}`"
             );
-            errors.push(Diagnostic::new(problem, name.span(), ""));
+            errors.push(Diagnostic::unlabelled(message, name.span()));
         }
     }
+}
+
+/// The namespace to which a client, a source or a fault refers; `None` after an error.
+pub(crate) fn find_namespace(
+    name: &Spanned<String>,
+    file: &ScenarioFile,
+    errors: &mut Vec<Diagnostic>,
+) -> Option<NamespaceIx> {
+    let found = file.namespace_named(name.get_ref());
+    if found.is_none() {
+        let known: Vec<&str> = file.namespace_names().collect();
+        errors.push(unknown_namespace(name.get_ref(), name.span(), &known));
+    }
+    found
+}
+
+pub(crate) fn unknown_namespace(name: &str, place: SourceRange, known: &[&str]) -> Diagnostic {
+    let help = suggestion(name, known, "namespaces");
+    Diagnostic::at(format!("unknown namespace `{name}`"), place, help)
 }

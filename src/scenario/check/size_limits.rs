@@ -1,4 +1,4 @@
-//! Limits on the size of a scenario, checked before it is resolved.
+//! Limits on the size of a scenario, checked before the work that they bound.
 
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Value};
@@ -10,77 +10,93 @@ use edgelag_core::base::limits::{ENTRIES, LIST_LIMITS, PAIRS, VALUES_OF_A_CASE};
 /// Each of them, with its limit.
 pub(crate) fn check_counts(document: &Document) -> Result<(), Diagnostics> {
     let mut errors = Vec::new();
-    count(document.root(), &mut Vec::new(), &mut errors);
+    check_node(document.root(), &mut Vec::new(), &mut errors);
     Diagnostics::check(errors)
 }
 
-fn count<'n>(node: &'n Node, path: &mut Vec<&'n str>, errors: &mut Vec<Diagnostic>) {
+/// Checks `node`, whose keys from the root are `path`, and all nodes in it.
+fn check_node<'n>(node: &'n Node, path: &mut Vec<&'n str>, errors: &mut Vec<Diagnostic>) {
     let entries = match &node.value {
         Value::Array(items) => items.len(),
         Value::Table(table) => table.len(),
         _ => return,
     };
-    // `limits.cases` limits the size of sweeps and the number of variants.
-    let is_of_cases = matches!(path.first(), Some(&("sweep" | "variant")));
-    let (max_entries, entry_name) = limit(path);
-    if entries > max_entries && !is_of_cases {
-        let problem = format!("{entries} {entry_name} exceed the limit of {max_entries}");
-        errors.push(Diagnostic::new(problem, node.span.clone(), ""));
+    if let Some(message) = too_many_entries(entries, path) {
+        errors.push(Diagnostic::unlabelled(message, node.span.clone()));
         return;
     }
-    match &node.value {
-        Value::Array(items) => items.iter().for_each(|item| count(item, path, errors)),
-        Value::Table(table) => {
-            for entry in table {
-                path.push(&entry.key);
-                count(&entry.node, path, errors);
-                path.pop();
-            }
+
+    if let Value::Array(items) = &node.value {
+        for item in items {
+            check_node(item, path, errors);
         }
-        _ => {}
+    } else if let Value::Table(table) = &node.value {
+        for entry in table {
+            path.push(&entry.key);
+            check_node(&entry.node, path, errors);
+            path.pop();
+        }
     }
 }
 
-/// The limit for the list or table at a path, and a name for its entries.
-fn limit(path: &[&str]) -> (usize, &'static str) {
-    let matches_path = |pattern: &str| {
-        let mut keys = pattern.split('.');
-        path.iter().all(|key| {
-            keys.next()
-                .is_some_and(|expected| expected == "*" || expected == *key)
-        }) && keys.next().is_none()
+/// The message if the list or table at `path` may not have this number of entries.
+fn too_many_entries(entries: usize, path: &[&str]) -> Option<String> {
+    // `limits.cases` limits the size of sweeps and the number of variants.
+    if matches!(path, ["sweep" | "variant", ..]) {
+        return None;
+    }
+
+    let specific_limit = LIST_LIMITS
+        .iter()
+        .find(|limit| matches_pattern(path, limit.path));
+    let (max_entries, entry_name) = match specific_limit {
+        Some(limit) => (limit.max_entries, limit.entry_name),
+        None => (ENTRIES, "entries"),
     };
-    let specific = LIST_LIMITS.iter().find(|limit| matches_path(limit.path));
-    specific.map_or((ENTRIES, "entries"), |limit| {
-        (limit.max_entries, limit.entry_name)
-    })
+    if entries <= max_entries {
+        return None;
+    }
+    Some(format!(
+        "{entries} {entry_name} exceed the limit of {max_entries}"
+    ))
+}
+
+/// Whether a path matches a dotted key in which `*` stands for any name.
+fn matches_pattern(path: &[&str], pattern: &str) -> bool {
+    let expected_keys = pattern.split('.');
+    expected_keys.clone().count() == path.len()
+        && expected_keys
+            .zip(path)
+            .all(|(expected, &key)| expected == "*" || expected == key)
 }
 
 /// Rejects scenarios that are too large for their number of cases: each case holds all values of
-/// the scenario.
+/// the scenario. `max_cases` is the limit on cases that the scenario sets.
 ///
 /// # Errors
-/// States both numbers and the limit. `most_cases` is the limit on cases that the scenario sets.
+/// States both numbers and the limit.
 pub(crate) fn check_total_size(
     document: &Document,
     cases: usize,
-    most_cases: u64,
+    max_cases: u64,
     place: &SourceRange,
 ) -> Result<(), Diagnostic> {
     let values = document.root().size();
-    let max_values = (VALUES_OF_A_CASE as u64).saturating_mul(most_cases);
-    if cases == 1 || (values as u64).saturating_mul(cases as u64) <= max_values {
+    let total_values = (values as u64).saturating_mul(cases as u64);
+    let max_values = (VALUES_OF_A_CASE as u64).saturating_mul(max_cases);
+    if cases == 1 || total_values <= max_values {
         return Ok(());
     }
-    let problem = format!(
+
+    let message = format!(
         "{cases} cases of a scenario with {values} values exceed the limit of {max_values} values"
     );
     let help = "use fewer cases or a smaller scenario, or raise the limit: [limits] cases = …";
-    Err(Diagnostic::at(problem, place.clone(), help))
+    Err(Diagnostic::at(message, place.clone(), help))
 }
 
-/// Rejects scenarios with too many pairs of a location and a replica or upper cache; the network
-/// stores a distance for each pair.
+/// Rejects scenarios with too many pairs of a location and a replica or upper cache; a case stores
+/// the order of distances of all pairs. `serving` is the number of replicas and upper caches.
 ///
 /// # Errors
 /// States the limit.
@@ -90,11 +106,17 @@ pub(crate) fn check_pairs(
     file: &ScenarioFile,
 ) -> Result<(), Diagnostic> {
     let pairs = serving * locations;
-    let first = file.namespace.values().next().filter(|_| pairs > PAIRS);
-    first.map_or(Ok(()), |first| {
-        let problem = format!(
-            "{serving} replicas and upper caches with {locations} locations make {pairs} pairs; the limit is {PAIRS}"
+    if pairs > PAIRS
+        && let Some(first_namespace) = file.namespace.values().next()
+    {
+        let message = format!(
+            "{serving} replicas and upper caches with {locations} locations make {pairs} pairs; \
+             the limit is {PAIRS}"
         );
-        Err(Diagnostic::new(problem, first.replicas.span(), ""))
-    })
+        return Err(Diagnostic::unlabelled(
+            message,
+            first_namespace.replicas.span(),
+        ));
+    }
+    Ok(())
 }

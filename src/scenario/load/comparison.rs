@@ -9,7 +9,7 @@ use super::settings::{Setting, apply_settings};
 use super::{COMPARE, CaseCount, SWEEP, Scenario, VARIANTS, Variant, uncertain};
 use crate::check::size_limits::check_counts;
 use crate::resolve::unknown_names::with_unknown_names;
-use crate::resolve::{Common, resolve};
+use crate::resolve::{CommonInputs, resolve};
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, Failure, Files, Table};
 
@@ -87,7 +87,7 @@ fn resolve_cases(
         actual: variants.len(),
         limit: first.file.limits.cases,
     };
-    let mut common = Common::new(first.files, policies);
+    let mut common = CommonInputs::new(first.files, policies);
 
     let mut cases: Vec<Case> = Vec::new();
     for variant in variants {
@@ -96,7 +96,7 @@ fn resolve_cases(
         // What has been read is known by its file name, which may mean another file in another
         // folder.
         if !std::ptr::addr_eq(common.files, variant.files) {
-            common = Common::new(variant.files, policies);
+            common = CommonInputs::new(variant.files, policies);
         }
 
         let document = &variant.document;
@@ -169,7 +169,7 @@ impl<'a> ParsedVariant<'a> {
         apply_settings(&mut self.document, &settings)
     }
 
-    fn resolve(&self, count: CaseCount, common: &mut Common) -> Result<Case, Diagnostics> {
+    fn resolve(&self, count: CaseCount, common: &mut CommonInputs) -> Result<Case, Diagnostics> {
         let mut document = self.document.clone();
         let uncertain = uncertain::take(&mut document)?;
 

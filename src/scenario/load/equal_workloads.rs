@@ -12,7 +12,7 @@ use super::base::CHOICES;
 use super::comparison::{COMPARE_ON_HELP, VariantDraft};
 use super::workloads::{common_namespaces, workload_paths};
 use crate::check::size_limits::check_counts;
-use crate::resolve::{Common, resolve};
+use crate::resolve::{CommonInputs, resolve};
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document, Entry, Failure, Files, Node, Value};
 
@@ -187,7 +187,13 @@ fn case_as_text(document: &Document, files: &Files) -> Option<String> {
     let file: ScenarioFile = document.deserialize(None).ok()?;
 
     let policies = CustomPolicies::new();
-    let case = resolve(&file, document, "", &mut Common::new(files, &policies)).ok()?;
+    let case = resolve(
+        &file,
+        document,
+        "",
+        &mut CommonInputs::new(files, &policies),
+    )
+    .ok()?;
     Some(format!("{case:.12?}"))
 }
 

@@ -2,8 +2,9 @@
 //! `--set namespace.kvv.cache.edge.ttl=30s` creates a new, incomplete table if there is no
 //! namespace `kvv`, and `--set fault.ct=off` would do nothing.
 
+use crate::spec::clients::ClientSpec;
 use crate::spec::faults::FaultSpec;
-use crate::spec::file::{ClientSpec, NamespaceSpec};
+use crate::spec::namespaces::NamespaceSpec;
 use crate::spec::sites::SiteSpec;
 use crate::text::{Diagnostic, Diagnostics, Document, Entry, Node, suggestion};
 

@@ -29,7 +29,7 @@ use crate::check::size_limits::{check_counts, check_total_size};
 use crate::check::warnings::overload::set_mean_busy;
 use crate::check::warnings::percentiles::unsure_percentiles;
 use crate::resolve::unknown_names::with_unknown_names;
-use crate::resolve::{Common, resolve, traces};
+use crate::resolve::{CommonInputs, resolve, traces};
 use crate::spec::file::{LimitsSpec, ScenarioFile};
 use crate::text::{Diagnostic, Diagnostics, Document, Failure, Files};
 use base::{CHOICES, read_layered};
@@ -255,7 +255,7 @@ fn load_sweep(
 
     let file_hashes = FileHashes::new(files);
     let open = |name: &str| file_hashes.open(name);
-    let mut common = Common::new(&open, policies);
+    let mut common = CommonInputs::new(&open, policies);
 
     let mut cases = Vec::new();
     let mut title = String::new();
@@ -289,7 +289,7 @@ fn resolve_point(
     scenario: &Document,
     point: &SweepPoint,
     count: CaseCount,
-    common: &mut Common,
+    common: &mut CommonInputs,
 ) -> Result<(Case, ScenarioFile), Diagnostics> {
     let mut document = scenario.clone();
     for (key, value) in &point.values {

@@ -15,7 +15,7 @@ use super::base::CHOICES;
 use super::quantity::{BaseQuantity, WrittenQuantity};
 use crate::check::size_limits::check_total_size;
 use crate::check::warnings::overload::set_mean_busy;
-use crate::resolve::{Common, resolve};
+use crate::resolve::{CommonInputs, resolve};
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Table, Value, quoted};
 
 const KEYS: [&str; 3] = ["low", "mid", "high"];
@@ -224,7 +224,7 @@ pub(super) fn futures(
     document: &mut Document,
     case: &Case,
     count: CaseCount,
-    common: &mut Common,
+    common: &mut CommonInputs,
 ) -> Result<Uncertainty, Diagnostics> {
     let Some(first) = numbers.first() else {
         return Ok(Uncertainty::default());

@@ -12,8 +12,8 @@ use crate::check::warnings::Warning;
 use crate::check::warnings::caches::{limiting_upper_ttls, unshared_fetches};
 use crate::check::warnings::faults::{harmless_faults, impatient_clients, missing_repairs};
 use crate::check::warnings::overload::overloads;
+use crate::check::warnings::traces::trace_warnings;
 use crate::check::warnings::workload::{costs_of_partial_days, hot_writes};
-use crate::resolve::traces;
 use crate::start::{fault_warnings, steady_state_warnings};
 
 impl Scenario {
@@ -147,7 +147,7 @@ fn plain_warnings(case: &Case) -> Vec<String> {
 
     for population in &case.populations {
         if let Some(trace) = &population.trace {
-            texts.extend(traces::warnings(&population.name, trace, case.horizon));
+            texts.extend(trace_warnings(&population.name, trace, case.horizon));
         }
     }
 

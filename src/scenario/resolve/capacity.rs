@@ -1,178 +1,151 @@
-//! Limited cache capacity: as written, resolved, and per sub-cache.
+//! Resolves the capacity that a `[site.NAME]` table gives to the caches of its locations.
 
-use std::ops::Range;
-
-use crate::resolve::locations::Locations;
-use crate::spec::sites::{CacheSpec, SiteSpec};
+use crate::spec::OptionalValue;
+use crate::spec::sites::{CapacitySpec, SiteSpec};
 use crate::text::Diagnostic;
-use edgelag_core::base::{Bytes, LocationIx, Spanned};
-use edgelag_core::case::Case;
-use edgelag_core::case::Site;
-use edgelag_core::model::cache::{AdmissionSpec, Capacity, EvictionSpec, Limit};
+use edgelag_core::base::{LocationIx, Probability, Problem, Spanned};
+use edgelag_core::case::{Case, Namespace};
+use edgelag_core::model::cache::{AdmissionSpec, Capacity, EvictionSpec, Limit, TierSpec};
 
-/// Moves the capacities out of `sites` into a list by location, which is empty if none is limited.
-/// Clears `sites` if nothing else remains in it.
-pub(crate) fn take_capacities(sites: &mut Vec<Option<Site>>) -> Vec<Option<Capacity>> {
-    let mut capacities: Vec<Option<Capacity>> = sites
-        .iter_mut()
-        .map(|site| site.as_mut().and_then(|site| site.cache.take()))
-        .collect();
-    if capacities.iter().all(Option::is_none) {
-        capacities.clear();
+/// The capacity of each cache; `None` if an error leaves it undefined.
+pub(super) fn resolve_capacity(
+    cache: &Spanned<CapacitySpec>,
+    errors: &mut Vec<Diagnostic>,
+) -> Option<Capacity> {
+    let spec = cache.get_ref();
+    let limit = resolve_limit(cache, errors);
+
+    if let Some(admission) = &spec.admission
+        && let Err(problem) = check_admission(*admission.get_ref(), limit)
+    {
+        errors.push(Diagnostic::from_problem(problem, admission.span()));
+        return None;
     }
-    for site in sites.iter_mut() {
-        *site = site
-            .take()
-            .filter(|site| site.station.is_some() || site.bandwidth.is_some());
-    }
-    if sites.iter().all(Option::is_none) {
-        sites.clear();
-    }
-    capacities
+
+    Some(Capacity {
+        limit: limit?,
+        eviction: spec.eviction.value().copied().unwrap_or(EvictionSpec::Lru),
+        admission: spec.admission.value().copied(),
+    })
 }
 
-impl CacheSpec {
-    /// Checks the values and resolves them.
-    pub(crate) fn resolve(
-        &self,
-        place: Range<usize>,
-        errors: &mut Vec<Diagnostic>,
-    ) -> Option<Capacity> {
-        let errors_before = errors.len();
-        let mut report = |problem: String, place: Range<usize>, help: &str| {
-            errors.push(Diagnostic::at(problem, place, help));
-        };
-        let limit = match (&self.bytes, &self.entries) {
-            (Some(bytes), None) => Some((Limit::Bytes(bytes.get_ref().as_u64()), bytes.span())),
-            (None, Some(entries)) => Some((Limit::Entries(*entries.get_ref()), entries.span())),
-            (None, None) => {
-                let problem = "`cache` sets no capacity".to_owned();
-                report(
-                    problem,
-                    place,
-                    "set `bytes` or `entries`: cache.bytes = \"1GiB\"",
-                );
-                None
-            }
-            (Some(_), Some(entries)) => {
-                let problem = "`bytes` and `entries` cannot be combined".to_owned();
-                report(problem, entries.span(), "remove one of them");
-                None
-            }
-        };
-        let eviction = self
-            .eviction
-            .as_ref()
-            .map_or(EvictionSpec::Lru, |eviction| *eviction.get_ref());
-        let admission = self
-            .admission
-            .as_ref()
-            .map(|admission| *admission.get_ref());
-        if let Some((limit, place)) = &limit
-            && limit.amount() == 0
-        {
-            let help = "for a cache that stores nothing, set cache.edge = { ttl = \"0s\" } in its namespace";
-            report(
-                "the capacity must be greater than 0".to_owned(),
-                place.clone(),
+/// The limit in bytes or in entries; `None` unless the table sets exactly one of them.
+fn resolve_limit(cache: &Spanned<CapacitySpec>, errors: &mut Vec<Diagnostic>) -> Option<Limit> {
+    let CapacitySpec { bytes, entries, .. } = cache.get_ref();
+    let (limit, place) = match (bytes, entries) {
+        (Some(bytes), None) => (Limit::Bytes(bytes.get_ref().as_u64()), bytes.span()),
+        (None, Some(entries)) => (Limit::Entries(*entries.get_ref()), entries.span()),
+        (None, None) => {
+            let help = "set `bytes` or `entries`: cache.bytes = \"1GiB\"";
+            errors.push(Diagnostic::at(
+                "`cache` sets no capacity",
+                cache.span(),
                 help,
-            );
+            ));
+            return None;
         }
-        if let Some(place) = self.admission.as_ref().map(Spanned::span) {
-            let limit = limit.as_ref().map(|(limit, _)| *limit);
-            if let Some((problem, help)) = check_admission(admission, limit) {
-                report(problem, place, help);
-            }
+        (Some(_), Some(entries)) => {
+            let message = "`bytes` and `entries` cannot be combined";
+            errors.push(Diagnostic::at(
+                message,
+                entries.span(),
+                "remove one of them",
+            ));
+            return None;
         }
-        let (limit, _) = limit?;
-        (errors.len() == errors_before).then_some(Capacity {
-            limit,
-            eviction,
-            admission,
-        })
+    };
+
+    if limit.amount() == 0 {
+        errors.push(Diagnostic::at(
+            "the capacity must be greater than 0",
+            place,
+            "for a cache that stores nothing, set cache.edge = { ttl = \"0s\" } in its namespace",
+        ));
     }
+    Some(limit)
 }
 
-/// The error in an admission policy, and its help line.
-fn check_admission(
-    admission: Option<AdmissionSpec>,
-    limit: Option<Limit>,
-) -> Option<(String, &'static str)> {
-    match admission? {
-        AdmissionSpec::Probability(share) if !(share.as_f64() > 0.0 && share.as_f64() < 1.0) => {
-            let problem = format!(
-                "the probability is {}%; it must be greater than 0% and less than 100%",
-                share.as_f64() * 100.0
-            );
-            Some((problem, "remove `admission` to store everything"))
-        }
-        AdmissionSpec::SizeLimit(size_limit)
-            if limit.is_some_and(|limit| has_no_effect(size_limit, limit)) =>
-        {
-            let problem = "the size limit has no effect: it is not below the capacity".to_owned();
-            Some((
-                problem,
-                "choose a smaller limit; values larger than the cache are never stored",
-            ))
-        }
-        _ => None,
+fn check_admission(admission: AdmissionSpec, limit: Option<Limit>) -> Result<(), Problem> {
+    if let AdmissionSpec::Probability(share) = admission
+        && (share == Probability::ZERO || share == Probability::ONE)
+    {
+        let percent = share.as_f64() * 100.0;
+        let message =
+            format!("the probability is {percent}%; it must be greater than 0% and less than 100%");
+        return Err(Problem::new(message).help("remove `admission` to store everything"));
     }
+
+    if let AdmissionSpec::SizeLimit(size) = admission
+        && let Some(Limit::Bytes(capacity)) = limit
+        && size.as_u64() >= capacity
+    {
+        let message = "the size limit has no effect: it is not below the capacity";
+        let help = "choose a smaller limit; values larger than the cache are never stored";
+        return Err(Problem::new(message).help(help));
+    }
+    Ok(())
 }
 
-fn has_no_effect(size_limit: Bytes, capacity: Limit) -> bool {
-    matches!(capacity, Limit::Bytes(bytes) if size_limit.as_u64() >= bytes)
-}
-
-/// Checks that each capacity limits at least one cache, and that namespaces with a common cache
-/// have equally many sub-caches.
-pub(crate) fn check_capacities<'a>(
+/// Checks that the capacity of a table limits at least one cache at its `locations`, and that it
+/// can be divided among the sub-caches.
+pub(super) fn check_capacity(
+    site: &SiteSpec,
+    locations: &[LocationIx],
     case: &Case,
-    specs: impl Iterator<Item = &'a SiteSpec>,
-    places: &mut Locations,
     errors: &mut Vec<Diagnostic>,
 ) {
-    for spec in specs {
-        let Some(cache) = &spec.cache else { continue };
-        let at = places.names(&spec.at, errors);
-        places.truncate(case.locations.len());
-        let locations: Vec<LocationIx> = at
-            .into_iter()
-            .filter(|at| at.index() < case.locations.len())
-            .collect();
-        let tiers = |&at: &LocationIx| [case.edges_at(at), case.uppers_at(at)];
-        if locations.iter().flat_map(tiers).all(|tier| tier.is_empty()) {
-            let problem = "the capacity has no effect: no namespace is cached at these locations";
-            let help =
-                "add a cache to a namespace that is read there: cache.edge = { ttl = \"60s\" }";
-            errors.push(Diagnostic::at(problem, cache.span(), help));
-        }
-        for tier in locations.iter().flat_map(tiers) {
-            let Some((first, rules)) = tier.first() else {
-                continue;
-            };
-            if let Some((other, other_rules)) = tier
-                .iter()
-                .find(|(_, other_rules)| other_rules.sub_caches != rules.sub_caches)
-            {
-                let problem = format!(
-                    "`{}` and `{}` share this cache, but have {} and {} sub-caches",
-                    first.name, other.name, rules.sub_caches, other_rules.sub_caches
-                );
-                let help = "set the same `sub_caches` for both; a sub-cache is one machine, used by all namespaces";
-                errors.push(Diagnostic::at(problem, cache.span(), help));
-                break;
-            }
-            let CacheSpec { bytes, entries, .. } = cache.get_ref();
-            let bytes = bytes.as_ref().map(|bytes| bytes.get_ref().as_u64());
-            let amount = bytes.or(entries.as_ref().map(|entries| *entries.get_ref()));
-            if amount.is_some_and(|amount| amount < u64::from(rules.sub_caches)) {
-                let problem = format!(
-                    "the capacity is too small for {} sub-caches: no value fits into one of them",
-                    rules.sub_caches
-                );
-                errors.push(Diagnostic::new(problem, cache.span(), ""));
-                break;
-            }
+    let Some(spec) = &site.cache else { return };
+
+    // For each edge cache and each upper cache, the namespaces that share it.
+    let caches: Vec<_> = locations
+        .iter()
+        .flat_map(|&at| [case.edges_at(at), case.uppers_at(at)])
+        .collect();
+    if caches.iter().all(Vec::is_empty) {
+        errors.push(Diagnostic::at(
+            "the capacity has no effect: no namespace is cached at these locations",
+            spec.span(),
+            "add a cache to a namespace that is read there: cache.edge = { ttl = \"60s\" }",
+        ));
+    }
+
+    for namespaces in &caches {
+        if let Err(problem) = check_sub_caches(spec.get_ref(), namespaces) {
+            errors.push(Diagnostic::from_problem(problem, spec.span()));
+            // The other locations would mostly repeat it.
+            return;
         }
     }
+}
+
+/// Checks the number of sub-caches of the `namespaces` that share one cache.
+fn check_sub_caches(
+    spec: &CapacitySpec,
+    namespaces: &[(&Namespace, &TierSpec)],
+) -> Result<(), Problem> {
+    let Some((first, first_rules)) = namespaces.first() else {
+        return Ok(());
+    };
+    let sub_caches = first_rules.sub_caches;
+
+    for (namespace, rules) in namespaces {
+        if rules.sub_caches != sub_caches {
+            let message = format!(
+                "`{}` and `{}` share this cache, but have {sub_caches} and {} sub-caches",
+                first.name, namespace.name, rules.sub_caches
+            );
+            let help = "set the same `sub_caches` for both; a sub-cache is one machine, used by \
+                        all namespaces";
+            return Err(Problem::new(message).help(help));
+        }
+    }
+
+    let bytes = spec.bytes.value().map(|bytes| bytes.as_u64());
+    let amount = bytes.or(spec.entries.value().copied());
+    if amount.is_some_and(|amount| amount < u64::from(sub_caches)) {
+        return Err(Problem::new(format!(
+            "the capacity is too small for {sub_caches} sub-caches: no value fits into one of them"
+        )));
+    }
+    Ok(())
 }

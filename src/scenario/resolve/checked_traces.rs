@@ -1,258 +1,259 @@
-//! Reads and checks traces. What several cases read in the same way is read once.
+//! Reads and checks a trace file. What successive cases read in the same way is read once.
 
+use std::fmt::Display;
 use std::sync::Arc;
 
-use crate::text::Files;
+use crate::text::{Diagnostic, Files, SourceRange};
 use edgelag_core::base::limits::COMPACT_TRACE_ROWS;
-use edgelag_core::base::{LocationIx, SourceFile, Span, Time};
+use edgelag_core::base::{LocationIx, Problem, Span, Time};
 use edgelag_core::case::{Trace, TraceCounts};
 use edgelag_core::model::workload::{
     BadRow, CompactRows, Mix, ReplayedRow, RowBlock, TraceKeys, TraceReader, TraceRow, TraceRows,
 };
 
-/// A checked trace with its operation counts.
+/// Maximum number of different problems of rows that an error lists.
+const MAX_LISTED_PROBLEMS: usize = 10;
+
+/// The resolutions of timestamps that logs commonly have, in seconds, the coarsest first.
+const COMMON_RESOLUTIONS: [u64; 2] = [60, 1];
+
+/// Numbers of rows by their `OpKind`. A trace has no lists.
+type OperationCounts = [u64; 4];
+
+/// A trace that can be replayed, with its operation counts.
 #[derive(Clone)]
-pub(crate) struct CheckedTrace {
-    pub(crate) trace: Trace,
+pub(super) struct CheckedTrace {
+    pub(super) trace: Trace,
     /// Whether its rows name locations.
-    pub(crate) names_locations: bool,
-    /// Operations of each kind at each location of the scenario; all at the first one if rows name
-    /// no locations.
-    pub(crate) counts: Vec<[u64; 4]>,
+    pub(super) names_locations: bool,
+    /// By location of the case, up to the last one with rows. Rows without a location count for the
+    /// first one.
+    operations: Vec<OperationCounts>,
 }
 
-/// How a trace is read.
+impl CheckedTrace {
+    /// The mix of operations over all rows.
+    pub(super) fn mix(&self) -> Mix {
+        let totals =
+            std::array::from_fn(|kind| self.operations.iter().map(|counts| counts[kind]).sum());
+        Mix::of_counts(totals)
+    }
+
+    pub(super) fn mix_at(&self, location: LocationIx) -> Mix {
+        Mix::of_counts(self.operations_at(location))
+    }
+
+    pub(super) fn rows_at(&self, location: LocationIx) -> u64 {
+        self.operations_at(location).iter().sum()
+    }
+
+    fn operations_at(&self, location: LocationIx) -> OperationCounts {
+        self.operations
+            .get(location.index())
+            .copied()
+            .unwrap_or_default()
+    }
+}
+
+/// Everything that decides what reading a trace gives.
 #[derive(Clone, PartialEq)]
-pub(crate) struct Reading {
-    pub(crate) reader: TraceReader,
-    pub(crate) horizon: Time,
-    pub(crate) skip_bad_rows: bool,
+pub(super) struct TraceRequest {
+    pub(super) reader: TraceReader,
+    pub(super) horizon: Time,
+    pub(super) skip_bad_rows: bool,
+}
+
+/// Why a trace cannot be replayed. Unlike a [`Problem`], it can have many lines of help, in which
+/// it lists the bad rows.
+pub(super) struct TraceError {
+    message: String,
+    help: Vec<String>,
+}
+
+impl TraceError {
+    pub(super) fn into_diagnostic(self, place: SourceRange) -> Diagnostic {
+        let mut diagnostic = Diagnostic::unlabelled(self.message, place);
+        diagnostic.help = self.help;
+        diagnostic
+    }
+}
+
+impl From<Problem> for TraceError {
+    fn from(problem: Problem) -> TraceError {
+        TraceError {
+            message: problem.message,
+            help: problem.help.into_iter().collect(),
+        }
+    }
 }
 
 /// The traces that the last case of a scenario has read, for the next one.
+///
+/// It keeps only traces that are alone in their namespace: the numbers of a trace's keys depend on
+/// the traces before it.
 #[derive(Default)]
-pub(crate) struct KnownTraces(Vec<KnownTrace>);
+pub(super) struct TraceCache {
+    entries: Vec<CachedTrace>,
+}
 
-/// The only trace of a namespace.
-struct KnownTrace {
-    reading: Reading,
+struct CachedTrace {
+    request: TraceRequest,
     keys: Arc<TraceKeys>,
     checked: CheckedTrace,
     /// Whether the current case replays it.
     is_used: bool,
 }
 
-impl KnownTraces {
+impl TraceCache {
     /// Forgets the traces that the last case did not replay.
-    pub(crate) fn begin_case(&mut self) {
-        self.0
-            .retain_mut(|known| std::mem::take(&mut known.is_used));
+    pub(super) fn begin_case(&mut self) {
+        self.entries.retain(|entry| entry.is_used);
+        for entry in &mut self.entries {
+            entry.is_used = false;
+        }
     }
 
     /// Reads and checks a whole trace, unless the last case has read it in the same way. Adds its
     /// keys to `keys`, those of earlier traces of the namespace.
     ///
     /// # Errors
-    /// The trace cannot be read or has bad rows. The error is a message with help lines for the
-    /// user.
-    pub(crate) fn check(
+    /// The trace cannot be read, is not sorted, has bad rows, or has no rows to replay.
+    pub(super) fn read(
         &mut self,
+        request: TraceRequest,
         files: &Files,
-        reading: Reading,
         keys: &mut Arc<TraceKeys>,
-    ) -> Result<CheckedTrace, String> {
-        let is_first = keys.count() == 0;
-        if let Some(known) = self
-            .0
+    ) -> Result<CheckedTrace, TraceError> {
+        let is_first_of_namespace = keys.count() == 0;
+        if !is_first_of_namespace {
+            // If the cache still held the keys of the first trace, `make_mut` would copy them.
+            self.entries.retain(|entry| !Arc::ptr_eq(&entry.keys, keys));
+            return read_trace(&request, files, Arc::make_mut(keys));
+        }
+
+        if let Some(entry) = self
+            .entries
             .iter_mut()
-            .find(|known| is_first && known.reading == reading)
+            .find(|entry| entry.request == request)
         {
-            known.is_used = true;
-            *keys = known.keys.clone();
-            return Ok(known.checked.clone());
+            entry.is_used = true;
+            *keys = Arc::clone(&entry.keys);
+            return Ok(entry.checked.clone());
         }
-        // Nothing else may hold the keys of the first trace: they would be copied.
-        self.0
-            .retain(|known| is_first || !Arc::ptr_eq(&known.keys, keys));
-        let name = reading.reader.file();
-        let file = files(name).map_err(|reason| format!("cannot read `{name}`: {reason}"))?;
-        let checked = read(&file, &reading, Arc::make_mut(keys))?;
-        if is_first {
-            let (keys, checked) = (keys.clone(), checked.clone());
-            self.0.push(KnownTrace {
-                reading,
-                keys,
-                checked,
-                is_used: true,
-            });
-        }
+
+        let checked = read_trace(&request, files, Arc::make_mut(keys))?;
+        self.entries.push(CachedTrace {
+            request,
+            keys: Arc::clone(keys),
+            checked: checked.clone(),
+            is_used: true,
+        });
         Ok(checked)
     }
 }
 
-/// What is known of a trace while it is read.
-#[derive(Default)]
-struct Progress {
-    row_counts: TraceCounts,
-    /// See [`CheckedTrace::counts`].
-    counts: Vec<[u64; 4]>,
-    rows: CompactRows,
-    /// Replayed rows that have not been counted yet.
-    block: RowBlock,
-}
-
-/// Maximum number of bad rows that are listed.
-const MAX_LISTED_ROWS: usize = 10;
-
-/// Bad rows, each with the number of others that have the same problem.
-#[derive(Default)]
-struct BadRows(Vec<(BadRow, u64)>);
-
-impl BadRows {
-    fn add(&mut self, row: BadRow) {
-        if let Some((_, others)) = self
-            .0
-            .iter_mut()
-            .find(|(known, _)| known.problem == row.problem)
-        {
-            *others += 1;
-        } else if self.0.len() < MAX_LISTED_ROWS {
-            self.0.push((row, 0));
-        }
-    }
-
-    /// One line for each problem: `t.csv:7: it has no key (also 2 other rows)`.
-    fn describe(&self, file: &str) -> impl Iterator<Item = String> {
-        self.0
-            .iter()
-            .map(move |(BadRow { line, problem, .. }, others)| {
-                let others = match others {
-                    0 => String::new(),
-                    1 => " (also 1 other row)".to_owned(),
-                    _ => format!(" (also {others} other rows)"),
-                };
-                format!("{file}:{line}: {problem}{others}")
-            })
-    }
-
-    fn listed(&self) -> u64 {
-        self.0.iter().map(|(_, others)| 1 + others).sum()
-    }
-}
-
-/// Reads and checks a whole trace.
-fn read(
-    source: &SourceFile,
-    reading: &Reading,
+/// Reads and checks a whole trace, and adds its keys to `keys`.
+fn read_trace(
+    request: &TraceRequest,
+    files: &Files,
     keys: &mut TraceKeys,
-) -> Result<CheckedTrace, String> {
-    let Reading {
-        reader,
-        horizon,
-        skip_bad_rows,
-    } = reading;
+) -> Result<CheckedTrace, TraceError> {
+    let TraceRequest {
+        reader, horizon, ..
+    } = request;
     let file = reader.file();
-    let mut rows =
-        TraceRows::open(source, reader).map_err(|reason| format!("`{file}`: {reason}"))?;
-    let (mut progress, mut bad) = (Progress::default(), BadRows::default());
-    loop {
-        match rows
-            .read()
-            .map_err(|error| format!("cannot read `{file}`: {error}"))?
-        {
-            None => break progress.count_block(keys),
-            Some(Ok(row)) => progress.count(&row, *horizon, keys),
-            Some(Err(row)) => {
-                progress.row_counts.bad += 1;
-                bad.add(row);
-            }
+    let source = files(file).map_err(|reason| unreadable(file, reason))?;
+    let mut rows = TraceRows::open(&source, reader).map_err(|problem| Problem {
+        message: format!("`{file}`: {}", problem.message),
+        help: problem.help,
+    })?;
+
+    let mut tally = RowTally::default();
+    while let Some(row) = rows.read().map_err(|error| unreadable(file, error))? {
+        match row {
+            Ok(row) => tally.add(&row, *horizon, keys),
+            Err(bad_row) => tally.add_bad(bad_row),
         }
     }
+    tally.flush(keys);
     source.record_read(rows.sha256());
-    let Progress {
-        row_counts,
-        counts,
-        rows: compact,
-        ..
-    } = progress;
-    let valid = row_counts.rows + row_counts.before + row_counts.beyond;
-    if let Some(line) = rows.first_unsorted() {
-        return Err(format!(
-            "`{file}` is not sorted by time: line {line} is earlier than the one before\n\
-             help: sort it, for example: sort -t, -k1,1 -n {file}"
-        ));
-    }
-    let all_bad = row_counts.bad > 0 && valid == 0;
-    if row_counts.bad > 0 && (all_bad || !*skip_bad_rows) {
-        return Err(describe_bad_rows(file, row_counts.bad, all_bad, &bad));
-    }
-    if row_counts.rows == 0 {
-        return Err(format!(
-            "`{file}` has no rows between the start of a trial and the horizon\n\
-             help: check the horizon and the trace's `start`, `unit` and `time_scale`"
-        ));
-    }
-    let (compact, coarse_seconds) =
-        finish_rows(compact, reader, *horizon, (row_counts.rows, rows.sha256()))?;
+
+    check_rows(&rows, &tally, request)?;
+
+    let kept_rows = keep_rows(tally.replayed, tally.counts.rows, rows.sha256(), request)?;
     let trace = Trace {
         file: file.to_owned(),
+        // These two are set when the other traces and the weights of the clients are known.
         keys: Arc::default(),
-        counts: row_counts,
         location_shares: Vec::new(),
-        rows: compact,
-        coarse_seconds,
+        counts: tally.counts,
+        coarse_seconds: kept_rows
+            .as_deref()
+            .and_then(|rows| undeclared_resolution(rows, reader)),
+        rows: kept_rows,
         ignored_columns: rows.unread().to_vec(),
-        source: source.clone(),
+        source,
         reader: reader.clone(),
         start: rows.start().unwrap_or_default(),
-        first_bad: bad.describe(file).next(),
+        first_bad: tally.bad_rows.first().map(|group| group.describe(file)),
         broken: Arc::default(),
     };
     Ok(CheckedTrace {
         trace,
         names_locations: rows.has_locations(),
-        counts,
+        operations: tally.operations,
     })
 }
 
-impl Progress {
-    fn count(&mut self, row: &TraceRow, horizon: Time, keys: &mut TraceKeys) {
+fn unreadable(file: &str, reason: impl Display) -> Problem {
+    Problem::new(format!("cannot read `{file}`: {reason}"))
+}
+
+/// What is known of a trace while it is read.
+#[derive(Default)]
+struct RowTally {
+    counts: TraceCounts,
+    /// See [`CheckedTrace::operations`].
+    operations: Vec<OperationCounts>,
+    replayed: CompactRows,
+    /// Replayed rows that are not counted yet. Their keys are looked up together, which is faster.
+    pending: RowBlock,
+    /// At most [`MAX_LISTED_PROBLEMS`] groups.
+    bad_rows: Vec<BadRowGroup>,
+}
+
+impl RowTally {
+    fn add(&mut self, row: &TraceRow, horizon: Time, keys: &mut TraceKeys) {
         match row.at {
-            None => self.row_counts.before += 1,
+            None => self.counts.before += 1,
             Some(at) if at >= horizon => {
-                self.row_counts.beyond += 1;
-                self.row_counts.end = at;
+                self.counts.beyond += 1;
+                self.counts.end = at;
             }
             Some(_) => {
-                if self.block.push(row) {
-                    self.count_block(keys);
+                let is_full = self.pending.push(row);
+                if is_full {
+                    self.flush(keys);
                 }
             }
         }
     }
 
-    /// Counts the replayed rows of a block.
-    fn count_block(&mut self, keys: &mut TraceKeys) {
-        let Progress {
-            row_counts,
-            counts,
-            rows,
-            block,
-        } = self;
-        block.number(keys, |row, key| {
-            let &TraceRow {
-                at: Some(at),
+    /// Numbers the keys of the pending rows, and counts these rows.
+    fn flush(&mut self, keys: &mut TraceKeys) {
+        self.pending.number(keys, |row, key| {
+            let TraceRow {
+                at,
                 location,
                 kind,
                 ttl,
                 expires,
                 ..
-            } = row
-            else {
-                return;
-            };
-            row_counts.replayed(at, location, key.0, row);
-            rows.push(ReplayedRow {
+            } = *row;
+            let at = at.expect("rows before the start of a trial are never pending");
+
+            self.counts.replayed(at, location, key.0, row);
+            self.replayed.push(ReplayedRow {
                 at,
                 location,
                 kind,
@@ -260,79 +261,144 @@ impl Progress {
                 ttl,
                 expires,
             });
-            let place = location.map_or(0, LocationIx::index);
-            if counts.len() <= place {
-                counts.resize(place + 1, [0; 4]);
+
+            let position = location.map_or(0, LocationIx::index);
+            if self.operations.len() <= position {
+                self.operations
+                    .resize(position + 1, OperationCounts::default());
             }
-            counts[place][kind as usize] += 1;
+            self.operations[position][kind as usize] += 1;
         });
     }
+
+    fn add_bad(&mut self, row: BadRow) {
+        self.counts.bad += 1;
+
+        let same_problem = self
+            .bad_rows
+            .iter_mut()
+            .find(|group| group.first.problem == row.problem);
+        if let Some(group) = same_problem {
+            group.count += 1;
+        } else if self.bad_rows.len() < MAX_LISTED_PROBLEMS {
+            self.bad_rows.push(BadRowGroup {
+                first: row,
+                count: 1,
+            });
+        }
+    }
 }
-/// The replayed rows, spread if their times are coarse; `None` if they are too many to keep them in
-/// memory. Also returns the resolution in seconds that the trace should have set, if any. `read`:
-/// the number of rows, and the SHA-256 of the file.
-fn finish_rows(
-    mut compact: CompactRows,
-    reading: &TraceReader,
-    horizon: Time,
-    read: (u64, [u8; 32]),
-) -> Result<(Option<Arc<CompactRows>>, Option<u64>), String> {
-    let resolution = reading.resolution();
-    resolution.inspect(|&period| compact.spread(period, horizon));
-    let Some(rows) = compact.finish(read.0, read.1) else {
-        let limit = COMPACT_TRACE_ROWS as f64 / 1e6;
-        return match resolution {
-            None => Ok((None, None)),
-            Some(_) => Err(format!(
-                "`resolution` needs at most {limit:.1} million rows before the horizon\nhelp: set a shorter horizon"
-            )),
+
+/// The bad rows that have the same problem.
+struct BadRowGroup {
+    first: BadRow,
+    count: u64,
+}
+
+impl BadRowGroup {
+    /// For example `t.csv:7: it has no key (also 2 other rows)`.
+    fn describe(&self, file: &str) -> String {
+        let others = match self.count - 1 {
+            0 => String::new(),
+            1 => " (also 1 other row)".to_owned(),
+            others => format!(" (also {others} other rows)"),
         };
-    };
-    let coincide = |&seconds: &u64| {
-        rows.coincide(reading.simulated(Span::from_nanos(seconds * 1_000_000_000)))
-    };
-    let coarse_seconds = [60, 1]
-        .into_iter()
-        .find(coincide)
-        .filter(|_| resolution.is_none());
-    Ok((Some(rows), coarse_seconds))
+        format!("{file}:{}: {}{others}", self.first.line, self.first.problem)
+    }
 }
 
-/// The error for bad rows. `count`: their number.
-fn describe_bad_rows(file: &str, count: u64, all_bad: bool, rows: &BadRows) -> String {
-    let problem = match (count, all_bad) {
-        (1, true) => format!("the only row of `{file}` cannot be replayed"),
-        (count, true) => format!("all {count} rows of `{file}` cannot be replayed"),
-        (1, false) => format!("`{file}` has 1 row that cannot be replayed"),
-        (count, false) => format!("`{file}` has {count} rows that cannot be replayed"),
-    };
-    let more = count - rows.listed();
-    let more = (more > 0).then(|| format!("and {more} more"));
-    let skip = "correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)".to_owned();
-    let skip = (!all_bad).then_some(skip);
-    std::iter::once(problem)
-        .chain(rows.describe(file))
-        .chain(more)
-        .chain(skip)
-        .collect::<Vec<_>>()
-        .join("\nhelp: ")
+/// Checks a trace that has been read to its end.
+fn check_rows(
+    rows: &TraceRows,
+    tally: &RowTally,
+    request: &TraceRequest,
+) -> Result<(), TraceError> {
+    let file = request.reader.file();
+    let counts = &tally.counts;
+
+    if let Some(line) = rows.first_unsorted() {
+        let message =
+            format!("`{file}` is not sorted by time: line {line} is earlier than the one before");
+        let help = format!("sort it, for example: sort -t, -k1,1 -n {file}");
+        return Err(Problem::new(message).help(help).into());
+    }
+
+    if counts.bad > 0 {
+        if counts.rows + counts.before + counts.beyond == 0 {
+            let message = match counts.bad {
+                1 => format!("the only row of `{file}` cannot be replayed"),
+                bad => format!("all {bad} rows of `{file}` cannot be replayed"),
+            };
+            return Err(TraceError {
+                message,
+                help: list_bad_rows(tally, file),
+            });
+        }
+
+        if !request.skip_bad_rows {
+            let message = match counts.bad {
+                1 => format!("`{file}` has 1 row that cannot be replayed"),
+                bad => format!("`{file}` has {bad} rows that cannot be replayed"),
+            };
+            let advice = "correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)";
+            let mut help = list_bad_rows(tally, file);
+            help.push(advice.to_owned());
+            return Err(TraceError { message, help });
+        }
+    }
+
+    if counts.rows == 0 {
+        let message = format!("`{file}` has no rows between the start of a trial and the horizon");
+        let help = "check the horizon and the trace's `start`, `unit` and `time_scale`";
+        return Err(Problem::new(message).help(help).into());
+    }
+    Ok(())
 }
 
-impl CheckedTrace {
-    /// The mix of operations over all rows.
-    pub(crate) fn mix(&self) -> Mix {
-        Mix::of_counts(self.counts.iter().fold([0; 4], |sum, each| {
-            std::array::from_fn(|kind| sum[kind] + each[kind])
-        }))
-    }
+/// One line for each problem, and one for the rows with further problems.
+fn list_bad_rows(tally: &RowTally, file: &str) -> Vec<String> {
+    let mut lines: Vec<String> = tally
+        .bad_rows
+        .iter()
+        .map(|group| group.describe(file))
+        .collect();
 
-    /// The mix of operations at one location, and the number of rows.
-    pub(crate) fn at(&self, location: LocationIx) -> (Mix, u64) {
-        let counts = self
-            .counts
-            .get(location.index())
-            .copied()
-            .unwrap_or_default();
-        (Mix::of_counts(counts), counts.iter().sum())
+    let listed: u64 = tally.bad_rows.iter().map(|group| group.count).sum();
+    if tally.counts.bad > listed {
+        lines.push(format!("and {} more", tally.counts.bad - listed));
     }
+    lines
+}
+
+/// The `count` replayed rows of the file with the hash `sha256`, spread over the `resolution` that
+/// the trace sets. `None` if they are too many to keep in memory: trials then read the file again.
+fn keep_rows(
+    mut replayed: CompactRows,
+    count: u64,
+    sha256: [u8; 32],
+    request: &TraceRequest,
+) -> Result<Option<Arc<CompactRows>>, Problem> {
+    let Some(resolution) = request.reader.resolution() else {
+        return Ok(replayed.finish(count, sha256));
+    };
+
+    replayed.spread(resolution, request.horizon);
+    let Some(rows) = replayed.finish(count, sha256) else {
+        let millions = COMPACT_TRACE_ROWS as f64 / 1e6;
+        let message =
+            format!("`resolution` needs at most {millions:.1} million rows before the horizon");
+        return Err(Problem::new(message).help("set a shorter horizon"));
+    };
+    Ok(Some(rows))
+}
+
+/// The `resolution` in seconds that the trace should have set, because its times are that coarse.
+fn undeclared_resolution(rows: &CompactRows, reader: &TraceReader) -> Option<u64> {
+    if reader.resolution().is_some() {
+        return None;
+    }
+    COMMON_RESOLUTIONS.into_iter().find(|seconds| {
+        let period = reader.simulated(Span::from_nanos(seconds * 1_000_000_000));
+        rows.coincide(period)
+    })
 }

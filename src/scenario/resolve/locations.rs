@@ -1,33 +1,36 @@
-//! Resolves the names of locations.
+//! Resolves the names of locations and of their groups.
 
 use std::collections::BTreeSet;
-use std::ops::Range;
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
-use crate::spec::edges::{EdgesSpec, LargestSpec};
-use crate::spec::file::{LocationsSpec, OwnLocation};
-use crate::spec::location_names::LocationNames;
-use crate::text::{Diagnostic, SimilarNames, check_name, nearest};
+use crate::spec::locations::{EdgesSpec, LargestSpec, LocationNames, LocationsSpec, OwnLocation};
+use crate::text::{Diagnostic, SimilarNames, SourceRange, check_name, nearest};
 use edgelag_core::base::geography::{Area, Coordinates};
 use edgelag_core::base::limits::LOCATIONS;
-use edgelag_core::base::{LocationIx, Spanned};
+use edgelag_core::base::{LocationIx, Problem, Spanned};
 use edgelag_core::model::network::PathEnd;
-use edgelag_core::model::topology;
-use edgelag_core::model::topology::{BuiltInLocation, Location};
+use edgelag_core::model::topology::{self, BuiltInLocation, Location};
 
-/// Groups of locations that can be used like a name, in addition to regions.
-const GROUPS: [&str; 2] = ["edges", "replicas"];
+/// The groups that can be used like a name, in addition to regions.
+const GROUP_NAMES: [&str; 2] = ["edges", "replicas"];
+
+/// Only this many unknown names are compared with all known ones, which takes long. Far fewer
+/// errors are shown.
+const MAX_COMPARED_NAMES: usize = 100;
+
+/// Messages show at most this many characters of an unknown name.
+const MAX_SHOWN_LENGTH: usize = 80;
 
 /// A name for several locations.
 #[derive(Clone, Copy)]
-enum Group {
+enum LocationGroup {
     Edges,
     Replicas,
     Region(Area),
 }
 
-/// The locations from which a region selects.
+/// The locations from which a region, such as `"europe"`, selects.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum RegionScope {
     /// All built-in edge cities, in the definition of the group `edges`.
@@ -38,368 +41,431 @@ enum RegionScope {
     Used,
 }
 
-/// The locations that a case uses: those that some part of the scenario names.
-pub(crate) struct Locations<'a> {
+/// The locations that a case uses. Resolving a name for the first time adds its location.
+///
+/// Parts of a scenario that must not add locations, such as faults, note the [`count`] before they
+/// resolve their names, and [`truncate`] the table afterwards.
+///
+/// [`count`]: LocationTable::count
+/// [`truncate`]: LocationTable::truncate
+pub(super) struct LocationTable<'a> {
     spec: &'a LocationsSpec,
+    /// The locations under `[locations.own]`, used or not.
     own: IndexMap<String, Location>,
     /// In the order in which they are first named.
-    pub(crate) used: Vec<Location>,
-    by_name: IndexMap<String, LocationIx>,
+    used: Vec<Location>,
+    /// The names of `used`, in the same order.
+    used_names: IndexSet<String>,
     /// The group `replicas`: the locations of the replicas of all namespaces.
-    pub(crate) replicas: Vec<LocationIx>,
-    /// The locations that clients name. Without a definition, they are the group `edges`.
-    named_by_clients: IndexMap<String, Range<usize>>,
+    replicas: IndexSet<LocationIx>,
+    /// The group `edges` if the scenario does not define it: the names that clients use, each with
+    /// the place where it first stands.
+    default_edges: IndexMap<String, SourceRange>,
     region_scope: RegionScope,
-    /// Number of unknown names so far.
-    unknown: usize,
+    unknown_names: usize,
 }
 
-/// Names beyond this number of unknown ones are not compared with all known names, which takes
-/// long. Far fewer errors are shown.
-const MAX_COMPARED: usize = 100;
-
-impl<'a> Locations<'a> {
-    /// Reads the locations under `[locations.own]`.
-    pub(crate) fn new(spec: &'a LocationsSpec, errors: &mut Vec<Diagnostic>) -> Locations<'a> {
-        let mut own: IndexMap<String, Location> = IndexMap::new();
-        let mut known_names = SimilarNames::default();
-        for (name, place) in &spec.own {
-            let problem = match (check_name(name.get_ref()), known_names.add(name.get_ref())) {
-                (Err(problem), _) => Some(problem.message),
-                (_, Some(similar_name)) => Some(format!(
-                    "the name of this location differs from `{similar_name}` only in upper and lower case"
-                )),
-                _ if topology::find(name.get_ref()).is_some()
-                    || GROUPS.contains(&name.get_ref().as_str()) =>
-                {
-                    Some(format!(
-                        "`{}` is the name of a built-in location or group",
-                        name.get_ref()
-                    ))
+impl<'a> LocationTable<'a> {
+    /// An empty table. Checks the locations under `[locations.own]`.
+    pub(super) fn new(spec: &'a LocationsSpec, errors: &mut Vec<Diagnostic>) -> LocationTable<'a> {
+        let mut own = IndexMap::new();
+        let mut earlier_names = SimilarNames::default();
+        for (name, definition) in &spec.own {
+            let similar_name = earlier_names.add(name.get_ref());
+            match own_location(name.get_ref(), *definition, similar_name) {
+                Ok(location) => {
+                    own.insert(name.get_ref().clone(), location);
                 }
-                _ => None,
-            };
-            match problem.map_or_else(|| own_location(name.get_ref(), *place), Err) {
-                Ok(place) => {
-                    own.insert(name.get_ref().clone(), place);
-                }
-                Err(problem) => errors.push(Diagnostic::new(problem, name.span(), "")),
+                Err(problem) => errors.push(Diagnostic::from_problem(problem, name.span())),
             }
         }
-        Locations {
+
+        LocationTable {
             spec,
             own,
             used: Vec::new(),
-            by_name: IndexMap::new(),
-            replicas: Vec::new(),
-            named_by_clients: IndexMap::new(),
+            used_names: IndexSet::new(),
+            replicas: IndexSet::new(),
+            default_edges: IndexMap::new(),
             region_scope: RegionScope::Edges,
-            unknown: 0,
+            unknown_names: 0,
         }
     }
 
-    /// Sets the locations of all clients, as written.
-    pub(crate) fn set_clients<'c>(
-        &mut self,
-        clients: impl Iterator<Item = &'c Spanned<LocationNames>>,
-    ) {
-        for name in clients.flat_map(|names| names.get_ref().list(names.span())) {
+    /// The locations so far, by their index.
+    pub(super) fn used(&self) -> &[Location] {
+        &self.used
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.used.len()
+    }
+
+    pub(super) fn name(&self, location: LocationIx) -> &str {
+        &self.used[location].name
+    }
+
+    /// Removes the locations that were added since the table had this `count`.
+    pub(super) fn truncate(&mut self, count: usize) {
+        self.used.truncate(count);
+        self.used_names.truncate(count);
+    }
+
+    /// Adds the locations that clients name to the default of the group `edges`.
+    pub(super) fn add_default_edges(&mut self, names: &Spanned<LocationNames>) {
+        for name in names.get_ref().list(names.span()) {
             if !self.is_group(name.get_ref()) {
-                self.named_by_clients
+                self.default_edges
                     .entry(name.get_ref().clone())
                     .or_insert(name.span());
             }
         }
     }
 
+    /// Adds locations to the group `replicas`.
+    pub(super) fn add_replicas(&mut self, replicas: &[LocationIx]) {
+        self.replicas.extend(replicas);
+    }
+
     /// From now on, regions select from all locations that the case uses.
-    pub(crate) fn select_from_used(&mut self) {
+    pub(super) fn select_regions_from_used(&mut self) {
         self.region_scope = RegionScope::Used;
     }
 
-    /// The group with this name, if any. Own locations take precedence over regions.
-    fn group(&self, name: &str) -> Option<Group> {
-        match name {
-            "edges" => Some(Group::Edges),
-            "replicas" => Some(Group::Replicas),
-            _ if self.own.contains_key(name) => None,
-            _ => Area::named(name).map(Group::Region),
-        }
-    }
-
-    /// Whether the name stands for a group.
-    pub(crate) fn is_group(&self, name: &str) -> bool {
+    pub(super) fn is_group(&self, name: &str) -> bool {
         self.group(name).is_some()
-    }
-
-    /// The location with this name.
-    ///
-    /// # Errors
-    /// The name is unknown, or there are too many locations.
-    pub(crate) fn one(
-        &mut self,
-        name: &str,
-        place: Range<usize>,
-    ) -> Result<LocationIx, Diagnostic> {
-        if let Some(&known) = self.by_name.get(name) {
-            return Ok(known);
-        }
-        let definition = self
-            .own
-            .get(name)
-            .cloned()
-            .or_else(|| topology::find(name).map(Location::from));
-        let Some(definition) = definition else {
-            return match topology::locations_named(name)[..] {
-                [city] => self.one(city.name, place),
-                [] => Err(self.unknown(name, place)),
-                ref several => Err(ambiguous(name, several, place)),
-            };
-        };
-        if self.used.len() == LOCATIONS {
-            return Err(Diagnostic::new(
-                format!("the scenario uses more than {LOCATIONS} locations"),
-                place,
-                "",
-            ));
-        }
-        let location = LocationIx::from_position(self.used.len());
-        self.used.push(definition);
-        self.by_name.insert(name.to_owned(), location);
-        Ok(location)
     }
 
     /// The name of a location in results: for a city or a metropolitan area the code of its
     /// location.
-    pub(crate) fn code<'n>(&self, name: &'n str) -> &'n str {
+    pub(super) fn code<'n>(&self, name: &'n str) -> &'n str {
         match topology::locations_named(name)[..] {
             [city] if !self.own.contains_key(name) => city.name,
             _ => name,
         }
     }
 
-    /// Removes all locations from the position `first` on.
-    pub(crate) fn truncate(&mut self, first: usize) {
-        self.used.truncate(first);
-        self.by_name.truncate(first);
-    }
+    /// The location with this name, which must not be that of a group.
+    ///
+    /// # Errors
+    /// The name is unknown or ambiguous, or there are too many locations.
+    pub(super) fn resolve_single(
+        &mut self,
+        name: &str,
+        place: SourceRange,
+    ) -> Result<LocationIx, Diagnostic> {
+        if let Some(position) = self.used_names.get_index_of(name) {
+            return Ok(LocationIx::from_position(position));
+        }
 
-    fn unknown(&mut self, name: &str, place: Range<usize>) -> Diagnostic {
-        self.unknown += 1;
-        let shortened: String = name.chars().take(80).collect();
-        let problem = Diagnostic::new(
-            format!("unknown location `{shortened}`"),
-            place,
-            "not a location",
-        );
-        let own = self.own.keys().map(String::as_str);
-        let codes = topology::names().map(|known| -> &str { known });
-        let cities = topology::edge_cities().map(|known| -> &str { known.city });
-        let names = own.chain(codes).chain(GROUPS).chain(cities);
-        let compared: Vec<&str> = if self.unknown > MAX_COMPARED {
-            Vec::new()
+        let location = if let Some(own) = self.own.get(name) {
+            own.clone()
+        } else if let Some(built_in) = topology::find(name) {
+            Location::from(built_in)
         } else {
-            names.collect()
+            // It is no code, but it may be the name of a city.
+            return match topology::locations_named(name)[..] {
+                [] => Err(self.unknown_location(name, place)),
+                [city] => self.resolve_single(city.name, place),
+                ref cities => Err(ambiguous_city(name, cities, place)),
+            };
         };
-        match nearest(name, &compared) {
-            _ if self.is_group(name) => problem.with_help("name a single location; this is a group"),
-            Some(near) => problem.with_help(format!("did you mean `{near}`?")),
-            None => problem.with_help(
-                "use a city (Frankfurt), its IATA code (FRA) or a cloud region (aws:eu-central-1), or define it under \
-                 [locations.own]; `edgelag places` lists all built-in locations",
-            ),
-        }
-    }
 
-    /// The locations of a list of names and groups, in its order. A location that is also in a
-    /// group appears once; names that are listed twice are errors.
-    pub(crate) fn list(
-        &mut self,
-        names: &Spanned<Vec<Spanned<String>>>,
-        errors: &mut Vec<Diagnostic>,
-    ) -> Vec<LocationIx> {
-        let (mut list, mut listed, mut named) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
-        if names.get_ref().is_empty() {
-            errors.push(Diagnostic::new(
-                "the list is empty",
-                names.span(),
-                "list at least one location",
-            ));
+        if self.used.len() == LOCATIONS {
+            let message = format!("the scenario uses more than {LOCATIONS} locations");
+            return Err(Diagnostic::unlabelled(message, place));
         }
-        for name in names.get_ref() {
-            let members = self.members(name, errors);
-            if !self.is_group(name.get_ref())
-                && !members.iter().all(|location| named.insert(*location))
-            {
-                let problem = format!("`{}` is listed twice", name.get_ref());
-                errors.push(Diagnostic::new(problem, name.span(), ""));
-            }
-            list.extend(
-                members
-                    .into_iter()
-                    .filter(|location| listed.insert(*location)),
-            );
-        }
-        list
-    }
-
-    /// The locations of a name, a list, or a group.
-    pub(crate) fn names(
-        &mut self,
-        names: &Spanned<LocationNames>,
-        errors: &mut Vec<Diagnostic>,
-    ) -> Vec<LocationIx> {
-        self.list(
-            &Spanned::new(names.span(), names.get_ref().list(names.span())),
-            errors,
-        )
+        let index = LocationIx::from_position(self.used.len());
+        self.used.push(location);
+        self.used_names.insert(name.to_owned());
+        Ok(index)
     }
 
     /// The locations that a name stands for: one, or those of a group.
-    pub(crate) fn members(
+    pub(super) fn resolve_name(
         &mut self,
         name: &Spanned<String>,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
+        let place = name.span();
         match self.group(name.get_ref()) {
-            None => self.all([name.get_ref()], name.span(), errors),
-            Some(Group::Edges) => self.edges(name.span(), errors),
-            Some(Group::Replicas) => self.replicas.clone(),
-            Some(Group::Region(area)) => self.region(area, name.span(), errors),
+            None => self.resolve_each([name.get_ref()], &place, errors),
+            Some(LocationGroup::Edges) => self.edges(&place, errors),
+            Some(LocationGroup::Replicas) => self.replicas.iter().copied().collect(),
+            Some(LocationGroup::Region(area)) => self.region(area, &place, errors),
         }
     }
 
-    /// The locations with these names. They have a common place, for errors.
-    fn all<N: AsRef<str>>(
+    /// The locations of a list of names and groups, in its order. A location that is also in a
+    /// group appears once; one that is named twice is an error.
+    pub(super) fn resolve_list(
         &mut self,
-        names: impl IntoIterator<Item = N>,
-        place: Range<usize>,
+        names: &Spanned<Vec<Spanned<String>>>,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
-        let found = names
-            .into_iter()
-            .map(|name| self.one(name.as_ref(), place.clone()));
-        found
-            .filter_map(|found| found.map_err(|error| errors.push(error)).ok())
-            .collect()
+        if names.get_ref().is_empty() {
+            let label = "list at least one location";
+            errors.push(Diagnostic::new("the list is empty", names.span(), label));
+        }
+
+        let mut locations = IndexSet::new();
+        let mut named_singly = BTreeSet::new();
+        for name in names.get_ref() {
+            let members = self.resolve_name(name, errors);
+            if !self.is_group(name.get_ref())
+                && let [location] = members[..]
+            {
+                let is_new = named_singly.insert(location);
+                if !is_new {
+                    let message = format!("`{}` is listed twice", name.get_ref());
+                    errors.push(Diagnostic::unlabelled(message, name.span()));
+                }
+            }
+            locations.extend(members);
+        }
+        locations.into_iter().collect()
     }
 
-    fn edges(&mut self, place: Range<usize>, errors: &mut Vec<Diagnostic>) -> Vec<LocationIx> {
-        let Some(edges) = &self.spec.edges else {
-            if !self.named_by_clients.is_empty() {
-                let named = self.named_by_clients.clone().into_iter();
-                return named
-                    .flat_map(|(name, place)| self.all([name], place, errors))
-                    .collect();
+    /// The locations of a value that can be a name, a group, or a list of both.
+    pub(super) fn resolve(
+        &mut self,
+        names: &Spanned<LocationNames>,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Vec<LocationIx> {
+        let list = names.get_ref().list(names.span());
+        self.resolve_list(&Spanned::new(names.span(), list), errors)
+    }
+
+    /// The group with this name, if any. Own locations take precedence over regions.
+    fn group(&self, name: &str) -> Option<LocationGroup> {
+        match name {
+            "edges" => Some(LocationGroup::Edges),
+            "replicas" => Some(LocationGroup::Replicas),
+            _ if self.own.contains_key(name) => None,
+            _ => Area::named(name).map(LocationGroup::Region),
+        }
+    }
+
+    /// Resolves names of single locations whose errors all point at `place`.
+    fn resolve_each(
+        &mut self,
+        names: impl IntoIterator<Item = impl AsRef<str>>,
+        place: &SourceRange,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Vec<LocationIx> {
+        let mut locations = Vec::new();
+        for name in names {
+            match self.resolve_single(name.as_ref(), place.clone()) {
+                Ok(location) => locations.push(location),
+                Err(error) => errors.push(error),
             }
-            let problem =
-                Diagnostic::new("the group `edges` is not defined", place, "no locations");
-            errors.push(
-                problem.with_help("define it: [locations] edges = [\"FRA\", \"SIN\"], or \"all\""),
-            );
-            return Vec::new();
+        }
+        locations
+    }
+
+    /// The group `edges`, which the scenario names at `place`.
+    fn edges(&mut self, place: &SourceRange, errors: &mut Vec<Diagnostic>) -> Vec<LocationIx> {
+        let Some(edges) = &self.spec.edges else {
+            return self.edges_by_default(place, errors);
         };
         if self.region_scope == RegionScope::BuiltIn {
-            errors.push(Diagnostic::new(
-                "the group `edges` cannot contain itself",
-                place,
-                "",
-            ));
+            let message = "the group `edges` cannot contain itself";
+            errors.push(Diagnostic::unlabelled(message, place.clone()));
             return Vec::new();
         }
+
         match edges.get_ref() {
-            EdgesSpec::Named(LocationNames::One(all)) if all == "all" => {
-                self.all(topology::edge_cities().map(|city| city.name), place, errors)
+            EdgesSpec::Named(LocationNames::One(name)) if name == "all" => {
+                let codes = topology::edge_cities().map(|city| city.name);
+                self.resolve_each(codes, place, errors)
             }
             EdgesSpec::Named(names) => {
-                let scope = std::mem::replace(&mut self.region_scope, RegionScope::BuiltIn);
-                let edges = self.names(&Spanned::new(edges.span(), names.clone()), errors);
-                self.region_scope = scope;
-                edges
+                let outer_scope = std::mem::replace(&mut self.region_scope, RegionScope::BuiltIn);
+                let locations = self.resolve(&Spanned::new(edges.span(), names.clone()), errors);
+                self.region_scope = outer_scope;
+                locations
             }
-            EdgesSpec::Largest(LargestSpec { top }) => self.largest(*top, edges.span(), errors),
+            EdgesSpec::Largest(LargestSpec { top }) => self.largest(*top, &edges.span(), errors),
         }
     }
 
-    /// The locations of a region.
-    fn region(
+    fn edges_by_default(
         &mut self,
-        area: Area,
-        place: Range<usize>,
+        place: &SourceRange,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
-        let is_inside = |location: &Location| {
-            let by_coordinates = || Some(PathEnd::near(location.coordinates?).region);
-            location.region.or_else(by_coordinates) == Some(area)
-        };
-        let (used, errors_before) = (self.used.len(), errors.len());
-        let names: Vec<String> = match self.region_scope {
-            RegionScope::BuiltIn => {
-                let cities = topology::edge_cities().filter(|city| city.region == area);
-                cities.map(|city| city.name.to_owned()).collect()
-            }
-            RegionScope::Edges => {
-                let edges = self.edges(place.clone(), errors);
-                let edges = edges.into_iter().map(|edge| &self.used[edge]);
-                edges
-                    .filter(|edge| is_inside(edge))
-                    .map(|edge| edge.name.clone())
-                    .collect()
-            }
-            RegionScope::Used => self
-                .used
-                .iter()
-                .filter(|used| is_inside(used))
-                .map(|used| used.name.clone())
-                .collect(),
-        };
-        // Edges outside the region may have no other use.
-        self.truncate(used);
-        if names.is_empty() && errors.len() == errors_before {
-            let problem = format!("the scenario has no location in {}", area.name());
-            let help = "`edgelag places` shows the region of each city";
-            errors.push(Diagnostic::at(problem, place.clone(), help));
+        if self.default_edges.is_empty() {
+            errors.push(
+                Diagnostic::new(
+                    "the group `edges` is not defined",
+                    place.clone(),
+                    "no locations",
+                )
+                .with_help("define it: [locations] edges = [\"FRA\", \"SIN\"], or \"all\""),
+            );
         }
-        self.all(names, place, errors)
+
+        let mut locations = Vec::new();
+        for (name, place) in self.default_edges.clone() {
+            locations.extend(self.resolve_each([name], &place, errors));
+        }
+        locations
     }
 
-    /// The main locations of the largest metropolitan areas.
+    /// The main locations of the `count` largest metropolitan areas.
     fn largest(
         &mut self,
         count: usize,
-        place: Range<usize>,
+        place: &SourceRange,
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<LocationIx> {
         let areas = topology::metropolitan_areas();
         if !(1..=areas.len()).contains(&count) {
-            let problem = format!("`top` is {count}; it must be from 1 to {}", areas.len());
-            errors.push(Diagnostic::new(problem, place, ""));
+            let message = format!("`top` is {count}; it must be from 1 to {}", areas.len());
+            errors.push(Diagnostic::unlabelled(message, place.clone()));
             return Vec::new();
         }
-        self.all(
-            areas[..count].iter().map(|area| area.locations[0].name),
-            place,
-            errors,
-        )
+
+        let codes = areas[..count].iter().map(|area| area.locations[0].name);
+        self.resolve_each(codes, place, errors)
+    }
+
+    fn region(
+        &mut self,
+        area: Area,
+        place: &SourceRange,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Vec<LocationIx> {
+        let errors_before = errors.len();
+        let names: Vec<String> = match self.region_scope {
+            RegionScope::BuiltIn => topology::edge_cities()
+                .filter(|city| city.region == area)
+                .map(|city| city.name.to_owned())
+                .collect(),
+            RegionScope::Edges => {
+                let count_before = self.count();
+                let edges = self.edges(place, errors);
+                let names = names_in_region(edges.iter().map(|&edge| &self.used[edge]), area);
+                // Edges outside the region may have no other use.
+                self.truncate(count_before);
+                names
+            }
+            RegionScope::Used => names_in_region(self.used.iter(), area),
+        };
+
+        if names.is_empty() && errors.len() == errors_before {
+            errors.push(Diagnostic::at(
+                format!("the scenario has no location in {}", area.name()),
+                place.clone(),
+                "`edgelag places` shows the region of each city",
+            ));
+        }
+        self.resolve_each(names, place, errors)
+    }
+
+    fn unknown_location(&mut self, name: &str, place: SourceRange) -> Diagnostic {
+        self.unknown_names += 1;
+
+        let help = if self.is_group(name) {
+            "name a single location; this is a group".to_owned()
+        } else if self.unknown_names <= MAX_COMPARED_NAMES
+            && let Some(similar) = nearest(name, &self.known_names())
+        {
+            format!("did you mean `{similar}`?")
+        } else {
+            "use a city (Frankfurt), its IATA code (FRA) or a cloud region (aws:eu-central-1), or \
+             define it under [locations.own]; `edgelag places` lists all built-in locations"
+                .to_owned()
+        };
+
+        let message = format!("unknown location `{}`", shortened(name));
+        Diagnostic::new(message, place, "not a location").with_help(help)
+    }
+
+    /// The candidates for a misspelt name. Of equally similar ones, the first is suggested.
+    fn known_names(&self) -> Vec<&str> {
+        let mut names: Vec<&str> = topology::names().collect();
+        names.extend(GROUP_NAMES);
+        names.extend(topology::edge_cities().map(|location| location.city));
+
+        self.own.keys().map(String::as_str).chain(names).collect()
     }
 }
 
-/// An error for a city name that several built-in locations share.
-fn ambiguous(name: &str, locations: &[&BuiltInLocation], place: Range<usize>) -> Diagnostic {
-    let each = locations
-        .iter()
-        .map(|location| format!("`{}` ({})", location.name, location.country));
-    let help = format!("use {}", each.collect::<Vec<_>>().join(" or "));
-    Diagnostic::at(format!("several cities are called `{name}`"), place, help)
+/// The beginning of a name that may be of any length, for a message.
+pub(super) fn shortened(name: &str) -> String {
+    name.chars().take(MAX_SHOWN_LENGTH).collect()
 }
 
-fn own_location(name: &str, place: OwnLocation) -> Result<Location, String> {
-    let coordinates = match (place.latitude, place.longitude) {
+/// The names of those locations that have no coordinates, for a message: `` `A`, `B` ``. `None` if
+/// all have coordinates.
+pub(super) fn names_without_coordinates<'l>(
+    locations: impl Iterator<Item = &'l Location>,
+) -> Option<String> {
+    let names: Vec<String> = locations
+        .filter(|location| location.coordinates.is_none())
+        .map(|location| format!("`{}`", location.name))
+        .collect();
+    if names.is_empty() {
+        None
+    } else {
+        Some(names.join(", "))
+    }
+}
+
+fn names_in_region<'l>(locations: impl Iterator<Item = &'l Location>, area: Area) -> Vec<String> {
+    locations
+        .filter(|location| region_of(location) == Some(area))
+        .map(|location| location.name.clone())
+        .collect()
+}
+
+/// The region of a built-in location, or else the one at the coordinates of an own location.
+fn region_of(location: &Location) -> Option<Area> {
+    match location.region {
+        Some(region) => Some(region),
+        None => Some(PathEnd::near(location.coordinates?).region),
+    }
+}
+
+/// An error for the name of a city that several built-in locations share.
+fn ambiguous_city(name: &str, cities: &[&BuiltInLocation], place: SourceRange) -> Diagnostic {
+    let choices: Vec<String> = cities
+        .iter()
+        .map(|city| format!("`{}` ({})", city.name, city.country))
+        .collect();
+    Diagnostic::at(
+        format!("several cities are called `{name}`"),
+        place,
+        format!("use {}", choices.join(" or ")),
+    )
+}
+
+/// Checks an entry of `[locations.own]`. `similar_name` is that of an earlier entry, if it differs
+/// only in upper and lower case.
+fn own_location(
+    name: &str,
+    definition: OwnLocation,
+    similar_name: Option<&str>,
+) -> Result<Location, Problem> {
+    check_name(name)?;
+    if let Some(similar_name) = similar_name {
+        return Err(Problem::new(format!(
+            "the name of this location differs from `{similar_name}` only in upper and lower case"
+        )));
+    }
+    if topology::find(name).is_some() || GROUP_NAMES.contains(&name) {
+        let message = format!("`{name}` is the name of a built-in location or group");
+        return Err(Problem::new(message));
+    }
+
+    let coordinates = match (definition.latitude, definition.longitude) {
         (None, None) => None,
-        (Some(latitude), Some(longitude)) => {
-            Some(Coordinates::new(latitude, longitude).map_err(|problem| problem.message)?)
+        (Some(latitude), Some(longitude)) => Some(Coordinates::new(latitude, longitude)?),
+        _ => {
+            let message = format!("`{name}` needs both `latitude` and `longitude`");
+            return Err(Problem::new(message));
         }
-        _ => return Err(format!("`{name}` needs both `latitude` and `longitude`")),
     };
     Ok(Location {
         name: name.to_owned(),

@@ -1,382 +1,339 @@
-//! Resolves a namespace: its locations, caches and replication policy.
+//! Resolves a namespace: its locations, replication policy, caches and keys.
 
-use std::ops::Range;
-
-use crate::check::conflicts::{check_conflicts, check_retries_and_token, check_think};
-use crate::check::expiry::check_expiry;
-use crate::check::lists::check_lists;
-use crate::check::merging::check_merging;
-use crate::resolve::faults::Drafts;
-use crate::resolve::locations::Locations;
-use crate::resolve::prices::price;
-use crate::resolve::sites::any_bounded_queue;
-use crate::resolve::visibility::{VisibilityContext, visibility};
-use crate::spec::file::{ClientSpec, NamespaceSpec};
-use crate::text::Diagnostic;
-use edgelag_core::base::{LocationIx, ReplicaIx, Span, Time};
-use edgelag_core::case::Site;
+use crate::check::caches::check_caches;
+use crate::check::clients::ResolvedClients;
+use crate::check::namespaces::check_namespace;
+use crate::resolve::change_streams::resolve_change_stream;
+use crate::resolve::faults::FaultDrafts;
+use crate::resolve::locations::LocationTable;
+use crate::resolve::prices::resolve_price;
+use crate::resolve::sites::Sites;
+use crate::resolve::visibility::VisibilityContext;
+use crate::spec::OptionalValue;
+use crate::spec::file::ScenarioFile;
+use crate::spec::namespaces::NamespaceSpec;
+use crate::text::{Diagnostic, Document, SourceRange, quoted};
+use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, Span, Time};
 use edgelag_core::case::{Namespace, Population, UpperTier};
-use edgelag_core::model::cache::{LocalSpec, PurgeBy, TierSpec};
 use edgelag_core::model::conflicts::UpdatesSpec;
 use edgelag_core::model::network::Network;
 use edgelag_core::model::replication::{
     ConfigError, CustomPolicies, Placement, Policy, PolicyNames,
 };
 use edgelag_core::model::topology::{Location, locations_named};
+use edgelag_core::model::workload::{Keys, TraceKeys};
 
 /// Default timeout of requests to replicas that may not answer. The defaults of etcd and many other
 /// clients are between 1 and 10 s.
-const TIMEOUT: Span = Span::from_nanos(5_000_000_000);
+const DEFAULT_TIMEOUT: Span = Span::from_nanos(5_000_000_000);
 
 /// The locations that a namespace names, before the network between them is built.
-pub(crate) struct NamedLocations {
-    pub(crate) replicas: Vec<LocationIx>,
-    upper: Option<Vec<LocationIx>>,
+pub(super) struct NamespaceLocations {
+    pub(super) replicas: Vec<LocationIx>,
+    /// Of the upper caches; empty without them.
+    upper: Vec<LocationIx>,
     /// Where probes read, if the scenario sets it.
-    probe_locations: Option<Vec<LocationIx>>,
+    probes: Option<Vec<LocationIx>>,
 }
 
-impl NamedLocations {
-    /// Number of locations that answer requests. The network sorts them by distance for each
-    /// location.
-    pub(crate) fn serving(&self) -> usize {
-        self.replicas.len() + self.upper.as_ref().map_or(0, Vec::len)
-    }
-
-    pub(crate) fn new(
+impl NamespaceLocations {
+    /// Adds the locations of a namespace to the table. Also checks its caches.
+    pub(super) fn resolve(
         spec: &NamespaceSpec,
-        places: &mut Locations,
+        locations: &mut LocationTable,
         errors: &mut Vec<Diagnostic>,
-    ) -> NamedLocations {
-        let replicas = places.list(&spec.replicas, errors);
-        for location in &replicas {
-            if !places.replicas.contains(location) {
-                places.replicas.push(*location);
+    ) -> NamespaceLocations {
+        let replicas = locations.resolve_list(&spec.replicas, errors);
+        locations.add_replicas(&replicas);
+
+        // The policy looks its location up later, when the network must already reach it.
+        if let Some(name) = spec.replication.get_ref().named_location()
+            && let Err(error) = locations.resolve_single(name, spec.replication.span())
+        {
+            errors.push(error);
+        }
+
+        let mut upper = Vec::new();
+        if let Some(tier) = &spec.cache.upper {
+            match &tier.get_ref().at {
+                Some(names) => upper = locations.resolve_list(names, errors),
+                None => errors.push(Diagnostic::at(
+                    "the upper tier has no locations",
+                    tier.span(),
+                    "list them: at = [\"IAD\", \"FRA\", \"SIN\"]",
+                )),
             }
         }
-        if let Some(place) = spec.replication.get_ref().named_location() {
-            errors.extend(places.one(place, spec.replication.span()).err());
-        }
-        let upper = spec.cache.upper.as_ref().and_then(|upper| {
-            if let Some(at) = &upper.get_ref().at {
-                Some(places.list(at, errors))
-            } else {
-                let problem = Diagnostic::new("the upper tier has no locations", upper.span(), "");
-                errors.push(problem.with_help("list them: at = [\"IAD\", \"FRA\", \"SIN\"]"));
-                None
-            }
-        });
-        if let (Some(upper), None) = (&spec.cache.upper, &spec.cache.edge) {
-            let problem = Diagnostic::new("an upper tier needs an edge tier", upper.span(), "");
-            errors.push(
-                problem
-                    .with_help("for edges that store nothing, set cache.edge = { ttl = \"0s\" }"),
-            );
-        }
-        if let Some(local) = &spec.cache.local {
-            check_local(
-                local.get_ref(),
-                local.span(),
-                spec.cache.edge.is_some(),
-                errors,
-            );
-        }
-        for (tier, is_edge) in [(&spec.cache.edge, true), (&spec.cache.upper, false)] {
-            if let Some(tier) = tier {
-                check_tier(tier.get_ref(), tier.span(), is_edge, errors);
-            }
-        }
-        let probe_locations = spec
+        check_caches(&spec.cache, errors);
+
+        let probes = spec
             .visibility
             .from
             .as_ref()
-            .map(|from| places.names(from, errors));
-        NamedLocations {
+            .map(|names| locations.resolve(names, errors));
+        NamespaceLocations {
             replicas,
             upper,
-            probe_locations,
+            probes,
         }
     }
 
-    pub(crate) fn resolve(
-        self,
-        name: &str,
-        spec: &NamespaceSpec,
-        context: &NamespaceContext,
-        places: &[Location],
+    /// Number of locations that answer requests. They are sorted by distance for each location.
+    pub(super) fn serving_count(&self) -> usize {
+        self.replicas.len() + self.upper.len()
+    }
+}
+
+/// One namespace of a scenario, and the resolved parts of the case that it depends on.
+pub(super) struct NamespaceContext<'a> {
+    pub(super) file: &'a ScenarioFile,
+    pub(super) document: &'a Document,
+    pub(super) index: NamespaceIx,
+    pub(super) locations: &'a [Location],
+    pub(super) network: &'a Network,
+    /// Of all namespaces: one for each `[client.NAME]` table, and then those that stand for the
+    /// writes of change streams.
+    pub(super) populations: &'a [Population],
+    /// The keys that the traces of this namespace name.
+    pub(super) trace_keys: &'a TraceKeys,
+    pub(super) sites: &'a Sites,
+    pub(super) faults: &'a FaultDrafts,
+    pub(super) policies: &'a CustomPolicies,
+}
+
+impl<'a> NamespaceContext<'a> {
+    /// The namespace; `None` if its replication policy has an error.
+    pub(super) fn resolve(
+        &self,
+        locations: NamespaceLocations,
         errors: &mut Vec<Diagnostic>,
     ) -> Option<Namespace> {
-        let locations = (0..places.len()).map(LocationIx::from_position);
-        let nearest = locations
-            .clone()
-            .map(|from| sort_by_distance(context.network, from, &self.replicas))
-            .collect();
-        let placement = Placement::new(self.replicas, nearest);
-        let policy = context.policy(spec, &placement, places, errors)?;
-        let rules = spec
-            .cache
-            .upper
-            .as_ref()
-            .map(|upper| upper.get_ref().clone());
-        let upper = rules.zip(self.upper).map(|(rules, at)| UpperTier {
-            serving: locations
-                .map(|from| sort_by_distance(context.network, from, &at)[0].0)
-                .collect(),
-            rules,
-            at,
-        });
-        let local = spec.cache.local.as_ref().map(|local| *local.get_ref());
-        let edge = spec.cache.edge.as_ref().map(|edge| edge.get_ref().clone());
-        check_conflicts(spec, &placement, &policy, errors);
-        check_merging(spec, context.clients_of(name), &policy, errors);
-        check_expiry(spec, context.clients_of(name), errors);
-        check_lists(spec, context.clients_of(name), errors);
-        context
-            .clients_of(name)
-            .for_each(|(clients, _)| check_retries_and_token(clients, &policy, errors));
-        let has_faults = !spec.outages.is_empty() || !context.faults.is_empty();
-        let timeout = spec.timeout.as_ref().map(|timeout| *timeout.get_ref());
-        if let (Some(Span::ZERO), Some(at)) = (timeout, &spec.timeout) {
-            errors.push(Diagnostic::new(
-                "`timeout` must be longer than 0s",
-                at.span(),
-                "",
-            ));
-        }
-        if let Some(catch_up) = &spec.catch_up
-            && let Some(problem) = if policy.capabilities().resends_missed {
-                catch_up.get_ref().problem()
-            } else {
-                Some("`catch_up` has no effect, because this policy does not resend missed writes")
+        let spec = self.spec();
+        let placement = self.placement(locations.replicas);
+        let policy = match self.policy(&placement) {
+            Ok(policy) => policy,
+            Err(error) => {
+                errors.push(error);
+                return None;
             }
-        {
-            errors.push(Diagnostic::new(problem, catch_up.span(), ""));
-        }
-        let upper_at = upper.iter().flat_map(|upper| &upper.at);
-        let readers = context.populations.iter().flat_map(|clients| &clients.at);
-        let replicas_reject = any_bounded_queue(context.sites, placement.at.iter());
-        // A token can require a delete that no replica has any longer.
-        let has_tokens = context
-            .populations
-            .iter()
-            .any(|clients| clients.token.is_some());
-        let may_not_answer =
-            !spec.outages.is_empty() || replicas_reject || has_tokens && policy.forgets_deletes();
-        let quota = spec.quota.as_ref().map(|quota| *quota.get_ref());
-        let updates = spec
-            .updates
-            .as_ref()
-            .map(|updates| *updates.get_ref())
-            .unwrap_or_default();
-        context
-            .clients_of(name)
-            .for_each(|(spec, clients)| check_think(spec, clients, &updates, errors));
-        let may_fail = timeout.is_some()
-            || has_faults
-            || quota.is_some()
-            || matches!(updates, UpdatesSpec::CompareAndSet(_))
-            || may_not_answer
-            || any_bounded_queue(context.sites, upper_at.chain(readers))
-            || context
-                .populations
-                .iter()
-                .any(|clients| clients.can_time_out());
+        };
+        let clients = self.clients();
+        check_namespace(spec, &clients, &placement, &policy, errors);
+
+        let local = spec.cache.local.value().copied();
+        let edge = spec.cache.edge.value();
+        let upper = self.upper_tier(locations.upper);
+        let edge_ttl = edge.map_or(Span::ZERO, |edge| edge.ttl.mean);
+
+        let may_fail = self.may_fail(&placement, &policy, upper.as_ref());
         let visibility_context = VisibilityContext {
-            populations: context.populations,
+            populations: self.own_populations().collect(),
             local_ttl: local.map_or(Span::ZERO, |local| local.ttl),
-            edge: edge.as_ref(),
+            edge,
             upper: upper.as_ref(),
             policy: &policy,
             may_fail,
-            warmup: context.times.0,
-            horizon: context.times.1,
+            warmup: self.file.warmup_time(),
+            horizon: self.file.horizon_time(),
         };
-        let list_ttl = spec
-            .cache
-            .lists
-            .or(edge.as_ref().map(|edge| edge.ttl.mean))
-            .unwrap_or_default();
-        let has_lists = context
-            .clients_of(name)
-            .any(|(_, clients)| clients.lists_keys());
+        let visibility = visibility_context.resolve(&spec.visibility, locations.probes, errors);
+
+        let price = spec
+            .price
+            .as_ref()
+            .and_then(|price| resolve_price(price, &clients, errors));
+        let catalogue = self.keys(errors);
+        let change_stream = resolve_change_stream(self.file, self.index, errors);
+        let timeout = self.timeout(&placement, &policy);
+
         Some(Namespace {
-            name: name.to_owned(),
+            name: self.name().to_owned(),
+            // `set_start` moves it, once the case is complete.
             begins: Time::ZERO,
-            change_stream: None,
-            visibility: visibility(
-                &spec.visibility,
-                self.probe_locations,
-                &visibility_context,
-                errors,
-            ),
-            catalogue: spec.keys.get_ref().clone(),
+            catalogue,
             placement,
             capabilities: policy.capabilities(),
             policy,
             local,
-            edge,
+            edge: edge.cloned(),
             upper,
             serves_expired: spec.cache.serves_expired,
-            list_ttl,
-            timeout: timeout
-                .or_else(|| (may_not_answer || context.faults.lose()).then_some(TIMEOUT)),
-            has_faults,
-            may_fail,
-            conflicts: spec
-                .conflicts
-                .as_ref()
-                .map(|rule| *rule.get_ref())
-                .unwrap_or_default(),
-            catch_up: spec
-                .catch_up
-                .as_ref()
-                .map(|it| *it.get_ref())
-                .unwrap_or_default(),
-            quota,
+            list_ttl: spec.cache.lists.unwrap_or(edge_ttl),
+            change_stream,
+            visibility,
+            conflicts: spec.conflict_rule(),
+            catch_up: spec.catch_up.value().copied().unwrap_or_default(),
+            quota: spec.quota.value().copied(),
+            updates: spec.updates.value().copied().unwrap_or_default(),
+            timeout,
             limits: spec.limits.clone(),
-            price: spec
-                .price
-                .as_ref()
-                .and_then(|spec| price(spec, has_lists, errors)),
-            updates,
+            price,
+            has_faults: self.has_faults(),
+            may_fail,
         })
     }
-}
 
-/// What the resolution of a namespace depends on.
-pub(crate) struct NamespaceContext<'a> {
-    /// All client populations, as written.
-    pub(crate) clients: &'a [&'a ClientSpec],
-    pub(crate) populations: &'a [&'a Population],
-    /// End of the warm-up, and horizon.
-    pub(crate) times: (Time, Time),
-    pub(crate) network: &'a Network,
-    pub(crate) faults: &'a Drafts,
-    pub(crate) sites: &'a [Option<Site>],
-    pub(crate) policies: &'a CustomPolicies,
-    /// Finds the place of a parameter of the replication policy, for errors.
-    pub(crate) place_of: &'a dyn Fn(&str) -> Option<Range<usize>>,
-}
-
-impl<'a> NamespaceContext<'a> {
-    /// The clients of a namespace, as written and as resolved populations.
-    fn clients_of(
-        &self,
-        namespace: &str,
-    ) -> impl Iterator<Item = (&'a ClientSpec, &'a Population)> {
-        let clients = self
-            .clients
-            .iter()
-            .filter(move |clients| clients.namespace.get_ref() == namespace);
-        clients.copied().zip(self.populations.iter().copied())
+    fn name(&self) -> &'a str {
+        self.file.namespace_name(self.index)
     }
 
-    /// The replication policy of a namespace.
-    fn policy(
-        &self,
-        spec: &NamespaceSpec,
-        placement: &Placement,
-        places: &[Location],
-        errors: &mut Vec<Diagnostic>,
-    ) -> Option<Policy> {
-        let by_code = |name: &str| places.iter().position(|place| place.name == name);
-        let by_name = |name: &str| {
-            let in_city = || {
-                locations_named(name)
+    fn spec(&self) -> &'a NamespaceSpec {
+        self.file.namespace_at(self.index)
+    }
+
+    /// The `[client.NAME]` tables that use this namespace.
+    fn clients(&self) -> Vec<ResolvedClients<'a>> {
+        let specs = self.file.client.values();
+        specs
+            .zip(self.populations)
+            .filter(|(_, population)| population.namespace == self.index)
+            .map(|(spec, population)| ResolvedClients { spec, population })
+            .collect()
+    }
+
+    /// Its clients, and the populations that stand for the changes that it receives.
+    fn own_populations(&self) -> impl Iterator<Item = &'a Population> {
+        self.populations
+            .iter()
+            .filter(|population| population.namespace == self.index)
+    }
+
+    fn all_locations(&self) -> impl Iterator<Item = LocationIx> {
+        (0..self.locations.len()).map(LocationIx::from_position)
+    }
+
+    /// The positions in `candidates`, sorted by distance from `from`.
+    fn nearest_first(&self, from: LocationIx, candidates: &[LocationIx]) -> Vec<usize> {
+        self.network
+            .nearest_first(from, candidates)
+            .into_iter()
+            .filter_map(|location| {
+                candidates
                     .iter()
-                    .find_map(|city| by_code(city.name))
-            };
-            by_code(name)
-                .or_else(in_city)
-                .map(LocationIx::from_position)
+                    .position(|&candidate| candidate == location)
+            })
+            .collect()
+    }
+
+    fn placement(&self, replicas: Vec<LocationIx>) -> Placement {
+        let mut nearest = Vec::new();
+        for from in self.all_locations() {
+            let positions = self.nearest_first(from, &replicas);
+            nearest.push(
+                positions
+                    .into_iter()
+                    .map(ReplicaIx::from_position)
+                    .collect(),
+            );
+        }
+        Placement::new(replicas, nearest)
+    }
+
+    /// The upper tier with caches at these locations. Each location uses the nearest one.
+    fn upper_tier(&self, at: Vec<LocationIx>) -> Option<UpperTier> {
+        let rules = self.spec().cache.upper.value()?.clone();
+        let serving = self
+            .all_locations()
+            .map(|from| self.nearest_first(from, &at)[0] as u16)
+            .collect();
+        Some(UpperTier { rules, at, serving })
+    }
+
+    fn policy(&self, placement: &Placement) -> Result<Policy, Diagnostic> {
+        let replication = &self.spec().replication;
+        let names = PolicyNames {
+            location: &|name| self.find_location(name),
+            policies: self.policies,
         };
-        match spec.replication.get_ref().resolve(
-            placement,
-            &PolicyNames {
-                location: &by_name,
-                policies: self.policies,
-            },
-        ) {
-            Ok(policy) => Some(policy),
+
+        match replication.get_ref().resolve(placement, &names) {
+            Ok(policy) => Ok(policy),
             Err(ConfigError { field, problem }) => {
                 let place = field
-                    .and_then(self.place_of)
-                    .unwrap_or_else(|| spec.replication.span());
-                errors.push(Diagnostic::new(problem, place, ""));
-                None
+                    .and_then(|field| self.place_of_policy_parameter(field))
+                    .unwrap_or_else(|| replication.span());
+                Err(Diagnostic::unlabelled(problem, place))
             }
         }
     }
-}
 
-/// The positions in `list`, sorted by distance from `from`.
-fn sort_by_distance(network: &Network, from: LocationIx, list: &[LocationIx]) -> Vec<ReplicaIx> {
-    let position = |location: LocationIx| list.iter().position(|&l| l == location);
-    let nearest = network.nearest_first(from, list);
-    nearest
-        .into_iter()
-        .filter_map(position)
-        .map(ReplicaIx::from_position)
-        .collect()
-}
-
-fn check_local(
-    local: &LocalSpec,
-    place: Range<usize>,
-    has_edge: bool,
-    errors: &mut Vec<Diagnostic>,
-) {
-    let mut report =
-        |problem: String, help: &str| errors.push(Diagnostic::at(problem, place.clone(), help));
-    if !has_edge {
-        let help = "for a single tier of caches, use cache.edge; it can have `sub_caches`, too";
-        report(
-            "local caches need an edge tier behind them".to_owned(),
-            help,
-        );
-    }
-    if !(1..=1_000).contains(&local.sub_caches) {
-        let problem = format!(
-            "`sub_caches` is {}; it must be from 1 to 1000",
-            local.sub_caches
-        );
-        report(problem, "it is the number of processes at each location");
-    }
-    if local.entries == Some(0) {
-        report(
-            "local caches of 0 entries store nothing".to_owned(),
-            "remove cache.local",
-        );
-    }
-}
-
-fn check_tier(tier: &TierSpec, place: Range<usize>, is_edge: bool, errors: &mut Vec<Diagnostic>) {
-    let mut report = |problem: String| errors.push(Diagnostic::new(problem, place.clone(), ""));
-    if !(1..=1_000).contains(&tier.sub_caches) {
-        report(format!(
-            "`sub_caches` is {}; it must be from 1 to 1000",
-            tier.sub_caches
-        ));
-    }
-    if let Some(purge) = &tier.purge {
-        if purge.by == PurgeBy::Tags(0) {
-            report("`purge` distributes keys over 0 tags; at least 1 is needed".to_owned());
+    /// A location of the case, by its code or by the name of its city.
+    fn find_location(&self, name: &str) -> Option<LocationIx> {
+        if let Some(location) = self.location_with_code(name) {
+            return Some(location);
         }
-        if purge.lease && !tier.coalesce {
-            report(
-                "`purge.lease` needs `coalesce`: it allows one fetch of a key at a time".to_owned(),
-            );
-        }
+        locations_named(name)
+            .iter()
+            .find_map(|city| self.location_with_code(city.name))
     }
-    if let (true, Some(at)) = (is_edge, &tier.at) {
-        let problem = "`at` applies only to the upper tier; edge caches are where clients read";
-        errors.push(Diagnostic::new(problem, at.span(), ""));
-    } else if is_edge && tier.refresh_with_edge {
-        report("`refresh_with_edge` applies only to the upper tier".to_owned());
-    } else if !is_edge && tier.write_through.as_f64() > 0.0 {
-        report(
-            "`write_through` applies only to the edge tier; writes bypass the upper tier"
-                .to_owned(),
-        );
+
+    fn location_with_code(&self, code: &str) -> Option<LocationIx> {
+        self.all_locations()
+            .find(|&at| self.locations[at].name == code)
+    }
+
+    /// Where the scenario sets a parameter such as `r` in `replication.quorum = { r = 2 }`.
+    fn place_of_policy_parameter(&self, parameter: &str) -> Option<SourceRange> {
+        let path = format!("namespace.{}.replication", quoted(self.name()));
+        let policy = self.document.get(&path)?.as_table()?.iter().next()?;
+        let value = policy.node.as_table()?.get(parameter)?;
+        Some(value.span.clone())
+    }
+
+    /// The keys. If the scenario sets no count, the traces determine it.
+    fn keys(&self, errors: &mut Vec<Diagnostic>) -> Keys {
+        let written = &self.spec().keys;
+        let mut keys = written.get_ref().clone();
+        if !keys.is_counted() {
+            match keys.clone().with_count(self.trace_keys.count()) {
+                Ok(counted) => keys = counted,
+                Err(problem) => errors.push(Diagnostic::from_problem(problem, written.span())),
+            }
+        }
+        keys.with_sizes(self.trace_keys.sizes())
+    }
+
+    fn has_faults(&self) -> bool {
+        !self.spec().outages.is_empty() || !self.faults.is_empty()
+    }
+
+    /// Whether a request to the replicas can stay unanswered, even without `[fault.NAME]` tables.
+    fn replicas_may_not_answer(&self, placement: &Placement, policy: &Policy) -> bool {
+        // A token can require a delete that no replica has any longer.
+        let has_tokens = self
+            .own_populations()
+            .any(|clients| clients.token.is_some());
+        let may_wait_for_delete = has_tokens && policy.forgets_deletes();
+
+        !self.spec().outages.is_empty()
+            || self.sites.any_bounded_queue(&placement.at)
+            || may_wait_for_delete
+    }
+
+    /// By default, there is a timeout only if something would otherwise wait forever.
+    fn timeout(&self, placement: &Placement, policy: &Policy) -> Option<Span> {
+        if let Some(&timeout) = self.spec().timeout.value() {
+            return Some(timeout);
+        }
+        let is_needed =
+            self.replicas_may_not_answer(placement, policy) || self.faults.can_fail_operations();
+        is_needed.then_some(DEFAULT_TIMEOUT)
+    }
+
+    /// Whether an operation may end without an answer, for any reason.
+    fn may_fail(&self, placement: &Placement, policy: &Policy, upper: Option<&UpperTier>) -> bool {
+        let spec = self.spec();
+        let upper_may_reject = upper.is_some_and(|upper| self.sites.any_bounded_queue(&upper.at));
+        let may_fail_at_clients = self
+            .own_populations()
+            .any(|clients| clients.can_time_out() || self.sites.any_bounded_queue(&clients.at));
+
+        spec.timeout.is_some()
+            || spec.quota.is_some()
+            || matches!(spec.updates.value(), Some(UpdatesSpec::CompareAndSet(_)))
+            || self.has_faults()
+            || self.replicas_may_not_answer(placement, policy)
+            || upper_may_reject
+            || may_fail_at_clients
     }
 }

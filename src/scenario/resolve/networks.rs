@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::resolve::locations::Locations;
-use crate::spec::file::{NetworkSpec, RttSpec};
-use crate::spec::location_names::LocationNames;
-use crate::text::{Diagnostic, Document, Files, Node};
+use crate::resolve::locations::{LocationTable, names_without_coordinates};
+use crate::spec::OptionalValue;
+use crate::spec::file::ScenarioFile;
+use crate::spec::network::{NetworkSpec, RttSpec};
+use crate::text::{Diagnostic, Document, Files, Node, SourceRange};
 use edgelag_core::base::limits::LINKED_PAIRS;
-use edgelag_core::base::{LocationIx, Span, Spanned};
+use edgelag_core::base::{LocationIx, Problem, Span, Spanned};
 use edgelag_core::dist::{Dist, DistSpec};
 use edgelag_core::model::network::{
     GeoSpec, HubDistances, HubGraph, Network, PathEnd, Profile, RoundTrips, Route,
@@ -20,267 +21,85 @@ use edgelag_core::model::topology::Location;
 /// guide, page Network.
 const RTT_WITHIN_A_LOCATION: Span = Span::from_nanos(100_000);
 
-/// Builds networks, and reuses the last one for the next case if it is the same, as in most sweeps:
-/// a network holds a delay for each pair of locations.
+/// The network of a scenario that sets neither `rtt` nor `legs`.
+const DEFAULT_GEOGRAPHY: GeoSpec = GeoSpec {
+    profile: Profile::Backbone,
+    detour: true,
+};
+
+/// Maximum number of pairs with a distribution of their own, in both directions: 16 bits identify
+/// one of six legs.
+const MAX_VARYING_PAIRS: usize = 9_000;
+
+/// Keeps the last network, because in most sweeps the next case has the same one, and a network
+/// holds a delay for each pair of locations.
 #[derive(Default)]
-pub(crate) struct Networks {
+pub(super) struct NetworkCache {
     last: Option<CachedNetwork>,
 }
 
 /// A network, and everything that it was built from.
 struct CachedNetwork {
+    /// The table `[network]`.
     node: Option<Node>,
-    places: Vec<Location>,
+    locations: Vec<Location>,
     network: Arc<Network>,
 }
 
-impl Networks {
-    /// The network between the given locations. `spec` is its description in `document`.
-    pub(crate) fn network(
+impl NetworkCache {
+    /// The network between all `locations`, to which its links can add more; `None` after an error.
+    pub(super) fn resolve(
         &mut self,
+        file: &ScenarioFile,
         document: &Document,
-        (spec, files): (&NetworkSpec, &Files),
-        places: &mut Locations,
+        files: &Files,
+        locations: &mut LocationTable,
         errors: &mut Vec<Diagnostic>,
     ) -> Option<Arc<Network>> {
-        let routes = routes(spec, places, errors);
+        let spec = &file.network;
+        let routes = resolve_routes(spec, locations, errors);
+        let locations = locations.used();
+
         let node = document.get("network");
-        let is_same =
-            |last: &&CachedNetwork| last.node.as_ref() == node && last.places == places.used;
-        if let Some(last) = self.last.as_ref().filter(is_same) {
-            return Some(last.network.clone());
+        if let Some(last) = &self.last
+            && last.node.as_ref() == node
+            && last.locations == locations
+        {
+            return Some(Arc::clone(&last.network));
         }
-        let network = Arc::new(network(spec, places, (routes, files), errors)?);
-        let (node, places) = (node.cloned(), places.used.clone());
+
+        let builder = NetworkBuilder {
+            spec,
+            locations,
+            routes,
+        };
+        let network = match builder.build(files) {
+            Ok(network) => Arc::new(network),
+            Err(problem) => {
+                errors.push(Diagnostic::from_problem(problem, place_of_rtt(spec)));
+                return None;
+            }
+        };
+
         self.last = Some(CachedNetwork {
-            node,
-            places,
-            network: network.clone(),
+            node: node.cloned(),
+            locations: locations.to_vec(),
+            network: Arc::clone(&network),
         });
         Some(network)
     }
 }
 
-/// Builds a network from known round-trip times.
-fn network(
+fn place_of_rtt(spec: &NetworkSpec) -> SourceRange {
+    spec.rtt.as_ref().map_or(0..0, Spanned::span)
+}
+
+/// The delays that the scenario sets by leg. If several routes match, the last one applies.
+fn resolve_routes(
     spec: &NetworkSpec,
-    places: &Locations,
-    (routes, files): (Vec<Route>, &Files),
+    locations: &mut LocationTable,
     errors: &mut Vec<Diagnostic>,
-) -> Option<Network> {
-    let default_rtt = RttSpec::Geo(GeoSpec {
-        profile: Profile::Backbone,
-        detour: true,
-    });
-    let rtt = match &spec.rtt {
-        None if spec.legs.is_some() => {
-            return Some(build(
-                &places.used,
-                |_, _| Span::ZERO,
-                spec.jitter.clone(),
-                None,
-                routes,
-            ));
-        }
-        None => Spanned::new(0..0, default_rtt),
-        Some(rtt) => rtt.clone(),
-    };
-    let span = rtt.span();
-    match rtt.get_ref().clone() {
-        RttSpec::Constant(rtt) => {
-            let between = |a, b| if a == b { Span::ZERO } else { rtt };
-            Some(build(
-                &places.used,
-                between,
-                spec.jitter.clone(),
-                None,
-                routes,
-            ))
-        }
-        RttSpec::Geo(geo) => {
-            let ends = path_ends(&places.used, &span, errors)?;
-            let world = HubGraph::world();
-            let approaches: Vec<HubDistances> = ends
-                .into_iter()
-                .map(|end| world.hub_distances(end))
-                .collect();
-            let between = |a: LocationIx, b: LocationIx| {
-                if a == b {
-                    RTT_WITHIN_A_LOCATION
-                } else {
-                    let (a, b) = (&approaches[a], &approaches[b]);
-                    Span::from_millis_f64(world.round_trip_ms(geo.profile, a, b))
-                }
-            };
-            let detours = geo.detour.then_some(geo.profile);
-            let jitter = spec.jitter.clone().unwrap_or_else(default_jitter);
-            Some(build(&places.used, between, Some(jitter), detours, routes))
-        }
-        RttSpec::Matrix(path) => {
-            let table = matrix(&path, &span, files)
-                .map_err(|error| errors.push(error))
-                .ok()?;
-            measured(
-                &table,
-                &format!("`{path}`"),
-                (spec, places, routes),
-                span,
-                errors,
-            )
-        }
-        RttSpec::Between(pairs) => {
-            let from = |(from, to): (String, IndexMap<String, Dist<Span>>)| {
-                to.into_iter()
-                    .map(move |(to, rtt)| ((from.clone(), to), rtt))
-            };
-            let table = RoundTrips::from_pairs(pairs.into_iter().flat_map(from));
-            measured(
-                &table,
-                "`network.rtt.between`",
-                (spec, places, routes),
-                span,
-                errors,
-            )
-        }
-    }
-}
-
-/// Maximum number of pairs with a distribution of their own, in both directions: 16 bits identify
-/// one of six legs.
-const VARYING_PAIRS: usize = 9_000;
-
-/// Builds a network from a table of round trips, which `source` names. The user's own `routes`
-/// override its values.
-fn measured(
-    table: &RoundTrips,
-    source: &str,
-    (spec, places, own_routes): (&NetworkSpec, &Locations, Vec<Route>),
-    span: std::ops::Range<usize>,
-    errors: &mut Vec<Diagnostic>,
-) -> Option<Network> {
-    let missing = missing_pairs(table, &places.used);
-    if let Some((a, b)) = missing.first() {
-        let problem = format!("{source} has no round-trip time between `{a}` and `{b}`");
-        let help = format!("{} of the required pairs are missing", missing.len());
-        errors.push(Diagnostic::at(problem, span, help));
-        return None;
-    }
-    let name = |location: LocationIx| places.used[location].name.as_str();
-    let all = || (0..places.used.len()).map(LocationIx::from_position);
-    let varying = all()
-        .flat_map(|a| all().map(move |b| (a, b)))
-        .filter_map(|(a, b)| {
-            let one_way = table
-                .between(name(a), name(b))
-                .filter(|rtt| rtt.as_constant().is_none())?
-                .halved();
-            Some(Route {
-                from: Some(vec![a]),
-                to: Some(vec![b]),
-                legs: [(); 6].map(|()| Some(one_way.clone())),
-            })
-        });
-    let mut routes: Vec<Route> = varying.take(VARYING_PAIRS + 1).collect();
-    if routes.len() > VARYING_PAIRS {
-        let problem =
-            format!("{source} has percentiles for more than {VARYING_PAIRS} pairs of locations");
-        errors.push(Diagnostic::at(problem, span, "keep only the medians"));
-        return None;
-    }
-    routes.extend(own_routes);
-    let between = |a, b| {
-        table
-            .between(name(a), name(b))
-            .map_or(RTT_WITHIN_A_LOCATION, |rtt| {
-                rtt.as_constant().unwrap_or_else(|| rtt.median())
-            })
-    };
-    Some(build(
-        &places.used,
-        between,
-        spec.jitter.clone(),
-        None,
-        routes,
-    ))
-}
-
-fn build(
-    places: &[Location],
-    between: impl Fn(LocationIx, LocationIx) -> Span,
-    jitter: Option<Dist<Span>>,
-    detours: Option<Profile>,
-    routes: Vec<Route>,
-) -> Network {
-    let names = places.iter().map(|place| place.name.clone()).collect();
-    Network::new(names, between, jitter, detours, routes)
-}
-
-/// Shifted log-normal jitter with median 0.2 ms and sigma 0.9 on the round trip, from public
-/// measurements of 2026. Half of it for each direction is an assumption.
-fn default_jitter() -> Dist<Span> {
-    let median = Span::from_nanos(100_000);
-    Dist::new(DistSpec::Lognormal { median, sigma: 0.9 }).expect("the parameters are in range")
-}
-
-fn path_ends(
-    places: &[Location],
-    span: &std::ops::Range<usize>,
-    errors: &mut Vec<Diagnostic>,
-) -> Option<Vec<PathEnd>> {
-    let without_coordinates: Vec<&str> = places
-        .iter()
-        .filter(|p| p.coordinates.is_none())
-        .map(|p| p.name.as_str())
-        .collect();
-    if !without_coordinates.is_empty() {
-        let problem = format!(
-            "a geographic network needs the coordinates of `{}`",
-            without_coordinates.join("`, `")
-        );
-        let help = "set { latitude = …, longitude = … } under [locations.own], or set the delays with \
-                    network.rtt.constant, network.rtt.matrix or network.legs";
-        errors.push(Diagnostic::at(problem, span.clone(), help));
-        return None;
-    }
-    Some(places.iter().filter_map(path_end).collect())
-}
-
-fn path_end(place: &Location) -> Option<PathEnd> {
-    let coordinates = place.coordinates?;
-    Some(place.region.map_or_else(
-        || PathEnd::near(coordinates),
-        |region| PathEnd {
-            coordinates,
-            region,
-        },
-    ))
-}
-
-fn matrix(
-    path: &str,
-    span: &std::ops::Range<usize>,
-    files: &Files,
-) -> Result<RoundTrips, Diagnostic> {
-    let problem = |text: String| Diagnostic::new(text, span.clone(), "");
-    let bytes = files(path)
-        .and_then(|file| file.read_all().map_err(|error| error.to_string()))
-        .map_err(|reason| problem(format!("cannot read `{path}`: {reason}")))?;
-    RoundTrips::from_csv(&bytes).map_err(|reason| problem(format!("`{path}`: {reason}")))
-}
-
-fn missing_pairs<'p>(table: &RoundTrips, places: &'p [Location]) -> Vec<(&'p str, &'p str)> {
-    let mut missing = Vec::new();
-    for (at, a) in places.iter().enumerate() {
-        for b in &places[..at] {
-            if table.between(&a.name, &b.name).is_none() {
-                missing.push((b.name.as_str(), a.name.as_str()));
-            }
-        }
-    }
-    missing
-}
-
-fn routes(spec: &NetworkSpec, places: &mut Locations, errors: &mut Vec<Diagnostic>) -> Vec<Route> {
+) -> Vec<Route> {
     let mut routes = Vec::new();
     if let Some(legs) = &spec.legs {
         routes.push(Route {
@@ -290,27 +109,218 @@ fn routes(spec: &NetworkSpec, places: &mut Locations, errors: &mut Vec<Diagnosti
         });
     }
     for link in &spec.link {
-        let mut ends = |names: &Option<Spanned<LocationNames>>| {
-            names.as_ref().map(|n| places.names(n, errors))
-        };
         routes.push(Route {
-            from: ends(&link.from),
-            to: ends(&link.to),
+            from: link
+                .from
+                .as_ref()
+                .map(|names| locations.resolve(names, errors)),
+            to: link
+                .to
+                .as_ref()
+                .map(|names| locations.resolve(names, errors)),
             legs: link.legs.get_ref().clone().into_legs(),
         });
     }
-    let count = |ends: &Option<Vec<LocationIx>>| ends.as_ref().map_or(places.used.len(), Vec::len);
-    let pairs: usize = routes
-        .iter()
-        .map(|route| count(&route.from) * count(&route.to))
-        .sum();
-    if let (true, Some(link)) = (pairs > LINKED_PAIRS, spec.link.first()) {
-        let problem = format!(
-            "the entries of `network.link` match {pairs} pairs of locations; the limit is {LINKED_PAIRS}"
+
+    let mut pairs = 0;
+    for Route { from, to, .. } in &routes {
+        let origins = from.as_ref().map_or(locations.count(), Vec::len);
+        let destinations = to.as_ref().map_or(locations.count(), Vec::len);
+        pairs += origins * destinations;
+    }
+    if pairs > LINKED_PAIRS
+        && let Some(first_link) = spec.link.first()
+    {
+        let message = format!(
+            "the entries of `network.link` match {pairs} pairs of locations; the limit is \
+             {LINKED_PAIRS}"
         );
         let help = "restrict both ends of each entry: from = …, to = …";
-        errors.push(Diagnostic::at(problem, link.legs.span(), help));
-        routes.clear();
+        errors.push(Diagnostic::at(message, first_link.legs.span(), help));
+        return Vec::new();
     }
     routes
+}
+
+/// What each kind of network is built from. All of its problems are problems of `network.rtt`.
+struct NetworkBuilder<'a> {
+    spec: &'a NetworkSpec,
+    locations: &'a [Location],
+    routes: Vec<Route>,
+}
+
+impl NetworkBuilder<'_> {
+    fn build(self, files: &Files) -> Result<Network, Problem> {
+        match self.spec.rtt.value() {
+            None if self.spec.legs.is_some() => Ok(self.constant(Span::ZERO)),
+            None => self.geographic(DEFAULT_GEOGRAPHY),
+            Some(RttSpec::Constant(rtt)) => Ok(self.constant(*rtt)),
+            Some(RttSpec::Geo(geography)) => self.geographic(*geography),
+            Some(RttSpec::Matrix(path)) => self.measured(&read_matrix(path, files)?, path),
+            Some(RttSpec::Between(pairs)) => {
+                self.measured(&table_of_pairs(pairs), "network.rtt.between")
+            }
+        }
+    }
+
+    fn constant(self, rtt: Span) -> Network {
+        let between = |a, b| if a == b { Span::ZERO } else { rtt };
+        Network::new(
+            self.names(),
+            between,
+            self.spec.jitter.clone(),
+            None,
+            self.routes,
+        )
+    }
+
+    fn geographic(self, geography: GeoSpec) -> Result<Network, Problem> {
+        if let Some(names) = names_without_coordinates(self.locations.iter()) {
+            let message = format!("a geographic network needs the coordinates of {names}");
+            let help = "set { latitude = …, longitude = … } under [locations.own], or set the \
+                        delays with network.rtt.constant, network.rtt.matrix or network.legs";
+            return Err(Problem::new(message).help(help));
+        }
+
+        let world = HubGraph::world();
+        let distances: Vec<HubDistances> = self
+            .locations
+            .iter()
+            .filter_map(path_end)
+            .map(|end| world.hub_distances(end))
+            .collect();
+        let between = |a: LocationIx, b: LocationIx| {
+            if a == b {
+                return RTT_WITHIN_A_LOCATION;
+            }
+            let millis = world.round_trip_ms(geography.profile, &distances[a], &distances[b]);
+            Span::from_millis_f64(millis)
+        };
+
+        let jitter = self.spec.jitter.clone().unwrap_or_else(default_jitter);
+        let detours = geography.detour.then_some(geography.profile);
+        Ok(Network::new(
+            self.names(),
+            between,
+            Some(jitter),
+            detours,
+            self.routes,
+        ))
+    }
+
+    /// Builds a network from a table of round trips. Messages call the table `source`.
+    fn measured(self, table: &RoundTrips, source: &str) -> Result<Network, Problem> {
+        self.check_all_pairs(table, source)?;
+
+        // The scenario's own routes come last, so they override the table.
+        let mut routes = self.varying_routes(table, source)?;
+        let names = self.names();
+        routes.extend(self.routes);
+
+        let between = |a: LocationIx, b: LocationIx| match table
+            .between(&self.locations[a].name, &self.locations[b].name)
+        {
+            Some(rtt) => rtt.as_constant().unwrap_or_else(|| rtt.median()),
+            None => RTT_WITHIN_A_LOCATION,
+        };
+        Ok(Network::new(
+            names,
+            between,
+            self.spec.jitter.clone(),
+            None,
+            routes,
+        ))
+    }
+
+    /// Checks that the table has each pair of different locations.
+    fn check_all_pairs(&self, table: &RoundTrips, source: &str) -> Result<(), Problem> {
+        let mut missing = Vec::new();
+        for (position, later) in self.locations.iter().enumerate() {
+            for earlier in &self.locations[..position] {
+                if table.between(&later.name, &earlier.name).is_none() {
+                    missing.push((&earlier.name, &later.name));
+                }
+            }
+        }
+
+        let Some((a, b)) = missing.first() else {
+            return Ok(());
+        };
+        let message = format!("`{source}` has no round-trip time between `{a}` and `{b}`");
+        let help = format!("{} of the required pairs are missing", missing.len());
+        Err(Problem::new(message).help(help))
+    }
+
+    /// A route for each pair whose round trip is a distribution. Each leg takes half of it.
+    fn varying_routes(&self, table: &RoundTrips, source: &str) -> Result<Vec<Route>, Problem> {
+        let mut routes = Vec::new();
+        for (from, origin) in self.locations.iter().enumerate() {
+            for (to, destination) in self.locations.iter().enumerate() {
+                let Some(rtt) = table.between(&origin.name, &destination.name) else {
+                    continue;
+                };
+                if rtt.as_constant().is_some() {
+                    continue;
+                }
+
+                if routes.len() == MAX_VARYING_PAIRS {
+                    let message = format!(
+                        "`{source}` has percentiles for more than {MAX_VARYING_PAIRS} pairs of \
+                         locations"
+                    );
+                    return Err(Problem::new(message).help("keep only the medians"));
+                }
+                let one_way = rtt.halved();
+                routes.push(Route {
+                    from: Some(vec![LocationIx::from_position(from)]),
+                    to: Some(vec![LocationIx::from_position(to)]),
+                    legs: std::array::from_fn(|_| Some(one_way.clone())),
+                });
+            }
+        }
+        Ok(routes)
+    }
+
+    fn names(&self) -> Vec<String> {
+        self.locations
+            .iter()
+            .map(|location| location.name.clone())
+            .collect()
+    }
+}
+
+/// Shifted log-normal jitter with median 0.2 ms and sigma 0.9 on the round trip, from public
+/// measurements of 2026. Half of it for each direction is an assumption.
+fn default_jitter() -> Dist<Span> {
+    let median = Span::from_nanos(100_000);
+    Dist::new(DistSpec::Lognormal { median, sigma: 0.9 }).expect("the parameters are in range")
+}
+
+/// `None` if the location has no coordinates.
+fn path_end(location: &Location) -> Option<PathEnd> {
+    let coordinates = location.coordinates?;
+    Some(match location.region {
+        Some(region) => PathEnd {
+            coordinates,
+            region,
+        },
+        None => PathEnd::near(coordinates),
+    })
+}
+
+fn read_matrix(path: &str, files: &Files) -> Result<RoundTrips, Problem> {
+    let bytes = files(path)
+        .and_then(|file| file.read_all().map_err(|error| error.to_string()))
+        .map_err(|reason| Problem::new(format!("cannot read `{path}`: {reason}")))?;
+    RoundTrips::from_csv(&bytes).map_err(|reason| Problem::new(format!("`{path}`: {reason}")))
+}
+
+fn table_of_pairs(between: &IndexMap<String, IndexMap<String, Dist<Span>>>) -> RoundTrips {
+    let mut pairs = Vec::new();
+    for (from, destinations) in between {
+        for (to, rtt) in destinations {
+            pairs.push(((from.clone(), to.clone()), rtt.clone()));
+        }
+    }
+    RoundTrips::from_pairs(pairs.into_iter())
 }

@@ -1,131 +1,157 @@
-//! Converts outages of replicas to faults.
+//! Converts the `outages` of a namespace's replicas to faults.
 
 use std::collections::BTreeMap;
 
-use crate::resolve::locations::Locations;
-use crate::spec::file::OutageSpec;
+use indexmap::IndexMap;
+
+use crate::resolve::locations::LocationTable;
+use crate::spec::file::ScenarioFile;
+use crate::spec::namespaces::OutageSpec;
 use crate::text::Diagnostic;
 use edgelag_core::base::{LocationIx, NamespaceIx, ReplicaIx, Span, Spanned, Time};
 use edgelag_core::model::faults::{Fault, FaultEffect, Schedule};
 
-/// The outage of one replica.
-struct Outage {
-    replica: ReplicaIx,
+/// An entry of `outages` whose replicas are resolved.
+struct Outage<'s> {
+    spec: &'s OutageSpec,
     from: Time,
     until: Time,
+    /// The replicas that are down, each with the first name in the entry that stands for it.
+    replicas: IndexMap<ReplicaIx, &'s Spanned<String>>,
 }
 
-/// The outages of a namespace's replicas, by start time. All replicas at the same location, or in
-/// the same group, are down together.
-pub(crate) fn outages(
-    specs: &[OutageSpec],
-    (namespace, replicas): (NamespaceIx, &[LocationIx]),
-    places: &mut Locations,
-    horizon: Time,
+/// The outages of a namespace, by start time. `replicas` are the locations of its replicas.
+pub(super) fn resolve_outages(
+    file: &ScenarioFile,
+    namespace: NamespaceIx,
+    replicas: &[LocationIx],
+    locations: &mut LocationTable,
     errors: &mut Vec<Diagnostic>,
 ) -> Vec<Fault> {
-    let used = places.used.len();
-    let mut outages: Vec<(Outage, &Spanned<String>)> = Vec::new();
-    let mut faults = Vec::new();
-    for spec in specs {
+    let mut outages = Vec::new();
+    for spec in &file.namespace_at(namespace).outages {
         let from = Time::ZERO + *spec.at.get_ref();
-        if from >= horizon {
-            let problem = "the outage starts after the horizon";
+        if from >= file.horizon_time() {
+            let message = "the outage starts after the horizon";
             errors.push(Diagnostic::new(
-                problem,
+                message,
                 spec.at.span(),
                 "must be before the horizon",
             ));
         }
         if spec.lasting == Span::ZERO {
-            errors.push(Diagnostic::new(
-                "`for` must be longer than 0s",
-                spec.at.span(),
-                "",
-            ));
+            let message = "`for` must be longer than 0s";
+            errors.push(Diagnostic::unlabelled(message, spec.at.span()));
         }
-        let until = from + spec.lasting;
-        let mut down = Vec::new();
+
+        let mut down = IndexMap::new();
         for name in spec.replicas.get_ref() {
-            let errors_before = errors.len();
-            let at = places.members(name, errors);
-            // Locations that nothing else uses have no replica.
-            places.truncate(used);
-            let replicas = (0..)
-                .map(ReplicaIx)
-                .zip(replicas)
-                .filter(|(_, replica)| at.contains(replica));
-            let affected: Vec<ReplicaIx> = replicas.map(|(replica, _)| replica).collect();
-            if affected.is_empty() && errors.len() == errors_before {
-                let problem = format!("this namespace has no replica at `{}`", name.get_ref());
-                errors.push(Diagnostic::new(problem, name.span(), ""));
+            for replica in replicas_at(name, replicas, locations, errors) {
+                // A replica can be named once itself and once by a group.
+                down.entry(replica).or_insert(name);
             }
-            // A replica can be named once itself and once by a group.
-            let added: Vec<ReplicaIx> = affected
-                .into_iter()
-                .filter(|replica| !down.contains(replica))
-                .collect();
-            outages.extend(added.iter().map(|&replica| {
-                (
-                    Outage {
-                        replica,
-                        from,
-                        until,
-                    },
-                    name,
-                )
-            }));
-            down.extend(added);
         }
-        let names: Vec<&str> = spec
+        outages.push(Outage {
+            spec,
+            from,
+            until: from + spec.lasting,
+            replicas: down,
+        });
+    }
+
+    // If one outage follows another without a pause, the first ends before the second starts.
+    outages.sort_by_key(|outage| outage.from);
+    check_overlaps(&outages, errors);
+
+    outages
+        .iter()
+        .map(|outage| outage.to_fault(namespace))
+        .collect()
+}
+
+/// The replicas at the location or in the group with this name.
+fn replicas_at(
+    name: &Spanned<String>,
+    replicas: &[LocationIx],
+    locations: &mut LocationTable,
+    errors: &mut Vec<Diagnostic>,
+) -> Vec<ReplicaIx> {
+    let errors_before = errors.len();
+    let count_before = locations.count();
+    let named = locations.resolve_name(name, errors);
+    // Locations that nothing else uses have no replica.
+    locations.truncate(count_before);
+
+    let found: Vec<ReplicaIx> = (0..replicas.len())
+        .map(ReplicaIx::from_position)
+        .filter(|&replica| named.contains(&replicas[replica]))
+        .collect();
+    if found.is_empty() && errors.len() == errors_before {
+        let message = format!("this namespace has no replica at `{}`", name.get_ref());
+        errors.push(Diagnostic::unlabelled(message, name.span()));
+    }
+    found
+}
+
+/// How long a replica is down by the outages so far.
+struct Downtime<'s> {
+    until: Time,
+    /// The name of the replica in the last of these outages.
+    name: &'s Spanned<String>,
+}
+
+/// Checks that the outages of each replica do not overlap. They must be sorted by start time.
+fn check_overlaps(outages: &[Outage], errors: &mut Vec<Diagnostic>) {
+    let mut downtimes: BTreeMap<ReplicaIx, Downtime> = BTreeMap::new();
+    for outage in outages {
+        for (&replica, &name) in &outage.replicas {
+            let mut until = outage.until;
+            if let Some(previous) = downtimes.get(&replica)
+                && outage.from < previous.until
+            {
+                errors.push(overlap_error(previous.name, name));
+                until = until.max(previous.until);
+            }
+            downtimes.insert(replica, Downtime { until, name });
+        }
+    }
+}
+
+/// The error points at the name that stands later in the scenario.
+fn overlap_error(first: &Spanned<String>, second: &Spanned<String>) -> Diagnostic {
+    let name = if second.span().start < first.span().start {
+        first
+    } else {
+        second
+    };
+    let message = format!("two outages of `{}` overlap", name.get_ref());
+    Diagnostic::new(message, name.span(), "combine them into one")
+}
+
+impl Outage<'_> {
+    fn to_fault(&self, namespace: NamespaceIx) -> Fault {
+        let names: Vec<&str> = self
+            .spec
             .replicas
             .get_ref()
             .iter()
             .map(|name| name.get_ref().as_str())
             .collect();
-        let fault = Fault {
+
+        Fault {
             name: format!("outage of {}", names.join(", ")),
             location: None,
             kind: "outage",
             effect: FaultEffect::Replicas {
                 namespace,
-                replicas: down,
-                disk: spec.disk,
+                replicas: self.replicas.keys().copied().collect(),
+                disk: self.spec.disk,
             },
-            schedule: Schedule::At { from, until },
-            detection_delay: spec.noticed_after,
-        };
-        faults.push((from, fault));
-    }
-    // If one outage follows another without a pause, the first ends before the second starts.
-    outages.sort_by_key(|(outage, _)| outage.from);
-    check_overlaps(&outages, errors);
-    faults.sort_by_key(|(from, _)| *from);
-    faults.into_iter().map(|(_, fault)| fault).collect()
-}
-
-/// Checks that the outages of a replica, sorted by start time, do not overlap.
-fn check_overlaps(outages: &[(Outage, &Spanned<String>)], errors: &mut Vec<Diagnostic>) {
-    let mut last: BTreeMap<ReplicaIx, (Time, &Spanned<String>)> = BTreeMap::new();
-    for (outage, name) in outages {
-        match last.get(&outage.replica) {
-            Some(&(until, earlier)) if outage.from < until => {
-                let later = if name.span().start < earlier.span().start {
-                    earlier
-                } else {
-                    name
-                };
-                let problem = format!("two outages of `{}` overlap", later.get_ref());
-                errors.push(Diagnostic::new(
-                    problem,
-                    later.span(),
-                    "combine them into one",
-                ));
-                last.insert(outage.replica, (until.max(outage.until), name));
-            }
-            _ => {
-                last.insert(outage.replica, (outage.until, name));
-            }
+            schedule: Schedule::At {
+                from: self.from,
+                until: self.until,
+            },
+            detection_delay: self.spec.noticed_after,
         }
     }
 }

@@ -1,37 +1,73 @@
-//! Resolves the prices of a namespace.
+//! Resolves the prices of a namespace: a published price list, own figures, or both.
 
+use crate::check::clients::ResolvedClients;
 use crate::text::{Diagnostic, suggestion};
 use edgelag_core::base::Spanned;
 use edgelag_core::model::price::{CostItem, Price, PriceSpec, price_lists};
 
-/// The prices of a namespace; `None` after an error. `has_lists`: whether clients list its keys.
-pub(crate) fn price(
+/// The prices of a namespace with these clients; `None` after an error, or if no price applies.
+pub(super) fn resolve_price(
     spec: &Spanned<PriceSpec>,
-    has_lists: bool,
+    clients: &[ResolvedClients],
     errors: &mut Vec<Diagnostic>,
 ) -> Option<Price> {
-    let lists = price_lists();
-    let list = match &spec.get_ref().list {
-        None => None,
-        Some(name) => {
-            let Some(list) = lists.get(name.get_ref()) else {
-                let names: Vec<&str> = lists.keys().map(String::as_str).collect();
-                let help = suggestion(name.get_ref(), &names, "price lists");
-                let problem = format!("unknown price list `{}`", name.get_ref().escape_debug());
-                errors.push(Diagnostic::at(problem, name.span(), help));
-                return None;
-            };
-            Some(&list.price)
+    let list = match spec
+        .get_ref()
+        .list
+        .as_ref()
+        .map(find_price_list)
+        .transpose()
+    {
+        Ok(list) => list,
+        Err(error) => {
+            errors.push(error);
+            return None;
         }
     };
+
     let mut price = spec.get_ref().over(list);
     if price.parts.is_empty() {
-        let help = "name a list, such as price.list = \"workers-kv-paid\" (`edgelag prices` shows all), or set \
-                    figures, such as price.reads = { each_million = 0.50, included = 10_000_000 }";
-        errors.push(Diagnostic::at("`price` sets no prices", spec.span(), help));
+        errors.push(Diagnostic::at(
+            "`price` sets no prices",
+            spec.span(),
+            "name a list, such as price.list = \"workers-kv-paid\" (`edgelag prices` shows all), \
+             or set figures, such as price.reads = { each_million = 0.50, included = 10_000_000 }",
+        ));
         return None;
     }
-    for (item, part) in &price.parts {
+    check_unused_keys(&price, spec, errors);
+
+    // Few scenarios list keys, so the others get no row for the cost of lists.
+    if !clients
+        .iter()
+        .any(|clients| clients.population.lists_keys())
+    {
+        price.parts.retain(|(item, _)| *item != CostItem::Lists);
+    }
+    if price.parts.is_empty() {
+        None
+    } else {
+        Some(price)
+    }
+}
+
+fn find_price_list(name: &Spanned<String>) -> Result<&'static PriceSpec, Diagnostic> {
+    let lists = price_lists();
+    if let Some(list) = lists.get(name.get_ref()) {
+        return Ok(&list.price);
+    }
+
+    let known: Vec<&String> = lists.keys().collect();
+    Err(Diagnostic::at(
+        format!("unknown price list `{}`", name.get_ref().escape_debug()),
+        name.span(),
+        suggestion(name.get_ref(), &known, "price lists"),
+    ))
+}
+
+/// Reports the keys of a price that do not apply to its item.
+fn check_unused_keys(price: &Price, spec: &Spanned<PriceSpec>, errors: &mut Vec<Diagnostic>) {
+    for (item, tariff) in &price.parts {
         let has_units = matches!(
             item,
             CostItem::OriginRequests | CostItem::Writes | CostItem::Deletes
@@ -40,14 +76,15 @@ pub(crate) fn price(
             item,
             CostItem::OriginBytes | CostItem::Egress | CostItem::Transfer
         );
-        let wrong = (part.unit.is_some() && !has_units).then_some("unit");
-        if let Some(key) = wrong.or((part.each_replica && is_transfer).then_some("each_replica")) {
-            let problem = format!("`{key}` has no effect in `{}`", item.name());
-            errors.push(Diagnostic::at(problem, spec.span(), "remove it"));
-        }
+
+        let unused_key = if tariff.unit.is_some() && !has_units {
+            "unit"
+        } else if tariff.each_replica && is_transfer {
+            "each_replica"
+        } else {
+            continue;
+        };
+        let message = format!("`{unused_key}` has no effect in `{}`", item.name());
+        errors.push(Diagnostic::at(message, spec.span(), "remove it"));
     }
-    price
-        .parts
-        .retain(|(part, _)| has_lists || *part != CostItem::Lists);
-    Some(price).filter(|price| !price.parts.is_empty())
 }

@@ -1,225 +1,282 @@
-//! Servers, links and cache capacity of locations: `[site.NAME]` tables, as written and resolved.
+//! Resolves the `[site.NAME]` tables: servers, links and cache capacity of locations.
 
 use indexmap::IndexMap;
 
+use crate::check::faults::has_replica_at;
 use crate::check::names::check_table_names;
-use crate::resolve::locations::Locations;
+use crate::resolve::capacity::resolve_capacity;
+use crate::resolve::locations::LocationTable;
+use crate::spec::OptionalValue;
 use crate::spec::sites::SiteSpec;
 use crate::text::{Diagnostic, Document};
 use edgelag_core::base::{LocationIx, Span, Spanned};
-use edgelag_core::case::Case;
-use edgelag_core::case::{ReplacedTable, Site};
-use edgelag_core::model::site::{ServiceKind, ServiceTimes, StationSpec};
+use edgelag_core::case::{Case, ReplacedTable, Site};
+use edgelag_core::model::cache::Capacity;
+use edgelag_core::model::site::{ServiceKind, StationSpec};
 
 /// Maximum number of servers of a location.
 const MAX_SERVERS: u32 = 1_000_000;
 
-/// Servers, links and capacities by location, empty without tables; the locations of each table;
-/// and replaced tables. Locations that no other part of the scenario uses have none: they are here
-/// only because a group names them.
-pub(crate) fn sites(
-    specs: &IndexMap<Spanned<String>, SiteSpec>,
-    places: &mut Locations,
-    errors: &mut Vec<Diagnostic>,
-) -> (Vec<Option<Site>>, Vec<Vec<LocationIx>>, Vec<ReplacedTable>) {
-    check_table_names(specs.keys(), errors);
-    let used = places.used.len();
-    let mut sites: Vec<Option<Site>> = Vec::new();
-    let (mut tables, mut replaced) = (Vec::new(), Vec::new());
-    // By location, the name of its last table.
-    let mut last_tables: Vec<&str> = Vec::new();
-    for (name, spec) in specs {
-        let site = site(name, spec, errors);
-        let errors_before = errors.len();
-        let at = places.names(&spec.at, errors);
-        let unused_names: Vec<&str> = at
-            .iter()
-            .filter(|at| at.index() >= used)
-            .map(|at| &*places.used[*at].name)
-            .collect();
-        let names = spec.at.get_ref().list(spec.at.span());
-        let is_group = names.iter().any(|name| places.is_group(name.get_ref()));
-        if errors.len() == errors_before
-            && !unused_names.is_empty()
-            && (!is_group || unused_names.len() == at.len())
-        {
-            let problem = format!(
-                "`{}` has no clients, replicas or caches, so this table has no effect",
-                unused_names[0]
-            );
-            errors.push(Diagnostic::new(problem, spec.at.span(), ""));
-        }
-        sites.resize(used, None);
-        last_tables.resize(used, "");
-        let locations: Vec<LocationIx> = at.into_iter().filter(|at| at.index() < used).collect();
-        for &at in &locations {
-            let earlier = sites[at].replace(site.clone());
-            let earlier_name = std::mem::replace(&mut last_tables[at], name.get_ref());
-            if earlier.is_some_and(|earlier| is_group || site.lacks_keys_of(&earlier)) {
-                let (name, by) = (earlier_name.to_owned(), name.get_ref().clone());
-                replaced.push(ReplacedTable { at, name, by });
-            }
-        }
-        tables.push(locations);
-        places.truncate(used);
-    }
-    (sites, tables, replaced)
+/// What the `[site.NAME]` tables of a scenario say about each location.
+pub(super) struct Sites {
+    /// Servers and links; empty if no location has any.
+    pub(super) by_location: Vec<Option<Site>>,
+    /// The capacity of the caches by location; empty if none is limited.
+    pub(super) capacities: Vec<Option<Capacity>>,
+    /// For each table, those of its locations that the case uses.
+    pub(super) locations_by_table: Vec<Vec<LocationIx>>,
+    pub(super) replaced_tables: Vec<ReplacedTable>,
 }
 
-/// Reports service times for work that never occurs at the locations of a table. `tables` lists
-/// these locations. Those of a preset on which the scenario builds may have no effect: it was
-/// written for other locations.
-pub(crate) fn check_services(
-    specs: &IndexMap<Spanned<String>, SiteSpec>,
-    tables: &[Vec<LocationIx>],
+impl Sites {
+    /// Applies the tables in order: the last one that names a location replaces all earlier ones
+    /// there. A table adds no locations to the case.
+    pub(super) fn resolve(
+        specs: &IndexMap<Spanned<String>, SiteSpec>,
+        locations: &mut LocationTable,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Sites {
+        check_table_names(specs.keys(), errors);
+
+        let mut by_location: Vec<Option<Site>> = vec![None; locations.count()];
+        let mut last_table_names = vec![""; locations.count()];
+        let mut locations_by_table = Vec::new();
+        let mut replaced_tables = Vec::new();
+
+        for (name, spec) in specs {
+            let site = resolve_site(name, spec, errors);
+            let table_locations = used_locations(spec, locations, errors);
+            let names_group = names_group(spec, locations);
+
+            for &at in &table_locations {
+                // A table that names a location itself and sets all keys again is meant to replace
+                // the earlier one, and needs no warning.
+                if let Some(earlier) = &by_location[at]
+                    && (names_group || site.lacks_keys_of(earlier))
+                {
+                    replaced_tables.push(ReplacedTable {
+                        at,
+                        name: last_table_names[at].to_owned(),
+                        by: name.get_ref().clone(),
+                    });
+                }
+                by_location[at] = Some(site.clone());
+                last_table_names[at] = name.get_ref();
+            }
+            locations_by_table.push(table_locations);
+        }
+
+        let capacities = take_capacities(&mut by_location);
+        Sites {
+            by_location: empty_if_all_none(by_location),
+            capacities: empty_if_all_none(capacities),
+            locations_by_table,
+            replaced_tables,
+        }
+    }
+
+    /// Whether any of the locations rejects requests when its queue is full.
+    pub(super) fn any_bounded_queue(&self, locations: &[LocationIx]) -> bool {
+        locations
+            .iter()
+            .filter_map(|at| self.by_location.get(at.index())?.as_ref())
+            .filter_map(|site| site.station.as_ref())
+            .any(|station| station.queue.is_some())
+    }
+}
+
+/// Moves the capacities out of the sites, and removes the sites that have nothing else.
+fn take_capacities(sites: &mut [Option<Site>]) -> Vec<Option<Capacity>> {
+    let mut capacities = Vec::new();
+    for slot in sites {
+        capacities.push(slot.as_mut().and_then(|site| site.cache.take()));
+        slot.take_if(|site| site.station.is_none() && site.bandwidth.is_none());
+    }
+    capacities
+}
+
+/// A case marks a feature that no location has by an empty list.
+fn empty_if_all_none<T>(by_location: Vec<Option<T>>) -> Vec<Option<T>> {
+    if by_location.iter().all(Option::is_none) {
+        Vec::new()
+    } else {
+        by_location
+    }
+}
+
+fn names_group(spec: &SiteSpec, locations: &LocationTable) -> bool {
+    let names = spec.at.get_ref().list(spec.at.span());
+    names.iter().any(|name| locations.is_group(name.get_ref()))
+}
+
+/// Those locations of a table that the rest of the scenario uses. Only a group may contain others.
+fn used_locations(
+    spec: &SiteSpec,
+    locations: &mut LocationTable,
+    errors: &mut Vec<Diagnostic>,
+) -> Vec<LocationIx> {
+    let errors_before = errors.len();
+    let used_count = locations.count();
+    let (used, unused): (Vec<LocationIx>, Vec<LocationIx>) = locations
+        .resolve(&spec.at, errors)
+        .into_iter()
+        .partition(|location| location.index() < used_count);
+
+    if let Some(&first_unused) = unused.first()
+        && errors.len() == errors_before
+        && (used.is_empty() || !names_group(spec, locations))
+    {
+        let message = format!(
+            "`{}` has no clients, replicas or caches, so this table has no effect",
+            locations.name(first_unused)
+        );
+        errors.push(Diagnostic::unlabelled(message, spec.at.span()));
+    }
+
+    locations.truncate(used_count);
+    used
+}
+
+fn resolve_site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagnostic>) -> Site {
+    check_ranges(spec, errors);
+
+    let station = station(spec);
+    if station.is_none() {
+        check_no_station_keys(spec, errors);
+    }
+
+    let is_empty = spec.servers.is_none()
+        && spec.service.is_none()
+        && spec.queue.is_none()
+        && spec.bandwidth.is_none()
+        && spec.cache.is_none();
+    if is_empty {
+        errors.push(Diagnostic::at(
+            "this site sets no properties of its locations",
+            name.span(),
+            "set `service`, `bandwidth` or `cache`",
+        ));
+    }
+
+    Site {
+        station,
+        bandwidth: spec.bandwidth.value().copied(),
+        cache: spec
+            .cache
+            .as_ref()
+            .and_then(|cache| resolve_capacity(cache, errors)),
+    }
+}
+
+/// The servers of a site; `None` if no kind of request takes time.
+fn station(spec: &SiteSpec) -> Option<StationSpec> {
+    let service = spec.service.value()?;
+    let mean_service = ServiceKind::ALL.map(|kind| {
+        let mean_nanos = service.of(kind)?.clamped_mean(Span::MAX);
+        Some(mean_nanos / 1e9)
+    });
+    if mean_service.iter().all(Option::is_none) {
+        return None;
+    }
+
+    Some(StationSpec {
+        servers: spec.servers.value().copied().unwrap_or(1),
+        service: service.clone(),
+        // `set_mean_busy` estimates it, once the case is complete.
+        mean_busy: 0.0,
+        mean_service,
+        queue: spec.queue.value().copied(),
+    })
+}
+
+fn check_ranges(spec: &SiteSpec, errors: &mut Vec<Diagnostic>) {
+    if let Some(servers) = &spec.servers
+        && !(1..=MAX_SERVERS).contains(servers.get_ref())
+    {
+        errors.push(Diagnostic::at(
+            format!(
+                "`servers` is {}; it must be from 1 to {MAX_SERVERS}",
+                servers.get_ref()
+            ),
+            servers.span(),
+            "remove `service` if requests take no time",
+        ));
+    }
+
+    if let Some(bandwidth) = &spec.bandwidth
+        && bandwidth.get_ref().as_bits_per_second() <= 0.0
+    {
+        errors.push(Diagnostic::at(
+            "`bandwidth` must be greater than 0bit/s",
+            bandwidth.span(),
+            "remove it for unlimited bandwidth",
+        ));
+    }
+}
+
+/// Reports the keys that describe servers, in a table without any service time.
+fn check_no_station_keys(spec: &SiteSpec, errors: &mut Vec<Diagnostic>) {
+    let places = [
+        ("servers", spec.servers.as_ref().map(Spanned::span)),
+        ("queue", spec.queue.as_ref().map(Spanned::span)),
+        ("service", spec.service.as_ref().map(Spanned::span)),
+    ];
+    for (key, place) in places {
+        if let Some(place) = place {
+            errors.push(Diagnostic::at(
+                format!("`{key}` has no effect without a service time"),
+                place,
+                "set a service time, such as service.replica_read = \"2ms\"",
+            ));
+        }
+    }
+}
+
+/// Reports service times for requests that never occur at the `locations` of a table.
+pub(super) fn check_services(
+    spec: &SiteSpec,
+    locations: &[LocationIx],
     case: &Case,
     document: &Document,
     errors: &mut Vec<Diagnostic>,
 ) {
-    let has_edge_cache = |at: LocationIx| {
-        case.populations.iter().any(|clients| {
-            case.namespaces[clients.namespace].edge.is_some() && clients.at.contains(&at)
-        })
-    };
-    let has_cache = |at: LocationIx| {
-        let mut uppers = case
-            .namespaces
-            .iter()
-            .filter_map(|namespace| namespace.upper.as_ref());
-        has_edge_cache(at) || uppers.any(|upper| upper.at.contains(&at))
-    };
-    let has_replica = |at: LocationIx| {
-        case.namespaces
-            .iter()
-            .any(|namespace| namespace.placement.at.contains(&at))
-    };
-    for (spec, at) in specs.values().zip(tables) {
-        let Some(service) = spec
-            .service
-            .as_ref()
-            .filter(|it| !document.is_from_preset(&it.span()))
-        else {
+    let Some(service) = &spec.service else { return };
+    // A preset on which the scenario builds was written for other locations.
+    if document.is_from_preset(&service.span()) {
+        return;
+    }
+
+    let any_cache = locations.iter().any(|&at| has_cache(case, at));
+    let any_replica = case
+        .namespaces
+        .iter()
+        .any(|namespace| has_replica_at(namespace, locations));
+
+    for kind in ServiceKind::ALL {
+        if service.get_ref().of(kind).is_none() {
             continue;
+        }
+        let missing = match kind {
+            ServiceKind::Hit | ServiceKind::Fill if !any_cache => "cache",
+            ServiceKind::ReplicaRead | ServiceKind::ReplicaWrite if !any_replica => "replica",
+            _ => continue,
         };
-        let anywhere = |occurs: &dyn Fn(LocationIx) -> bool| at.iter().any(|&at| occurs(at));
-        for work in ServiceKind::ALL
-            .into_iter()
-            .filter(|&work| service.get_ref().of(work).is_some())
-        {
-            let (occurs, reason) = match work {
-                ServiceKind::Hit | ServiceKind::Fill => {
-                    (anywhere(&has_cache), "these locations have no cache")
-                }
-                ServiceKind::ReplicaRead | ServiceKind::ReplicaWrite => {
-                    (anywhere(&has_replica), "these locations have no replica")
-                }
-            };
-            if !occurs {
-                let problem = format!("`service.{}` has no effect: {reason}", work.name());
-                errors.push(Diagnostic::new(problem, service.span(), ""));
-            }
-        }
+        let message = format!(
+            "`service.{}` has no effect: these locations have no {missing}",
+            kind.name()
+        );
+        errors.push(Diagnostic::unlabelled(message, service.span()));
     }
 }
 
-/// Whether any of the locations has a bounded queue.
-pub(crate) fn any_bounded_queue<'a>(
-    sites: &[Option<Site>],
-    mut at: impl Iterator<Item = &'a LocationIx>,
-) -> bool {
-    at.any(|at| {
-        let site = sites.get(at.index()).and_then(Option::as_ref);
-        site.and_then(|site| site.station.as_ref())
-            .is_some_and(|station| station.queue.is_some())
-    })
-}
-
-fn site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagnostic>) -> Site {
-    let mut report =
-        |problem: String, place, help: &str| errors.push(Diagnostic::at(problem, place, help));
-    if let Some(servers) = spec
-        .servers
-        .as_ref()
-        .filter(|n| !(1..=MAX_SERVERS).contains(n.get_ref()))
-    {
-        let problem = format!(
-            "`servers` is {}; it must be from 1 to {MAX_SERVERS}",
-            servers.get_ref()
-        );
-        report(
-            problem,
-            servers.span(),
-            "remove `service` if requests take no time",
-        );
-    }
-    if let Some(bandwidth) = spec
-        .bandwidth
-        .as_ref()
-        .filter(|speed| speed.get_ref().as_bits_per_second() <= 0.0)
-    {
-        let problem = "`bandwidth` must be greater than 0bit/s".to_owned();
-        report(
-            problem,
-            bandwidth.span(),
-            "remove it for unlimited bandwidth",
-        );
-    }
-    let takes_time = |service: &&Spanned<ServiceTimes>| {
-        ServiceKind::ALL
-            .into_iter()
-            .any(|work| service.get_ref().of(work).is_some())
-    };
-    let service = spec.service.as_ref().filter(takes_time);
-    if service.is_none() {
-        let help = "set a service time, such as service.replica_read = \"2ms\"";
-        for (key, place) in [
-            ("servers", spec.servers.as_ref().map(Spanned::span)),
-            ("queue", spec.queue.as_ref().map(Spanned::span)),
-            ("service", spec.service.as_ref().map(Spanned::span)),
-        ] {
-            if let Some(place) = place {
-                report(
-                    format!("`{key}` has no effect without a service time"),
-                    place,
-                    help,
-                );
-            }
-        }
-    }
-    if let (None, None, None, None, None) = (
-        &spec.servers,
-        &spec.service,
-        &spec.queue,
-        &spec.bandwidth,
-        &spec.cache,
-    ) {
-        let help = "set `service`, `bandwidth` or `cache`";
-        report(
-            "this site sets no properties of its locations".to_owned(),
-            name.span(),
-            help,
-        );
-    }
-    let cache = spec
-        .cache
-        .as_ref()
-        .and_then(|cache| cache.get_ref().resolve(cache.span(), errors));
-    Site {
-        cache,
-        station: service.map(|service| StationSpec {
-            servers: spec
-                .servers
-                .as_ref()
-                .map_or(1, |servers| *servers.get_ref()),
-            service: service.get_ref().clone(),
-            mean_busy: 0.0,
-            mean_service: ServiceKind::ALL
-                .map(|work| Some(service.get_ref().of(work)?.clamped_mean(Span::MAX) / 1e9)),
-            queue: spec.queue.as_ref().map(|queue| *queue.get_ref()),
-        }),
-        bandwidth: spec
-            .bandwidth
-            .as_ref()
-            .map(|bandwidth| *bandwidth.get_ref()),
-    }
+fn has_cache(case: &Case, location: LocationIx) -> bool {
+    let has_edge_cache = case.populations.iter().any(|clients| {
+        case.namespaces[clients.namespace].edge.is_some() && clients.at.contains(&location)
+    });
+    let has_upper_cache = case
+        .namespaces
+        .iter()
+        .filter_map(|namespace| namespace.upper.as_ref())
+        .any(|upper| upper.at.contains(&location));
+    has_edge_cache || has_upper_cache
 }

@@ -1,275 +1,164 @@
-//! Traces that clients replay. Each trace is read and checked completely when the scenario is
-//! loaded.
+//! The traces that the clients of a case replay, and the keys that they name.
+//!
+//! Each trace is read and checked completely when the scenario is loaded, so that a trial cannot
+//! fail on a bad row.
 
 use std::sync::Arc;
 
-use crate::resolve::change_streams::original;
-use crate::resolve::checked_traces::{CheckedTrace, KnownTraces, Reading};
-use crate::spec::file::{ClientSpec, ScenarioFile};
-use crate::text::{Diagnostic, Files, escape, quoted};
-use edgelag_core::base::{LocationIx, NamespaceIx, Spanned, Time};
+use crate::resolve::change_streams::original_source;
+use crate::resolve::checked_traces::{CheckedTrace, TraceCache, TraceRequest};
+use crate::spec::OptionalValue;
+use crate::spec::file::ScenarioFile;
+use crate::spec::namespaces::NamespaceSpec;
+use crate::text::{Diagnostic, Files, quoted};
+use edgelag_core::base::{LocationIx, NamespaceIx, Spanned};
 use edgelag_core::case::{Case, Population};
-use edgelag_core::case::{Trace, TraceCounts};
 use edgelag_core::model::topology::names_of;
-use edgelag_core::model::workload::{MANY_ROWS, TraceKeys, TraceReader, TraceSpec};
+use edgelag_core::model::workload::{TraceKeys, TraceReader, TraceSpec};
 
-/// The common state of a scenario's traces while it is loaded.
-pub(crate) struct Traces<'a> {
-    pub(crate) files: &'a Files<'a>,
-    horizon: Time,
-    skip_bad_rows: bool,
-    /// The keys of each namespace. One that receives changes has those of its original source.
+/// Reads the traces of one case. All traces of a namespace number their keys together.
+pub(super) struct CaseTraces<'a> {
+    file: &'a ScenarioFile,
+    files: &'a Files<'a>,
+    cache: &'a mut TraceCache,
+    /// By namespace, the keys that its traces have named so far. Only the entries of
+    /// [`key_owner`](Self::key_owner)s are used.
     keys: Vec<Arc<TraceKeys>>,
-    /// For each namespace, the one whose keys it has.
-    originals: Vec<usize>,
-    /// Whether each namespace has an edge cache.
-    cached: Vec<bool>,
-    known: &'a mut KnownTraces,
 }
 
-impl<'a> Traces<'a> {
-    pub(crate) fn of(
-        file: &ScenarioFile,
+impl<'a> CaseTraces<'a> {
+    /// Begins a case. `cache` has the traces of the previous one.
+    pub(super) fn new(
+        file: &'a ScenarioFile,
         files: &'a Files<'a>,
-        known: &'a mut KnownTraces,
+        cache: &'a mut TraceCache,
         errors: &mut Vec<Diagnostic>,
-    ) -> Traces<'a> {
-        let keys = vec![Arc::default(); file.namespace.len()];
-        let originals = (0..keys.len())
-            .map(|at| original(file, at).unwrap_or(at))
-            .collect();
-        let skip_bad_rows = file.skip_bad_rows.as_ref();
-        if let Some(skip_bad_rows) =
-            skip_bad_rows.filter(|_| file.client.values().all(|clients| clients.trace.is_none()))
+    ) -> CaseTraces<'a> {
+        if let Some(skip_bad_rows) = &file.skip_bad_rows
+            && file.client.values().all(|clients| clients.trace.is_none())
         {
-            let problem = "`skip_bad_rows` has no effect: no client replays a trace";
-            errors.push(Diagnostic::new(problem, skip_bad_rows.span(), ""));
+            let message = "`skip_bad_rows` has no effect: no client replays a trace";
+            errors.push(Diagnostic::unlabelled(message, skip_bad_rows.span()));
         }
-        let skip_bad_rows = skip_bad_rows.is_some_and(|skip| *skip.get_ref());
-        let cached = file
-            .namespace
-            .values()
-            .map(|spec| spec.cache.edge.is_some())
-            .collect();
-        let horizon = Time::ZERO + *file.horizon.get_ref();
-        Traces {
+
+        cache.begin_case();
+        CaseTraces {
+            file,
             files,
-            horizon,
-            skip_bad_rows,
-            keys,
-            originals,
-            cached,
-            known,
+            cache,
+            keys: vec![Arc::default(); file.namespace.len()],
         }
     }
 
-    /// Reads and checks a whole trace.
-    pub(crate) fn check<'p>(
+    /// Reads and checks a whole trace of clients at these `locations`, given by name and index.
+    pub(super) fn read<'n>(
         &mut self,
         spec: &Spanned<TraceSpec>,
         namespace: NamespaceIx,
-        places: impl Iterator<Item = (&'p str, LocationIx)>,
+        locations: impl Iterator<Item = (&'n str, LocationIx)>,
     ) -> Result<CheckedTrace, Diagnostic> {
-        let &mut Traces {
-            horizon,
-            skip_bad_rows,
-            files,
-            ..
-        } = self;
-        let at = namespace.index();
-        let checked = TraceReader::new(spec.get_ref(), self.cached[at], places, names_of)
-            .map_err(|problem| problem.to_string())
-            .and_then(|reader| {
-                let reading = Reading {
-                    reader,
-                    horizon,
-                    skip_bad_rows,
-                };
-                self.known
-                    .check(files, reading, &mut self.keys[self.originals[at]])
-            });
-        checked.map_err(|message| Diagnostic::from_text(&message, spec.span(), ""))
+        let has_edge_cache = self.file.namespace_at(namespace).cache.edge.is_some();
+        let reader = TraceReader::new(spec.get_ref(), has_edge_cache, locations, names_of)
+            .map_err(|problem| Diagnostic::from_problem(problem, spec.span()))?;
+        let request = TraceRequest {
+            reader,
+            horizon: self.file.horizon_time(),
+            skip_bad_rows: self.file.skip_bad_rows.value() == Some(&true),
+        };
+
+        let owner = self.key_owner(namespace);
+        self.cache
+            .read(request, self.files, &mut self.keys[owner])
+            .map_err(|error| error.into_diagnostic(spec.span()))
     }
 
-    /// Lets all traces of a namespace share their keys, and checks that the namespace has enough
-    /// keys.
-    pub(crate) fn share(
+    /// Gives each trace the keys of all traces of its namespace, and returns them by namespace.
+    /// Checks that each namespace has a number of keys that suffices for them.
+    pub(super) fn finish(
         self,
-        file: &ScenarioFile,
         populations: &mut [Population],
         errors: &mut Vec<Diagnostic>,
     ) -> Vec<Arc<TraceKeys>> {
-        let shared: Vec<Arc<TraceKeys>> = self
-            .originals
-            .iter()
-            .map(|&at| self.keys[at].clone())
+        let keys_by_namespace: Vec<Arc<TraceKeys>> = self
+            .file
+            .namespace_indices()
+            .map(|namespace| Arc::clone(&self.keys[self.key_owner(namespace)]))
             .collect();
-        for ((name, spec), keys) in file.namespace.iter().zip(&shared) {
-            let (trace_keys, namespace_keys) = (keys.count(), spec.keys.get_ref().count());
-            let is_traced = |clients: &ClientSpec| {
-                clients.trace.is_some() && clients.namespace.get_ref() == name.get_ref()
-            };
-            if !spec.keys.get_ref().is_counted() && !file.client.values().any(is_traced) {
-                let problem = match spec.keys.span() {
-                    omitted if omitted.is_empty() => {
-                        Diagnostic::new("missing key `keys`", name.span(), "")
-                    }
-                    keys => Diagnostic::new("missing key `count`", keys, ""),
-                };
-                let table = format!("[namespace.{}]", quoted(name.get_ref()));
-                errors.push(problem.with_help(format!(
-                    "set the number of keys in {table}: keys.count = 1000"
-                )));
-            }
-            if trace_keys > namespace_keys {
-                let problem = format!(
-                    "the traces of this namespace name {trace_keys} keys, but it has only {namespace_keys}"
-                );
-                let help = format!("set keys.count = {trace_keys} or more");
-                errors.push(Diagnostic::at(problem, spec.keys.span(), help));
-            }
+
+        for ((name, spec), keys) in self.file.namespace.iter().zip(&keys_by_namespace) {
+            self.check_key_count(name, spec, keys, errors);
         }
+
         for population in populations {
             if let Some(trace) = &mut population.trace {
-                trace.keys = shared[population.namespace].clone();
+                trace.keys = Arc::clone(&keys_by_namespace[population.namespace]);
             }
         }
-        shared
+        keys_by_namespace
+    }
+
+    /// A namespace that receives changes has the keys of their original source.
+    fn key_owner(&self, namespace: NamespaceIx) -> NamespaceIx {
+        original_source(self.file, namespace).unwrap_or(namespace)
+    }
+
+    fn check_key_count(
+        &self,
+        name: &Spanned<String>,
+        spec: &NamespaceSpec,
+        trace_keys: &TraceKeys,
+        errors: &mut Vec<Diagnostic>,
+    ) {
+        let keys = spec.keys.get_ref();
+        let has_trace = self.file.client.values().any(|clients| {
+            clients.trace.is_some() && clients.namespace.get_ref() == name.get_ref()
+        });
+
+        if !keys.is_counted() && !has_trace {
+            // The default of `keys` has no place in the text.
+            let error = if spec.keys.span().is_empty() {
+                Diagnostic::unlabelled("missing key `keys`", name.span())
+            } else {
+                Diagnostic::unlabelled("missing key `count`", spec.keys.span())
+            };
+            errors.push(error.with_help(format!(
+                "set the number of keys in [namespace.{}]: keys.count = 1000",
+                quoted(name.get_ref())
+            )));
+        }
+
+        let needed = trace_keys.count();
+        if needed > keys.count() {
+            let message = format!(
+                "the traces of this namespace name {needed} keys, but it has only {}",
+                keys.count()
+            );
+            let help = format!("set keys.count = {needed} or more");
+            errors.push(Diagnostic::at(message, spec.keys.span(), help));
+        }
     }
 }
 
-/// Lets cases share the keys and the rows of their traces if they are equal.
+/// Lets cases share the keys and the rows of their traces if they are equal, to save memory.
 pub(crate) fn share_content(cases: &mut [Case]) {
-    let (mut all_keys, mut all_rows) = (Vec::new(), Vec::new());
-    let populations = cases.iter_mut().flat_map(|case| &mut case.populations);
-    for trace in populations.filter_map(|population| population.trace.as_mut()) {
-        share(&mut trace.keys, &mut all_keys);
-        trace
-            .rows
-            .iter_mut()
-            .for_each(|rows| share(rows, &mut all_rows));
+    let mut distinct_keys = Vec::new();
+    let mut distinct_rows = Vec::new();
+
+    for population in cases.iter_mut().flat_map(|case| &mut case.populations) {
+        let Some(trace) = &mut population.trace else {
+            continue;
+        };
+        intern(&mut trace.keys, &mut distinct_keys);
+        if let Some(rows) = &mut trace.rows {
+            intern(rows, &mut distinct_rows);
+        }
     }
 }
 
-/// Replaces a value by an equal one in `shared`, or else adds it there.
-fn share<T: Eq>(value: &mut Arc<T>, shared: &mut Vec<Arc<T>>) {
-    match shared.iter().find(|other| *other == value) {
-        Some(same) => *value = same.clone(),
-        None => shared.push(value.clone()),
-    }
-}
-
-/// Warnings about a trace that the user should know before trusting the results.
-pub(crate) fn warnings(client: &str, trace: &Trace, horizon: Time) -> Vec<String> {
-    let TraceCounts {
-        rows,
-        beyond,
-        before,
-        bad,
-        ..
-    } = trace.counts;
-    let parts = [
-        (
-            bad,
-            "cannot be replayed and is skipped",
-            "cannot be replayed and are skipped",
-        ),
-        (
-            before,
-            "is before the start of a trial",
-            "are before the start of a trial",
-        ),
-        (beyond, "is after the horizon", "are after the horizon"),
-    ];
-    let describe = |&(count, one, many): &(u64, &str, &str)| {
-        (count > 0).then(|| format!("{count} {}", if count == 1 { one } else { many }))
-    };
-    let omitted: Vec<String> = parts.iter().filter_map(describe).collect();
-    let (all, file) = (rows + beyond + before + bad, escape(&trace.file));
-    let coarse = trace.coarse_seconds.map(|seconds| {
-        format!(
-            "all times in `{file}` are multiples of {seconds} s, so reads begin at the moment of a write: replicas seem staler \
-             than they are if writes commit at once, and fresher if they take time; to spread the rows, set resolution = \
-             \"{seconds}s\" in `trace`"
-        )
-    });
-    let unit = trace.reader.probable_unit(trace.start).map(|unit| {
-        format!("the times in `{file}` are those of our days if they are in {unit}; set unit = \"{unit}\" in `trace`")
-    });
-    let TraceCounts {
-        with_ttl,
-        last,
-        end,
-        ..
-    } = trace.counts;
-    let seconds = |time: Time| time.as_nanos() / 1_000_000_000 + 1;
-    // Of a preset, whose horizon is not that of the trace.
-    let longer = (beyond > rows)
-        .then(|| format!("; to replay all rows, set horizon = \"{}s\"", seconds(end)));
-    // The last row must begin before the suggested horizon.
-    let (end, horizon) = (seconds(last), horizon.as_nanos() / 1_000_000_000);
-    let ends_early = (unit.is_none() && rows >= MANY_ROWS as u64 && end < horizon / 2).then(|| {
-        format!(
-            "`{file}` ends after {end} s, but the horizon is {horizon} s: rates and costs are averages over this period; \
-             set horizon = \"{end}s\""
-        )
-    });
-    let ttls = (rows >= MANY_ROWS as u64 && with_ttl * 100 > rows).then(|| {
-        format!(
-            "{with_ttl} of the {rows} rows of `{file}` set a TTL, which replaces that of the caches; to compare TTLs of \
-             caches, remove or rename the column"
-        )
-    });
-    let warning = (!omitted.is_empty()).then(|| {
-        let first = trace
-            .first_bad
-            .as_ref()
-            .map(|first| format!("; the first: {}", escape(first)));
-        let remarks = [first, longer].into_iter().flatten().collect::<String>();
-        format!(
-            "clients `{client}` replay {rows} of the {all} rows of `{file}`: {}{remarks}",
-            omitted.join(", ")
-        )
-    });
-    warning
-        .into_iter()
-        .chain(unit)
-        .chain(coarse)
-        .chain(ttls)
-        .chain(ends_early)
-        .chain(ignored_columns_warning(&trace.ignored_columns, &file))
-        .collect()
-}
-
-/// Maximum number of ignored columns that are listed.
-const MAX_LISTED_COLUMNS: usize = 20;
-
-fn ignored_columns_warning(columns: &[String], file: &str) -> Option<String> {
-    let quoted =
-        |name: &String| format!("`{}`", escape(&name.chars().take(40).collect::<String>()));
-    let listed: Vec<String> = columns
-        .iter()
-        .take(MAX_LISTED_COLUMNS)
-        .map(quoted)
-        .collect();
-    let ttl = if columns.iter().any(|name| name == "ttl") {
-        ": the namespace has no edge cache"
-    } else {
-        ""
-    };
-    match columns.len() - listed.len() {
-        _ if listed.is_empty() => None,
-        0 if listed.len() == 1 => Some(format!(
-            "the column {} of `{file}` is ignored{ttl}",
-            listed[0]
-        )),
-        0 => Some(format!(
-            "the columns {} of `{file}` are ignored{ttl}",
-            listed.join(", ")
-        )),
-        more => Some(format!(
-            "the columns {} and {more} more of `{file}` are ignored{ttl}",
-            listed.join(", ")
-        )),
+/// Replaces a value by an equal one in `distinct`, or else adds it there.
+fn intern<T: Eq>(value: &mut Arc<T>, distinct: &mut Vec<Arc<T>>) {
+    match distinct.iter().find(|known| *known == value) {
+        Some(known) => *value = Arc::clone(known),
+        None => distinct.push(Arc::clone(value)),
     }
 }

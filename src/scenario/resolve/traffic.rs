@@ -1,338 +1,433 @@
-//! Resolves the traffic of a population to one arrival stream for each location.
+//! Resolves the traffic of a population into streams of arrivals: one for each location, and one
+//! more for each location and flash crowd.
 
-use std::ops::Range;
+use std::ops::RangeInclusive;
 
-use crate::resolve::locations::Locations;
-use crate::resolve::traces::Traces;
-use crate::resolve::weights;
-use crate::spec::file::ClientSpec;
-use crate::text::Diagnostic;
-use edgelag_core::base::{LocationIx, NamespaceIx, Span, Spanned, Time};
-use edgelag_core::case::Stream;
-use edgelag_core::case::{LocationShare, Trace};
+use crate::resolve::checked_traces::CheckedTrace;
+use crate::resolve::locations::{LocationTable, names_without_coordinates};
+use crate::resolve::traces::CaseTraces;
+use crate::resolve::weights::rate_factors;
+use crate::spec::OptionalValue;
+use crate::spec::clients::{ClientSpec, FlashSpec};
+use crate::text::{Diagnostic, SourceRange, check_name};
+use edgelag_core::base::geography::Coordinates;
+use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, Problem, Span, Spanned, Time};
+use edgelag_core::case::{FlashCrowd, LocationShare, Stream, Trace};
 use edgelag_core::model::workload::{
-    ArrivalProcess, ArrivalsSpec, BurstsSpec, DailyVariation, Keys, Mix, PopularitySpec, Pulses,
-    TraceSpec,
+    ArrivalProcess, ArrivalsSpec, BurstsSpec, DailyVariation, Keys, Mix, OpKind, PopularitySpec,
+    Pulses, TraceSpec,
 };
 
-/// Number of closed-loop clients at one location.
-const CLIENTS: std::ops::RangeInclusive<u32> = 1..=100_000;
+/// Allowed number of closed-loop clients at one location.
+const CLOSED_LOOP_CLIENTS: RangeInclusive<u32> = 1..=100_000;
 
-/// What the resolution of a population's traffic depends on.
-pub(crate) struct TrafficContext<'a> {
-    /// Its locations.
-    pub(crate) at: &'a [LocationIx],
-    pub(crate) namespace: NamespaceIx,
-    /// The keys that it uses.
-    pub(crate) keys: &'a Keys,
-    pub(crate) horizon: Time,
+/// The resolved traffic of a population. The default has no arrivals, and stands in after an error.
+#[derive(Default)]
+pub(super) struct ClientTraffic {
+    pub(super) streams: Vec<Stream>,
+    /// Over all locations, without flash crowds.
+    pub(super) mix: Mix,
+    pub(super) trace: Option<Trace>,
 }
 
-/// The resolved traffic of a population.
-pub(crate) struct Traffic {
-    pub(crate) streams: Vec<Stream>,
-    pub(crate) mix: Mix,
-    pub(crate) trace: Option<Trace>,
+/// A `[client.NAME]` table, and what its traffic depends on.
+pub(super) struct TrafficContext<'a> {
+    pub(super) spec: &'a ClientSpec,
+    /// The locations of these clients.
+    pub(super) at: &'a [LocationIx],
+    pub(super) locations: &'a LocationTable<'a>,
+    pub(super) namespace: NamespaceIx,
+    /// The keys of the namespace, as written.
+    pub(super) keys: &'a Keys,
+    pub(super) horizon: Time,
 }
 
-/// Resolves the traffic of a population, without flash crowds.
-pub(crate) fn traffic(
-    spec: &ClientSpec,
-    context: &TrafficContext,
-    traces: &mut Traces,
-    places: &mut Locations,
-    errors: &mut Vec<Diagnostic>,
-) -> Traffic {
-    let shares = weights::shares(spec, context.at, places, errors);
-    let traffic = match (&spec.arrivals, &spec.trace) {
-        (Some(arrivals), None) => arrival_traffic(spec, arrivals, shares, context, places, errors),
-        (None, Some(trace)) => trace_traffic(spec, trace, shares, context, traces, places, errors),
-        (arrivals, _) => {
-            let (problem, place) = match arrivals {
-                Some(arrivals) => (
-                    "`arrivals` and `trace` cannot be combined: a trace sets the times of operations",
-                    arrivals.span(),
-                ),
-                None => (
-                    "these clients have neither `arrivals` nor a `trace`",
-                    spec.at.span(),
-                ),
-            };
-            let help =
-                "set arrivals.poisson = \"10/s\", or replay a file: trace.file = \"trace.csv\"";
-            errors.push(Diagnostic::at(problem, place, help));
-            Traffic {
-                streams: Vec::new(),
-                mix: Mix::default(),
-                trace: None,
+impl TrafficContext<'_> {
+    pub(super) fn resolve(
+        &self,
+        traces: &mut CaseTraces,
+        errors: &mut Vec<Diagnostic>,
+    ) -> ClientTraffic {
+        let mut traffic = self.regular_traffic(traces, errors);
+        self.check_popularity(&traffic.mix, errors);
+
+        let mut crowds = Vec::new();
+        for (name, flash) in &self.spec.flash {
+            crowds.extend(self.flash_crowd(name, flash, &traffic, errors));
+        }
+        traffic.streams.extend(crowds);
+        traffic
+    }
+
+    /// The traffic without flash crowds.
+    fn regular_traffic(
+        &self,
+        traces: &mut CaseTraces,
+        errors: &mut Vec<Diagnostic>,
+    ) -> ClientTraffic {
+        let factors = rate_factors(self.spec, self.at, self.locations, errors);
+
+        let (message, place) = match (&self.spec.arrivals, &self.spec.trace) {
+            (Some(arrivals), None) => return self.arrival_traffic(arrivals, &factors, errors),
+            (None, Some(trace)) => return self.trace_traffic(trace, &factors, traces, errors),
+            (Some(arrivals), Some(_)) => (
+                "`arrivals` and `trace` cannot be combined: a trace sets the times of operations",
+                arrivals.span(),
+            ),
+            (None, None) => (
+                "these clients have neither `arrivals` nor a `trace`",
+                self.spec.at.span(),
+            ),
+        };
+        let help = "set arrivals.poisson = \"10/s\", or replay a file: trace.file = \"trace.csv\"";
+        errors.push(Diagnostic::at(message, place, help));
+        ClientTraffic::default()
+    }
+
+    /// Checks that a mix that reads the newest keys has a popularity that moves on to new keys.
+    fn check_popularity(&self, mix: &Mix, errors: &mut Vec<Diagnostic>) {
+        let own_popularity = self.spec.keys.value().and_then(|keys| keys.popularity);
+        let popularity = own_popularity.unwrap_or_else(|| self.keys.popularity().spec());
+
+        if mix.reads_latest() && !matches!(popularity, PopularitySpec::Latest { .. }) {
+            errors.push(Diagnostic::at(
+                "YCSB workload D reads the newest keys, but the popularity of the keys is constant",
+                self.spec.namespace.span(),
+                "set keys.popularity.latest = { zipf = 0.99, every = \"1s\" } in the namespace, \
+                 or use mix B",
+            ));
+        }
+    }
+
+    /// Traffic from an arrival process, whose rate is multiplied by a factor for each location.
+    fn arrival_traffic(
+        &self,
+        arrivals: &Spanned<ArrivalsSpec>,
+        factors: &[f64],
+        errors: &mut Vec<Diagnostic>,
+    ) -> ClientTraffic {
+        if let Err(problem) = self.check_arrivals(arrivals.get_ref()) {
+            errors.push(Diagnostic::from_problem(problem, arrivals.span()));
+        }
+        let days = self.daily_variations(arrivals.get_ref(), errors);
+        let bursts = match arrivals.get_ref() {
+            ArrivalsSpec::Bursts(bursts) => self.bursts(bursts, arrivals.span(), errors),
+            _ => None,
+        };
+
+        let mix = self.spec.mix.value().copied().unwrap_or_default();
+        let mut streams = Vec::new();
+        for ((&location, &factor), day) in self.at.iter().zip(factors).zip(days) {
+            let process = arrival_process(arrivals.get_ref(), factor, day, bursts.as_ref());
+            streams.push(Stream::new(location, process, mix, self.horizon));
+        }
+        ClientTraffic {
+            streams,
+            mix,
+            trace: None,
+        }
+    }
+
+    fn check_arrivals(&self, arrivals: &ArrivalsSpec) -> Result<(), Problem> {
+        match *arrivals {
+            ArrivalsSpec::Every(Span::ZERO) => Err(Problem::new("`every` must be longer than 0s")),
+            ArrivalsSpec::Closed { .. } if self.spec.sessions.is_some() => {
+                let help = "remove `sessions`, or use open arrivals: arrivals.poisson = \"10/s\"";
+                Err(Problem::new("closed-loop clients cannot have `sessions`").help(help))
+            }
+            ArrivalsSpec::Closed { clients, think }
+                if !CLOSED_LOOP_CLIENTS.contains(&clients) || think == Span::ZERO =>
+            {
+                Err(Problem::new(format!(
+                    "closed loop with {clients} clients and think time {think}: use 1 to 100000 \
+                     clients at each location and a think time longer than 0s"
+                )))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// For each location, how its rate follows the local time of day; `None` if it does not.
+    fn daily_variations(
+        &self,
+        arrivals: &ArrivalsSpec,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Vec<Option<DailyVariation>> {
+        let constant = vec![None; self.at.len()];
+        let Some(day) = &self.spec.day else {
+            return constant;
+        };
+
+        let checked = day.get_ref().check();
+        if let Err(problem) = &checked {
+            errors.push(Diagnostic::from_problem(problem.clone(), day.span()));
+        }
+        if !matches!(arrivals, ArrivalsSpec::Poisson(_)) {
+            errors.push(Diagnostic::at(
+                "`day` varies a rate, but these arrivals have no rate",
+                day.span(),
+                "use arrivals.poisson, or remove `day`",
+            ));
+        }
+        if checked.is_err() {
+            return constant;
+        }
+
+        let locations = self.at.iter().map(|&at| &self.locations.used()[at]);
+        if let Some(names) = names_without_coordinates(locations.clone()) {
+            errors.push(Diagnostic::at(
+                format!("`day` needs the longitude of {names}"),
+                day.span(),
+                "set { latitude = …, longitude = … } under [locations.own], or remove `day`",
+            ));
+        }
+        locations
+            .map(|location| location.coordinates.map_or(0.0, Coordinates::longitude_deg))
+            .map(|longitude| day.get_ref().at(longitude))
+            .collect()
+    }
+
+    /// The times of bursts; `None` after an error.
+    fn bursts(
+        &self,
+        spec: &BurstsSpec,
+        place: SourceRange,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Option<Pulses> {
+        if let Some(&first) = spec.at.first()
+            && Time::ZERO + first >= self.horizon
+        {
+            errors.push(Diagnostic::at(
+                format!("the burst at {first} starts after the horizon"),
+                place.clone(),
+                "set an earlier `at`, or a longer horizon",
+            ));
+        }
+
+        match Pulses::new(spec.at.clone(), spec.lasting, Span::ZERO, spec.every) {
+            Ok(pulses) => Some(pulses),
+            Err(problem) => {
+                errors.push(Diagnostic::from_problem(problem, place));
+                None
             }
         }
-    };
-    let read_keys = spec
-        .keys
-        .as_ref()
-        .and_then(|keys| keys.get_ref().popularity);
-    let popularity = read_keys.unwrap_or_else(|| context.keys.popularity().spec());
-    if traffic.mix.reads_latest() && !matches!(popularity, PopularitySpec::Latest { .. }) {
-        let problem =
-            "YCSB workload D reads the newest keys, but the popularity of the keys is constant";
-        let help = "set keys.popularity.latest = { zipf = 0.99, every = \"1s\" } in the namespace, or use mix B";
-        errors.push(Diagnostic::at(problem, spec.namespace.span(), help));
     }
-    traffic
-}
 
-/// Traffic from an arrival process.
-fn arrival_traffic(
-    spec: &ClientSpec,
-    arrivals: &Spanned<ArrivalsSpec>,
-    shares: Vec<f64>,
-    context: &TrafficContext,
-    places: &Locations,
-    errors: &mut Vec<Diagnostic>,
-) -> Traffic {
-    check_arrivals(spec, arrivals, errors);
-    let mix = spec
-        .mix
-        .as_ref()
-        .map(|mix| *mix.get_ref())
-        .unwrap_or_default();
-    let daily_patterns = daily_patterns(spec, context.at, places, errors);
-    let bursts = match arrivals.get_ref() {
-        ArrivalsSpec::Bursts(bursts) => pulses(bursts, arrivals, context.horizon, errors),
-        _ => None,
-    };
-    let each = context.at.iter().zip(shares).zip(daily_patterns);
-    let stream = |((&location, share), day)| {
-        Stream::new(
-            location,
-            process(arrivals.get_ref(), share, day, bursts.as_ref()),
-            mix,
-            context.horizon,
-        )
-    };
-    Traffic {
-        streams: each.map(stream).collect(),
-        mix,
-        trace: None,
-    }
-}
+    /// Traffic from a trace. Rows that name no location are distributed by the `weights`.
+    fn trace_traffic(
+        &self,
+        spec: &Spanned<TraceSpec>,
+        weights: &[f64],
+        traces: &mut CaseTraces,
+        errors: &mut Vec<Diagnostic>,
+    ) -> ClientTraffic {
+        self.check_keys_beside_trace(errors);
 
-/// Traffic from a trace.
-fn trace_traffic(
-    spec: &ClientSpec,
-    trace: &Spanned<TraceSpec>,
-    shares: Vec<f64>,
-    context: &TrafficContext,
-    traces: &mut Traces,
-    places: &Locations,
-    errors: &mut Vec<Diagnostic>,
-) -> Traffic {
-    let mut report = |problem: &str, place: Range<usize>, help: &str| {
-        errors.push(Diagnostic::at(problem, place, help));
-    };
-    if let Some(mix) = &spec.mix {
-        let help = "remove `mix`; in a trace without a column of operations, all rows are reads";
-        report(
-            "`mix` and `trace` cannot be combined: a trace sets the kinds of operations",
-            mix.span(),
-            help,
-        );
-    }
-    if let Some(day) = &spec.day {
-        let help = "remove `day`; the rows of a trace have their own times";
-        report(
-            "`day` and `trace` cannot be combined: a trace has no rate to vary",
-            day.span(),
-            help,
-        );
-    }
-    let names = context
-        .at
-        .iter()
-        .map(|&location| (places.used[location].name.as_str(), location));
-    let mut checked = match traces.check(trace, context.namespace, names) {
-        Ok(checked) => checked,
-        Err(error) => {
-            errors.push(error);
-            return Traffic {
-                streams: Vec::new(),
-                mix: Mix::default(),
-                trace: None,
-            };
-        }
-    };
-    if let (Some(weights), true) = (&spec.weights, checked.names_locations) {
-        let help = "remove `weights`, or the trace's column of locations";
-        report(
-            "`weights` has no effect: the rows of the trace name their locations",
-            weights.span(),
-            help,
-        );
-    }
-    if let (Some(hedge), 1..) = (&spec.hedge, checked.trace.counts.with_ttl) {
-        let help = "remove `hedge`, or replay a trace without this column";
-        report(
-            "`hedge` cannot be combined with a trace that has a `ttl` column",
-            hedge.span(),
-            help,
-        );
-    }
-    let seconds = context.horizon.since(Time::ZERO).as_secs_f64();
-    let mix = checked.mix();
-    let total: f64 = shares.iter().sum();
-    let (rows, mut cumulative) = (checked.trace.counts.rows as f64, 0.0);
-    let mut streams = Vec::new();
-    for (&location, share) in context.at.iter().zip(shares) {
-        cumulative += share / total;
-        let (mix, rows) = if checked.names_locations {
-            (checked.at(location).0, checked.at(location).1 as f64)
-        } else {
-            (mix, rows * share / total)
+        let names = self.at.iter().map(|&at| (self.locations.name(at), at));
+        let mut checked = match traces.read(spec, self.namespace, names) {
+            Ok(checked) => checked,
+            Err(error) => {
+                errors.push(error);
+                return ClientTraffic::default();
+            }
         };
-        checked.trace.location_shares.push(LocationShare {
-            location,
-            cumulative,
-        });
-        streams.push(Stream::new(
-            location,
-            ArrivalProcess::Replayed(rows / seconds),
-            mix,
-            context.horizon,
-        ));
+        self.check_keys_beside_columns(&checked, errors);
+
+        let seconds = self.horizon.since(Time::ZERO).as_secs_f64();
+        let all_rows = checked.trace.counts.rows as f64;
+        let overall_mix = checked.mix();
+        let total_weight: f64 = weights.iter().sum();
+
+        let mut streams = Vec::new();
+        let mut cumulative = 0.0;
+        for (&location, weight) in self.at.iter().zip(weights) {
+            cumulative += weight / total_weight;
+            checked.trace.location_shares.push(LocationShare {
+                location,
+                cumulative,
+            });
+
+            let (mix, rows) = if checked.names_locations {
+                (checked.mix_at(location), checked.rows_at(location) as f64)
+            } else {
+                (overall_mix, all_rows * weight / total_weight)
+            };
+            let process = ArrivalProcess::Replayed(rows / seconds);
+            streams.push(Stream::new(location, process, mix, self.horizon));
+        }
+        ClientTraffic {
+            streams,
+            mix: overall_mix,
+            trace: Some(checked.trace),
+        }
     }
-    Traffic {
-        streams,
-        mix,
-        trace: Some(checked.trace),
+
+    /// Reports the keys that no trace can be combined with.
+    fn check_keys_beside_trace(&self, errors: &mut Vec<Diagnostic>) {
+        if let Some(mix) = &self.spec.mix {
+            errors.push(Diagnostic::at(
+                "`mix` and `trace` cannot be combined: a trace sets the kinds of operations",
+                mix.span(),
+                "remove `mix`; in a trace without a column of operations, all rows are reads",
+            ));
+        }
+        if let Some(day) = &self.spec.day {
+            errors.push(Diagnostic::at(
+                "`day` and `trace` cannot be combined: a trace has no rate to vary",
+                day.span(),
+                "remove `day`; the rows of a trace have their own times",
+            ));
+        }
+    }
+
+    /// Reports the keys that the columns of this trace rule out.
+    fn check_keys_beside_columns(&self, checked: &CheckedTrace, errors: &mut Vec<Diagnostic>) {
+        if let Some(weights) = &self.spec.weights
+            && checked.names_locations
+        {
+            errors.push(Diagnostic::at(
+                "`weights` has no effect: the rows of the trace name their locations",
+                weights.span(),
+                "remove `weights`, or the trace's column of locations",
+            ));
+        }
+        if let Some(hedge) = &self.spec.hedge
+            && checked.trace.counts.with_ttl > 0
+        {
+            errors.push(Diagnostic::at(
+                "`hedge` cannot be combined with a trace that has a `ttl` column",
+                hedge.span(),
+                "remove `hedge`, or replay a trace without this column",
+            ));
+        }
+    }
+
+    /// The streams of a flash crowd, one beside each stream of the `regular` traffic.
+    fn flash_crowd(
+        &self,
+        name: &Spanned<String>,
+        flash: &Spanned<FlashSpec>,
+        regular: &ClientTraffic,
+        errors: &mut Vec<Diagnostic>,
+    ) -> Vec<Stream> {
+        if let Err(problem) = check_name(name.get_ref()) {
+            errors.push(Diagnostic::from_problem(problem, name.span()));
+        }
+        self.check_flash_crowd(flash, &regular.mix, errors);
+
+        let spec = flash.get_ref();
+        let pulses = match Pulses::new(vec![spec.at], spec.lasting, spec.ramp, None) {
+            Ok(pulses) => pulses,
+            Err(problem) => {
+                let problem = problem.help("`for` must be long enough for both ramps");
+                errors.push(Diagnostic::from_problem(problem, flash.span()));
+                return Vec::new();
+            }
+        };
+
+        let mut streams = Vec::new();
+        for stream in &regular.streams {
+            let rate = match spec.extra {
+                Some(extra) => extra.as_per_second(),
+                None => (spec.factor.unwrap_or(1.0) - 1.0) * stream.reads_per_second(),
+            };
+            let process = ArrivalProcess::Pulses {
+                pulses: pulses.clone(),
+                rate,
+            };
+            let crowd = FlashCrowd {
+                name: name.get_ref().clone(),
+                key: KeyId(spec.key),
+            };
+            streams.push(Stream {
+                crowd: Some(crowd),
+                ..Stream::new(stream.location, process, Mix::default(), self.horizon)
+            });
+        }
+        streams
+    }
+
+    fn check_flash_crowd(
+        &self,
+        flash: &Spanned<FlashSpec>,
+        mix: &Mix,
+        errors: &mut Vec<Diagnostic>,
+    ) {
+        let FlashSpec {
+            key,
+            at,
+            factor,
+            extra,
+            ..
+        } = *flash.get_ref();
+        let mut report = |message: &str, help: &str| {
+            errors.push(Diagnostic::at(message, flash.span(), help));
+        };
+
+        let count = self.keys.count();
+        if key as usize >= count {
+            report(
+                &format!(
+                    "the flash crowd reads key {key}, but the namespace has only {count} keys"
+                ),
+                "keys are numbered from 0, the most popular first",
+            );
+        }
+        if mix.share(OpKind::Read) == 0.0 {
+            report(
+                "a flash crowd reads, but these clients have no reads in their mix",
+                "define the crowd for clients that read",
+            );
+        }
+        if Time::ZERO + at >= self.horizon {
+            report(
+                &format!("the flash crowd at {at} starts after the horizon"),
+                "set an earlier `at`, or a longer horizon",
+            );
+        }
+
+        match (factor, extra) {
+            (Some(_), Some(_)) | (None, None) => report(
+                "a flash crowd needs either `factor` or `extra`",
+                "set factor = 20, or extra = \"500/s\"",
+            ),
+            (Some(factor), None) if !(1.0..=1e9).contains(&factor) => report(
+                &format!("`factor` is {factor}; it must be from 1 to 1e9"),
+                "1 means no additional reads",
+            ),
+            (Some(_), None) if self.spec.is_closed_loop() => report(
+                "`factor` multiplies a rate, but closed-loop clients have no fixed rate",
+                "set extra = \"500/s\"",
+            ),
+            _ => {}
+        }
     }
 }
 
-/// The arrival process at one location.
-fn process(
+/// The arrival process at a location whose rate is the written one times `factor`.
+fn arrival_process(
     arrivals: &ArrivalsSpec,
-    share: f64,
+    factor: f64,
     day: Option<DailyVariation>,
     bursts: Option<&Pulses>,
 ) -> ArrivalProcess {
     match arrivals {
         ArrivalsSpec::Poisson(rate) => {
-            let rate = rate.as_per_second() * share;
-            day.map_or(ArrivalProcess::Steady(rate), |day| ArrivalProcess::Daily {
-                rate,
-                day,
-            })
+            let rate = rate.as_per_second() * factor;
+            match day {
+                Some(day) => ArrivalProcess::Daily { rate, day },
+                None => ArrivalProcess::Steady(rate),
+            }
         }
-        ArrivalsSpec::Bursts(spec) => {
-            let rate = spec.rate.as_per_second() * share;
-            bursts.map_or(ArrivalProcess::Steady(0.0), |pulses| {
-                ArrivalProcess::Pulses {
-                    pulses: pulses.clone(),
-                    rate,
-                }
-            })
-        }
-        ArrivalsSpec::Every(period) => ArrivalProcess::Every(*period),
+        ArrivalsSpec::Bursts(spec) => match bursts {
+            Some(pulses) => ArrivalProcess::Pulses {
+                pulses: pulses.clone(),
+                rate: spec.rate.as_per_second() * factor,
+            },
+            // The bursts have an error, so this process is never simulated.
+            None => ArrivalProcess::Steady(0.0),
+        },
+        &ArrivalsSpec::Every(period) => ArrivalProcess::Every(period),
         &ArrivalsSpec::Closed { clients, think } => ArrivalProcess::Closed { clients, think },
     }
-}
-
-fn check_arrivals(
-    spec: &ClientSpec,
-    arrivals: &Spanned<ArrivalsSpec>,
-    errors: &mut Vec<Diagnostic>,
-) {
-    let mut report =
-        |problem: String, help: &str| errors.push(Diagnostic::at(problem, arrivals.span(), help));
-    match arrivals.get_ref() {
-        ArrivalsSpec::Every(Span::ZERO) => {
-            report("`every` must be longer than 0s".to_owned(), "");
-        }
-        ArrivalsSpec::Closed { .. } if spec.sessions.is_some() => {
-            let problem = "closed-loop clients cannot have `sessions`";
-            let help = "remove `sessions`, or use open arrivals: arrivals.poisson = \"10/s\"";
-            report(problem.to_owned(), help);
-        }
-        &ArrivalsSpec::Closed { clients, think }
-            if !(CLIENTS.contains(&clients) && think > Span::ZERO) =>
-        {
-            let problem = format!(
-                "closed loop with {clients} clients and think time {think}: use 1 to 100000 clients at each location \
-                 and a think time longer than 0s"
-            );
-            report(problem, "");
-        }
-        _ => {}
-    }
-    if let Some(day) = &spec.day {
-        if let Err(problem) = day.get_ref().check() {
-            errors.push(Diagnostic::new(problem.message, day.span(), ""));
-        }
-        if !matches!(arrivals.get_ref(), ArrivalsSpec::Poisson(_)) {
-            let problem = "`day` varies a rate, but these arrivals have no rate";
-            let help = "use arrivals.poisson, or remove `day`";
-            errors.push(Diagnostic::at(problem, day.span(), help));
-        }
-    }
-}
-
-/// The daily rate pattern at each location.
-fn daily_patterns(
-    spec: &ClientSpec,
-    at: &[LocationIx],
-    places: &Locations,
-    errors: &mut Vec<Diagnostic>,
-) -> Vec<Option<DailyVariation>> {
-    let Some(day) = spec
-        .day
-        .as_ref()
-        .filter(|day| day.get_ref().check().is_ok())
-    else {
-        return vec![None; at.len()];
-    };
-    let place = |location: &LocationIx| &places.used[*location];
-    let without_coordinates: Vec<&str> = at
-        .iter()
-        .map(place)
-        .filter(|p| p.coordinates.is_none())
-        .map(|p| p.name.as_str())
-        .collect();
-    if !without_coordinates.is_empty() {
-        let problem = format!(
-            "`day` needs the longitude of `{}`",
-            without_coordinates.join("`, `")
-        );
-        let help = "set { latitude = …, longitude = … } under [locations.own], or remove `day`";
-        errors.push(Diagnostic::at(problem, day.span(), help));
-    }
-    let longitude = |location| {
-        place(location).coordinates.map_or(
-            0.0,
-            edgelag_core::base::geography::Coordinates::longitude_deg,
-        )
-    };
-    at.iter()
-        .map(|location| day.get_ref().at(longitude(location)))
-        .collect()
-}
-
-fn pulses(
-    bursts: &BurstsSpec,
-    arrivals: &Spanned<ArrivalsSpec>,
-    horizon: Time,
-    errors: &mut Vec<Diagnostic>,
-) -> Option<Pulses> {
-    if let Some(first) = bursts
-        .at
-        .first()
-        .filter(|&&first| Time::ZERO + first >= horizon)
-    {
-        let problem = format!("the burst at {first} starts after the horizon");
-        let help = "set an earlier `at`, or a longer horizon";
-        errors.push(Diagnostic::at(problem, arrivals.span(), help));
-    }
-    let pulses = Pulses::new(bursts.at.clone(), bursts.lasting, Span::ZERO, bursts.every);
-    pulses
-        .map_err(|problem| errors.push(Diagnostic::new(problem.message, arrivals.span(), "")))
-        .ok()
 }

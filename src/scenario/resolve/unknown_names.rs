@@ -1,10 +1,11 @@
-//! Finds unknown names in a scenario that cannot be resolved because of other errors, so that all
-//! are reported at once.
+//! Finds unknown names in a scenario that cannot be deserialised, so that the user sees these
+//! errors together with the others. It therefore works on the document, and skips whatever has an
+//! unexpected type.
 
-use crate::resolve::gates::{KnownNames, parse_gates};
-use crate::resolve::locations::Locations;
-use crate::resolve::unknown_namespace;
-use crate::spec::file::LocationsSpec;
+use crate::check::names::unknown_namespace;
+use crate::resolve::gates::{GateNames, parse_gates};
+use crate::resolve::locations::LocationTable;
+use crate::spec::locations::LocationsSpec;
 use crate::text::{Diagnostic, Diagnostics, Document, Node};
 use edgelag_core::base::Spanned;
 
@@ -14,62 +15,72 @@ pub(crate) fn with_unknown_names(errors: Diagnostics, document: &Document) -> Di
         .entries("namespace")
         .map(|entry| entry.key.as_str())
         .collect();
-    let names = unknown_locations(document)
-        .into_iter()
-        .chain(unknown_namespaces(document, &namespaces))
-        .chain(errors_in_gates(document, namespaces.clone()));
-    Diagnostics::check(errors.into_iter().chain(names)).expect_err("there was at least one error")
+
+    let mut errors: Vec<Diagnostic> = errors.into_iter().collect();
+    check_locations(document, &mut errors);
+    check_namespaces(document, &namespaces, &mut errors);
+    check_gates(document, namespaces, &mut errors);
+    Diagnostics::check(errors).expect_err("there was at least one error")
 }
 
 /// The values of a key in all tables of a kind, such as `at` of all clients.
-fn values<'d>(
-    document: &'d Document,
-    table: &str,
-    key: &'d str,
-) -> impl Iterator<Item = &'d Node> + use<'d> {
+fn values_of<'d>(document: &'d Document, kind: &str, key: &str) -> Vec<&'d Node> {
     document
-        .entries(table)
-        .filter_map(move |entry| entry.node.as_table()?.get(key))
+        .entries(kind)
+        .filter_map(|entry| entry.node.as_table()?.get(key))
+        .collect()
 }
 
-fn unknown_locations(document: &Document) -> Vec<Diagnostic> {
-    let spec = document
-        .get("locations")
-        .map_or(Ok(LocationsSpec::default()), Node::deserialize);
-    let Ok(spec) = spec else { return Vec::new() };
-    let mut locations = Locations::new(&spec, &mut Vec::new());
-    let lists = values(document, "client", "at").chain(values(document, "namespace", "replicas"));
-    let names = lists.flat_map(|list| list.as_array().unwrap_or(std::slice::from_ref(list)));
-    let names = names.filter_map(|name| Some((name.as_str()?, name.span.clone())));
-    names
-        .filter_map(|(name, place)| {
-            if locations.is_group(name) {
-                None
-            } else {
-                locations.one(name, place).err()
+fn check_locations(document: &Document, errors: &mut Vec<Diagnostic>) {
+    let spec = match document.get("locations").map(Node::deserialize) {
+        None => LocationsSpec::default(),
+        Some(Ok(spec)) => spec,
+        // Any name could be that of an own location.
+        Some(Err(_)) => return,
+    };
+    let mut locations = LocationTable::new(&spec, &mut Vec::new());
+
+    let mut values = values_of(document, "client", "at");
+    values.extend(values_of(document, "namespace", "replicas"));
+    for value in values {
+        let items = value.as_array().unwrap_or(std::slice::from_ref(value));
+        for item in items {
+            if let Some(name) = item.as_str()
+                && !locations.is_group(name)
+                && let Err(error) = locations.resolve_single(name, item.span.clone())
+            {
+                errors.push(error);
             }
-        })
-        .collect()
+        }
+    }
 }
 
-fn unknown_namespaces(document: &Document, known: &[&str]) -> Vec<Diagnostic> {
-    let names =
-        values(document, "client", "namespace").filter_map(|node| Some((node.as_str()?, node)));
-    let unknown = names.filter(|(name, _)| !known.contains(name) && !known.is_empty());
-    unknown
-        .map(|(name, node)| unknown_namespace(name, node.span.clone(), known))
-        .collect()
+fn check_namespaces(document: &Document, known: &[&str], errors: &mut Vec<Diagnostic>) {
+    // Then the missing table is the error, not each reference to it.
+    if known.is_empty() {
+        return;
+    }
+
+    for value in values_of(document, "client", "namespace") {
+        if let Some(name) = value.as_str()
+            && !known.contains(&name)
+        {
+            errors.push(unknown_namespace(name, value.span.clone(), known));
+        }
+    }
 }
 
-fn errors_in_gates(document: &Document, namespaces: Vec<&str>) -> Vec<Diagnostic> {
-    let gates = document
-        .get("gates")
-        .and_then(Node::as_array)
-        .unwrap_or_default();
-    let texts = gates
+fn check_gates(document: &Document, namespaces: Vec<&str>, errors: &mut Vec<Diagnostic>) {
+    let Some(gates) = document.get("gates").and_then(Node::as_array) else {
+        return;
+    };
+    let texts: Vec<Spanned<String>> = gates
         .iter()
-        .filter_map(|gate| Some(Spanned::new(gate.span.clone(), gate.as_str()?.to_owned())));
-    let known = KnownNames::without_locations(namespaces);
-    let errors = parse_gates(&texts.collect::<Vec<_>>(), document, &known).err();
-    errors.into_iter().flatten().collect()
+        .filter_map(|gate| Some(Spanned::new(gate.span.clone(), gate.as_str()?.to_owned())))
+        .collect();
+
+    let names = GateNames::without_locations(namespaces);
+    if let Err(errors_in_gates) = parse_gates(&texts, document, &names) {
+        errors.extend(errors_in_gates);
+    }
 }

@@ -1,230 +1,243 @@
 //! Resolves how the visibility of writes is measured, with its defaults.
 
-use std::ops::RangeInclusive;
+use std::collections::BTreeSet;
 
-use crate::spec::file::VisibilitySpec;
+use crate::spec::namespaces::VisibilitySpec;
 use crate::text::Diagnostic;
-use edgelag_core::base::{LocationIx, Probability, Span, Time};
+use edgelag_core::base::{LocationIx, Probability, Span, Spanned, Time};
 use edgelag_core::case::{Population, UpperTier, VisibilityPlan};
 use edgelag_core::model::cache::TierSpec;
 use edgelag_core::model::replication::{Policy, ReadPath};
 use edgelag_core::model::workload::OpKind;
 
-/// Default number of probes, and of followed pairs of a write and a location, for each operation of
-/// a trial.
-const OBSERVED_SHARE: f64 = 0.2;
-/// Limits of this number. In short trials the cost hardly matters; in long ones more would add no
-/// precision.
-const OBSERVED: RangeInclusive<f64> = 4_000.0..=20_000.0;
+/// Default number of observations for each operation of a trial. An observation is a probe, or a
+/// followed write at one location.
+const OBSERVATIONS_PER_OPERATION: f64 = 0.2;
+
+/// In short trials, the cost of observations hardly matters.
+const MIN_OBSERVATIONS: f64 = 4_000.0;
+
+/// In long trials, more observations would add no precision.
+const MAX_OBSERVATIONS: f64 = 20_000.0;
+
 /// Default maximum number of locations that probe.
-const PROBING_LOCATIONS: usize = 12;
+const MAX_PROBING_LOCATIONS: usize = 12;
+
 /// Maximum number of isolated writes in a trial.
 const MAX_ISOLATED_WRITES: u64 = 10_000_000_000;
 
+/// The default delays of probes start at 1 ms, and reach at least 10 s.
+const FIRST_DELAY_NANOS: u64 = 1_000_000;
+const MIN_LAST_DELAY_NANOS: u64 = 10_000_000_000;
+
 /// What the visibility of a namespace's writes depends on.
-pub(crate) struct VisibilityContext<'a> {
-    pub(crate) populations: &'a [&'a Population],
+pub(super) struct VisibilityContext<'a> {
+    pub(super) populations: Vec<&'a Population>,
     /// TTL of the local caches; zero without them.
-    pub(crate) local_ttl: Span,
-    pub(crate) edge: Option<&'a TierSpec>,
-    pub(crate) upper: Option<&'a UpperTier>,
-    pub(crate) policy: &'a Policy,
-    pub(crate) may_fail: bool,
-    pub(crate) warmup: Time,
-    pub(crate) horizon: Time,
+    pub(super) local_ttl: Span,
+    pub(super) edge: Option<&'a TierSpec>,
+    pub(super) upper: Option<&'a UpperTier>,
+    pub(super) policy: &'a Policy,
+    /// Whether an operation may end without an answer.
+    pub(super) may_fail: bool,
+    pub(super) warmup: Time,
+    pub(super) horizon: Time,
 }
 
-/// Fills in the defaults, and checks the number of isolated writes.
-pub(crate) fn visibility(
-    spec: &VisibilitySpec,
-    probe_locations: Option<Vec<LocationIx>>,
-    context: &VisibilityContext,
-    errors: &mut Vec<Diagnostic>,
-) -> VisibilityPlan {
-    let readers = readers(context.populations);
-    let from = probe_locations.unwrap_or_else(|| pick_evenly(&readers, PROBING_LOCATIONS));
-    let lifetime = lifetime(context);
-    let delays = match &spec.delays {
-        Some(delays) => {
-            let mut delays = delays.get_ref().clone();
-            delays.sort_unstable();
-            delays.dedup();
-            delays
-        }
-        None => default_delays(lifetime),
-    };
-    let writes = writes_per_trial(context);
-    let capabilities = context.policy.capabilities();
-    let operations: f64 = context
-        .populations
-        .iter()
-        .map(|clients| clients.operations_per_second())
-        .sum();
-    let observed =
-        (OBSERVED_SHARE * operations * seconds(context)).clamp(*OBSERVED.start(), *OBSERVED.end());
-    let share = |count_per_write: usize| {
-        let all = writes * count_per_write.max(1) as f64;
-        spec.writes.unwrap_or_else(|| {
-            Probability::new((observed / all).min(1.0)).unwrap_or(Probability::ONE)
-        })
-    };
-    VisibilityPlan {
-        probed_share: share(delays.len() * from.len()),
-        // Writes that are not sent to all replicas never spread. And if replicas answer reads with
-        // other versions than they hold, their state does not show what a location would serve.
-        followed_share: if capabilities.reaches_all && capabilities.reads != ReadPath::OtherVersion
-        {
-            share(readers.len())
+impl VisibilityContext<'_> {
+    /// Fills in the defaults of `spec`, whose `from` is resolved to `probe_locations`.
+    pub(super) fn resolve(
+        &self,
+        spec: &VisibilitySpec,
+        probe_locations: Option<Vec<LocationIx>>,
+        errors: &mut Vec<Diagnostic>,
+    ) -> VisibilityPlan {
+        let readers = self.reading_locations();
+        let from = probe_locations.unwrap_or_else(|| pick_evenly(&readers, MAX_PROBING_LOCATIONS));
+
+        let lifetime = self.stale_lifetime();
+        let mut delays = match &spec.delays {
+            Some(delays) => delays.get_ref().clone(),
+            None => default_delays(lifetime),
+        };
+        delays.sort_unstable();
+        delays.dedup();
+
+        let probes_per_write = delays.len() * from.len();
+        let probed_share = spec
+            .writes
+            .unwrap_or_else(|| self.affordable_share(probes_per_write));
+        let followed_share = if self.can_follow_writes() {
+            spec.writes
+                .unwrap_or_else(|| self.affordable_share(readers.len()))
         } else {
             Probability::ZERO
-        },
-        follow_until: context.horizon.before(lifetime).max(Time::ZERO),
-        delays,
-        from,
-        isolated_writes: isolated_writes(spec, context, errors),
-        readers,
-    }
-}
+        };
 
-/// Isolated writes need reads directly from replicas, and writes that reach all replicas.
-fn isolated_writes(
-    spec: &VisibilitySpec,
-    context: &VisibilityContext,
-    errors: &mut Vec<Diagnostic>,
-) -> u64 {
-    let Some(spec_count) = spec
-        .isolated_writes
-        .as_ref()
-        .filter(|spec_count| *spec_count.get_ref() > 0)
-    else {
-        return 0;
-    };
-    let count = *spec_count.get_ref();
-    let mut report =
-        |problem: &str, help: &str| errors.push(Diagnostic::at(problem, spec_count.span(), help));
-    if count > MAX_ISOLATED_WRITES {
-        let problem = format!("`isolated_writes` is {count}; the limit is {MAX_ISOLATED_WRITES}");
-        report(
-            &problem,
-            "increase `trials` instead; each trial draws its own isolated writes",
-        );
-    }
-    if context.edge.is_some() || context.upper.is_some() {
-        let help = "remove `isolated_writes`; probes and reads measure visibility behind caches";
-        report(
-            "isolated writes need reads directly from replicas, but this namespace has caches",
-            help,
-        );
-    }
-    if !context.policy.is_isolable() {
-        let help =
-            "remove `isolated_writes`; probes and reads measure visibility under this policy";
-        report(
-            "this replication policy does not support isolated writes",
-            help,
-        );
-    } else if !context.policy.capabilities().reaches_all {
-        let help = "send writes to all replicas (writes_to = \"all\"), or remove `isolated_writes`";
-        report(
-            "isolated writes must reach all replicas, but this policy does not send writes to all",
-            help,
-        );
-    }
-    if context.may_fail {
-        let help = "remove `isolated_writes`; they ignore outages, timeouts and quotas";
-        report(
-            "isolated writes cannot fail, but requests of this namespace can",
-            help,
-        );
-    }
-    if writes_per_second(context) == 0.0 {
-        let help = "add writes to a mix, such as { read = 0.99, write = 0.01 }";
-        report(
-            "isolated writes need clients that write, but no client writes to this namespace",
-            help,
-        );
-    }
-    count
-}
+        let mut isolated_writes = 0;
+        if let Some(count) = &spec.isolated_writes
+            && *count.get_ref() > 0
+        {
+            self.check_isolated_writes(count, errors);
+            isolated_writes = *count.get_ref();
+        }
 
-/// How long an overwritten value is usually still served from caches.
-fn lifetime(context: &VisibilityContext) -> Span {
-    let edge = context.edge.map_or(Span::ZERO, cache_lifetime);
-    context.local_ttl
-        + edge
-        + context
+        VisibilityPlan {
+            delays,
+            from,
+            probed_share,
+            isolated_writes,
+            readers,
+            followed_share,
+            follow_until: self.horizon.before(lifetime).max(Time::ZERO),
+        }
+    }
+
+    /// The locations of the clients that read, in ascending order; of all clients if none reads.
+    fn reading_locations(&self) -> Vec<LocationIx> {
+        let mut locations = BTreeSet::new();
+        for clients in &self.populations {
+            if clients.mix.share(OpKind::Read) + clients.mix.share(OpKind::Update) > 0.0 {
+                locations.extend(&clients.at);
+            }
+        }
+
+        if locations.is_empty() {
+            for clients in &self.populations {
+                locations.extend(&clients.at);
+            }
+        }
+        locations.into_iter().collect()
+    }
+
+    /// How long an overwritten value is usually still served from caches.
+    fn stale_lifetime(&self) -> Span {
+        let edge = self.edge.map_or(Span::ZERO, stale_lifetime_in);
+        let upper = self
             .upper
-            .map_or(Span::ZERO, |upper| cache_lifetime(&upper.rules))
-}
-
-/// A purge usually removes an entry long before its TTL ends.
-fn cache_lifetime(rules: &TierSpec) -> Span {
-    let longest = rules.longest_use();
-    match rules.purge.as_ref().filter(|purge| purge.arrives()) {
-        Some(purge) => longest.min(Span::from_nanos_f64(2.0 * purge.mean_delay(longest))),
-        None => longest,
+            .map_or(Span::ZERO, |upper| stale_lifetime_in(&upper.rules));
+        self.local_ttl + edge + upper
     }
-}
 
-fn readers(populations: &[&Population]) -> Vec<LocationIx> {
-    let reads = |population: &Population| {
-        population.mix.share(OpKind::Read) + population.mix.share(OpKind::Update) > 0.0
-    };
-    let mut readers: Vec<LocationIx> = Vec::new();
-    let reading_populations = populations.iter().filter(|population| reads(population));
-    for population in reading_populations {
-        readers.extend(&population.at);
+    /// Writes that are not sent to all replicas never spread. And if replicas answer reads with
+    /// other versions than they hold, their state does not show what a location would serve.
+    fn can_follow_writes(&self) -> bool {
+        let capabilities = self.policy.capabilities();
+        capabilities.reaches_all && capabilities.reads != ReadPath::OtherVersion
     }
-    if readers.is_empty() {
-        populations
+
+    /// The share of the writes that can be observed within the default number of observations.
+    fn affordable_share(&self, observations_per_write: usize) -> Probability {
+        let seconds = self.horizon.since(self.warmup).as_secs_f64();
+        let operations_per_second: f64 = self
+            .populations
             .iter()
-            .for_each(|population| readers.extend(&population.at));
+            .map(|clients| clients.operations_per_second())
+            .sum();
+        let budget = (OBSERVATIONS_PER_OPERATION * operations_per_second * seconds)
+            .clamp(MIN_OBSERVATIONS, MAX_OBSERVATIONS);
+
+        let writes = (self.writes_per_second() * seconds).max(1.0);
+        let for_all_writes = writes * observations_per_write.max(1) as f64;
+        Probability::new((budget / for_all_writes).min(1.0)).unwrap_or(Probability::ONE)
     }
-    readers.sort_unstable();
-    readers.dedup();
-    readers
+
+    fn writes_per_second(&self) -> f64 {
+        self.populations
+            .iter()
+            .map(|clients| clients.writes_per_second())
+            .sum()
+    }
+
+    /// Isolated writes need reads directly from replicas, and writes that reach all replicas.
+    fn check_isolated_writes(&self, count: &Spanned<u64>, errors: &mut Vec<Diagnostic>) {
+        let mut report = |message: &str, help: &str| {
+            errors.push(Diagnostic::at(message, count.span(), help));
+        };
+
+        let count = *count.get_ref();
+        if count > MAX_ISOLATED_WRITES {
+            report(
+                &format!("`isolated_writes` is {count}; the limit is {MAX_ISOLATED_WRITES}"),
+                "increase `trials` instead; each trial draws its own isolated writes",
+            );
+        }
+
+        if self.edge.is_some() || self.upper.is_some() {
+            report(
+                "isolated writes need reads directly from replicas, but this namespace has caches",
+                "remove `isolated_writes`; probes and reads measure visibility behind caches",
+            );
+        }
+
+        if !self.policy.is_isolable() {
+            report(
+                "this replication policy does not support isolated writes",
+                "remove `isolated_writes`; probes and reads measure visibility under this policy",
+            );
+        } else if !self.policy.capabilities().reaches_all {
+            report(
+                "isolated writes must reach all replicas, but this policy does not send writes to \
+                 all",
+                "send writes to all replicas (writes_to = \"all\"), or remove `isolated_writes`",
+            );
+        }
+
+        if self.may_fail {
+            report(
+                "isolated writes cannot fail, but requests of this namespace can",
+                "remove `isolated_writes`; they ignore outages, timeouts and quotas",
+            );
+        }
+
+        if self.writes_per_second() == 0.0 {
+            report(
+                "isolated writes need clients that write, but no client writes to this namespace",
+                "add writes to a mix, such as { read = 0.99, write = 0.01 }",
+            );
+        }
+    }
 }
 
+/// How long one tier usually serves an overwritten value. A purge removes it long before its TTL
+/// ends, mostly within twice its mean delay.
+fn stale_lifetime_in(tier: &TierSpec) -> Span {
+    let longest = tier.longest_use();
+    match &tier.purge {
+        Some(purge) if purge.arrives() => {
+            longest.min(Span::from_nanos_f64(2.0 * purge.mean_delay(longest)))
+        }
+        _ => longest,
+    }
+}
+
+/// At most `max_count` of the locations, at equal steps through the list.
 fn pick_evenly(locations: &[LocationIx], max_count: usize) -> Vec<LocationIx> {
     let count = locations.len().min(max_count);
     (0..count)
-        .map(|at| locations[at * locations.len() / count])
+        .map(|step| locations[step * locations.len() / count])
         .collect()
 }
 
-/// 0, then 1, 2 and 5 of each decade from 1 ms up to twice the lifetime of a cached value, at least
-/// up to 10 s; and tenths of that lifetime, where most changes occur.
+/// The delays of probes if caches serve old values for `lifetime`; unsorted, and with repetitions.
 fn default_delays(lifetime: Span) -> Vec<Span> {
-    let last = Span::from_nanos((2 * lifetime.as_nanos()).max(10_000_000_000));
-    let steps =
-        (0..15).flat_map(|decade| [1u64, 2, 5].map(|step| step * 1_000_000 * 10u64.pow(decade)));
     let mut delays = vec![Span::ZERO];
-    for nanos in steps {
-        delays.push(Span::from_nanos(nanos));
-        if Span::from_nanos(nanos) >= last {
-            break;
+
+    // 1, 2 and 5 of each decade, until one reaches twice the lifetime.
+    let last = Span::from_nanos((2 * lifetime.as_nanos()).max(MIN_LAST_DELAY_NANOS));
+    'decades: for decade in 0..15 {
+        for step in [1, 2, 5] {
+            let delay = Span::from_nanos(step * FIRST_DELAY_NANOS * 10u64.pow(decade));
+            delays.push(delay);
+            if delay >= last {
+                break 'decades;
+            }
         }
     }
-    delays.extend((1..=11).map(|tenth| Span::from_nanos(lifetime.as_nanos() / 10 * tenth)));
-    delays.sort_unstable();
-    delays.dedup();
+
+    // Most changes occur within the lifetime.
+    for tenths in 1..=11 {
+        delays.push(Span::from_nanos(lifetime.as_nanos() / 10 * tenths));
+    }
     delays
-}
-
-fn writes_per_trial(context: &VisibilityContext) -> f64 {
-    (writes_per_second(context) * seconds(context)).max(1.0)
-}
-
-/// Duration of the measured part of a trial.
-fn seconds(context: &VisibilityContext) -> f64 {
-    context.horizon.since(context.warmup).as_secs_f64()
-}
-
-/// Writes per second over all populations.
-fn writes_per_second(context: &VisibilityContext) -> f64 {
-    context
-        .populations
-        .iter()
-        .map(|population| population.writes_per_second())
-        .sum()
 }

@@ -1,12 +1,83 @@
-//! Parts of `[client.NAME]` tables: flash crowds, sessions, tokens and weights, as written.
+//! Client populations as written in a scenario: `[client.NAME]`.
 
 use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::spec::OptionalValue;
+use crate::spec::locations::LocationNames;
 use edgelag_core::base::{Probability, Rate, Span, Spanned, defaults};
+use edgelag_core::case::Token;
 use edgelag_core::dist::Dist;
-use edgelag_core::model::workload::PopularitySpec;
+use edgelag_core::model::conflicts::Retries;
+use edgelag_core::model::workload::{ArrivalsSpec, DaySpec, Hedge, Mix, PopularitySpec, TraceSpec};
+
+/// A population of clients with the same behaviour.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ClientSpec {
+    /// Their locations: one, a list, or a group: `"edges"`, `"replicas"`, or a region such as
+    /// `"europe"`, which selects the edges there.
+    pub(crate) at: Spanned<LocationNames>,
+    /// The namespace that they use.
+    pub(crate) namespace: Spanned<String>,
+    /// When operations start, at each location.
+    pub(crate) arrivals: Option<Spanned<ArrivalsSpec>>,
+    /// A recorded trace to replay, instead of `arrivals`, `mix` and `day`. It also replaces those
+    /// of an extended scenario.
+    pub(crate) trace: Option<Spanned<TraceSpec>>,
+    /// Share of the traffic at each location. If set, rates are totals over all locations; by
+    /// default they apply to each location.
+    pub(crate) weights: Option<Spanned<WeightsSpec>>,
+    /// Daily rate pattern in the local solar time of each location; constant by default.
+    pub(crate) day: Option<Spanned<DaySpec>>,
+    /// Flash crowds, by name: additional reads of one key for a limited time.
+    #[serde(default)]
+    pub(crate) flash: IndexMap<Spanned<String>, Spanned<FlashSpec>>,
+    /// Mix of operations, by weight; only reads by default.
+    pub(crate) mix: Option<Spanned<Mix>>,
+    /// The keys that these clients use; by default those that are popular in the namespace.
+    pub(crate) keys: Option<Spanned<ClientKeysSpec>>,
+    /// The keys that these clients write, update and delete; by default as `keys`. With
+    /// `shuffled = true`, the written keys are not the ones that are read most.
+    pub(crate) write_keys: Option<Spanned<ClientKeysSpec>>,
+    /// Number of keys that each read requests at once, 1 to 100; 1 by default. The answer arrives
+    /// with the last value.
+    pub(crate) keys_per_read: Option<Spanned<u16>>,
+    /// Number of keys with the same prefix, 1 to 1,000; 10 by default. A list (`mix.list`) returns
+    /// all of them.
+    pub(crate) keys_per_list: Option<Spanned<u16>>,
+    /// Time between the get and the put of an update, such as the time in which a user edits a
+    /// form; 0 by default. It is no part of the latency. `timeout` then applies to the get and to
+    /// the put separately.
+    pub(crate) think: Option<Spanned<Dist<Span>>>,
+    /// Time to live of the values that these clients write, such as `expirationTtl` of Workers KV.
+    /// It starts when the coordinator accepts the write. After it, replicas answer "not found". By
+    /// default values do not expire.
+    pub(crate) expires: Option<Spanned<Dist<Span>>>,
+    /// One-way delay between a client and its location; 0 by default.
+    pub(crate) access: Option<Dist<Span>>,
+    /// User sessions, for session guarantees, and how users move. By default operations are
+    /// independent.
+    pub(crate) sessions: Option<SessionsSpec>,
+    /// Session token: the newest versions that a user has seen or written, so that later reads are
+    /// not older. None by default.
+    pub(crate) token: Option<Spanned<Token>>,
+    /// Retries of operations that were rejected or timed out; none by default.
+    pub(crate) retries: Option<Spanned<Retries>>,
+    /// Client timeout. The operation then fails or is retried, but its request continues. None by
+    /// default.
+    pub(crate) timeout: Option<Spanned<Span>>,
+    /// Hedging: resend reads that are not answered yet. Off by default.
+    pub(crate) hedge: Option<Spanned<Hedge>>,
+}
+
+impl ClientSpec {
+    /// Whether each client starts its next operation only after the answer to the last one.
+    pub(crate) fn is_closed_loop(&self) -> bool {
+        matches!(self.arrivals.value(), Some(ArrivalsSpec::Closed { .. }))
+    }
+}
 
 /// A flash crowd: reads one key for a limited time, in addition to all other traffic.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -56,7 +127,7 @@ pub(crate) struct SessionsSpec {
     pub(crate) users: Spanned<u32>,
     /// Probability that an operation enters at another location of the population than the user's
     /// current one, chosen at random; 0 by default.
-    #[serde(default = "never")]
+    #[serde(default = "no_route_changes")]
     pub(crate) route_change: Spanned<Probability>,
     /// Whether the user stays at the new location until the next change. If false, only that one
     /// operation enters there. True by default.
@@ -66,7 +137,7 @@ pub(crate) struct SessionsSpec {
     pub(crate) read_back: Option<Spanned<ReadBackSpec>>,
 }
 
-fn never() -> Spanned<Probability> {
+fn no_route_changes() -> Spanned<Probability> {
     Spanned::new(0..0, Probability::ZERO)
 }
 

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::spec::location_names::LocationNames;
+use crate::spec::locations::LocationNames;
 use edgelag_core::base::{Probability, Rate, Span, Spanned, defaults};
 use edgelag_core::dist::Dist;
 use edgelag_core::model::faults::{ClientsOfSite, Disk};
@@ -59,6 +59,46 @@ pub(crate) enum FaultKindSpec {
     /// The streams that bring changes to the namespaces (`source`) are paused. The changes follow
     /// when the fault ends.
     ChangesPaused(PausedChangesSpec),
+}
+
+impl FaultKindSpec {
+    /// The key that selects this kind in a scenario. Results and messages use it, too.
+    pub(crate) fn name(&self) -> &'static str {
+        match self {
+            FaultKindSpec::LinkDown(_) => "link-down",
+            FaultKindSpec::LinkSlow(_) => "link-slow",
+            FaultKindSpec::LinkLossy(_) => "link-lossy",
+            FaultKindSpec::CutOff(_) => "cut-off",
+            FaultKindSpec::SiteDown(_) => "site-down",
+            FaultKindSpec::SiteSlow(_) => "site-slow",
+            FaultKindSpec::Clock(_) => "clock",
+            FaultKindSpec::PurgeLoss(_) => "purge-loss",
+            FaultKindSpec::StoreDown(_) => "store-down",
+            FaultKindSpec::ChangesPaused(_) => "changes-paused",
+        }
+    }
+
+    /// Whether others can switch to another location once they notice it (`noticed_after`).
+    pub(crate) fn causes_failover(&self) -> bool {
+        matches!(
+            self,
+            FaultKindSpec::LinkDown(_)
+                | FaultKindSpec::CutOff(_)
+                | FaultKindSpec::SiteDown(_)
+                | FaultKindSpec::StoreDown(_)
+        )
+    }
+
+    /// Whether it has a list of locations that can fail independently (`each`).
+    pub(crate) fn supports_each(&self) -> bool {
+        matches!(
+            self,
+            FaultKindSpec::CutOff(_)
+                | FaultKindSpec::SiteDown(_)
+                | FaultKindSpec::SiteSlow(_)
+                | FaultKindSpec::Clock(_)
+        )
+    }
 }
 
 /// Two ends, each a location, a list, or a group: `"edges"`, `"replicas"` or a region such as

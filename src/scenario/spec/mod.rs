@@ -1,10 +1,27 @@
 //! The structure of a scenario file as written, before names are resolved.
+//!
+//! The doc comments of these types are the users' reference: the JSON Schema and the reference
+//! pages of the guide are generated from them. Values are [`Spanned`] if an error may point at
+//! them.
 
-pub(crate) mod change_streams;
 pub(crate) mod clients;
-pub(crate) mod edges;
 pub(crate) mod faults;
 pub(crate) mod file;
-pub(crate) mod location_names;
-pub(crate) mod run;
+pub(crate) mod locations;
+pub(crate) mod namespaces;
+pub(crate) mod network;
 pub(crate) mod sites;
+
+use edgelag_core::base::Spanned;
+
+/// An optional key of a table.
+pub(crate) trait OptionalValue<T> {
+    /// The value without its place; `None` if the scenario omits the key.
+    fn value(&self) -> Option<&T>;
+}
+
+impl<T> OptionalValue<T> for Option<Spanned<T>> {
+    fn value(&self) -> Option<&T> {
+        self.as_ref().map(Spanned::get_ref)
+    }
+}

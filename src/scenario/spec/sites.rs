@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::spec::location_names::LocationNames;
+use crate::spec::locations::LocationNames;
 use edgelag_core::base::{Bandwidth, Bytes, Spanned};
 use edgelag_core::model::cache::{AdmissionSpec, EvictionSpec};
 use edgelag_core::model::site::ServiceTimes;
@@ -28,14 +28,14 @@ pub(crate) struct SiteSpec {
     /// Bandwidth of the link for values sent to clients, such as `"1Gbit/s"`; unlimited by default.
     pub(crate) bandwidth: Option<Spanned<Bandwidth>>,
     /// Capacity of the caches; unlimited by default.
-    pub(crate) cache: Option<Spanned<CacheSpec>>,
+    pub(crate) cache: Option<Spanned<CapacitySpec>>,
 }
 
 /// Capacity of each cache at a location, for edge and upper caches alike. All namespaces cached
 /// there share it, and it is divided equally among sub-caches. Set either `bytes` or `entries`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct CacheSpec {
+pub(crate) struct CapacitySpec {
     /// Maximum total size of the cached values, such as `"1GiB"`. Value sizes follow `keys.size`; a
     /// cached "not found" counts as much as the value would.
     pub(crate) bytes: Option<Spanned<Bytes>>,

@@ -80,13 +80,6 @@ impl Diagnostic {
         diagnostic
     }
 
-    /// An error from a text in which each help follows `"\nhelp: "`.
-    pub(crate) fn from_text(text: &str, place: SourceRange, label: impl Into<String>) -> Self {
-        let mut parts = text.split("\nhelp: ");
-        let diagnostic = Self::new(parts.next().unwrap_or_default(), place, label);
-        parts.fold(diagnostic, Self::with_help)
-    }
-
     /// Sets the words beside the primary place.
     #[must_use]
     pub fn with_label(mut self, label: impl Into<String>) -> Self {

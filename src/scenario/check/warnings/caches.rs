@@ -26,24 +26,25 @@ pub(crate) fn unshared_fetches(case: &Case) -> Vec<Warning> {
             continue;
         };
 
-        let path = CachedReads {
+        let reads = CachedReads {
             case,
             delays: &delays,
             clients,
             namespace,
             edge,
         };
-        if let Some(warning) = path.overload_warning(Tier::Edge) {
+        if let Some(warning) = reads.overload_warning(FetchingTier::Edge) {
             warnings.push(warning);
         } else if let Some(upper) = &namespace.upper {
-            warnings.extend(path.overload_warning(Tier::Upper(upper)));
+            warnings.extend(reads.overload_warning(FetchingTier::Upper(upper)));
         }
     }
     warnings
 }
 
+/// The tier whose fetches are examined.
 #[derive(Clone, Copy)]
-enum Tier<'c> {
+enum FetchingTier<'c> {
     Edge,
     Upper(&'c UpperTier),
 }
@@ -72,10 +73,10 @@ impl FetchQueue {
 
 impl<'c> CachedReads<'c> {
     /// The warning if the busiest cache of a tier cannot keep up with the reads of one key.
-    fn overload_warning(&self, tier: Tier<'c>) -> Option<Warning> {
+    fn overload_warning(&self, tier: FetchingTier<'c>) -> Option<Warning> {
         let (tier_name, rules) = match tier {
-            Tier::Edge => ("edge", self.edge),
-            Tier::Upper(upper) => ("upper", &upper.rules),
+            FetchingTier::Edge => ("edge", self.edge),
+            FetchingTier::Upper(upper) => ("upper", &upper.rules),
         };
         let unstored = hottest_unstored_key(rules, self.namespace)?;
         if !rules.coalesce {
@@ -113,7 +114,7 @@ impl<'c> CachedReads<'c> {
     /// The reads of `key` per second that reach each sub-cache of a tier, by its location.
     fn reads_by_cache(
         &self,
-        tier: Tier<'c>,
+        tier: FetchingTier<'c>,
         rules: &TierSpec,
         key: KeyId,
     ) -> BTreeMap<LocationIx, f64> {
@@ -127,8 +128,8 @@ impl<'c> CachedReads<'c> {
         for stream in &self.clients.streams {
             let edge_reads = stream.reads_per_second() * share;
             let (at, reads) = match tier {
-                Tier::Edge => (stream.location, edge_reads),
-                Tier::Upper(upper) => {
+                FetchingTier::Edge => (stream.location, edge_reads),
+                FetchingTier::Upper(upper) => {
                     let at = upper.at[usize::from(upper.serving[stream.location])];
                     (at, self.edge_misses(edge_reads))
                 }

@@ -1,190 +1,259 @@
-//! Splits a gate's text into its parts: `metric{label="name", …}.stat`, and the rest.
+//! Splits the text of a gate into its parts: `metric{label="value", …}.stat < bound`.
 
 use std::ops::Range;
 
-use crate::resolve::gates::TextError;
+use crate::text::{Diagnostic, Document};
+use edgelag_core::base::Spanned;
 
-/// A part of the text with its position.
-pub(crate) type Part<'t> = (&'t str, Range<usize>);
+const LABELS_HELP: &str = "write labels as {namespace=\"NAME\", location=\"NAME\", op=\"read\"}";
 
-/// A label with its value, without the quotes.
-pub(crate) struct Label<'t> {
-    pub(crate) key: Part<'t>,
-    pub(crate) name: String,
-    pub(crate) name_at: Range<usize>,
+/// An error in the text of a gate.
+pub(super) struct GateError {
+    /// In bytes of this text, not of the scenario.
+    range: Range<usize>,
+    message: String,
+    help: Vec<String>,
 }
 
-/// Reads a text from left to right.
-#[derive(Debug)]
-pub(crate) struct Reader<'t> {
-    text: &'t str,
-    at: usize,
-}
-
-impl<'t> Reader<'t> {
-    pub(crate) fn new(text: &'t str) -> Reader<'t> {
-        Reader { text, at: 0 }
-    }
-
-    fn rest(&self) -> &'t str {
-        &self.text[self.at..]
-    }
-
-    pub(crate) fn skip_blanks(&mut self) {
-        self.at = self.text.len() - self.rest().trim_start().len();
-    }
-
-    /// Skips spaces, and takes the next character if it is `expected`.
-    fn take_if(&mut self, expected: char) -> bool {
-        self.skip_blanks();
-        let is_next = self.rest().starts_with(expected);
-        self.at += if is_next { expected.len_utf8() } else { 0 };
-        is_next
-    }
-
-    /// Takes a word of letters, digits and the characters in `extra`; empty if there is none.
-    fn take_word(&mut self, extra: &str) -> Part<'t> {
-        self.skip_blanks();
-        let is_part = |c: char| c.is_alphanumeric() || extra.contains(c);
-        let length = self
-            .rest()
-            .find(|c| !is_part(c))
-            .unwrap_or(self.rest().len());
-        self.take_bytes(length)
-    }
-
-    fn take_bytes(&mut self, length: usize) -> Part<'t> {
-        let range = self.at..self.at + length;
-        self.at = range.end;
-        (&self.text[range.clone()], range)
-    }
-
-    /// The position of the next character, or of the end.
-    pub(crate) fn here(&self) -> Range<usize> {
-        let length = self.rest().chars().next().map_or(0, char::len_utf8);
-        self.at..self.at + length
-    }
-
-    pub(crate) fn metric(&mut self) -> Result<Part<'t>, TextError> {
-        match self.take_word("_") {
-            ("", _) => Err(TextError::new(self.here(), "expected a metric")
-                .help("write e.g. 'stale_rate < 0.1%' or 'latency{op=\"read\"}.p99 < 50ms'")),
-            metric => Ok(metric),
+impl GateError {
+    pub(super) fn new(range: Range<usize>, message: impl Into<String>) -> GateError {
+        GateError {
+            range,
+            message: message.into(),
+            help: Vec::new(),
         }
     }
 
-    /// Takes the labels in braces, if there are any.
-    pub(crate) fn labels(&mut self) -> Result<Vec<Label<'t>>, TextError> {
+    /// Adds a line of help.
+    pub(super) fn help(mut self, help: impl Into<String>) -> GateError {
+        self.help.push(help.into());
+        self
+    }
+
+    /// Places the error inside `text`, which is a string of `document`.
+    pub(super) fn into_diagnostic(self, text: &Spanned<String>, document: &Document) -> Diagnostic {
+        let place = document.within_string(&text.span(), text.get_ref(), &self.range);
+        let mut diagnostic = Diagnostic::unlabelled(self.message, place);
+        diagnostic.help = self.help;
+        diagnostic
+    }
+
+    /// The error in a text from the command line, laid out like a diagnostic without a place.
+    pub(super) fn into_terminal_text(self) -> String {
+        let mut text = self.message;
+        for help in self.help {
+            text.push_str(&format!("\n  = help: {help}"));
+        }
+        text
+    }
+}
+
+/// A part of the text, which may be empty.
+pub(super) struct Lexeme<'t> {
+    pub(super) text: &'t str,
+    pub(super) range: Range<usize>,
+}
+
+/// A label and the value that it selects: `op="read"`.
+pub(super) struct LabelMatcher<'t> {
+    pub(super) key: Lexeme<'t>,
+    /// Without quotes and escapes.
+    pub(super) value: String,
+    pub(super) value_range: Range<usize>,
+}
+
+/// Reads a text from left to right. Spaces are allowed before each part.
+pub(super) struct Scanner<'t> {
+    text: &'t str,
+    /// The offset of the first byte that is not taken yet.
+    position: usize,
+}
+
+impl<'t> Scanner<'t> {
+    pub(super) fn new(text: &'t str) -> Scanner<'t> {
+        Scanner { text, position: 0 }
+    }
+
+    /// Takes the name of a metric.
+    pub(super) fn metric(&mut self) -> Result<Lexeme<'t>, GateError> {
+        let name = self.take_word("_");
+        if name.text.is_empty() {
+            let help = "write e.g. 'stale_rate < 0.1%' or 'latency{op=\"read\"}.p99 < 50ms'";
+            return Err(self.expected("a metric").help(help));
+        }
+        Ok(name)
+    }
+
+    /// Takes the labels in braces, if there are any. A comma may follow the last one.
+    pub(super) fn labels(&mut self) -> Result<Vec<LabelMatcher<'t>>, GateError> {
         let mut labels = Vec::new();
-        if !self.take_if('{') || self.take_if('}') {
+        if !self.take_char('{') {
             return Ok(labels);
         }
-        loop {
-            labels.push(self.label()?);
-            match (self.take_if(','), self.take_if('}')) {
-                (_, true) => return Ok(labels),
-                (true, false) => {}
-                _ => return Err(TextError::new(self.here(), "expected `,` or `}`").help(LABELS)),
+
+        let mut label_may_follow = true;
+        while !self.take_char('}') {
+            if !label_may_follow {
+                return Err(self.expected("`,` or `}`").help(LABELS_HELP));
             }
+            labels.push(self.label()?);
+            label_may_follow = self.take_char(',');
         }
+        Ok(labels)
     }
 
-    fn label(&mut self) -> Result<Label<'t>, TextError> {
+    /// Takes the statistic after a dot, if there is one. It may contain dots itself: `p99.9`.
+    pub(super) fn stat(&mut self) -> Option<Lexeme<'t>> {
+        if !self.take_char('.') {
+            return None;
+        }
+        Some(self.take_word("_."))
+    }
+
+    /// Takes the characters of a comparison operator, whether they make a valid one or not.
+    pub(super) fn operator(&mut self) -> Lexeme<'t> {
+        self.take_while(|c| "<>=!".contains(c))
+    }
+
+    /// Takes the rest of the text, without surrounding spaces.
+    pub(super) fn remainder(&mut self) -> Lexeme<'t> {
+        self.skip_spaces();
+        self.take_bytes(self.rest().trim_end().len())
+    }
+
+    /// An error at the next character, or at the end of the text.
+    pub(super) fn expected(&self, what: &str) -> GateError {
+        let length = self.rest().chars().next().map_or(0, char::len_utf8);
+        GateError::new(
+            self.position..self.position + length,
+            format!("expected {what}"),
+        )
+    }
+
+    fn label(&mut self) -> Result<LabelMatcher<'t>, GateError> {
         let key = self.take_word("_");
-        if key.0.is_empty() {
-            return Err(TextError::new(self.here(), "expected a label").help(LABELS));
+        if key.text.is_empty() {
+            return Err(self.expected("a label").help(LABELS_HELP));
         }
-        if !self.take_if('=') {
-            return Err(TextError::new(self.here(), "expected `=`").help(LABELS));
+        if !self.take_char('=') {
+            return Err(self.expected("`=`").help(LABELS_HELP));
         }
-        self.skip_blanks();
-        let begin = self.at;
-        let name = if self.take_if('"') {
-            self.quoted(begin)?
+
+        self.skip_spaces();
+        let start = self.position;
+        let value = if self.take_char('"') {
+            self.quoted_value(start)?
         } else {
-            self.take_word("_-.:*").0.to_owned()
+            self.take_word("_-.:*").text.to_owned()
         };
-        if self.at == begin {
-            return Err(TextError::new(self.here(), "expected a name").help(LABELS));
+        let value_range = start..self.position;
+        if value_range.is_empty() {
+            return Err(self.expected("a name").help(LABELS_HELP));
         }
-        Ok(Label {
+
+        Ok(LabelMatcher {
             key,
-            name,
-            name_at: begin..self.at,
+            value,
+            value_range,
         })
     }
 
-    /// Takes the rest of a quoted name. `\"` and `\\` stand for a quote and a backslash.
-    fn quoted(&mut self, begin: usize) -> Result<String, TextError> {
-        let mut name = String::new();
+    /// Takes the rest of the value that begins with the quote at `opening_quote`. `\"` and `\\`
+    /// stand for a quote and a backslash.
+    fn quoted_value(&mut self, opening_quote: usize) -> Result<String, GateError> {
+        let mut value = String::new();
         let mut chars = self.rest().char_indices();
-        while let Some((at, c)) = chars.next() {
+
+        while let Some((offset, c)) = chars.next() {
+            let position = self.position + offset;
             match c {
                 '"' => {
-                    self.at += at + 1;
-                    return Ok(name);
+                    self.position = position + 1;
+                    return Ok(value);
                 }
                 '\\' => {
-                    if let Some((_, c @ ('"' | '\\'))) = chars.next() {
-                        name.push(c)
-                    } else {
-                        let escape_at = self.at + at;
-                        let error =
-                            TextError::new(escape_at..escape_at + 1, "invalid escape in the name");
-                        return Err(
-                            error.help(r#"write \\ for a backslash and \" for a quote in a name"#)
-                        );
-                    }
+                    let Some((_, escaped @ ('"' | '\\'))) = chars.next() else {
+                        let message = "invalid escape in the name";
+                        let help = r#"write \\ for a backslash and \" for a quote in a name"#;
+                        return Err(GateError::new(position..position + 1, message).help(help));
+                    };
+                    value.push(escaped);
                 }
-                c => name.push(c),
+                _ => value.push(c),
             }
         }
-        Err(TextError::new(
-            begin..begin + 1,
+
+        Err(GateError::new(
+            opening_quote..opening_quote + 1,
             "the name has no closing quote",
         ))
     }
 
-    /// Takes the statistic after a dot, if there is one. It may contain dots itself, such as
-    /// `p99.9`.
-    pub(crate) fn stat(&mut self) -> Option<Part<'t>> {
-        self.take_if('.').then(|| self.take_word("_."))
+    fn rest(&self) -> &'t str {
+        &self.text[self.position..]
     }
 
-    /// Takes a comparison operator; empty if there is none.
-    pub(crate) fn comparison(&mut self) -> Part<'t> {
-        self.skip_blanks();
-        let length = self
-            .rest()
-            .find(|c| !"<>=!".contains(c))
-            .unwrap_or(self.rest().len());
+    fn skip_spaces(&mut self) {
+        self.position = self.text.len() - self.rest().trim_start().len();
+    }
+
+    /// Takes the next character if it is `expected`, and returns whether it was.
+    fn take_char(&mut self, expected: char) -> bool {
+        self.skip_spaces();
+        let is_next = self.rest().starts_with(expected);
+        if is_next {
+            self.position += expected.len_utf8();
+        }
+        is_next
+    }
+
+    /// Takes letters, digits and the characters in `extra`.
+    fn take_word(&mut self, extra: &str) -> Lexeme<'t> {
+        self.take_while(|c| c.is_alphanumeric() || extra.contains(c))
+    }
+
+    fn take_while(&mut self, accepts: impl Fn(char) -> bool) -> Lexeme<'t> {
+        self.skip_spaces();
+        let rest = self.rest();
+        let length = rest.find(|c| !accepts(c)).unwrap_or(rest.len());
         self.take_bytes(length)
     }
 
-    /// Takes the rest of the text, without surrounding spaces.
-    pub(crate) fn remainder(&mut self) -> Part<'t> {
-        self.skip_blanks();
-        self.take_bytes(self.rest().trim_end().len())
+    fn take_bytes(&mut self, length: usize) -> Lexeme<'t> {
+        let range = self.position..self.position + length;
+        self.position = range.end;
+        Lexeme {
+            text: &self.text[range.clone()],
+            range,
+        }
     }
 }
 
-const LABELS: &str = "write labels as {namespace=\"NAME\", location=\"NAME\", op=\"read\"}";
-
-/// Replaces each run of spaces outside quotes with `blank`, and trims the text.
-pub(crate) fn normalise_spaces(text: &str, blank: &str) -> String {
+/// Trims the text, and replaces each run of white space outside quotes with `separator`.
+pub(super) fn normalise_spaces(text: &str, separator: &str) -> String {
     let mut normalised = String::new();
-    let (mut is_quoted, mut is_escaped, mut was_blank) = (false, false, false);
+    let mut in_quotes = false;
+    let mut after_backslash = false;
+    let mut after_space = false;
+
     for c in text.trim().chars() {
-        if c.is_whitespace() && !is_quoted {
-            was_blank = true;
+        if c.is_whitespace() && !in_quotes {
+            after_space = true;
             continue;
         }
-        if std::mem::take(&mut was_blank) {
-            normalised.push_str(blank);
+        if after_space {
+            normalised.push_str(separator);
+            after_space = false;
         }
         normalised.push(c);
-        is_quoted ^= c == '"' && !is_escaped;
-        is_escaped = is_quoted && c == '\\' && !is_escaped;
+
+        if after_backslash {
+            after_backslash = false;
+        } else if c == '"' {
+            in_quotes = !in_quotes;
+        } else if c == '\\' && in_quotes {
+            after_backslash = true;
+        }
     }
     normalised
 }
@@ -196,6 +265,7 @@ mod tests {
     #[test]
     fn spaces_are_kept_only_in_quotes() {
         let text = " a{b =\n\"x  \\\" y\"}  <\t1 ms\n";
+
         assert_eq!(normalise_spaces(text, " "), "a{b = \"x  \\\" y\"} < 1 ms");
         assert_eq!(normalise_spaces(text, ""), "a{b=\"x  \\\" y\"}<1ms");
     }

@@ -1,0 +1,158 @@
+//! Checks the cache tiers of a namespace.
+
+use std::ops::RangeInclusive;
+
+use crate::spec::file::ScenarioFile;
+use crate::spec::namespaces::CacheSpec;
+use crate::text::{Diagnostic, Document, SourceRange, quoted};
+use edgelag_core::base::Spanned;
+use edgelag_core::model::cache::{LocalSpec, PurgeBy, TierSpec};
+
+/// Allowed number of sub-caches of a tier at one location.
+const SUB_CACHES: RangeInclusive<u16> = 1..=1_000;
+
+/// Checks each tier, and that the edge tier exists if another one needs it.
+pub(crate) fn check_caches(cache: &CacheSpec, errors: &mut Vec<Diagnostic>) {
+    if cache.edge.is_none() {
+        check_tiers_without_edge(cache, errors);
+    }
+    if let Some(local) = &cache.local {
+        check_local(local, errors);
+    }
+    if let Some(edge) = &cache.edge {
+        check_tier(edge, errors);
+        check_edge(edge, errors);
+    }
+    if let Some(upper) = &cache.upper {
+        check_tier(upper, errors);
+        check_upper(upper, errors);
+    }
+}
+
+fn check_tiers_without_edge(cache: &CacheSpec, errors: &mut Vec<Diagnostic>) {
+    if let Some(upper) = &cache.upper {
+        errors.push(Diagnostic::at(
+            "an upper tier needs an edge tier",
+            upper.span(),
+            "for edges that store nothing, set cache.edge = { ttl = \"0s\" }",
+        ));
+    }
+    if let Some(local) = &cache.local {
+        errors.push(Diagnostic::at(
+            "local caches need an edge tier behind them",
+            local.span(),
+            "for a single tier of caches, use cache.edge; it can have `sub_caches`, too",
+        ));
+    }
+}
+
+fn check_local(local: &Spanned<LocalSpec>, errors: &mut Vec<Diagnostic>) {
+    let LocalSpec {
+        sub_caches,
+        entries,
+        ..
+    } = *local.get_ref();
+    if !SUB_CACHES.contains(&sub_caches) {
+        let error = invalid_sub_caches(sub_caches, local.span());
+        errors.push(error.with_help("it is the number of processes at each location"));
+    }
+    if entries == Some(0) {
+        errors.push(Diagnostic::at(
+            "local caches of 0 entries store nothing",
+            local.span(),
+            "remove cache.local",
+        ));
+    }
+}
+
+/// Checks the keys that the edge tier and the upper tier have in common.
+fn check_tier(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
+    let rules = tier.get_ref();
+    if !SUB_CACHES.contains(&rules.sub_caches) {
+        errors.push(invalid_sub_caches(rules.sub_caches, tier.span()));
+    }
+
+    let Some(purge) = &rules.purge else { return };
+    if purge.by == PurgeBy::Tags(0) {
+        let message = "`purge` distributes keys over 0 tags; at least 1 is needed";
+        errors.push(Diagnostic::unlabelled(message, tier.span()));
+    }
+    if purge.lease && !rules.coalesce {
+        let message = "`purge.lease` needs `coalesce`: it allows one fetch of a key at a time";
+        errors.push(Diagnostic::unlabelled(message, tier.span()));
+    }
+}
+
+fn invalid_sub_caches(count: u16, place: SourceRange) -> Diagnostic {
+    let message = format!("`sub_caches` is {count}; it must be from 1 to 1000");
+    Diagnostic::unlabelled(message, place)
+}
+
+fn check_edge(edge: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
+    if let Some(at) = &edge.get_ref().at {
+        let message = "`at` applies only to the upper tier; edge caches are where clients read";
+        errors.push(Diagnostic::unlabelled(message, at.span()));
+    } else if edge.get_ref().refresh_with_edge {
+        let message = "`refresh_with_edge` applies only to the upper tier";
+        errors.push(Diagnostic::unlabelled(message, edge.span()));
+    }
+}
+
+fn check_upper(upper: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
+    if upper.get_ref().write_through.as_f64() > 0.0 {
+        let message = "`write_through` applies only to the edge tier; writes bypass the upper tier";
+        errors.push(Diagnostic::unlabelled(message, upper.span()));
+    }
+}
+
+/// Reports tiers whose `refresh_ahead` is longer than their TTL.
+pub(crate) fn check_refresh_ahead(
+    file: &ScenarioFile,
+    document: &Document,
+    errors: &mut Vec<Diagnostic>,
+) {
+    for (name, namespace) in &file.namespace {
+        let CacheSpec { edge, upper, .. } = &namespace.cache;
+        for (tier_name, tier) in [("edge", edge), ("upper", upper)] {
+            if let Some(tier) = tier
+                && tier.get_ref().refresh_ahead > tier.get_ref().ttl.mean
+            {
+                let path = format!("namespace.{}.cache.{tier_name}", quoted(name.get_ref()));
+                errors.push(refresh_ahead_too_long(tier, &path, document));
+            }
+        }
+    }
+}
+
+/// The error for the tier at the dotted key `path`.
+fn refresh_ahead_too_long(tier: &Spanned<TierSpec>, path: &str, document: &Document) -> Diagnostic {
+    let place_of = |key: &str| match document.get(&format!("{path}.{key}")) {
+        Some(node) => node.span.clone(),
+        None => tier.span(),
+    };
+
+    // The two values often come from different texts, such as a preset and a sweep. The error
+    // points at the value that the user has written.
+    let (primary, secondary) = if is_in_preset(document, &place_of("ttl")) {
+        (place_of("refresh_ahead"), place_of("ttl"))
+    } else {
+        (place_of("ttl"), place_of("refresh_ahead"))
+    };
+
+    let TierSpec {
+        ttl, refresh_ahead, ..
+    } = tier.get_ref();
+    let message = format!(
+        "`refresh_ahead` is {refresh_ahead}, but the TTL is only {}",
+        ttl.mean
+    );
+    let help = format!("set {path}.refresh_ahead to less than the TTL, or to \"0s\"");
+    Diagnostic::at(message, primary, help).with_secondary(secondary, "")
+}
+
+fn is_in_preset(document: &Document, place: &SourceRange) -> bool {
+    document
+        .sources()
+        .locate(place)
+        .is_some_and(|located| located.name.starts_with("preset:"))
+}

@@ -1,0 +1,286 @@
+//! Checks the options of clients, among themselves and against the namespace that they use.
+
+use std::ops::RangeInclusive;
+
+use crate::spec::OptionalValue;
+use crate::spec::clients::ClientSpec;
+use crate::spec::namespaces::NamespaceSpec;
+use crate::text::{Diagnostic, SourceRange};
+use edgelag_core::base::{Probability, Span, Spanned};
+use edgelag_core::case::{Population, Token, WhenBehind};
+use edgelag_core::model::conflicts::{Retries, UpdatesSpec};
+use edgelag_core::model::replication::{Policy, ReadPath};
+use edgelag_core::model::workload::{Hedge, OpKind};
+use edgelag_core::stats::HedgeAfter;
+
+/// Maximum number of retries of an operation.
+const MAX_RETRIES: u8 = 100;
+
+/// Allowed number of hedged requests for a read.
+const HEDGES: RangeInclusive<u8> = 1..=10;
+
+/// Allowed number of keys with the same prefix; the maximum is that of a list in Workers KV.
+const KEYS_PER_LIST: RangeInclusive<u16> = 1..=1_000;
+
+/// A `[client.NAME]` table in both forms: `spec` has the places for errors, and `population` knows
+/// the operations even if they come from a trace.
+#[derive(Clone, Copy)]
+pub(crate) struct ResolvedClients<'a> {
+    pub(crate) spec: &'a ClientSpec,
+    pub(crate) population: &'a Population,
+}
+
+/// Checks the timeout, the retry budget and hedging, which do not depend on the namespace.
+pub(crate) fn check_client_timeouts(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
+    if let Some(timeout) = &spec.timeout {
+        check_timeout(timeout, errors);
+    }
+    if let Some(retries) = &spec.retries {
+        check_retry_budget(retries, errors);
+    }
+    if let Some(hedge) = &spec.hedge {
+        check_hedge(hedge, spec, errors);
+    }
+}
+
+/// Checks the timeout of clients or of a namespace.
+pub(super) fn check_timeout(timeout: &Spanned<Span>, errors: &mut Vec<Diagnostic>) {
+    if *timeout.get_ref() == Span::ZERO {
+        let message = "`timeout` must be longer than 0s";
+        errors.push(Diagnostic::unlabelled(message, timeout.span()));
+    }
+}
+
+fn check_retry_budget(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) {
+    let Some(budget) = retries.get_ref().budget else {
+        return;
+    };
+
+    if budget == Probability::ZERO {
+        errors.push(Diagnostic::at(
+            "a retry budget of 0 allows no retries",
+            retries.span(),
+            "remove `retries` to disable retries",
+        ));
+    } else if retries.get_ref().retries == 0 {
+        errors.push(Diagnostic::at(
+            "`budget` has no effect if `retries` is 0",
+            retries.span(),
+            "remove `budget`, or set `retries` to 1 or more",
+        ));
+    }
+}
+
+fn check_hedge(hedge: &Spanned<Hedge>, spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
+    let Hedge { most, after, .. } = *hedge.get_ref();
+    if !HEDGES.contains(&most) {
+        let message = format!("`most` is {most}; it must be from 1 to 10");
+        errors.push(Diagnostic::unlabelled(message, hedge.span()));
+    }
+    if let Some(problem) = after.problem() {
+        let help = "0.95 hedges about one read in 20";
+        errors.push(Diagnostic::at(problem, hedge.span(), help));
+    }
+
+    if let Some(&timeout) = spec.timeout.value()
+        && let HedgeAfter::Time(delay) = after
+        && timeout <= delay
+    {
+        errors.push(Diagnostic::at(
+            "the client times out (`timeout`) before it would hedge a read (`hedge.after`)",
+            hedge.span(),
+            "make `hedge.after` shorter than `timeout`",
+        ));
+    }
+
+    if let Some(mix) = spec.mix.value()
+        && mix.share(OpKind::Read) == 0.0
+    {
+        let message = "`hedge` applies to reads, but these clients have no reads in their mix";
+        errors.push(Diagnostic::unlabelled(message, hedge.span()));
+    }
+
+    if spec.token.is_some() {
+        errors.push(Diagnostic::at(
+            "hedged reads cannot carry a `token`",
+            hedge.span(),
+            "remove `hedge` or `token`",
+        ));
+    }
+}
+
+/// Checks the options of clients that depend on their namespace or on their operations.
+pub(super) fn check_clients_of_namespace(
+    clients: ResolvedClients,
+    namespace: &NamespaceSpec,
+    policy: &Policy,
+    errors: &mut Vec<Diagnostic>,
+) {
+    check_expiry(clients, namespace, errors);
+    check_keys_per_list(clients, errors);
+    check_lists(clients, namespace, errors);
+    if let Some(retries) = &clients.spec.retries {
+        check_retry_count(retries.get_ref(), retries.span(), errors);
+    }
+    if let Some(token) = &clients.spec.token {
+        check_token(token, clients.spec, policy, errors);
+    }
+    check_think(clients, namespace, errors);
+}
+
+/// Checks values that expire, by `expires` or by a column of a trace.
+fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
+    let ResolvedClients { spec, population } = clients;
+    let rows_expire = population
+        .trace
+        .as_ref()
+        .is_some_and(|trace| trace.counts.with_expiry > 0);
+    let place = match (&spec.expires, &spec.trace) {
+        (Some(expires), _) => expires.span(),
+        (None, Some(trace)) if rows_expire => trace.span(),
+        _ => return,
+    };
+
+    let write_share = population.mix.share(OpKind::Write) + population.mix.share(OpKind::Update);
+    if namespace.merges_writes() {
+        let help = if spec.expires.is_some() {
+            "remove `expires` or `conflicts`"
+        } else {
+            "remove the column `expires` from the trace, or remove `conflicts`"
+        };
+        let message = "values cannot expire where replicas merge them (`conflicts`)";
+        errors.push(Diagnostic::at(message, place, help));
+    } else if write_share == 0.0 {
+        errors.push(Diagnostic::at(
+            "`expires` has no effect: these clients write no values",
+            place,
+            "add writes to the mix, or remove `expires`",
+        ));
+    } else if let Some(expires) = spec.expires.value()
+        && expires.as_constant() == Some(Span::ZERO)
+    {
+        errors.push(Diagnostic::at(
+            "`expires` must be longer than 0s",
+            place,
+            "remove it for values that do not expire",
+        ));
+    }
+}
+
+fn check_keys_per_list(clients: ResolvedClients, errors: &mut Vec<Diagnostic>) {
+    let Some(keys) = &clients.spec.keys_per_list else {
+        return;
+    };
+
+    let count = *keys.get_ref();
+    if !KEYS_PER_LIST.contains(&count) {
+        errors.push(Diagnostic::at(
+            format!("`keys_per_list` is {count}; it must be from 1 to 1000"),
+            keys.span(),
+            "Workers KV returns up to 1,000 keys at once",
+        ));
+    } else if !clients.population.lists_keys() {
+        errors.push(Diagnostic::at(
+            "`keys_per_list` has no effect: these clients have no lists",
+            keys.span(),
+            "add lists to the mix (`mix.list`), or remove `keys_per_list`",
+        ));
+    }
+}
+
+/// Reports the options that lists do not support.
+fn check_lists(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
+    let Some(mix) = &clients.spec.mix else { return };
+    if !clients.population.lists_keys() {
+        return;
+    }
+    let mut reject = |key: &str, help: &str| {
+        let message = format!("lists (`mix.list`) cannot be combined with `{key}`");
+        errors.push(Diagnostic::at(message, mix.span(), help));
+    };
+
+    let separate_lists = "move the lists to another [client.NAME] table";
+    if clients.spec.sessions.is_some() {
+        reject("sessions", separate_lists);
+    }
+    if clients.spec.token.is_some() {
+        reject("token", separate_lists);
+    }
+
+    if namespace.merges_writes() {
+        reject(
+            "conflicts",
+            "use a rule that does not merge (arrival, clock or hybrid-clock), or remove the lists",
+        );
+    }
+
+    if let Some(quota) = namespace.quota.value() {
+        if quota.requests.is_some() {
+            reject("quota.requests", "remove one of them");
+        }
+        if quota.reads.is_some() {
+            reject("quota.reads", "remove one of them");
+        }
+    }
+}
+
+/// Checks the number of retries of clients, or of a compare-and-set.
+pub(super) fn check_retry_count(rule: &Retries, place: SourceRange, errors: &mut Vec<Diagnostic>) {
+    let count = rule.retries;
+    if count > MAX_RETRIES {
+        let message = format!("`retries` is {count}; it must be from 0 to {MAX_RETRIES}");
+        errors.push(Diagnostic::unlabelled(message, place));
+    }
+}
+
+/// Checks that a token has a session, and that a single replica answers each read.
+fn check_token(
+    token: &Spanned<Token>,
+    spec: &ClientSpec,
+    policy: &Policy,
+    errors: &mut Vec<Diagnostic>,
+) {
+    if spec.sessions.is_none() {
+        errors.push(Diagnostic::at(
+            "`token` needs `sessions`, but these clients have none",
+            token.span(),
+            "add sessions = { users = 100 }",
+        ));
+    }
+
+    let capabilities = policy.capabilities();
+    if capabilities.reads != ReadPath::Local {
+        errors.push(Diagnostic::at(
+            "`token` needs a policy in which a single replica answers each read",
+            token.span(),
+            "use primary-backup, multi-primary, gossip, or consensus with reads = \"local\"",
+        ));
+    } else if token.get_ref().when_behind == WhenBehind::Primary && capabilities.leader.is_none() {
+        errors.push(Diagnostic::at(
+            "`when_behind = \"primary\"` needs a policy with a primary",
+            token.span(),
+            "use `when_behind = \"wait\"` or \"other-replica\"",
+        ));
+    }
+}
+
+/// Checks that clients with a think time have updates in which they can think.
+fn check_think(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
+    let Some(think) = &clients.spec.think else {
+        return;
+    };
+
+    if clients.population.mix.share(OpKind::Update) == 0.0 {
+        errors.push(Diagnostic::at(
+            "`think` has no effect: these clients have no updates",
+            think.span(),
+            "add them to the mix, or remove `think`",
+        ));
+    } else if matches!(namespace.updates.value(), Some(UpdatesSpec::AtOwner)) {
+        errors.push(Diagnostic::at(
+            "`think` has no effect: with `at-owner`, an update has no get",
+            think.span(),
+            "remove `think`, or set `updates` to \"read-then-write\" or `compare-and-set`",
+        ));
+    }
+}

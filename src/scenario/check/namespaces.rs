@@ -1,0 +1,201 @@
+//! Checks the options of a namespace against one another and against its replication policy.
+
+use crate::check::clients::{
+    ResolvedClients, check_clients_of_namespace, check_retry_count, check_timeout,
+};
+use crate::spec::namespaces::NamespaceSpec;
+use crate::text::Diagnostic;
+use edgelag_core::base::Spanned;
+use edgelag_core::model::conflicts::{ConflictsSpec, UpdatesSpec};
+use edgelag_core::model::replication::{CatchUp, Placement, Policy};
+use edgelag_core::model::workload::OpKind;
+
+/// Checks a namespace and the `clients` that use it.
+pub(crate) fn check_namespace(
+    spec: &NamespaceSpec,
+    clients: &[ResolvedClients],
+    placement: &Placement,
+    policy: &Policy,
+    errors: &mut Vec<Diagnostic>,
+) {
+    check_version_bound(spec, policy, errors);
+    if let Some(quota) = &spec.quota
+        && let Some(problem) = quota.get_ref().problem()
+    {
+        errors.push(Diagnostic::unlabelled(problem, quota.span()));
+    }
+
+    if let Some(conflicts) = &spec.conflicts
+        && conflicts.get_ref().merges()
+    {
+        check_merging_replicas(conflicts, spec, policy, errors);
+        check_clients_of_merging_replicas(conflicts, clients, errors);
+    } else if let Some(updates) = &spec.updates {
+        check_updates(updates, spec, placement, policy, errors);
+    }
+
+    for &clients in clients {
+        check_clients_of_namespace(clients, spec, policy, errors);
+    }
+
+    if let Some(timeout) = &spec.timeout {
+        check_timeout(timeout, errors);
+    }
+    if let Some(catch_up) = &spec.catch_up {
+        check_catch_up(catch_up, policy, errors);
+    }
+}
+
+fn check_version_bound(spec: &NamespaceSpec, policy: &Policy, errors: &mut Vec<Diagnostic>) {
+    if spec.conflict_rule().by_clock() && policy.capabilities().counts_versions {
+        errors.push(Diagnostic::at(
+            "`bounds.versions` counts versions in order of arrival, but `conflicts` orders them \
+             by clock",
+            spec.replication.span(),
+            "set `bounds.age` instead, or remove `conflicts`",
+        ));
+    }
+}
+
+fn check_catch_up(catch_up: &Spanned<CatchUp>, policy: &Policy, errors: &mut Vec<Diagnostic>) {
+    if !policy.capabilities().resends_missed {
+        let message = "`catch_up` has no effect, because this policy does not resend missed writes";
+        errors.push(Diagnostic::unlabelled(message, catch_up.span()));
+    } else if let Some(problem) = catch_up.get_ref().problem() {
+        errors.push(Diagnostic::unlabelled(problem, catch_up.span()));
+    }
+}
+
+/// The name of a mode of updates, if it needs a single order of all writes of a key.
+fn ordered_mode(updates: &UpdatesSpec) -> Option<&'static str> {
+    match updates {
+        UpdatesSpec::ReadThenWrite => None,
+        UpdatesSpec::CompareAndSet(_) => Some("compare-and-set"),
+        UpdatesSpec::AtOwner => Some("at-owner"),
+    }
+}
+
+/// Checks the updates of a namespace whose replicas do not merge writes.
+fn check_updates(
+    updates: &Spanned<UpdatesSpec>,
+    spec: &NamespaceSpec,
+    placement: &Placement,
+    policy: &Policy,
+    errors: &mut Vec<Diagnostic>,
+) {
+    if let UpdatesSpec::CompareAndSet(retries) = updates.get_ref() {
+        if retries.budget.is_some() {
+            errors.push(Diagnostic::at(
+                "`budget` applies to retries after failures, not after conflicts",
+                updates.span(),
+                "set it for the clients: retries = { budget = \"10%\" }",
+            ));
+        }
+        check_retry_count(retries, updates.span(), errors);
+    }
+
+    let Some(mode) = ordered_mode(updates.get_ref()) else {
+        return;
+    };
+    if !policy.capabilities().orders_writes && placement.count() > 1 {
+        let message = format!(
+            "`{mode}` needs one replica that orders all writes; this replication policy has none"
+        );
+        let help = "use primary-backup, consensus or a single replica, or remove `updates`";
+        errors.push(Diagnostic::at(message, updates.span(), help));
+    }
+    if spec.conflict_rule().by_clock() {
+        let message = format!(
+            "`{mode}` decides by the order of writes at one replica, but `conflicts` decides by \
+             clocks"
+        );
+        let help = "remove `conflicts` or `updates`";
+        errors.push(Diagnostic::at(message, updates.span(), help));
+    }
+}
+
+/// A rule that merges writes, as messages quote it.
+fn merging_rule(conflicts: &ConflictsSpec) -> &'static str {
+    match conflicts {
+        ConflictsSpec::Counter => "`conflicts = \"counter\"`",
+        ConflictsSpec::Set => "`conflicts = \"set\"`",
+        _ => "`conflicts = \"siblings\"`",
+    }
+}
+
+/// Reports the options of a namespace that cannot be combined with replicas that merge writes.
+fn check_merging_replicas(
+    conflicts: &Spanned<ConflictsSpec>,
+    spec: &NamespaceSpec,
+    policy: &Policy,
+    errors: &mut Vec<Diagnostic>,
+) {
+    let rule = merging_rule(conflicts.get_ref());
+
+    if !policy.capabilities().merges {
+        let message = format!(
+            "{rule} needs a replica that coordinates each write, merges it and forwards the \
+             merged value; this replication policy has none"
+        );
+        let help = "use multi-primary, gossip, or a quorum with `coordinator = \"nearest\"` that \
+                    writes to all";
+        errors.push(Diagnostic::at(message, conflicts.span(), help));
+    }
+
+    if let Some(updates) = &spec.updates
+        && let Some(mode) = ordered_mode(updates.get_ref())
+    {
+        let message = format!(
+            "`{mode}` needs a single order of all writes, but with {rule} replicas merge them"
+        );
+        let help = "remove `conflicts` or `updates`";
+        errors.push(Diagnostic::at(message, updates.span(), help));
+    }
+
+    if let Some(isolated_writes) = &spec.visibility.isolated_writes
+        && *isolated_writes.get_ref() > 0
+    {
+        let message = format!(
+            "isolated writes are stored unchanged, but with {rule} replicas merge them first"
+        );
+        let help = "remove `isolated_writes`; probes and reads measure visibility under this rule";
+        errors.push(Diagnostic::at(message, isolated_writes.span(), help));
+    }
+
+    if policy.forgets_deletes() {
+        let message =
+            format!("with {rule}, deletes are part of the merged value and cannot be forgotten");
+        let help = "remove `tombstones` or `conflicts`";
+        errors.push(Diagnostic::at(message, conflicts.span(), help));
+    }
+}
+
+/// Reports the options of clients that cannot be combined with replicas that merge writes.
+fn check_clients_of_merging_replicas(
+    conflicts: &Spanned<ConflictsSpec>,
+    clients: &[ResolvedClients],
+    errors: &mut Vec<Diagnostic>,
+) {
+    let rule = merging_rule(conflicts.get_ref());
+    let is_counter = matches!(conflicts.get_ref(), ConflictsSpec::Counter);
+
+    for ResolvedClients { spec, population } in clients {
+        if is_counter && population.mix.share(OpKind::Delete) > 0.0 {
+            errors.push(Diagnostic::at(
+                "counters cannot be deleted, but clients of this namespace have `delete` in their \
+                 mix",
+                conflicts.span(),
+                "remove `delete` from the mix, or use `conflicts = \"set\"`",
+            ));
+        }
+
+        if let Some(token) = &spec.token {
+            let message = format!(
+                "a token names the newest version that a user has seen, but with {rule} versions \
+                 have no single order"
+            );
+            let help = "remove `token` or `conflicts`";
+            errors.push(Diagnostic::at(message, token.span(), help));
+        }
+    }
+}

@@ -1,0 +1,160 @@
+//! Warnings about traces that are replayed only in part, or probably not as their author means.
+
+use crate::text::escape;
+use edgelag_core::base::Time;
+use edgelag_core::case::{Trace, TraceCounts};
+use edgelag_core::model::workload::MANY_ROWS;
+
+/// Maximum number of ignored columns that are listed.
+const MAX_LISTED_COLUMNS: usize = 20;
+
+/// A warning shows at most this many characters of the name of a column.
+const MAX_COLUMN_LENGTH: usize = 40;
+
+/// The warnings about the trace that the clients with the name `clients` replay.
+pub(crate) fn trace_warnings(clients: &str, trace: &Trace, horizon: Time) -> Vec<String> {
+    let file = escape(&trace.file);
+    let mut warnings = Vec::new();
+
+    warnings.extend(omitted_rows(clients, trace, &file));
+
+    let probable_unit = trace.reader.probable_unit(trace.start);
+    if let Some(unit) = probable_unit {
+        warnings.push(format!(
+            "the times in `{file}` are those of our days if they are in {unit}; set \
+             unit = \"{unit}\" in `trace`"
+        ));
+    }
+
+    if let Some(seconds) = trace.coarse_seconds {
+        warnings.push(format!(
+            "all times in `{file}` are multiples of {seconds} s, so reads begin at the moment of \
+             a write: replicas seem staler than they are if writes commit at once, and fresher if \
+             they take time; to spread the rows, set resolution = \"{seconds}s\" in `trace`"
+        ));
+    }
+
+    // Short traces are mostly written by hand, and what they do is meant.
+    if trace.counts.rows >= MANY_ROWS as u64 {
+        warnings.extend(own_ttls(&trace.counts, &file));
+        // A wrong unit would explain an early end.
+        if probable_unit.is_none() {
+            warnings.extend(early_end(&trace.counts, horizon, &file));
+        }
+    }
+
+    warnings.extend(ignored_columns(&trace.ignored_columns, &file));
+    warnings
+}
+
+fn omitted_rows(clients: &str, trace: &Trace, file: &str) -> Option<String> {
+    let TraceCounts {
+        rows,
+        beyond,
+        before,
+        bad,
+        end,
+        ..
+    } = trace.counts;
+
+    let mut reasons = Vec::new();
+    if bad > 0 {
+        reasons.push(format!(
+            "{bad} cannot be replayed and {} skipped",
+            is_or_are(bad)
+        ));
+    }
+    if before > 0 {
+        reasons.push(format!(
+            "{before} {} before the start of a trial",
+            is_or_are(before)
+        ));
+    }
+    if beyond > 0 {
+        reasons.push(format!("{beyond} {} after the horizon", is_or_are(beyond)));
+    }
+    if reasons.is_empty() {
+        return None;
+    }
+
+    let all_rows = rows + beyond + before + bad;
+    let mut warning = format!(
+        "clients `{clients}` replay {rows} of the {all_rows} rows of `{file}`: {}",
+        reasons.join(", ")
+    );
+    if let Some(first_bad) = &trace.first_bad {
+        warning.push_str(&format!("; the first: {}", escape(first_bad)));
+    }
+    // The horizon then probably comes from a preset, and was not chosen for this trace.
+    if beyond > rows {
+        let seconds = horizon_after(end);
+        warning.push_str(&format!(
+            "; to replay all rows, set horizon = \"{seconds}s\""
+        ));
+    }
+    Some(warning)
+}
+
+fn is_or_are(count: u64) -> &'static str {
+    if count == 1 { "is" } else { "are" }
+}
+
+/// Warns if more than 1 % of the rows bring their own TTL.
+fn own_ttls(counts: &TraceCounts, file: &str) -> Option<String> {
+    let TraceCounts { rows, with_ttl, .. } = *counts;
+    if with_ttl * 100 <= rows {
+        return None;
+    }
+    Some(format!(
+        "{with_ttl} of the {rows} rows of `{file}` set a TTL, which replaces that of the caches; \
+         to compare TTLs of caches, remove or rename the column"
+    ))
+}
+
+/// Warns if the trace covers less than half of a trial.
+fn early_end(counts: &TraceCounts, horizon: Time, file: &str) -> Option<String> {
+    let end = horizon_after(counts.last);
+    let horizon = whole_seconds(horizon);
+    if end >= horizon / 2 {
+        return None;
+    }
+    Some(format!(
+        "`{file}` ends after {end} s, but the horizon is {horizon} s: rates and costs are \
+         averages over this period; set horizon = \"{end}s\""
+    ))
+}
+
+/// The shortest horizon in whole seconds before which a row at this time begins.
+fn horizon_after(time: Time) -> u64 {
+    whole_seconds(time) + 1
+}
+
+fn whole_seconds(time: Time) -> u64 {
+    time.as_nanos() / 1_000_000_000
+}
+
+fn ignored_columns(columns: &[String], file: &str) -> Option<String> {
+    if columns.is_empty() {
+        return None;
+    }
+
+    let mut names = Vec::new();
+    for column in columns.iter().take(MAX_LISTED_COLUMNS) {
+        let shortened: String = column.chars().take(MAX_COLUMN_LENGTH).collect();
+        names.push(format!("`{}`", escape(&shortened)));
+    }
+    let mut list = names.join(", ");
+    if columns.len() > MAX_LISTED_COLUMNS {
+        list.push_str(&format!(" and {} more", columns.len() - MAX_LISTED_COLUMNS));
+    }
+
+    let mut warning = if columns.len() == 1 {
+        format!("the column {list} of `{file}` is ignored")
+    } else {
+        format!("the columns {list} of `{file}` are ignored")
+    };
+    if columns.iter().any(|column| column == "ttl") {
+        warning.push_str(": the namespace has no edge cache");
+    }
+    Some(warning)
+}

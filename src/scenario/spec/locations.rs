@@ -1,0 +1,156 @@
+//! Locations as written in a scenario: the table `[locations]`, and the values that name locations.
+//!
+//! Values that can have several types have their own visitors: with `#[serde(untagged)]`, the names
+//! would lose their places, and errors would not say what is expected.
+
+use std::borrow::Cow;
+use std::fmt;
+
+use indexmap::IndexMap;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::Deserialize;
+use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
+use serde::de::{Deserializer, Error, MapAccess, SeqAccess, Visitor};
+
+use crate::text::SourceRange;
+use edgelag_core::base::Spanned;
+
+/// The group `edges`, and locations that are not built in.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct LocationsSpec {
+    /// Locations of the group `edges`, used as `at = "edges"`; `"all"` selects all built-in edge
+    /// cities, a region such as `"europe"` those in it, and `{ top = 40 }` the 40 largest. By
+    /// default the locations that clients name.
+    pub(crate) edges: Option<Spanned<EdgesSpec>>,
+    /// Your own locations, by name.
+    #[serde(default)]
+    pub(crate) own: IndexMap<Spanned<String>, OwnLocation>,
+}
+
+/// Your own location. A geographic network and daily rate patterns need its coordinates.
+#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct OwnLocation {
+    /// Latitude in degrees, −90 to 90; north is positive.
+    pub(crate) latitude: Option<f64>,
+    /// Longitude in degrees, −180 to 180; east is positive.
+    pub(crate) longitude: Option<f64>,
+}
+
+/// Locations of the group `edges`.
+#[derive(Clone, Debug)]
+pub(crate) enum EdgesSpec {
+    /// One location, a list, or `"all"`.
+    Named(LocationNames),
+    /// The largest cities.
+    Largest(LargestSpec),
+}
+
+/// The largest cities.
+#[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct LargestSpec {
+    /// Number of cities: those with the largest metropolitan population, one location for each.
+    pub(crate) top: usize,
+}
+
+struct EdgesVisitor;
+
+impl<'de> Visitor<'de> for EdgesVisitor {
+    type Value = EdgesSpec;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.write_str("a list of locations, \"all\", or { top = 40 }")
+    }
+
+    fn visit_str<E: Error>(self, name: &str) -> Result<EdgesSpec, E> {
+        Ok(EdgesSpec::Named(LocationNames::One(name.to_owned())))
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, names: A) -> Result<EdgesSpec, A::Error> {
+        LocationNames::deserialize(SeqAccessDeserializer::new(names)).map(EdgesSpec::Named)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, table: A) -> Result<EdgesSpec, A::Error> {
+        LargestSpec::deserialize(MapAccessDeserializer::new(table)).map(EdgesSpec::Largest)
+    }
+}
+
+impl<'de> Deserialize<'de> for EdgesSpec {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<EdgesSpec, D::Error> {
+        deserializer.deserialize_any(EdgesVisitor)
+    }
+}
+
+impl JsonSchema for EdgesSpec {
+    fn schema_name() -> Cow<'static, str> {
+        "Edges".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        let names = generator.subschema_for::<LocationNames>();
+        let largest = generator.subschema_for::<LargestSpec>();
+        json_schema!({ "anyOf": [names, largest] })
+    }
+}
+
+/// One location or group, or a list of them.
+#[derive(Clone, Debug)]
+pub(crate) enum LocationNames {
+    /// One location, or the name of a group.
+    One(String),
+    /// Several locations or groups.
+    Several(Vec<Spanned<String>>),
+}
+
+impl LocationNames {
+    /// The names. A single one has the place of the whole value.
+    pub(crate) fn list(&self, place: SourceRange) -> Vec<Spanned<String>> {
+        match self {
+            LocationNames::One(name) => vec![Spanned::new(place, name.clone())],
+            LocationNames::Several(names) => names.clone(),
+        }
+    }
+}
+
+struct NamesVisitor;
+
+impl<'de> Visitor<'de> for NamesVisitor {
+    type Value = LocationNames;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.write_str("a location, a list of locations, or a group such as \"edges\"")
+    }
+
+    fn visit_str<E: Error>(self, name: &str) -> Result<LocationNames, E> {
+        Ok(LocationNames::One(name.to_owned()))
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut names: A) -> Result<LocationNames, A::Error> {
+        let mut several = Vec::new();
+        while let Some(name) = names.next_element()? {
+            several.push(name);
+        }
+        Ok(LocationNames::Several(several))
+    }
+}
+
+impl<'de> Deserialize<'de> for LocationNames {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<LocationNames, D::Error> {
+        deserializer.deserialize_any(NamesVisitor)
+    }
+}
+
+impl JsonSchema for LocationNames {
+    fn schema_name() -> Cow<'static, str> {
+        "Names".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({ "anyOf": [
+            { "type": "string" },
+            { "type": "array", "items": { "type": "string" }, "minItems": 1 }
+        ] })
+    }
+}

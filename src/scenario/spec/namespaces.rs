@@ -1,0 +1,157 @@
+//! Namespaces as written in a scenario: `[namespace.NAME]`.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::spec::OptionalValue;
+use crate::spec::locations::LocationNames;
+use edgelag_core::base::{Probability, Span, Spanned, defaults};
+use edgelag_core::case::SystemLimits;
+use edgelag_core::dist::Dist;
+use edgelag_core::model::cache::{LocalSpec, TierSpec};
+use edgelag_core::model::conflicts::{ConflictsSpec, UpdatesSpec};
+use edgelag_core::model::faults::Disk;
+use edgelag_core::model::price::PriceSpec;
+use edgelag_core::model::quota::QuotaSpec;
+use edgelag_core::model::replication::{CatchUp, ReplicationSpec};
+use edgelag_core::model::workload::Keys;
+
+/// A set of keys with the same placement, replication and caching.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct NamespaceSpec {
+    /// The keys. Can be omitted if clients replay traces, which name the keys.
+    #[serde(default = "keys_of_traces")]
+    #[schemars(with = "Option<Keys>")]
+    pub(crate) keys: Spanned<Keys>,
+    /// Locations of the replicas. The list can contain groups: `["aws:us-east-1", "edges"]` places
+    /// one at each edge, too.
+    pub(crate) replicas: Spanned<Vec<Spanned<String>>>,
+    /// Replication policy: how writes reach the replicas, and how replicas answer reads.
+    pub(crate) replication: Spanned<ReplicationSpec>,
+    /// The namespace whose writes arrive here, over a stream of its changes. Clients then only read
+    /// here.
+    pub(crate) source: Option<Spanned<SourceSpec>>,
+    /// Caches in front of the replicas; none by default.
+    #[serde(default)]
+    pub(crate) cache: CacheSpec,
+    /// How the visibility of writes is measured.
+    #[serde(default)]
+    pub(crate) visibility: VisibilitySpec,
+    /// Timeout of requests to the replicas, the upper tier, or another location. The default is 5s
+    /// if a request can stay unanswered (outages, bounded queues, faults that lose messages or stop
+    /// sites or stores, or tokens with `tombstones`), otherwise none.
+    pub(crate) timeout: Option<Spanned<Span>>,
+    /// Outages of replicas at fixed times.
+    #[serde(default)]
+    pub(crate) outages: Vec<OutageSpec>,
+    /// How replicas that were down catch up.
+    pub(crate) catch_up: Option<Spanned<CatchUp>>,
+    /// Limit on accepted requests; none by default.
+    pub(crate) quota: Option<Spanned<QuotaSpec>>,
+    /// Published limits of the system; none by default. edgelag warns if the scenario exceeds them.
+    pub(crate) limits: Option<SystemLimits>,
+    /// How conflicting writes of a key are resolved; the last one to arrive wins by default.
+    pub(crate) conflicts: Option<Spanned<ConflictsSpec>>,
+    /// How updates (get, change, put) are executed.
+    pub(crate) updates: Option<Spanned<UpdatesSpec>>,
+    /// Prices. If they are set, the metric `cost` reports the monthly cost.
+    pub(crate) price: Option<Spanned<PriceSpec>>,
+}
+
+/// Keys without a count, which the traces of the namespace then determine.
+fn keys_of_traces() -> Spanned<Keys> {
+    Spanned::new(0..0, Keys::default())
+}
+
+impl NamespaceSpec {
+    /// `conflicts`, or its default.
+    pub(crate) fn conflict_rule(&self) -> ConflictsSpec {
+        self.conflicts.value().copied().unwrap_or_default()
+    }
+
+    /// Whether replicas merge concurrent writes, so that writes have no single order.
+    pub(crate) fn merges_writes(&self) -> bool {
+        self.conflict_rule().merges()
+    }
+}
+
+/// A stream of changes from another namespace. Each write that commits there is then written here,
+/// changes of a key in their order. Reads here are judged by the commits there.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SourceSpec {
+    /// The name of the other namespace. It has as many keys as this one.
+    pub(crate) namespace: Spanned<String>,
+    /// Delay from a commit there until the change is sent here; 0s by default.
+    pub(crate) lag: Option<Dist<Span>>,
+    /// Changes are collected for this time and then sent together; by default, each is sent at
+    /// once.
+    #[serde(default)]
+    pub(crate) batch: Span,
+    /// Changes of a key can overtake one another. By default, each waits for earlier ones.
+    #[serde(default)]
+    pub(crate) unordered: bool,
+    /// A change that arrives late replaces a newer value. By default, the receiving store compares
+    /// versions and ignores it.
+    #[serde(default)]
+    pub(crate) overwrites: bool,
+}
+
+/// Tiers of caches; none by default. A read passes them in the order of the keys.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct CacheSpec {
+    /// Local caches: the hottest keys in the memory of each process, in front of the edge cache of
+    /// its location.
+    pub(crate) local: Option<Spanned<LocalSpec>>,
+    /// Edge caches, at each location where clients read.
+    pub(crate) edge: Option<Spanned<TierSpec>>,
+    /// Upper tier: caches between the edges and the replicas.
+    pub(crate) upper: Option<Spanned<TierSpec>>,
+    /// Whether caches serve values that have expired (`expires` of clients) as long as they keep
+    /// them. By default, they know when a value expires and then answer "not found", as in Workers
+    /// KV.
+    #[serde(default)]
+    pub(crate) serves_expired: bool,
+    /// How long a location keeps the result of a list (`mix.list` of clients); by default as long
+    /// as its edge cache keeps a value, as in Workers KV. With `0s`, each list asks the replicas.
+    pub(crate) lists: Option<Span>,
+}
+
+/// How the visibility of writes is measured.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct VisibilitySpec {
+    /// Delays after a commit at which probes read the write; by default from 0 to twice the TTLs.
+    pub(crate) delays: Option<Spanned<Vec<Span>>>,
+    /// Locations that send probes; by default up to 12 of the locations where clients read.
+    pub(crate) from: Option<Spanned<LocationNames>>,
+    /// Share of the writes that are probed and followed. By default chosen so that the cost stays
+    /// low.
+    pub(crate) writes: Option<Probability>,
+    /// Number of isolated writes per trial, each with one read from a probing location, drawn from
+    /// the delays without other traffic. If set, `t_visibility` is estimated from them alone. 0 by
+    /// default.
+    pub(crate) isolated_writes: Option<Spanned<u64>>,
+}
+
+/// An outage of replicas. They do not store, answer or coordinate.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct OutageSpec {
+    /// Locations of the replicas that are down, or groups such as `"europe"`.
+    pub(crate) replicas: Spanned<Vec<Spanned<String>>>,
+    /// Start, from the beginning of a trial.
+    pub(crate) at: Spanned<Span>,
+    /// Duration.
+    #[serde(rename = "for")]
+    pub(crate) lasting: Span,
+    /// Delay until others notice the outage and use another replica, if the policy allows that; 1s
+    /// by default.
+    #[serde(default = "defaults::seconds::<1>")]
+    pub(crate) noticed_after: Span,
+    /// What happens to their data; kept by default.
+    #[serde(default)]
+    pub(crate) disk: Disk,
+}
