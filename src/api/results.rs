@@ -21,7 +21,7 @@ pub struct Results {
     command: String,
     png: bool,
     scenario: Scenario,
-    results: ExperimentResults,
+    measured: ExperimentResults,
     comparison: Option<Comparison>,
     partial: bool,
     /// The files that the scenario names.
@@ -47,7 +47,7 @@ impl Results {
             command,
             png: options.png,
             scenario,
-            results,
+            measured: results,
             comparison,
             partial,
             inputs,
@@ -79,12 +79,12 @@ impl Results {
 
     /// The verdicts on the scenario's gates.
     pub fn gates(&self) -> impl Iterator<Item = Gate> + '_ {
-        self.results.gates.iter().map(Gate::from)
+        self.measured.gates.iter().map(Gate::from)
     }
 
     /// The verdict on all gates together; `None` without gates.
     pub fn verdict(&self) -> Option<Verdict> {
-        overall_verdict(&self.results.gates)
+        overall_verdict(&self.measured.gates)
     }
 
     /// Warnings and notes about the scenario, such as a warm-up that is too short.
@@ -120,13 +120,13 @@ impl Results {
     /// The estimates for which a formula is known.
     #[doc(hidden)]
     pub fn theory(&self) -> &[TheoryRow] {
-        &self.results.theory
+        &self.measured.theory
     }
 
     /// All estimates.
     #[doc(hidden)]
     pub fn summary(&self) -> &Summary {
-        &self.results.summary
+        &self.measured.summary
     }
 
     fn with_bundle<T>(&self, apply: impl FnOnce(&Bundle) -> T) -> T {
@@ -138,7 +138,7 @@ impl Results {
             axes: &self.scenario.axes,
             inputs: &self.inputs,
             partial: self.partial,
-            ..Bundle::new(&self.scenario, &self.results)
+            ..Bundle::new(&self.scenario, &self.measured)
         })
     }
 }

@@ -225,6 +225,10 @@ pub struct ReportArgs {
 }
 
 #[derive(Debug, ClapArgs)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each is a flag of the command line"
+)]
 pub struct WhyArgs {
     /// A results folder, a scenario file, `preset:NAME`, or `-` for standard input
     #[arg(value_name = "DIR|SCENARIO", value_hint = ValueHint::AnyPath)]

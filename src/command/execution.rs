@@ -24,6 +24,9 @@ pub(super) fn threads(args: &ExecutionArgs) -> usize {
 }
 
 /// Does work that shares `threads` threads.
+///
+/// # Errors
+/// The system refuses to start the threads.
 pub fn on_threads<R: Send>(threads: usize, work: impl FnOnce() -> R + Send) -> Result<R, CliError> {
     let pool = Pool::new(threads)
         .map_err(|error| CliError::io("starting threads", &io::Error::other(error)))?;

@@ -14,6 +14,9 @@ use edgelag_scenario::text::escape;
 
 /// Prints text for people. Lines are broken only for a terminal, so that other programs can search
 /// them.
+///
+/// # Errors
+/// Standard output cannot be written, as on a full disk. A closed pipe is not an error.
 pub fn print(text: &str) -> Result<(), CliError> {
     let text = escape_hidden(text);
     match terminal::output_width() {
@@ -38,6 +41,9 @@ pub(super) fn print_scenario(text: &str) -> Result<(), CliError> {
 }
 
 /// Prints a document for other programs.
+///
+/// # Errors
+/// Standard output cannot be written, as on a full disk. A closed pipe is not an error.
 pub fn print_document(text: &str) -> Result<(), CliError> {
     print_bytes(escape_hidden(text).as_bytes())
 }
@@ -48,6 +54,9 @@ pub(super) fn print_json(text: &str) -> Result<(), CliError> {
 }
 
 /// Writes to standard output.
+///
+/// # Errors
+/// Standard output cannot be written, as on a full disk. A closed pipe is not an error.
 pub fn print_bytes(bytes: &[u8]) -> Result<(), CliError> {
     let mut out = anstream::stdout();
     printed(out.write_all(bytes).and_then(|()| out.flush()))

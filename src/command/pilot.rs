@@ -1,6 +1,9 @@
 //! Estimates the time and memory of a run from short trials.
 
-#![allow(clippy::disallowed_methods)] // The estimate is shown to the user only.
+#![expect(
+    clippy::disallowed_methods,
+    reason = "the estimate is shown to the user only"
+)]
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};

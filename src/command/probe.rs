@@ -1,6 +1,9 @@
 //! `edgelag probe`: measures with commands of the user how stale the reads of a real store are.
 
-#![allow(clippy::disallowed_methods)] // The time of reads and writes is the result.
+#![expect(
+    clippy::disallowed_methods,
+    reason = "the time of reads and writes is the result"
+)]
 
 mod store_command;
 
@@ -185,7 +188,7 @@ impl Probe<'_> {
             if now >= at {
                 return true;
             }
-            thread::sleep(at.checked_sub(now).unwrap().min(SIGNAL_INTERVAL));
+            thread::sleep(at.saturating_sub(now).min(SIGNAL_INTERVAL));
         }
     }
 

@@ -1,7 +1,10 @@
 //! Progress on standard error: a bar with the main metrics on a terminal, otherwise one line per
 //! minute.
 
-#![allow(clippy::disallowed_methods)] // The remaining time is shown to the user only.
+#![expect(
+    clippy::disallowed_methods,
+    reason = "the remaining time is shown to the user only"
+)]
 
 use std::fmt::Write;
 use std::io::IsTerminal;

@@ -3,7 +3,7 @@
 use std::path::{Component, Path};
 
 use super::args::OverrideArgs;
-use edgelag_report::{seed_and_trials, shell_quote};
+use edgelag_report::{is_scenario_file, seed_and_trials, shell_quote};
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
 
@@ -47,7 +47,7 @@ pub(super) fn comparison_options(on: &[String], allow_different_workloads: bool)
     let systems: Vec<String> = on
         .iter()
         .map(|system| {
-            if system.ends_with(".toml") {
+            if is_scenario_file(system) {
                 scenario_argument(Path::new(system))
             } else {
                 system.clone()

@@ -146,9 +146,9 @@ fn run_and_write(
             let mut results = Results::of(&outcomes);
             if args.each_trial {
                 let failure_metrics = FailureMetrics::of(&outcomes);
-                outcomes
-                    .iter()
-                    .for_each(|outcome| results.summary.add_trials(outcome, &failure_metrics));
+                for outcome in &outcomes {
+                    results.summary.add_trials(outcome, &failure_metrics);
+                }
             }
             let comparison =
                 (task == Task::Compare).then(|| experiment::compare(&outcomes, &results.summary));

@@ -12,6 +12,9 @@ use super::output::print_message;
 use edgelag_core::base::{Bytes, format_memory};
 
 /// Makes exceeded file-size and memory limits end with an error message instead of a silent abort.
+///
+/// # Errors
+/// The system refuses the signal handlers.
 pub fn handle_limits() -> std::io::Result<()> {
     // The write then fails with an error, and the incomplete file is removed.
     #[cfg(unix)]
@@ -73,6 +76,7 @@ impl Signals {
     }
 
     /// The same, with a limit of memory.
+    #[must_use]
     pub fn with_max_memory(self, limit: Bytes) -> Signals {
         Signals {
             max_memory: usize::try_from(limit.as_u64()).unwrap_or(usize::MAX),

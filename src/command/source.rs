@@ -14,7 +14,7 @@ use super::presets::find;
 use super::terminal::message_width;
 use edgelag_core::base::SourceFile;
 use edgelag_core::base::limits::SCENARIO_BYTES;
-use edgelag_report::{InputContent, ScenarioInput};
+use edgelag_report::{InputContent, ScenarioInput, is_scenario_file};
 use edgelag_scenario::text::{Failure as ScenarioErrors, escape};
 use edgelag_scenario::{
     Files, Scenario, Setting, SourceText, Workloads, load, presets, resolved_with_sources,
@@ -48,6 +48,9 @@ pub struct Source {
 }
 
 /// Loads the scenario of the arguments and applies their settings.
+///
+/// # Errors
+/// The scenario cannot be read, or is invalid with these settings.
 pub fn scenario(args: &ScenarioArgs) -> Result<Loaded, CliError> {
     single(&args.scenario, &args.edits)
 }
@@ -97,7 +100,7 @@ pub(super) fn resolved(args: &ScenarioArgs, systems: &[String]) -> Result<String
     };
     let files: &Files = &|name| source.open_file(name);
     let text = resolved_with_sources(&source.origin, &source.bytes, &settings, files);
-    text.map_err(|errors| to_error(errors, source.io_failure.is_set()))
+    text.map_err(|errors| to_error(&errors, source.io_failure.is_set()))
 }
 
 /// The same for texts that are already loaded.
@@ -156,11 +159,11 @@ impl Loaded {
         loaded: Result<Scenario, ScenarioErrors>,
         is_io_failure: bool,
     ) -> Result<Loaded, CliError> {
-        let scenario = loaded.map_err(|errors| to_error(errors, is_io_failure))?;
+        let scenario = loaded.map_err(|errors| to_error(&errors, is_io_failure))?;
         let warnings = scenario.warnings();
-        warnings
-            .iter()
-            .for_each(|warning| print_message(&format!("warning: {warning}")));
+        for warning in &warnings {
+            print_message(&format!("warning: {warning}"));
+        }
         scenario
             .notes
             .iter()
@@ -179,7 +182,7 @@ impl Loaded {
     }
 }
 
-fn to_error(errors: ScenarioErrors, is_io_failure: bool) -> CliError {
+fn to_error(errors: &ScenarioErrors, is_io_failure: bool) -> CliError {
     let kind = if is_io_failure {
         CliError::Io
     } else {
@@ -265,7 +268,7 @@ impl Source {
         load(&self.origin, &self.bytes, &settings(edits), &|name| {
             self.open_file(name)
         })
-        .map_err(|errors| to_error(errors, self.io_failure.is_set()))
+        .map_err(|errors| to_error(&errors, self.io_failure.is_set()))
     }
 
     fn load_with_settings(&self, settings: &[Setting]) -> Result<Loaded, CliError> {
@@ -285,7 +288,7 @@ impl Source {
         edits: &OverrideArgs,
     ) -> Result<Vec<Setting>, CliError> {
         if systems.len() < 2 {
-            let own = if self.origin.ends_with(".toml") {
+            let own = if is_scenario_file(&self.origin) {
                 display_path(Path::new(&self.origin))
             } else {
                 "my.toml".into()
@@ -302,7 +305,7 @@ impl Source {
         // current one.
         let is_elsewhere = !self.folder.as_os_str().is_empty();
         let systems = systems.iter().map(|system| {
-            if is_elsewhere && system.ends_with(".toml") {
+            if is_elsewhere && is_scenario_file(system) {
                 std::path::absolute(system).map(|path| path.display().to_string())
             } else {
                 Ok(system.clone())
@@ -319,6 +322,10 @@ impl Source {
         Ok(settings)
     }
 
+    /// Reads a scenario file, a preset (`preset:NAME`) or standard input (`-`), without parsing it.
+    ///
+    /// # Errors
+    /// The preset is unknown, or the text cannot be read or is too large.
     pub fn read(path: &Path) -> Result<Source, CliError> {
         let origin = path.display().to_string();
         let (name, bytes, folder) = match (path.to_str(), origin.strip_prefix("preset:")) {
@@ -362,7 +369,7 @@ impl Source {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .clone();
-        opened.retain(|name, _| loaded.is_ok() || name.ends_with(".toml"));
+        opened.retain(|name, _| loaded.is_ok() || is_scenario_file(name));
         opened
     }
 
@@ -384,7 +391,7 @@ impl Source {
     /// compared.
     fn opened_files(&self, variant: Option<&String>) -> Vec<InputFile> {
         let opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
-        let opened = opened.iter().filter(|(name, _)| !name.ends_with(".toml"));
+        let opened = opened.iter().filter(|(name, _)| !is_scenario_file(name));
         let file = |(name, content): (&String, &SourceFile)| InputFile {
             variant: variant.cloned(),
             name: name.clone(),

@@ -82,9 +82,9 @@ impl TestFolder {
         let out = self.0.path().join("out");
         let _ = fs::remove_dir_all(&out);
         fs::create_dir_all(&out).unwrap();
-        files
-            .iter()
-            .for_each(|(name, bytes)| fs::write(out.join(name), bytes).unwrap());
+        for (name, bytes) in files {
+            fs::write(out.join(name), bytes).unwrap();
+        }
     }
 }
 
@@ -96,9 +96,9 @@ fn assert_atomic(name: &str, before: &[&str], command: &str) {
     // Another test may have left its disk in this thread.
     FaultInjector::fail_at(usize::MAX, Errno::IO, false);
     fs::create_dir_all(folder.0.path().join("out")).unwrap();
-    before
-        .iter()
-        .for_each(|command| folder.run(command).unwrap());
+    for command in before {
+        folder.run(command).unwrap();
+    }
     // `report` must have something to change.
     let old: FolderContents = folder
         .results()

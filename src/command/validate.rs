@@ -15,11 +15,11 @@ use super::folder::write_named;
 use super::output::{display_path, print_document, print_json, print_message, print_results};
 use super::progress::Progress;
 use super::signals::Signals;
-use super::source::{self, Source};
+use super::source::{self, Loaded, Source};
 use super::terminal::results_width;
 use super::why::ExplainInput;
 use super::writer::exit_code;
-use edgelag_core::case::Population;
+use edgelag_core::case::{Case, Population};
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{Order, Validated, overall_validation, predict, run_plan};
 use edgelag_measurements::{Observation, Places, judged, location, observations};
@@ -42,19 +42,8 @@ pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
         }
     };
     let places: Places = args.place.iter().cloned().collect();
-    let locate = |name: &str| {
-        let place = location(name, &places);
-        let known = case
-            .locations
-            .iter()
-            .find(|known| known.name.eq_ignore_ascii_case(&place));
-        known.map(|known| known.name.clone()).ok_or_else(|| {
-            let help = format!("name one of its locations: --place '{name}=LOCATION'");
-            CliError::user(format!(
-                "the scenario has no location `{name}`\n  = help: {help}"
-            ))
-        })
-    };
+    let locate = |name: &str| locate(name, case, &places);
+
     let is_history = |path: &&PathBuf| {
         text(path)
             .is_ok_and(|text| text.starts_with(b"client,op,key,value,start_ns,end_ns,ok,version"))
@@ -68,6 +57,7 @@ pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     {
         observation.location = locate(&observation.location)?;
     }
+
     let signals = Signals::listen()?.with_max_memory(loaded.scenario.max_memory);
     let progress = Progress::new(u64::from(case.trials), false, false);
     let on_progress = |fraction| {
@@ -101,9 +91,33 @@ pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
         )?);
     }
     progress.finish();
-    notes
+
+    for note in &notes {
+        print_message(&format!("note: {note}"));
+    }
+    let values = compare(predictions)?;
+    write_card(args, &loaded, &values)?;
+    Ok(exit_code(Some(overall_validation(&values))))
+}
+
+/// The location of the scenario that a place in the measurements stands for.
+fn locate(name: &str, case: &Case, places: &Places) -> Result<String, CliError> {
+    let place = location(name, places);
+    let known = case
+        .locations
         .iter()
-        .for_each(|note| print_message(&format!("note: {note}")));
+        .find(|known| known.name.eq_ignore_ascii_case(&place));
+    let Some(known) = known else {
+        let help = format!("name one of its locations: --place '{name}=LOCATION'");
+        return Err(CliError::user(format!(
+            "the scenario has no location `{name}`\n  = help: {help}"
+        )));
+    };
+    Ok(known.name.clone())
+}
+
+/// Compares each measured value with its prediction, and prints a note for those that have none.
+fn compare(predictions: Vec<(Option<Estimate>, Observation)>) -> Result<Vec<Validated>, CliError> {
     let mut values = Vec::new();
     for (predicted, measured) in predictions {
         match predicted {
@@ -114,31 +128,36 @@ pub(super) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
             )),
         }
     }
+
     if values.is_empty() {
         let help = "measure latencies of clients, hit ratios or shares of stale reads";
         return Err(CliError::user(format!(
             "the files have no value that the scenario predicts\n  = help: {help}"
         )));
     }
-    if let (Some(path), Some(chart)) = (
-        &args.chart,
-        validation_chart(&loaded.scenario.title, &values),
-    ) {
+    Ok(values)
+}
+
+/// Prints the comparison, and writes its chart if the arguments ask for one.
+fn write_card(args: &ValidateArgs, loaded: &Loaded, values: &[Validated]) -> Result<(), CliError> {
+    if let Some(path) = &args.chart
+        && let Some(chart) = validation_chart(&loaded.scenario.title, values)
+    {
         write_named(path, |out| out.write_all(chart.as_bytes()))
             .map_err(CliError::on_path("writing", path))?;
     }
+
     let title = match args.format {
         CardFormat::Markdown if loaded.scenario.title.is_empty() => &loaded.name[..],
         CardFormat::Markdown => &loaded.scenario.title,
         _ => "",
     };
-    let card = validation(title, &values);
+    let card = validation(title, values);
     match args.format {
-        CardFormat::Human => print_results(&(card.to_text(results_width()) + "\n"))?,
-        CardFormat::Json => print_json(&validation_json(&values))?,
-        CardFormat::Markdown => print_document(&card.to_markdown())?,
+        CardFormat::Human => print_results(&(card.to_text(results_width()) + "\n")),
+        CardFormat::Json => print_json(&validation_json(values)),
+        CardFormat::Markdown => print_document(&card.to_markdown()),
     }
-    Ok(exit_code(Some(overall_validation(&values))))
 }
 
 /// What the reads of a history saw of its writes, with predictions. The simulation repeats the

@@ -62,6 +62,9 @@ impl Recorded<'_> {
 }
 
 /// Explains stale reads of one trial.
+///
+/// # Errors
+/// The source cannot be read or is invalid, the arguments select something that it lacks, the trial fails, or the output cannot be written.
 pub fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
     let input = ExplainInput::read(&args.source, &args.edits)?;
     let Loaded { name, scenario, .. } = &input.loaded;
@@ -251,6 +254,9 @@ impl Tester<'_> {
 }
 
 /// Parses a time of the command line.
+///
+/// # Errors
+/// The text is no duration. The message includes the help, on the same line.
 pub fn time(text: &str) -> Result<Span, String> {
     parse_quantity(text).map_err(|problem| match problem.help {
         Some(help) => format!("{}; {help}", problem.message),

@@ -88,7 +88,9 @@ fn fault_recovery(
     let before = buckets_within(buckets, baseline_start, period.from);
     let after = buckets_within(buckets, period.until, end);
     let mut baseline = Bucket::default();
-    before.iter().for_each(|(_, bucket)| baseline.merge(bucket));
+    for (_, bucket) in before {
+        baseline.merge(bucket);
+    }
     if baseline.answered + baseline.failed == 0 || after.len() < FineTimeline::BUCKETS_PER_SLICE {
         return None;
     }
@@ -155,7 +157,9 @@ fn is_at_baseline(
     baseline: (u64, u64),
 ) -> bool {
     let mut sum = Bucket::default();
-    slice.iter().for_each(|(_, bucket)| sum.merge(bucket));
+    for (_, bucket) in slice {
+        sum.merge(bucket);
+    }
     let (hits, total) = rate(&sum);
     if total == 0 {
         return baseline.1 == 0;

@@ -49,9 +49,9 @@ pub struct CaseRun {
 pub fn summarise(outcomes: &[CaseTrials]) -> Summary {
     let failure_metrics = FailureMetrics::of(outcomes);
     let mut summary = Summary::default();
-    outcomes
-        .iter()
-        .for_each(|outcome| summary.append(Summary::of_case(outcome, &failure_metrics)));
+    for outcome in outcomes {
+        summary.append(Summary::of_case(outcome, &failure_metrics));
+    }
     summary
 }
 
@@ -87,6 +87,9 @@ impl Summary {
 
 impl CaseRun {
     /// Its case among those of the scenario that was run.
+    ///
+    /// # Panics
+    /// If no case has its label, so that `cases` are those of another scenario.
     pub fn case<'c>(&self, cases: &'c [Case]) -> &'c Case {
         cases
             .iter()
@@ -116,7 +119,9 @@ impl Results {
         let cases = parallel::map(outcomes, |outcome| {
             Results::of_case(outcome, &failure_metrics)
         });
-        cases.into_iter().for_each(|case| results.append(case));
+        for case in cases {
+            results.append(case);
+        }
         results
     }
 

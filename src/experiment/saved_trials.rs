@@ -116,6 +116,9 @@ struct SerializedTrial<'b> {
 const COMPRESSION_LEVEL: u8 = 1;
 
 /// Serialises a trial.
+///
+/// # Panics
+/// Only by a bug: postcard can serialise every field of the record.
 pub fn encode(case: CaseId, trial: u32, observations: &Observations) -> Vec<u8> {
     let bytes = observations.to_bytes();
     let packed = compress_to_vec(&bytes, COMPRESSION_LEVEL);

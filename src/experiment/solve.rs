@@ -244,9 +244,8 @@ impl Point {
     /// The status without a comparison with other points.
     fn own_status(&self) -> PointStatus {
         match (overall_verdict(&self.gates), &self.objective) {
-            (Some(GateVerdict::Fail), _) => PointStatus::Infeasible,
             // Where the objective has no value, no number of trials gives it one.
-            (_, None) => PointStatus::Infeasible,
+            (Some(GateVerdict::Fail), _) | (_, None) => PointStatus::Infeasible,
             (Some(GateVerdict::Inconclusive), _) => PointStatus::Open,
             // Without an interval, no other point can turn out worse.
             _ if self
@@ -432,9 +431,9 @@ pub(super) fn over_first(row: &Row, trials: u32) -> SampledEstimate {
     if deviations.len() > trials as usize {
         deviations.truncate(trials as usize);
         let shift = deviations.iter().sum::<f64>() / f64::from(trials.max(1));
-        deviations
-            .iter_mut()
-            .for_each(|deviation| *deviation -= shift);
+        for deviation in deviations.iter_mut() {
+            *deviation -= shift;
+        }
         sampled.estimate.value += shift;
     }
     sampled.estimate.trials = trials;

@@ -79,8 +79,9 @@ pub(super) fn summarise_case(outcome: &CaseTrials, failure_metrics: &FailureMetr
     let mut rows =
         mean_over_realisations(outcome, |trials| case_rows(trials, failure_metrics, true));
     // Each may be one of several analyses.
-    rows.iter_mut()
-        .for_each(|row| row.change(|sampled| sampled.with_interim_interval(outcome.analyses)));
+    for row in &mut rows {
+        row.change(|sampled| sampled.with_interim_interval(outcome.analyses));
+    }
     rows
 }
 

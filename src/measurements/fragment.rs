@@ -62,9 +62,9 @@ pub fn fragment(files: &[(String, Measured)], places: &Places) -> String {
     named.retain(|name| find(name).is_none());
     if !named.is_empty() {
         text += "\n[locations]    # in a geographic network, they need { latitude = …, longitude = … }\n";
-        named
-            .iter()
-            .for_each(|name| text += &format!("own.{} = {{}}\n", quoted(name)));
+        for name in &named {
+            text += &format!("own.{} = {{}}\n", quoted(name));
+        }
     }
     text + &network + &keys(files) + &service + &clients
 }

@@ -88,8 +88,10 @@ pub fn observations(
     (found, notes)
 }
 
-/// What the reads at each location of a history saw of its writes. Errors are those of
-/// [`visibility`].
+/// What the reads at each location of a history saw of its writes.
+///
+/// # Errors
+/// An operation has no version; see [`visibility`].
 pub fn judged(history: &History) -> Result<Vec<Observation>, String> {
     let mut found = Vec::new();
     for (location, reads) in visibility(history)? {

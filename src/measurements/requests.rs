@@ -39,7 +39,7 @@ impl Requests {
         let operation = operation(request.operation);
         self.all.push((request.at, operation, request.time));
         let traffic = self.traffic.entry(request.place.to_owned()).or_default();
-        traffic.place = request.place.to_owned();
+        request.place.clone_into(&mut traffic.place);
         traffic.counts[operation as usize] += 1.0;
         traffic.hours[(request.at / 3600.0).rem_euclid(24.0) as usize % 24] += 1.0;
         if !request.key.is_empty() {

@@ -211,11 +211,8 @@ impl Part<'_> {
     /// A number of replicas.
     fn count(&self, path: &str, label: &'static str) -> Option<Control> {
         let replicas = self.get("replicas")?.as_array()?.len();
-        self.number(
-            path,
-            label,
-            &Vec::from_iter((1..=replicas).map(|count| count as f64)),
-        )
+        let counts: Vec<f64> = (1..=replicas).map(|count| count as f64).collect();
+        self.number(path, label, &counts)
     }
 
     /// The first replicas, all, or more.

@@ -61,11 +61,8 @@ fn assign(text: &str, path: &str, value: &str) -> Option<String> {
         .filter(|&(_, c)| c == '.')
         .map(|(at, _)| path.split_at(at));
     let inserted = parents.clone().filter_map(|(parent, key)| {
-        insert(
-            text,
-            document.get(parent)?,
-            &format!("{} = {value}", &key[1..]),
-        )
+        let assignment = format!("{} = {value}", &key[1..]);
+        Some(insert(text, document.get(parent)?, &assignment))
     });
     let appended = parents.take(1).map(|(parent, key)| {
         format!(
@@ -83,21 +80,19 @@ fn splice(text: &str, place: std::ops::Range<usize>, new: &str) -> String {
 }
 
 /// Adds an assignment to a table: first in an inline table, or below a header.
-fn insert(text: &str, table: &Node, assignment: &str) -> Option<String> {
+fn insert(text: &str, table: &Node, assignment: &str) -> String {
     let start = table.span.start;
     if text[start..].starts_with('{') {
         let is_empty = table.as_table().is_some_and(Table::is_empty);
         let comma = if is_empty { " " } else { "," };
-        return Some(splice(
-            text,
-            start + 1..start + 1,
-            &format!(" {assignment}{comma}"),
-        ));
+        let inside = start + 1;
+        return splice(text, inside..inside, &format!(" {assignment}{comma}"));
     }
+
     let line_end = text[start..]
         .find('\n')
         .map_or(text.len(), |length| start + length);
-    Some(splice(text, line_end..line_end, &format!("\n{assignment}")))
+    splice(text, line_end..line_end, &format!("\n{assignment}"))
 }
 
 /// The names of the faults that are switched off.
@@ -130,7 +125,9 @@ fn switch_off(text: &str, path: &str) -> Option<String> {
             inside.push(at);
         }
     }
-    inside.iter().for_each(|&at| lines[at].insert_str(0, OFF));
+    for &at in &inside {
+        lines[at].insert_str(0, OFF);
+    }
     let changed = lines.join("\n") + "\n";
     parse(&changed)?.get(path).is_none().then_some(changed)
 }

@@ -74,7 +74,7 @@ pub(super) fn record_world(scenario: &ScenarioText) -> Result<Recording, String>
             Ok(recording) if recording.featured.is_some() || scenario.cases.len() == 1 => {
                 return Ok(recording);
             }
-            Ok(_) => failure = "no read is stale".to_owned(),
+            Ok(_) => failure = String::from("no read is stale"),
             Err(error) => failure = error.to_string(),
         }
     }

@@ -86,6 +86,9 @@ impl<'a> Bundle<'a> {
     }
 
     /// Returns the tables, the charts and the page, and separately the manifest.
+    ///
+    /// # Panics
+    /// Only by a bug: if the page cannot parse the manifest that this function writes.
     pub fn files(&self, with_png: bool) -> (Vec<ResultFile>, Vec<u8>) {
         let scenario = self.scenario;
         let report = self.report();

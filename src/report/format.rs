@@ -261,7 +261,7 @@ mod tests {
 
     #[test]
     fn numbers_are_short_and_have_a_unit() {
-        assert_eq!(seconds(0.001234), "1.23 ms");
+        assert_eq!(seconds(0.001_234), "1.23 ms");
         assert_eq!(seconds(0.0), "0 s");
         assert_eq!(seconds(0.000_05), "50 µs");
         assert_eq!(

@@ -121,7 +121,7 @@ fn verdict_cells(record: &Record, violated: ViolatedGuarantees) -> [String; 3] {
     ]
 }
 
-fn cell_if(is_known: bool, value: impl ToString) -> String {
+fn cell_if(is_known: bool, value: impl std::fmt::Display) -> String {
     if is_known {
         value.to_string()
     } else {

@@ -222,7 +222,9 @@ pub(super) fn page_parts(report: &Report, mut charts: Vec<Part>) -> Vec<Part> {
             (chart.lines, chart.table) = (lines, table);
         }
     }
-    details.iter_mut().for_each(|detail| detail.picture = None);
+    for detail in &mut details {
+        detail.picture = None;
+    }
     let parts = [
         vec![answer(report, PAGE_WIDTH)],
         reasons(report),

@@ -83,7 +83,7 @@ pub(super) fn explain(replay: &ReplayScenario, read: &LogEntry) -> Result<Value,
     let diagram = why
         .files()
         .into_iter()
-        .find(|(name, _)| name.ends_with(".svg"));
+        .find(|(name, _)| std::path::Path::new(name).extension() == Some("svg".as_ref()));
     Ok(json!({
         "id": read.id,
         "verdict": texts(LineKind::Verdict).pop(),

@@ -1,6 +1,9 @@
 //! The clock of a session: relates simulated to real time.
 
-#![allow(clippy::disallowed_methods)] // Sessions follow real time, unless their clock is manual.
+#![expect(
+    clippy::disallowed_methods,
+    reason = "sessions follow real time, unless their clock is manual"
+)]
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 

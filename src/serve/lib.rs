@@ -53,6 +53,9 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 type Entrance = (TcpListener, Option<LocationIx>);
 
 /// Serves until a signal arrives or the simulation fails.
+///
+/// # Errors
+/// The scenario is invalid or cannot be served, a port or the log cannot be opened, or the simulation fails.
 pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
     let session = Arc::new(Session::load(args)?);
     let signals = Signals::listen()?;

@@ -69,16 +69,16 @@ async fn route(server: &Server, request: Request<Incoming>) -> Result<Answered, 
             let content = found
                 .content
                 .ok_or_else(|| not_found("get: 'key not found'"))?;
-            Ok(success(metadata_value(content.metadata.as_ref())))
+            Ok(success(&metadata_value(content.metadata.as_ref())))
         }
         (Method::PUT, ["values", key]) => {
             let value = uploaded(server, request).await?;
             target.operate(key, Action::Put(value)).await?;
-            Ok(success(Value::Null))
+            Ok(success(&Value::Null))
         }
         (Method::DELETE, ["values", key]) => {
             target.operate(key, Action::Delete).await?;
-            Ok(success(Value::Null))
+            Ok(success(&Value::Null))
         }
         (Method::GET, ["keys"]) => list(target, &request).await,
         (Method::PUT, ["bulk"]) => put_several(target, request.into_body()).await,
@@ -109,7 +109,7 @@ async fn namespaces(server: &Server, request: Request<Incoming>) -> Result<Answe
     if request.method() == Method::POST {
         let Title { title } = parsed(server, request.into_body()).await?;
         server.places.central(Some(&title))?;
-        return Ok(success(describe(&title)));
+        return Ok(success(&describe(&title)));
     }
     let query = Query::of(request.uri())?;
     let is_first_page = query.number("page")?.unwrap_or(1) <= 1;
@@ -121,8 +121,8 @@ async fn namespaces(server: &Server, request: Request<Incoming>) -> Result<Answe
     let all: Vec<Value> = names.map(|name| describe(name)).collect();
     let count = all.len();
     Ok(with_info(
-        all.into(),
-        json!({ "count": count, "total_count": count, "page": 1, "per_page": 1000 }),
+        &all.into(),
+        &json!({ "count": count, "total_count": count, "page": 1, "per_page": 1000 }),
     ))
 }
 
@@ -140,7 +140,7 @@ async fn list(target: &Target<'_>, request: &Request<Incoming>) -> Result<Answer
         })
     };
     let info = json!({ "count": keys.len(), "cursor": cursor.unwrap_or_default() });
-    Ok(with_info(keys.into_iter().map(describe).collect(), info))
+    Ok(with_info(&keys.into_iter().map(describe).collect(), &info))
 }
 
 /// The value of a put: the whole body, or the parts of a form with metadata.
@@ -234,13 +234,15 @@ async fn operate(
     let unsuccessful: Vec<String> = failed.map(|answer| answer.entry.key).collect();
     let successful = count - unsuccessful.len();
     Ok(success(
-        json!({ "successful_key_count": successful, "unsuccessful_keys": unsuccessful }),
+        &json!({ "successful_key_count": successful, "unsuccessful_keys": unsuccessful }),
     ))
 }
 
 async fn get_several(target: &Target<'_>, body: Incoming) -> Result<Answered, Rejection> {
     let request: SeveralKeys = parsed(target.server, body).await?;
-    Ok(success(json!({ "values": values(target, request).await? })))
+    Ok(success(
+        &json!({ "values": values(target, request).await? }),
+    ))
 }
 
 /// Parses the JSON body of a request.
@@ -257,12 +259,16 @@ fn not_found(message: &str) -> Rejection {
     Rejection::new(StatusCode::NOT_FOUND, message)
 }
 
-fn success(result: Value) -> Answered {
+fn success(result: &Value) -> Answered {
     json(&json!({ "success": true, "errors": [], "messages": [], "result": result }))
 }
 
-fn with_info(result: Value, info: Value) -> Answered {
-    json(
-        &json!({ "success": true, "errors": [], "messages": [], "result": result, "result_info": info }),
-    )
+fn with_info(result: &Value, info: &Value) -> Answered {
+    json(&json!({
+        "success": true,
+        "errors": [],
+        "messages": [],
+        "result": result,
+        "result_info": info,
+    }))
 }

@@ -98,7 +98,7 @@ impl Values {
     pub(super) fn check_room(
         &self,
         bytes: usize,
-        keys: BTreeSet<KeyName>,
+        keys: &BTreeSet<KeyName>,
     ) -> Result<(), Rejection> {
         let new = keys.iter().filter(|key| self.find(key).is_none()).count();
         let message = if self.bytes + bytes > MAX_BYTES {

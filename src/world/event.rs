@@ -242,6 +242,7 @@ impl Event {
             | Event::ServiceDone(..)
             | Event::ReadAnswered(..)
             | Event::LateAnswer(_) => true,
+            // Among these are the events of observers, which count their own messages.
             Event::FetchBegins(_)
             | Event::ConnectionsResume
             | Event::ThinkTimeOver(_)
@@ -249,9 +250,8 @@ impl Event {
             | Event::WriteThrough(_)
             | Event::PurgeAtCaches(_)
             | Event::ChangeDue(_)
-            | Event::ReadBack(_) => false,
-            // Observers count their own messages.
-            Event::Observer(_) => false,
+            | Event::ReadBack(_)
+            | Event::Observer(_) => false,
         }
     }
 }

@@ -296,7 +296,7 @@ fn operations(
                 let key = KeyId((stream.bits() % catalogue.count() as u64) as u32);
                 let exchange = Exchange::new(key, kind, coordinator, stream);
                 policy.asked(&exchange, placement, |replica| {
-                    ask(replica, [Leg::ReadRequest, Leg::ReadResponse])
+                    ask(replica, [Leg::ReadRequest, Leg::ReadResponse]);
                 })
             }
             ExchangeKind::Write => {

@@ -1,5 +1,10 @@
 //! One trial. This file has the event loop and the only `match` over all events.
 
+#![expect(
+    clippy::inline_always,
+    reason = "each use is on the path of every event, and was measured to be faster"
+)]
+
 mod availability;
 mod change_streams;
 mod client;
@@ -192,9 +197,10 @@ impl<'a> World<'a> {
         if turn >= priority::READ_ANSWER {
             self.context.reads_begun = at;
         }
-        match arrives {
-            true => self.arrive(),
-            false => self.handle_next_event(),
+        if arrives {
+            self.arrive();
+        } else {
+            self.handle_next_event();
         }
         true
     }
@@ -240,10 +246,10 @@ impl<'a> World<'a> {
             Event::RequestAtCoordinator(exchange) => self.reach_coordinator(exchange),
             Event::ReplyAtRequester(exchange) => self.receive_reply(exchange),
             Event::MessageAtMember(exchange, node, message) => {
-                self.reach_member(exchange, node, message)
+                self.reach_member(exchange, node, message);
             }
             Event::ReplicaReads(exchange, by) => {
-                self.deliver(exchange, Participant::Replica(by), Message::Read)
+                self.deliver(exchange, Participant::Replica(by), Message::Read);
             }
             Event::LateAnswer(read) => self.receive_late_answer(read),
             Event::ReadAnswered(requester, begun) => self.receive_answer_ahead(requester, begun),

@@ -43,9 +43,10 @@ pub fn run_trial(
     };
     measure_storage(&trial, &mut observations);
     let on_isolated_writes = |part: f64| on_progress(part * (1.0 - traffic_share));
-    match isolated::draw(&trial, &mut observations, &on_isolated_writes) {
-        true => Ok(observations),
-        false => Err(TrialError::Cancelled),
+    if isolated::draw(&trial, &mut observations, &on_isolated_writes) {
+        Ok(observations)
+    } else {
+        Err(TrialError::Cancelled)
     }
 }
 

@@ -10,6 +10,10 @@ use crate::folder::ResultsFolder;
 
 /// Options of the results and the output.
 #[derive(Debug, ClapArgs)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each is a flag of the command line"
+)]
 pub struct OutputArgs {
     /// Results folder [default: results/SCENARIO]
     #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath)]

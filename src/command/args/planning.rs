@@ -92,7 +92,10 @@ const SCHEDULERS: [(&str, Option<&str>); 4] = [
 impl Shard {
     /// The shard of this task. Task 0 runs the last shard, so it does not matter whether tasks
     /// count from 0 or from 1.
-    #[allow(clippy::disallowed_methods)] // The merged results do not depend on the shards.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "the merged results do not depend on the shards"
+    )]
     fn of_scheduler(of: Option<&str>) -> Result<Shard, String> {
         let read = |name: &str| std::env::var(name).ok();
         let task = SCHEDULERS

@@ -22,6 +22,11 @@ pub(crate) enum Step {
 pub(super) struct FaultInjector;
 
 #[cfg(not(test))]
+#[expect(
+    clippy::unused_self,
+    clippy::unnecessary_wraps,
+    reason = "the signatures are those of the injector of tests"
+)]
 impl FaultInjector {
     pub(super) fn of_this_thread() -> FaultInjector {
         FaultInjector

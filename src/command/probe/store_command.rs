@@ -1,6 +1,9 @@
 //! Commands of the user that write or read a value.
 
-#![allow(clippy::disallowed_methods)] // The time of a command is the result.
+#![expect(
+    clippy::disallowed_methods,
+    reason = "the time of a command is the result"
+)]
 
 use std::io::{self, Read};
 use std::process::{Command, Stdio};

@@ -1,6 +1,9 @@
 //! Runs the missing trials and saves each one when it finishes.
 
-#![allow(clippy::disallowed_methods)] // The interval of disk flushes does not affect results.
+#![expect(
+    clippy::disallowed_methods,
+    reason = "the interval of disk flushes does not affect results"
+)]
 
 use std::process::ExitCode;
 use std::sync::{Mutex, PoisonError};

@@ -111,39 +111,30 @@ impl Destination {
         if !run_files.iter().any(|name| name == PAGE) {
             all_names.push(PAGE.to_owned());
         }
-        let manifest = match self.manifest.clone() {
-            Some(mut manifest) => {
-                manifest["files"] = all_names.into();
-                let run_parts = manifest["parts"]
-                    .as_array()
-                    .cloned()
-                    .unwrap_or_default()
-                    .into_iter();
-                let run_parts =
-                    run_parts.filter(|part| !part["picture"].as_str().is_some_and(is_ours));
-                let new_parts = parts.iter().map(|part| serde_json::json!(part));
-                manifest["parts"] = run_parts.chain(new_parts).collect();
-                manifest_json(manifest, &files)
-            }
+        let manifest = if let Some(mut manifest) = self.manifest.clone() {
+            let run_parts = manifest["parts"].as_array().cloned().unwrap_or_default();
+            let kept_parts = run_parts
+                .into_iter()
+                .filter(|part| !part["picture"].as_str().is_some_and(is_ours));
+            let new_parts = parts.iter().map(|part| serde_json::json!(part));
+
+            manifest["files"] = all_names.into();
+            manifest["parts"] = kept_parts.chain(new_parts).collect();
+            manifest_json(manifest, &files)
+        } else {
             // The folder has no finished run.
-            None => {
-                let (loaded, results) = (&input.loaded, Results::default());
-                let (name, command, inputs) = (
-                    &loaded.name,
-                    &command(input, args),
-                    &loaded.stored_inputs()?,
-                );
-                let bundle = Bundle::new(&loaded.scenario, &results);
-                Bundle {
-                    name,
-                    command,
-                    inputs,
-                    partial: true,
-                    ..bundle
-                }
-                .manifest(&[], &parts, &all_names, &files)
-            }
+            let loaded = &input.loaded;
+            let results = Results::default();
+            let bundle = Bundle {
+                name: &loaded.name,
+                command: &command(input, args),
+                inputs: &loaded.stored_inputs()?,
+                partial: true,
+                ..Bundle::new(&loaded.scenario, &results)
+            };
+            bundle.manifest(&[], &parts, &all_names, &files)
         };
+
         let page = create_page(self.folder.directory(), &manifest)?;
         let new_files: Vec<ResultFile> = files.into_iter().chain([page]).collect();
         self.folder.put(&new_files, is_ours, &manifest)?;

@@ -46,7 +46,9 @@ pub(super) fn mark(rows: &mut [Compared]) {
             in_all.extend_from_slice(&here);
         }
         let everywhere = if is_total { &in_all } else { &in_namespace };
-        group.iter_mut().for_each(|row| row.mark(&here, everywhere));
+        for row in group.iter_mut() {
+            row.mark(&here, everywhere);
+        }
     }
 }
 

@@ -50,8 +50,9 @@ pub(super) fn choose(history: &History) -> Option<Story> {
             .push(record);
     }
     // A retry can be recorded before an earlier operation.
-    keys.values_mut()
-        .for_each(|records| records.sort_by_key(|record| record.begun));
+    for records in keys.values_mut() {
+        records.sort_by_key(|record| record.begun);
+    }
     let cause = most_frequent_cause(history);
     let stories = keys.values().flat_map(|records| stories(records, cause));
     stories

@@ -52,9 +52,9 @@ impl FailureMetrics {
     /// The kinds of failures observed in several cases.
     pub fn of(outcomes: &[CaseTrials]) -> FailureMetrics {
         let mut failure_metrics = FailureMetrics::default();
-        outcomes
-            .iter()
-            .for_each(|outcome| failure_metrics.add(outcome));
+        for outcome in outcomes {
+            failure_metrics.add(outcome);
+        }
         failure_metrics
     }
 

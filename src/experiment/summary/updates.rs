@@ -20,7 +20,7 @@ impl SummaryTable<'_> {
             self.share(update, "lost_updates", &overwritten);
             self.share(update, "concurrent_updates", &blind);
         } else {
-            self.share(update, "lost_updates", &blind)
+            self.share(update, "lost_updates", &blind);
         }
         self.share(update, "overwritten_updates", &overwritten);
     }

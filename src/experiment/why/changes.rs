@@ -267,132 +267,180 @@ fn reads_set_ttls(context: &TrialContext, facts: &ReadHistory) -> bool {
         .any(|trace| trace.counts.with_ttl > 0)
 }
 
+/// The shared caches of a namespace, and the path of their table in the scenario.
+struct CacheTiers<'a> {
+    path: String,
+    /// The name of each tier in that table, and its rules; the edge first.
+    tiers: Vec<(&'static str, &'a TierSpec)>,
+}
+
+impl<'a> CacheTiers<'a> {
+    fn of(namespace: &'a Namespace, namespace_path: &str) -> Self {
+        let mut tiers = Vec::new();
+        if let Some(edge) = &namespace.edge {
+            tiers.push(("edge", edge));
+        }
+        if let Some(upper) = &namespace.upper {
+            tiers.push(("upper", &upper.rules));
+        }
+        CacheTiers {
+            path: format!("{namespace_path}.cache"),
+            tiers,
+        }
+    }
+
+    /// A change that applies a setting to some tiers; `None` if it applies to none.
+    fn change(
+        &self,
+        change: Change,
+        setting: &str,
+        applies: impl Fn(&TierSpec) -> bool,
+    ) -> Option<Candidate> {
+        let settings: Vec<String> = self
+            .tiers
+            .iter()
+            .filter(|(_, rules)| applies(rules))
+            .map(|(name, _)| format!("{}.{name}.{setting}", self.path))
+            .collect();
+        (!settings.is_empty()).then_some(Candidate::Single(change, settings))
+    }
+}
+
 fn cache_changes(
     context: &TrialContext,
     namespace: &Namespace,
     facts: &ReadHistory,
     path: &str,
 ) -> Vec<Candidate> {
-    let cache = format!("{path}.cache");
-    let upper = namespace.upper.as_ref().map(|upper| &upper.rules);
-    let tiers: Vec<(&str, &TierSpec)> = [("edge", namespace.edge.as_ref()), ("upper", upper)]
-        .into_iter()
-        .filter_map(|(name, rules)| Some((name, rules?)))
-        .collect();
+    let caches = CacheTiers::of(namespace, path);
+    let cache = &caches.path;
     let mut all = Vec::new();
-    all.extend(namespace.local.map(|local| Candidate::Duration {
-        setting: DurationSetting::LocalTtl,
-        path: format!("{cache}.local.ttl"),
-        current: local.ttl,
-    }));
-    for &(name, rules) in tiers.iter().filter(|_| !reads_set_ttls(context, facts)) {
-        let (ttl, negative) = match name {
-            "edge" => (
-                DurationSetting::EdgeTtl,
-                Some(DurationSetting::EdgeNegativeTtl),
-            ),
-            _ => (DurationSetting::UpperTtl, None),
-        };
-        let mut add_duration = |setting, key: &str, current| {
-            let path = format!("{cache}.{name}.{key}");
+
+    if let Some(local) = namespace.local {
+        all.push(Candidate::Duration {
+            setting: DurationSetting::LocalTtl,
+            path: format!("{cache}.local.ttl"),
+            current: local.ttl,
+        });
+    }
+    if !reads_set_ttls(context, facts) {
+        all.extend(shorter_ttls(&caches, facts));
+    }
+    if facts.missed.is_expiry {
+        let setting = format!("{cache}.serves_expired=false");
+        all.push(Candidate::Single(Change::KnownExpiry, vec![setting]));
+    }
+    all.extend(without_cause(&caches, facts.cause));
+
+    let is_local = facts.missed.record.location == facts.read.location;
+    if is_local
+        && let Some(edge) = &namespace.edge
+        && edge.write_through < Probability::ONE
+    {
+        let setting = format!("{cache}.edge.write_through=1");
+        all.push(Candidate::Single(Change::WriteThrough, vec![setting]));
+    }
+    all.extend(purge_changes(&caches));
+
+    if namespace.upper.is_some() {
+        all.push(without_upper_tier(context, cache));
+    }
+    all
+}
+
+/// The TTLs of the shared caches that the stale value passed.
+fn shorter_ttls(caches: &CacheTiers, facts: &ReadHistory) -> Vec<Candidate> {
+    let cache = &caches.path;
+    let mut all = Vec::new();
+    for &(name, rules) in &caches.tiers {
+        if name == "edge" {
             all.push(Candidate::Duration {
-                setting,
-                path,
-                current,
+                setting: DurationSetting::EdgeTtl,
+                path: format!("{cache}.edge.ttl"),
+                current: rules.ttl.mean,
             });
-        };
-        if ttl == DurationSetting::EdgeTtl || facts.value_path.upper.is_some() {
-            add_duration(ttl, "ttl", rules.ttl.mean);
-        }
-        let is_negative = facts.cause == Cause::NegativeEntry;
-        if let (Some(setting), Some(current), true) = (negative, rules.negative_ttl, is_negative) {
-            add_duration(setting, "negative_ttl", current);
+            if facts.cause == Cause::NegativeEntry
+                && let Some(current) = rules.negative_ttl
+            {
+                all.push(Candidate::Duration {
+                    setting: DurationSetting::EdgeNegativeTtl,
+                    path: format!("{cache}.edge.negative_ttl"),
+                    current,
+                });
+            }
+        } else if facts.value_path.upper.is_some() {
+            all.push(Candidate::Duration {
+                setting: DurationSetting::UpperTtl,
+                path: format!("{cache}.upper.ttl"),
+                current: rules.ttl.mean,
+            });
         }
     }
-    let set = |applies: &dyn Fn(&TierSpec) -> bool, setting: &str| -> Vec<String> {
-        let matching = tiers.iter().filter(|(_, rules)| applies(rules));
-        matching
-            .map(|(name, _)| format!("{cache}.{name}.{setting}"))
-            .collect()
-    };
-    let is = |cause| facts.cause == cause;
-    let mut add = |change, applies: bool, settings: Vec<String>| {
-        if applies && !settings.is_empty() {
-            all.push(Candidate::Single(change, settings));
+    all
+}
+
+/// Switches off the feature of the caches that made the read stale, if one did.
+fn without_cause(caches: &CacheTiers, cause: Cause) -> Option<Candidate> {
+    match cause {
+        Cause::NegativeEntry => {
+            caches.change(Change::NoNegative, "negative=false", |rules| rules.negative)
         }
-    };
-    let known_expiry = vec![format!("{cache}.serves_expired=false")];
-    add(Change::KnownExpiry, facts.missed.is_expiry, known_expiry);
-    add(
-        Change::NoNegative,
-        is(Cause::NegativeEntry),
-        set(&|rules| rules.negative, "negative=false"),
-    );
-    let revalidates = |rules: &TierSpec| rules.stale_while_revalidate > Span::ZERO;
-    let without = set(&revalidates, "stale_while_revalidate=0s");
-    add(
-        Change::NoStaleWhileRevalidate,
-        is(Cause::Revalidating),
-        without,
-    );
-    let serves_on_error = |rules: &TierSpec| rules.stale_if_error > Span::ZERO;
-    add(
-        Change::NoStaleIfError,
-        is(Cause::StaleIfError),
-        set(&serves_on_error, "stale_if_error=0s"),
-    );
-    add(
-        Change::NoCoalescing,
-        is(Cause::Coalesced),
-        set(&|rules| rules.coalesce, "coalesce=false"),
-    );
-    let is_local = facts.missed.record.location == facts.read.location;
-    let fills_some = namespace
-        .edge
-        .as_ref()
-        .is_some_and(|edge| edge.write_through < Probability::ONE);
-    add(
-        Change::WriteThrough,
-        is_local && fills_some,
-        vec![format!("{cache}.edge.write_through=1")],
-    );
-    add(
-        Change::Purge,
-        true,
-        set(&|rules| rules.purge.is_none(), "purge={ by = \"key\" }"),
-    );
-    let purges = |applies: fn(&PurgeSpec) -> bool| {
+        Cause::Revalidating => caches.change(
+            Change::NoStaleWhileRevalidate,
+            "stale_while_revalidate=0s",
+            |rules| rules.stale_while_revalidate > Span::ZERO,
+        ),
+        Cause::StaleIfError => {
+            caches.change(Change::NoStaleIfError, "stale_if_error=0s", |rules| {
+                rules.stale_if_error > Span::ZERO
+            })
+        }
+        Cause::Coalesced => caches.change(Change::NoCoalescing, "coalesce=false", |rules| {
+            rules.coalesce
+        }),
+        _ => None,
+    }
+}
+
+/// Adds purges where there are none, and removes each weakness of those that exist.
+fn purge_changes(caches: &CacheTiers) -> Vec<Candidate> {
+    const BY_KEY: &str = "purge={ by = \"key\" }";
+
+    let where_purge = |applies: fn(&PurgeSpec) -> bool| {
         move |rules: &TierSpec| rules.purge.as_ref().is_some_and(applies)
     };
-    let is_unreliable = purges(|purge| purge.delay.is_some() || purge.may_be_lost());
-    add(
-        Change::ReliablePurge,
-        true,
-        set(&is_unreliable, "purge={ by = \"key\" }"),
-    );
-    add(
-        Change::PurgeLease,
-        true,
-        set(&purges(|purge| !purge.lease), "purge.lease=true"),
-    );
-    add(
-        Change::HardPurge,
-        true,
-        set(&purges(|purge| purge.soft), "purge.soft=false"),
-    );
-    let lower_tier = |name| {
-        Some(format!(
-            "{name} = {}",
-            context.single_case.at(&format!("{cache}.{name}"))?
-        ))
-    };
-    let lower_tiers: Vec<String> = ["local", "edge"]
-        .into_iter()
-        .filter_map(lower_tier)
-        .collect();
-    let without = format!("{cache}={{ {} }}", lower_tiers.join(", "));
-    add(Change::NoUpper, upper.is_some(), vec![without]);
-    all
+    let changes = [
+        caches.change(Change::Purge, BY_KEY, |rules| rules.purge.is_none()),
+        caches.change(
+            Change::ReliablePurge,
+            BY_KEY,
+            where_purge(|purge| purge.delay.is_some() || purge.may_be_lost()),
+        ),
+        caches.change(
+            Change::PurgeLease,
+            "purge.lease=true",
+            where_purge(|purge| !purge.lease),
+        ),
+        caches.change(
+            Change::HardPurge,
+            "purge.soft=false",
+            where_purge(|purge| purge.soft),
+        ),
+    ];
+    changes.into_iter().flatten().collect()
+}
+
+/// Replaces the table of caches at the path `cache` with one that has only the lower tiers.
+fn without_upper_tier(context: &TrialContext, cache: &str) -> Candidate {
+    let mut lower_tiers = Vec::new();
+    for name in ["local", "edge"] {
+        if let Some(tier) = context.single_case.at(&format!("{cache}.{name}")) {
+            lower_tiers.push(format!("{name} = {tier}"));
+        }
+    }
+
+    let setting = format!("{cache}={{ {} }}", lower_tiers.join(", "));
+    Candidate::Single(Change::NoUpper, vec![setting])
 }
 
 fn replication_changes(

@@ -50,9 +50,9 @@ impl Windows {
             }
         }
         let mut values = Distribution::of_percentiles(given, mean);
-        values
-            .iter_mut()
-            .for_each(|values| values.count = Some(self.count).filter(|count| *count > 0.0));
+        for values in &mut values {
+            values.count = Some(self.count).filter(|count| *count > 0.0);
+        }
         measured.add_times(Kind::Unknown, operation, place, values);
     }
 }

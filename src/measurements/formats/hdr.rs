@@ -32,7 +32,9 @@ pub(crate) fn percentiles(input: &Input) -> Option<Measured> {
     } else {
         ("µs", 1e3)
     };
-    rows.iter_mut().for_each(|row| row.0 *= nanos);
+    for row in &mut rows {
+        row.0 *= nanos;
+    }
     let footer = input
         .text
         .rsplit_once("#[Mean")
@@ -158,5 +160,5 @@ fn variable_length<'b>(bytes: &mut impl Iterator<Item = &'b u8>) -> Option<i64> 
             break;
         }
     }
-    Some((number >> 1) as i64 ^ -((number & 1) as i64))
+    Some((number >> 1).cast_signed() ^ -(number & 1).cast_signed())
 }

@@ -23,9 +23,9 @@ const STEPS_PER_OPERATION: usize = 20;
 /// `operations` are in order of their start.
 pub(super) fn check(operations: &[&Record], sources: &Sources) -> Finding {
     let mut keys: BTreeMap<Name, Vec<&Record>> = BTreeMap::new();
-    operations
-        .iter()
-        .for_each(|&operation| keys.entry(operation.key).or_default().push(operation));
+    for &operation in operations {
+        keys.entry(operation.key).or_default().push(operation);
+    }
     let (mut finding, mut steps, mut searched) = (Finding::default(), STEPS, None);
     for of_key in keys.values() {
         steps += STEPS_PER_OPERATION * of_key.len();

@@ -41,7 +41,9 @@ impl<'a> HeatLayout<'a> {
         // The columns share the rest of the width.
         let rest = width - label_width - widths.iter().sum::<f64>();
         let extra = (rest / widths.len().max(1) as f64).min(30.0);
-        widths.iter_mut().for_each(|width| *width += extra);
+        for width in &mut widths {
+            *width += extra;
+        }
         HeatLayout {
             heat,
             label_width,

@@ -92,9 +92,9 @@ impl<'a> LinesLayout<'a> {
         }
         let position = |(x, y)| self.position(x, y, &frame);
         for PointName { at, name, .. } in &self.lines.names {
-            position(*at)
-                .into_iter()
-                .for_each(|at| scene.hint(at, name.clone()));
+            if let Some(at) = position(*at) {
+                scene.hint(at, name.clone());
+            }
         }
         point_names::draw(scene, &self.lines.names, position, &frame);
     }
@@ -107,9 +107,9 @@ impl<'a> LinesLayout<'a> {
             .iter()
             .rev()
             .partition(|series| series.tint == Tint::Other);
-        own.iter().for_each(|series| {
+        for series in &own {
             self.draw_band(scene, series, frame, 0.18_f64.min(0.6 / own.len() as f64));
-        });
+        }
         let mut empty = true;
         for series in others.into_iter().chain(own) {
             let parts = self.visible_parts(series, frame);

@@ -42,7 +42,7 @@ fn axis(label: &str, scale: Scale, unit: Unit) -> Axis {
     }
 }
 
-fn systems(systems: [(&str, f64, f64); 17]) -> Scatter {
+fn systems(systems: &[(&str, f64, f64)]) -> Scatter {
     let point = |(name, latency, stale): (&str, f64, f64)| ScatterPoint {
         name: name.to_owned(),
         name_in_list: name.to_owned(),
@@ -61,7 +61,7 @@ fn systems(systems: [(&str, f64, f64); 17]) -> Scatter {
     Scatter {
         x: axis("Latency", Scale::Log, Unit::Seconds),
         y: axis("Stale reads", Scale::Log, Unit::Share),
-        points: systems.map(point).to_vec(),
+        points: systems.iter().copied().map(point).collect(),
         zero_label: "0 % stale".to_owned(),
     }
 }
@@ -93,7 +93,7 @@ fn no_name_is_beside_the_point_of_another_system() {
         (by_p99, 960.0, 440.0),
         (SYSTEMS, 360.0, 330.0),
     ] {
-        let (scene, axes) = drawn(&systems(systems_drawn), width, height);
+        let (scene, axes) = drawn(&systems(&systems_drawn), width, height);
         let points = systems_drawn.map(|(name, latency, stale)| {
             (name, axes.x.pixel(latency / 1e3), axes.y.pixel(stale / 1e2))
         });

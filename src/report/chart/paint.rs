@@ -55,9 +55,9 @@ pub(super) fn paint<C: Canvas>(canvas: &mut C, scene: &Scene) {
                 colour,
                 width,
             } => {
-                dashes(points, dash)
-                    .iter()
-                    .for_each(|piece| canvas.stroke(piece, ink(colour), *width));
+                for piece in &dashes(points, dash) {
+                    canvas.stroke(piece, ink(colour), *width);
+                }
             }
             Mark::Area {
                 points,

@@ -46,9 +46,9 @@ impl Canvas for Bitmap<'_> {
             }
         }
         if points.len() > 2 || points.windows(2).any(|pair| !straight(pair[0], pair[1])) {
-            points
-                .iter()
-                .for_each(|&joint| self.disc(joint, width / 2.0, colour));
+            for &joint in points {
+                self.disc(joint, width / 2.0, colour);
+            }
         }
     }
 

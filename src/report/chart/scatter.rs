@@ -84,9 +84,9 @@ pub(super) fn draw(scene: &mut Scene, scatter: &Scatter, area: &Rect) -> DrawnAx
         .collect();
     draw_steps(scene, &front, &axes);
     let positions: Vec<Point> = points.iter().map(|point| axes.position(point.at)).collect();
-    front
-        .iter()
-        .for_each(|point| draw_intervals(scene, point, &positions, &axes));
+    for point in &front {
+        draw_intervals(scene, point, &positions, &axes);
+    }
     for role in [PointRole::Other, PointRole::Incomparable, PointRole::Front] {
         for drawn in points.iter().filter(|point| point.role == role) {
             let at = axes.position(drawn.at);
@@ -242,14 +242,14 @@ fn draw_intervals(scene: &mut Scene, drawn: &ScatterPoint, points: &[Point], axe
             .any(|other| *other != at && crossed.contains(*other));
         if ends[1].x - ends[0].x > 2.0 * RADIUS && !crosses_other {
             scene.line(ends[0], ends[1], colour, 1.3);
-            ends.iter().for_each(|end| {
+            for end in &ends {
                 scene.line(
                     point(end.x, end.y - CAP),
                     point(end.x, end.y + CAP),
                     colour,
                     1.3,
                 );
-            });
+            }
         }
     }
     if let Some((low, high)) = up {
@@ -263,14 +263,14 @@ fn draw_intervals(scene: &mut Scene, drawn: &ScatterPoint, points: &[Point], axe
             if capped.len() == 2 {
                 scene.line(ends[0], ends[1], colour, 1.3);
             }
-            capped.iter().for_each(|end| {
+            for end in capped {
                 scene.line(
                     point(end.x - CAP, end.y),
                     point(end.x + CAP, end.y),
                     colour,
                     1.3,
                 );
-            });
+            }
         }
     }
 }

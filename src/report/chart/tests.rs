@@ -90,11 +90,16 @@ fn periods_are_shaded_in_every_panel_and_named_once() {
 }
 
 fn dots(scale: Scale, rows: Vec<Dot>) -> Panel {
-    let group = |name: &str| DotGroup {
-        name: name.to_owned(),
-        rows: rows.clone(),
-    };
-    let groups = vec![group("reads"), group("writes")];
+    let groups = vec![
+        DotGroup {
+            name: "reads".to_owned(),
+            rows: rows.clone(),
+        },
+        DotGroup {
+            name: "writes".to_owned(),
+            rows,
+        },
+    ];
     Panel::Dots(Dots {
         value: axis(scale, Unit::Seconds),
         order: Order::HighestFirst,

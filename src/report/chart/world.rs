@@ -75,7 +75,7 @@ pub(super) fn draw(scene: &mut Scene, map: &WorldMap, area: &Rect) -> f64 {
 /// Journal of Geographical Information Science 33(3), 2019, equations 9 to 11. Degrees in, x and y
 /// (upwards) out.
 fn equal_earth(longitude: f64, latitude: f64) -> Point {
-    let [a1, a2, a3, a4] = [1.340264, -0.081106, 0.000893, 0.003796];
+    let [a1, a2, a3, a4] = [1.340_264, -0.081_106, 0.000_893, 0.003_796];
     let m = f64::sqrt(3.0) / 2.0;
     let t = asin(m * sin(latitude.to_radians()));
     let (t2, t6) = (t * t, t * t * t * t * t * t);

@@ -27,7 +27,7 @@ fn single<'r>(report: &'r Report) -> Option<&'r Curves> {
 }
 
 /// A sentence as a title.
-fn title(sentence: String) -> String {
+fn title(sentence: &str) -> String {
     sentence.trim_end_matches('.').to_owned()
 }
 
@@ -154,7 +154,7 @@ pub(super) fn latency(report: &Report) -> Option<String> {
         return headline(report, READ_LATENCY[0])
             .or_else(|| best_or_range(report, READ_LATENCY[1]));
     };
-    read_latency(report, curves).map(title)
+    read_latency(report, curves).as_deref().map(title)
 }
 
 pub(super) fn staleness(report: &Report) -> Option<String> {
@@ -220,7 +220,7 @@ pub(super) fn propagation(report: &Report) -> Option<String> {
 
 pub(super) fn main_cause(report: &Report) -> Option<String> {
     if let Some(curves) = single(report) {
-        return stale_reads(report, curves).map(title);
+        return stale_reads(report, curves).as_deref().map(title);
     }
     let main = |curves: &Curves| {
         let cause = curves

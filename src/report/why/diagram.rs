@@ -15,6 +15,17 @@ use edgelag_world::{Payload, Step, StepKind, Tier};
 /// The most locations in a diagram.
 const MAX_ROWS: usize = 8;
 
+/// What the arrow of a message shows.
+#[derive(Clone, Copy)]
+enum Content {
+    /// The message does not help to explain the read, and gets no arrow.
+    NotDrawn,
+    /// A request, an acknowledgement or a purge.
+    NoValue,
+    /// A value of this age.
+    Value(Freshness),
+}
+
 /// Builds the diagram.
 pub(super) fn diagram(context: &ReadContext, title: &str) -> SpaceTime {
     let rows = rows(context);
@@ -352,12 +363,19 @@ impl DiagramBuilder<'_> {
             if arrives > self.end() {
                 continue;
             }
-            let age = match trace_id == missed.trace_id {
-                true => self.write_message_age(payload, to, arrives),
-                false if value_traces.contains(&Some(trace_id)) => self.value_message_age(payload),
-                false => self.first_delivery(payload, to, arrives),
+            let content = if trace_id == missed.trace_id {
+                self.write_message_content(payload, to, arrives)
+            } else if value_traces.contains(&Some(trace_id)) {
+                self.value_message_content(payload)
+            } else {
+                self.first_delivery(payload, to, arrives)
             };
-            arrows.extend(age.and_then(|age| self.arrow((from, step.at), (to, arrives), age)));
+            let age = match content {
+                Content::NotDrawn => continue,
+                Content::NoValue => None,
+                Content::Value(age) => Some(age),
+            };
+            arrows.extend(self.arrow((from, step.at), (to, arrives), age));
         }
         arrows
     }
@@ -392,24 +410,22 @@ impl DiagramBuilder<'_> {
         })
     }
 
-    /// The age of the value in a message of the missed write, `Some(None)` if it contains no value;
-    /// `None` if the message is not drawn.
-    fn write_message_age(
-        &self,
-        payload: Payload,
-        to: LocationIx,
-        arrives: Time,
-    ) -> Option<Option<Freshness>> {
+    /// The content of a message of the missed write.
+    fn write_message_content(&self, payload: Payload, to: LocationIx, arrives: Time) -> Content {
         let ReadHistory { missed, .. } = self.facts();
         match payload {
-            Payload::ToCoordinator | Payload::Member(Message::Relay) => Some(Some(Freshness::New)),
-            Payload::FromCoordinator(_) => Some(None),
-            Payload::Member(Message::Stored { .. }) if arrives <= missed.committed => Some(None),
-            Payload::Purge(_) if missed.purges.contains(&(to, Some(arrives))) => Some(None),
+            Payload::ToCoordinator | Payload::Member(Message::Relay) => {
+                Content::Value(Freshness::New)
+            }
+            Payload::FromCoordinator(_) => Content::NoValue,
+            Payload::Member(Message::Stored { .. }) if arrives <= missed.committed => {
+                Content::NoValue
+            }
+            Payload::Purge(_) if missed.purges.contains(&(to, Some(arrives))) => Content::NoValue,
             Payload::Member(Message::Store)
                 if self.is_acknowledged(to) && arrives <= missed.committed =>
             {
-                Some(Some(Freshness::New))
+                Content::Value(Freshness::New)
             }
             _ => self.first_delivery(payload, to, arrives),
         }
@@ -424,14 +440,8 @@ impl DiagramBuilder<'_> {
             .any(|&(from, _)| from == location)
     }
 
-    /// The age of the value in a message that brings the missed write or a newer one to a replica
-    /// for the first time; `None` for other messages, which are not drawn.
-    fn first_delivery(
-        &self,
-        payload: Payload,
-        to: LocationIx,
-        arrives: Time,
-    ) -> Option<Option<Freshness>> {
+    /// Draws a message only if it brings the missed write or a newer one to a replica for the first time.
+    fn first_delivery(&self, payload: Payload, to: LocationIx, arrives: Time) -> Content {
         let spreads = matches!(
             payload,
             Payload::Member(Message::Store | Message::Spread | Message::Apply)
@@ -441,41 +451,37 @@ impl DiagramBuilder<'_> {
             .holders
             .iter()
             .any(|holder| holder.at == to && holder.since == Some(arrives));
-        (spreads && is_first).then_some(Some(Freshness::New))
+        if spreads && is_first {
+            Content::Value(Freshness::New)
+        } else {
+            Content::NotDrawn
+        }
     }
 
-    /// The age of the value in a message on the path to the read, `Some(None)` if it contains no
-    /// value; `None` if the message is not drawn.
-    fn value_message_age(&self, payload: Payload) -> Option<Option<Freshness>> {
+    /// The content of a message on the path to the read.
+    fn value_message_content(&self, payload: Payload) -> Content {
         match payload {
-            Payload::ToUpper | Payload::ToCoordinator => Some(None),
-            Payload::FromUpper(version) | Payload::FromCoordinator(version) => {
-                Some(Some(self.age(version)))
+            Payload::FromUpper(version)
+            | Payload::FromCoordinator(version)
+            | Payload::Member(Message::ReadReply { version, .. }) => {
+                Content::Value(self.age(version))
             }
-            Payload::Member(Message::ReadReply { version, .. }) => Some(Some(self.age(version))),
-            Payload::Member(
+            Payload::ToUpper
+            | Payload::ToCoordinator
+            | Payload::Member(
                 Message::Read
                 | Message::ReadIndex
                 | Message::ReadIndexReply(_)
                 | Message::ConfirmLeader
                 | Message::LeaderConfirmed,
-            ) => Some(None),
-            Payload::Member(_) | Payload::Purge(_) => None,
+            ) => Content::NoValue,
+            Payload::Member(_) | Payload::Purge(_) => Content::NotDrawn,
         }
     }
 
     /// The versions at the replicas during the drawn period, and the cache entries on the value's
     /// path.
     fn bars(&self, events: &[Event], arrows: &[Arrow]) -> Vec<Bar> {
-        let ReadHistory {
-            value_path,
-            holders,
-            steps,
-            served,
-            read,
-            missed,
-            ..
-        } = self.facts();
         let times = events
             .iter()
             .map(|event| event.at)
@@ -483,6 +489,21 @@ impl DiagramBuilder<'_> {
         let (first, last) = times.fold((f64::MAX, f64::MIN), |(low, high), at| {
             (low.min(at), high.max(at))
         });
+
+        let mut bars = self.replica_bars(first, last);
+        self.add_cache_bars(&mut bars, last);
+        bars
+    }
+
+    /// The old and the new version at each replica, between the times `first` and `last`.
+    fn replica_bars(&self, first: f64, last: f64) -> Vec<Bar> {
+        let ReadHistory {
+            holders,
+            steps,
+            missed,
+            ..
+        } = self.facts();
+
         let mut bars = Vec::new();
         for holder in holders {
             let Some(row) = self.row_index(holder.at) else {
@@ -521,6 +542,20 @@ impl DiagramBuilder<'_> {
             };
             add(since, last, format!("{new} replica"), Freshness::New);
         }
+        bars
+    }
+
+    /// Adds the cache entries on the value's path, until the time `last`. Each takes a lane that the bars of its row leave free.
+    fn add_cache_bars(&self, bars: &mut Vec<Bar>, last: f64) {
+        let ReadHistory {
+            value_path,
+            holders,
+            steps,
+            served,
+            read,
+            ..
+        } = self.facts();
+
         let of_tier =
             |entry: CacheEntry, tier| (entry.at, entry.since, self.entry_end(&entry, tier));
         let entries = [
@@ -569,7 +604,6 @@ impl DiagramBuilder<'_> {
                 age,
             });
         }
-        bars
     }
 
     /// When an entry was replaced, purged, evicted or expired, but not before it served the read.

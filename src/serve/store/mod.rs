@@ -175,9 +175,9 @@ impl<'s> Store<'s> {
                 // Simultaneous requests add up.
                 let from = self.advancing.last().map_or(self.live.now(), |(to, _)| *to);
                 if from + span > self.horizon() {
-                    drop(reply.send(Err(beyond_horizon())))
+                    drop(reply.send(Err(beyond_horizon())));
                 } else {
-                    self.advancing.push((from + span, reply))
+                    self.advancing.push((from + span, reply));
                 }
             }
             StoreRequest::SetPace(pace, reply) => {

@@ -89,7 +89,7 @@ impl Store<'_> {
         });
         // A key of a rejected request must get no number: a replay numbers only those that it
         // meets.
-        values.check_room(bytes, operations.iter().map(name).collect())?;
+        values.check_room(bytes, &operations.iter().map(name).collect())?;
         let cache_ttl = |it: &Operation| {
             if let Action::Get { cache_ttl } = it.action {
                 cache_ttl

@@ -60,9 +60,9 @@ impl NamespaceState<'_> {
             membership.catching_up[other] && membership.open_requests[other] == 0
         };
         let failed: Vec<ReplicaIx> = self.placement.replicas().filter(failed).collect();
-        failed
-            .into_iter()
-            .for_each(|other| self.request_missed(context, other, true));
+        for other in failed {
+            self.request_missed(context, other, true);
+        }
     }
 
     /// Lets all replicas request missed writes after a link has recovered, if the policy resends
@@ -127,12 +127,13 @@ impl NamespaceState<'_> {
                 .is_some_and(|membership| !membership.is_down(source))
         };
         let number_held = |key| self.replicas.version_at(replica, key, Time::NEVER).number();
-        let writes = match self.spec.capabilities.orders_writes && self.clocks.is_none() {
-            true => missed
+        let writes = if self.spec.capabilities.orders_writes && self.clocks.is_none() {
+            missed
                 .iter()
                 .map(|&(key, last)| u64::from(last.number() - number_held(key)))
-                .sum(),
-            false => missed.len() as u64,
+                .sum()
+        } else {
+            missed.len() as u64
         };
         let transfer = self.spec.catch_up.transfer(writes);
         let back = source

@@ -80,7 +80,7 @@ impl World<'_> {
                 }
             }
             MembershipChange::RequestsMissed(replica) => {
-                state.send_missed(&mut self.context, replica)
+                state.send_missed(&mut self.context, replica);
             }
             MembershipChange::CaughtUp(replica) => {
                 // A replica that is down again ignores the response. It sends another request when
@@ -92,7 +92,7 @@ impl World<'_> {
                 }
             }
             MembershipChange::Elected(leader, election) => {
-                self.elected(namespace, leader, election)
+                self.elected(namespace, leader, election);
             }
         }
         self.deliver_held_back(namespace);

@@ -29,7 +29,9 @@ impl<'a> World<'a> {
                 at, caches_only, ..
             } => {
                 if phase == FaultPhase::Begins {
-                    at.iter().for_each(|&site| self.crash(site, *caches_only));
+                    for &site in at {
+                        self.crash(site, *caches_only);
+                    }
                 }
                 if !caches_only {
                     self.change_replicas_at(at, phase, fault.effect.loses_disk());
@@ -39,7 +41,7 @@ impl<'a> World<'a> {
                 for &namespace in namespaces {
                     let all = self.namespaces[namespace].placement.replicas();
                     all.for_each(|replica| {
-                        self.apply_membership_change(namespace, phase.change_of(replica))
+                        self.apply_membership_change(namespace, phase.change_of(replica));
                     });
                 }
             }
@@ -147,13 +149,16 @@ impl<'a> World<'a> {
 
     /// Lets replicas request missed writes after their connections have resumed.
     pub(crate) fn resume_connections(&mut self) {
-        self.request_missed(|state| state.keeps_connections());
+        self.request_missed(NamespaceState::keeps_connections);
     }
 
     /// Lets all replicas of some namespaces request missed writes, if the policy resends them.
-    fn request_missed(&mut self, is_meant: impl Fn(&NamespaceState) -> bool) {
-        let meant = self.namespaces.iter_mut().filter(|state| is_meant(state));
-        meant.for_each(|state| state.all_request_missed(&mut self.context));
+    fn request_missed(&mut self, is_meant: impl Fn(&NamespaceState<'a>) -> bool) {
+        for state in &mut self.namespaces {
+            if is_meant(state) {
+                state.all_request_missed(&mut self.context);
+            }
+        }
     }
 
     pub(crate) fn all_namespaces(&self) -> impl Iterator<Item = NamespaceIx> + use<> {
@@ -196,9 +201,10 @@ impl NamespaceState<'_> {
                 .map(move |&at| faults.is_partition_detected(from, at))
         };
         let locations = (0..context.trial.case.locations.len()).map(LocationIx::from_position);
-        let unreachable = match faults.any_partition_detected() {
-            true => locations.flat_map(is_unreachable).collect(),
-            false => Vec::new(),
+        let unreachable = if faults.any_partition_detected() {
+            locations.flat_map(is_unreachable).collect()
+        } else {
+            Vec::new()
         };
         if let Some(membership) = &mut self.membership {
             membership.unreachable = unreachable;

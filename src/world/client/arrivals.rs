@@ -102,13 +102,12 @@ impl ArrivalStream {
         let case = trial.case;
         let begins = case.namespaces[case.populations[population].namespace.index()].begins;
         let after_zero = ArrivalTimes::new(stream, rng_stream, Time::ZERO, case.horizon);
-        let (current, after_zero) = match begins < Time::ZERO {
-            true => {
-                let before_zero =
-                    ArrivalTimes::new(stream, rng_stream.named("before"), begins, Time::ZERO);
-                (before_zero, Some(Box::new(after_zero)))
-            }
-            false => (after_zero, None),
+        let (current, after_zero) = if begins < Time::ZERO {
+            let before_zero =
+                ArrivalTimes::new(stream, rng_stream.named("before"), begins, Time::ZERO);
+            (before_zero, Some(Box::new(after_zero)))
+        } else {
+            (after_zero, None)
         };
         ArrivalStream {
             population,

@@ -118,13 +118,13 @@ impl ClosedLoops {
                     };
                     let at = client.draw_think_end(begins);
                     self.clients.push(client);
-                    self.think_until(context, at, ClosedLoopId(self.clients.len() as u32 - 1));
+                    Self::think_until(context, at, ClosedLoopId(self.clients.len() as u32 - 1));
                 }
             }
         }
     }
 
-    fn think_until(&self, context: &mut Context, at: Time, id: ClosedLoopId) {
+    fn think_until(context: &mut Context, at: Time, id: ClosedLoopId) {
         if at < context.trial.case.horizon {
             context.at(at, priority::READ_BEGINS, Event::ThinkTimeOver(id));
         }
@@ -138,7 +138,7 @@ impl ClosedLoops {
         }
         if let Some(id) = self.waiting.remove(&rng_stream.bits()) {
             let at = self.clients[id.0 as usize].draw_think_end(context.now());
-            self.think_until(context, at, id);
+            Self::think_until(context, at, id);
         }
     }
 }

@@ -40,13 +40,13 @@ impl JointReads {
 
     /// The random stream of the request to which a read belongs: usually its own.
     pub(crate) fn request_of(&self, read: RngStream) -> RngStream {
-        match self.request_streams.is_empty() {
-            true => read,
-            false => self
-                .request_streams
+        if self.request_streams.is_empty() {
+            read
+        } else {
+            self.request_streams
                 .get(&read.bits())
                 .copied()
-                .unwrap_or(read),
+                .unwrap_or(read)
         }
     }
 

@@ -445,9 +445,10 @@ impl World<'_> {
         if self.retry(operation, failure) {
             return;
         }
-        match self.clients.joint_reads.contains(operation.rng_stream) {
-            true => self.end_joint_read(*operation),
-            false => self.finish_failed(operation, failure),
+        if self.clients.joint_reads.contains(operation.rng_stream) {
+            self.end_joint_read(*operation);
+        } else {
+            self.finish_failed(operation, failure);
         }
     }
 

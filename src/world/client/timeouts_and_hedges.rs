@@ -300,8 +300,8 @@ impl World<'_> {
                         .note(namespace, key, || StepKind::HedgeWon { trace_id, copy });
                 }
                 return self.handle_answer(Operation {
-                    rng_stream,
                     location,
+                    rng_stream,
                     ..operation
                 });
             }

@@ -232,9 +232,10 @@ impl World<'_> {
             }
             if let Some(station) = self.stations.at(at) {
                 let bytes = state.size(key).as_u64();
-                match adds {
-                    true => station.tally.sent(bytes, read_at),
-                    false => station.tally.retract(bytes, read_at),
+                if adds {
+                    station.tally.sent(bytes, read_at);
+                } else {
+                    station.tally.retract(bytes, read_at);
                 }
             }
         }

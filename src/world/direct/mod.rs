@@ -58,7 +58,8 @@ pub(crate) fn run(
     if count == 1 {
         return run_ahead(World::new(trial, Part::Everything), on_progress);
     }
-    let parts = parallel::map(&Vec::from_iter(0..count), |&group| {
+    let groups: Vec<_> = (0..count).collect();
+    let parts = parallel::map(&groups, |&group| {
         let mut world = World::with_selection(
             trial,
             Part::Everything,

@@ -250,10 +250,11 @@ impl World<'_> {
             answered,
             ended,
         };
-        match ended > invoked {
-            true => self.ahead.computed.push_back(read),
+        if ended > invoked {
+            self.ahead.computed.push_back(read);
+        } else {
             // Writes that commit later in the same instant do not concern it.
-            false => self.judge_computed_read(read),
+            self.judge_computed_read(read);
         }
         true
     }

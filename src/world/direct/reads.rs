@@ -286,9 +286,10 @@ impl Way<'_> {
         {
             return None;
         }
-        let asked = match spec.policy.coordinator_stores() {
-            true => self.serve(coordinator, reached, Purpose::Service.of(rng_stream)),
-            false => reached,
+        let asked = if spec.policy.coordinator_stores() {
+            self.serve(coordinator, reached, Purpose::Service.of(rng_stream))
+        } else {
+            reached
         };
         exchange.begun = asked;
         let is_local = spec.capabilities.reads == ReadPath::Local;

@@ -344,14 +344,15 @@ impl<'a> Faults<'a> {
                         FaultPhase::Detected => site.detected += 1,
                         FaultPhase::Ends => {
                             (*down, site.detected) =
-                                (*down - 1, site.detected - u16::from(was_noticed))
+                                (*down - 1, site.detected - u16::from(was_noticed));
                         }
                     }
                 }
             }
             FaultEffect::Slow { at, .. } if phase != FaultPhase::Detected => {
-                at.iter()
-                    .for_each(|at| self.sites[*at].slowness = self.slowness(*at));
+                for at in at {
+                    self.sites[*at].slowness = self.slowness(*at);
+                }
             }
             _ => {}
         }

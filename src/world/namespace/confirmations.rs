@@ -101,9 +101,10 @@ impl NamespaceState<'_> {
     ) -> Option<EntryPoint> {
         let shares = self.spec.capabilities.coupled == Some(Coupling::SharedConfirmations);
         (shares && kind == ExchangeKind::Read).then(|| {
-            match self.placement.at.contains(&from) && !self.leads(from) {
-                true => EntryPoint::Replica(from),
-                false => EntryPoint::Leader,
+            if self.placement.at.contains(&from) && !self.leads(from) {
+                EntryPoint::Replica(from)
+            } else {
+                EntryPoint::Leader
             }
         })
     }
@@ -122,9 +123,9 @@ mod tests {
             [EntryPoint::Leader, follower],
         ] {
             let mut confirmations = Confirmations::default();
-            entries
-                .into_iter()
-                .for_each(|entry| confirmations.begin(entry, read, Time::ZERO));
+            for entry in entries {
+                confirmations.begin(entry, read, Time::ZERO);
+            }
             assert_eq!(
                 confirmations.end(read).map(|(entry, _)| entry),
                 Some(follower)

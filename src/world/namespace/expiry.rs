@@ -15,15 +15,16 @@ impl NamespaceState<'_> {
     /// unless caches serve expired values.
     #[inline]
     pub(crate) fn without_expired(&self, key: KeyId, snapshot: Snapshot, now: Time) -> Snapshot {
-        match self.spec.serves_expired {
-            true => snapshot,
-            false => Snapshot {
+        if self.spec.serves_expired {
+            snapshot
+        } else {
+            Snapshot {
                 version: self
                     .replicas
                     .expirations()
                     .found(key, snapshot.version, now),
                 ..snapshot
-            },
+            }
         }
     }
 }

@@ -40,9 +40,10 @@ impl NamespaceState<'_> {
             }
             Truth::Past(commit_reader) => commit_reader.judge(key, version, invoked, at),
         };
-        match self.spec.serves_expired {
-            true => verdict.with_expiry(self.expiry(key, version), invoked),
-            false => verdict,
+        if self.spec.serves_expired {
+            verdict.with_expiry(self.expiry(key, version), invoked)
+        } else {
+            verdict
         }
     }
 
@@ -149,9 +150,10 @@ impl NamespaceState<'_> {
     /// not counted.
     #[inline]
     pub(crate) fn bytes_answered(&self, key: KeyId, snapshot: Snapshot) -> u64 {
-        match self.counts_answer_bytes && !snapshot.version.is_absent() {
-            true => self.size(key).as_u64(),
-            false => 0,
+        if self.counts_answer_bytes && !snapshot.version.is_absent() {
+            self.size(key).as_u64()
+        } else {
+            0
         }
     }
 

@@ -202,9 +202,10 @@ impl NamespaceState<'_> {
         for (at, ((order, preferred), since)) in orders.zip(&mut placement.down_since).enumerate() {
             for (replica, since) in (0..).map(ReplicaIx).zip(since.iter_mut()) {
                 let is_down = membership.is_known_down(LocationIx::from_position(at), replica);
-                *since = match is_down || membership.catching_up[replica] {
-                    true => now.min(*since),
-                    false => Time::NEVER,
+                *since = if is_down || membership.catching_up[replica] {
+                    now.min(*since)
+                } else {
+                    Time::NEVER
                 };
             }
             order.clone_from(preferred);
@@ -301,11 +302,12 @@ impl NamespaceState<'_> {
         let expires = lease
             .zip(membership.without_majority_since)
             .map(|(lease, since)| since + lease);
-        match membership.is_changing() {
-            true => Time::MIN,
-            false => expires
+        if membership.is_changing() {
+            Time::MIN
+        } else {
+            expires
                 .filter(|&expires| expires > now)
-                .unwrap_or(Time::NEVER),
+                .unwrap_or(Time::NEVER)
         }
     }
 

@@ -142,9 +142,10 @@ mod tests {
             r#"legs.write_request.exponential.mean = "500ms""#,
             r#"{ rtt.constant = "10ms", jitter.uniform = { min = "0s", max = "2s" } }"#,
         ]);
-        let network = match network.starts_with('{') {
-            true => format!("network = {network}"),
-            false => format!("network.{network}"),
+        let network = if network.starts_with('{') {
+            format!("network = {network}")
+        } else {
+            format!("network.{network}")
         };
         let (rule, mix) = [
             ("siblings", "{ read = 1, update = 1 }"),

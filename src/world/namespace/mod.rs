@@ -43,6 +43,10 @@ use edgelag_core::stats::LatencyQuantiles;
 use edgelag_core::truth::{CausalLedger, CommitHistory, CommitReader, Ledger, Updates};
 
 /// A namespace's replicas, caches, commits and measurements.
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "independent facts about the namespace, cached for hot paths"
+)]
 pub(crate) struct NamespaceState<'a> {
     pub(crate) index: NamespaceIx,
     pub(crate) spec: &'a Namespace,
@@ -136,23 +140,20 @@ impl<'a> NamespaceState<'a> {
             namespace.capabilities.keeps_history,
         );
         let keys = namespace.catalogue.count();
-        let (replicas, truth) = match namespace.conflicts.merges() {
-            false => {
-                let overwrites = namespace
-                    .change_stream
-                    .as_ref()
-                    .is_some_and(|stream| stream.overwrites);
-                let replicas = if overwrites {
-                    replicas.with_arrivals()
-                } else {
-                    replicas
-                };
-                (replicas, Truth::Live(Ledger::new(keys)))
-            }
-            true => {
-                let ledger = CausalLedger::new(keys, namespace.placement.at.len());
-                (replicas.with_merging(), Truth::Merged(ledger))
-            }
+        let (replicas, truth) = if namespace.conflicts.merges() {
+            let ledger = CausalLedger::new(keys, namespace.placement.at.len());
+            (replicas.with_merging(), Truth::Merged(ledger))
+        } else {
+            let overwrites = namespace
+                .change_stream
+                .as_ref()
+                .is_some_and(|stream| stream.overwrites);
+            let replicas = if overwrites {
+                replicas.with_arrivals()
+            } else {
+                replicas
+            };
+            (replicas, Truth::Live(Ledger::new(keys)))
         };
         let mut state = NamespaceState::empty(trial, index, replicas, truth);
         if part == Part::Everything {

@@ -84,7 +84,7 @@ impl Observers {
         }
         let Some(new_coordinator) = state.new_coordinator(from, exchange) else {
             return self.handle(world, id, |policy, exchange, context| {
-                policy.begin(exchange, context)
+                policy.begin(exchange, context);
             });
         };
         exchange.coordinator = new_coordinator;
@@ -110,9 +110,9 @@ impl Observers {
             .partition(is_affected);
         self.parked = parked;
         let affected: Vec<ReadId> = affected;
-        affected
-            .into_iter()
-            .for_each(|id| self.send_to_coordinator(world, id));
+        for id in affected {
+            self.send_to_coordinator(world, id);
+        }
     }
 
     /// Handles a message that has reached a participant of a read's exchange.
@@ -131,7 +131,7 @@ impl Observers {
             world.context.now(),
         ) {
             self.handle(world, id, |policy, exchange, context| {
-                policy.receive(at, message, exchange, context)
+                policy.receive(at, message, exchange, context);
             });
         }
     }
@@ -217,7 +217,7 @@ impl Observers {
                 );
             }
             Effect::AwaitVersion { replica, version } => {
-                self.await_version(world, id, replica, version)
+                self.await_version(world, id, replica, version);
             }
             Effect::Redirect { to } => {
                 let new = world.namespaces[namespace].placement.at[to];
@@ -255,23 +255,24 @@ impl Observers {
             return;
         };
         let replicas = &world.namespaces[read.namespace].replicas;
-        match replicas.covers(
+        if replicas.covers(
             replicas.version_at(replica, read.key, world.context.now()),
             version,
         ) {
-            true => self.at(
+            self.at(
                 world.context.now(),
                 id,
                 ReadStep::AtMember(Participant::Replica(replica), Message::CaughtUp),
-            ),
-            false => self.version_waiters[read.namespace].insert(
+            );
+        } else {
+            self.version_waiters[read.namespace].insert(
                 read.key,
                 Waiter {
                     replica,
                     version,
                     item: id,
                 },
-            ),
+            );
         }
     }
 

@@ -218,8 +218,9 @@ impl Observers {
             .collect();
         keys.sort_unstable();
         keys.dedup();
-        keys.into_iter()
-            .for_each(|key| self.serving_changed(world, namespace, key, |_| true));
+        for key in keys {
+            self.serving_changed(world, namespace, key, |_| true);
+        }
     }
 
     /// Schedules checks of a followed write at some locations, after all other events of the

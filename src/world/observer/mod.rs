@@ -151,10 +151,10 @@ impl Observers {
             ObserverEvent::ProbeDue(probe, delay) => self.send_probes(world, probe, delay),
             ObserverEvent::Follow(write) => self.follow_from_commit(write),
             ObserverEvent::CheckVisibility(write, reader) => {
-                self.check_visibility(world, write, reader)
+                self.check_visibility(world, write, reader);
             }
             ObserverEvent::CheckOwnWrites(namespace, key) => {
-                self.check_own_writes(world, namespace, key)
+                self.check_own_writes(world, namespace, key);
             }
             ObserverEvent::AskQuestion => self.send_question(world),
             ObserverEvent::ReadStep(index) => {
@@ -271,7 +271,7 @@ impl World<'_> {
         changed: impl Fn(LocationIx) -> bool,
     ) {
         self.notify_observers(|observers, world| {
-            observers.serving_changed(world, namespace, key, changed)
+            observers.serving_changed(world, namespace, key, changed);
         });
     }
 }

@@ -95,9 +95,10 @@ impl Observers {
                     now,
                     Purpose::Follow.of(stream),
                 );
-                match serving.fresh {
-                    true => lags.record(now.since(write.answered).as_nanos()),
-                    false => next_expiry = next_expiry.min(serving.next_expiry),
+                if serving.fresh {
+                    lags.record(now.since(write.answered).as_nanos());
+                } else {
+                    next_expiry = next_expiry.min(serving.next_expiry);
                 }
                 !serving.fresh
             },

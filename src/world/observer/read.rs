@@ -112,12 +112,13 @@ impl Observers {
         stream: RngStream,
     ) {
         let id = self.insert(world, kind, (namespace, location, key), stream);
-        match world.context.is_closed(namespace, location) {
-            true => self.end(world, id, None),
-            false => match local_version(world, &self.reads[id]) {
+        if world.context.is_closed(namespace, location) {
+            self.end(world, id, None);
+        } else {
+            match local_version(world, &self.reads[id]) {
                 Some(version) => self.end(world, id, Some(version)),
                 None => self.look_up(world, id),
-            },
+            }
         }
     }
 

@@ -36,12 +36,13 @@ pub(super) fn threshold(
     let awaited = namespace
         .policy
         .asked(read, &namespace.placement, |replica| {
-            let ReplicaRoundTrip { out, total } = match is_local {
-                true => ReplicaRoundTrip {
+            let ReplicaRoundTrip { out, total } = if is_local {
+                ReplicaRoundTrip {
                     out: Span::ZERO,
                     total: Span::ZERO,
-                },
-                false => round_trip(replica),
+                }
+            } else {
+                round_trip(replica)
             };
             answers.push(Answer {
                 answered: total,

@@ -83,14 +83,10 @@ impl Observers {
         for (number, location) in (0..).zip(from) {
             let stream = stream.substream(world.context.trial.streams.location(location));
             let place = (namespace, location, key);
-            match skips_caches {
-                true => self.begin_at_replicas(
-                    world,
-                    ReadKind::Question,
-                    place,
-                    stream.substream(number),
-                ),
-                false => self.begin(world, ReadKind::Question, place, stream),
+            if skips_caches {
+                self.begin_at_replicas(world, ReadKind::Question, place, stream.substream(number));
+            } else {
+                self.begin(world, ReadKind::Question, place, stream);
             }
         }
     }

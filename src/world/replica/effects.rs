@@ -178,7 +178,7 @@ impl World<'_> {
                 at = state
                     .channels
                     .leave(coordinator, from, to, now + extra_delay, gap)
-                    + delay
+                    + delay;
             }
             Delivery::Independent | Delivery::Batched(_) => {}
         }
@@ -213,19 +213,20 @@ impl World<'_> {
         running.pending += 1;
         let key = running.exchange.key;
         let state = &mut self.namespaces[running.namespace];
-        match state
+        if state
             .replicas
             .covers(state.replicas.version_at(replica, key, now), version)
         {
-            true => self.wake(id, replica),
-            false => state.waiters.insert(
+            self.wake(id, replica);
+        } else {
+            state.waiters.insert(
                 key,
                 Waiter {
                     replica,
                     version,
                     item: id,
                 },
-            ),
+            );
         }
     }
 
@@ -298,9 +299,9 @@ impl World<'_> {
             if state.received.is_some() {
                 state.count_written_value(key, version.is_absent());
             }
-            conflict
-                .iter()
-                .for_each(|conflict| state.tally.count_update_conflict(from, conflict));
+            if let Some(conflict) = &conflict {
+                state.tally.count_update_conflict(from, conflict);
+            }
         }
         let write = CommittedWrite {
             at: now,

@@ -268,7 +268,7 @@ impl World<'_> {
         }
         if !self.confirm_ahead(id) {
             self.handle(id, |policy, exchange, context| {
-                policy.begin(exchange, context)
+                policy.begin(exchange, context);
             });
         }
     }
@@ -356,11 +356,11 @@ impl World<'_> {
             // The replica now has the version that the session token requires, so the read can
             // start.
             self.handle(id, |policy, exchange, context| {
-                policy.begin(exchange, context)
+                policy.begin(exchange, context);
             });
         } else {
             self.handle(id, |policy, exchange, context| {
-                policy.receive(at, message, exchange, context)
+                policy.receive(at, message, exchange, context);
             });
         }
     }
@@ -369,9 +369,10 @@ impl World<'_> {
     pub(crate) fn receive_reply(&mut self, id: ExchangeId) {
         let running = &mut self.exchanges[id];
         running.pending -= 1;
-        match running.is_answered {
-            true => self.end_exchange(id),
-            false => self.return_to_requester(id),
+        if running.is_answered {
+            self.end_exchange(id);
+        } else {
+            self.return_to_requester(id);
         }
     }
 

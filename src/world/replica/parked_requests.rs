@@ -4,6 +4,7 @@ use crate::World;
 use crate::event::{ExchangeId, Requester};
 use crate::namespace::NamespaceState;
 use crate::replica::exchange::RunningExchange;
+use crate::session::tokens::TokenRequirement;
 use edgelag_core::base::{Failure, LocationIx, NamespaceIx};
 use edgelag_core::model::cache::Snapshot;
 
@@ -25,9 +26,10 @@ impl World<'_> {
         };
         for id in parked {
             self.exchanges[id].pending -= 1;
-            match self.exchanges[id].is_answered {
-                true => self.end_exchange(id),
-                false => self.send_to_coordinator(id),
+            if self.exchanges[id].is_answered {
+                self.end_exchange(id);
+            } else {
+                self.send_to_coordinator(id);
             }
         }
     }
@@ -60,7 +62,7 @@ impl NamespaceState<'_> {
     pub(crate) fn forwards_to(&self, running: &RunningExchange) -> Option<LocationIx> {
         let is_redirected = running
             .token_requirement
-            .is_some_and(|token_requirement| token_requirement.has_moved());
+            .is_some_and(TokenRequirement::has_moved);
         if is_redirected {
             None
         } else {

@@ -63,7 +63,7 @@ impl World<'_> {
                         ..exchange
                     };
                     policy.asked(&moved, &state.placement, |asked| {
-                        is_asked |= asked == *other
+                        is_asked |= asked == *other;
                     });
                     is_asked
                 };

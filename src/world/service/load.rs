@@ -34,11 +34,12 @@ impl Load {
         let bits = INTERVAL_BITS + (self.servers >> MANY_SERVERS_BITS | 1).ilog2();
         let [first, last] = [from, to].map(|time| time.ordinal() >> bits);
         let mut may_wait = last - first >= AHEAD as u64;
-        for interval in first..last.min(first + AHEAD as u64) + 1 {
+        let end = last.min(first + AHEAD as u64) + 1;
+        for interval in first..end {
             let (number, services) = &mut self.counts[interval as usize % AHEAD];
             let is_counted = *number == interval as u32;
             // A service much later has taken the place.
-            may_wait |= *services > 0 && number.wrapping_sub(interval as u32) as i32 > 0;
+            may_wait |= *services > 0 && number.wrapping_sub(interval as u32).cast_signed() > 0;
             *services = if is_counted { *services + 1 } else { 1 };
             *number = interval as u32;
             may_wait |= *services > self.servers;

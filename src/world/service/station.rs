@@ -23,7 +23,7 @@ pub(crate) type Service = (LocationIx, Time, Time);
 /// The servers, queues and links of all locations; empty if the scenario defines none.
 #[derive(Default)]
 pub(crate) struct Stations<'a> {
-    stations: Vec<Option<Box<Station<'a>>>>,
+    by_location: Vec<Option<Box<Station<'a>>>>,
     /// Number of waiting requests at all locations together.
     pub(crate) waiting: u64,
     /// Set as soon as more requests wait than the case allows.
@@ -117,7 +117,7 @@ impl<'a> Stations<'a> {
             })
         };
         Stations {
-            stations: case.sites.iter().map(station).collect(),
+            by_location: case.sites.iter().map(station).collect(),
             ..Stations::default()
         }
     }
@@ -126,7 +126,7 @@ impl<'a> Stations<'a> {
     /// because each of several `groups` of keys has only its share of the servers. Locations that
     /// are counted already keep their limit.
     pub(crate) fn count_load(&mut self, is_counted: impl Fn(LocationIx) -> bool, groups: u32) {
-        for at in (0..self.stations.len())
+        for at in (0..self.by_location.len())
             .map(LocationIx::from_position)
             .filter(|&at| is_counted(at))
         {
@@ -149,7 +149,7 @@ impl<'a> Stations<'a> {
     /// Whether a hit takes time at a location: at a server, or on the link.
     #[inline]
     pub(crate) fn delays_hits(&self, at: LocationIx) -> bool {
-        let station = self.stations.get(at.index()).and_then(Option::as_ref);
+        let station = self.by_location.get(at.index()).and_then(Option::as_ref);
         station.is_some_and(|station| {
             station.servers(ServiceKind::Hit).is_some() || station.spec.bandwidth.is_some()
         })
@@ -162,7 +162,7 @@ impl<'a> Stations<'a> {
         work: ServiceKind,
         rng_stream: RngStream,
     ) -> Option<Span> {
-        let station = self.stations.get(at.index())?.as_ref()?;
+        let station = self.by_location.get(at.index())?.as_ref()?;
         Some(
             station
                 .spec
@@ -188,22 +188,24 @@ impl<'a> Stations<'a> {
     /// Whether any location has servers or a link.
     #[inline]
     pub(crate) fn are_any(&self) -> bool {
-        !self.stations.is_empty()
+        !self.by_location.is_empty()
     }
 
     /// Whether this location has servers or a link.
     #[inline]
     pub(crate) fn owns(&self, at: LocationIx) -> bool {
-        self.stations.get(at.index()).is_some_and(Option::is_some)
+        self.by_location
+            .get(at.index())
+            .is_some_and(Option::is_some)
     }
 
     pub(crate) fn at(&mut self, at: LocationIx) -> Option<&mut Station<'a>> {
-        self.stations.get_mut(at.index())?.as_deref_mut()
+        self.by_location.get_mut(at.index())?.as_deref_mut()
     }
 
     /// Recounts the waiting requests at all locations.
     pub(crate) fn count_waiting(&self) -> u64 {
-        self.stations
+        self.by_location
             .iter()
             .flatten()
             .map(|station| station.waiting.len() as u64)
@@ -213,7 +215,7 @@ impl<'a> Stations<'a> {
     /// The location with the longest queue.
     pub(crate) fn longest_queue(&self) -> Option<LocationIx> {
         let queues = self
-            .stations
+            .by_location
             .iter()
             .enumerate()
             .filter_map(|(at, station)| Some((at, station.as_ref()?)));
@@ -223,7 +225,7 @@ impl<'a> Stations<'a> {
 
     /// The measurements of each location.
     pub(crate) fn into_tallies(self) -> Vec<Option<Box<SiteTally>>> {
-        self.stations
+        self.by_location
             .into_iter()
             .map(|station| station.map(|station| Box::new(station.tally)))
             .collect()
@@ -287,7 +289,7 @@ impl Stations<'_> {
         at: LocationIx,
         task: Task,
     ) -> Submission {
-        if self.stations.is_empty() {
+        if self.by_location.is_empty() {
             return Submission::Immediate;
         }
         self.serve_or_queue(context, at, task)

@@ -104,9 +104,12 @@ impl Recorder {
     /// Creates a recorder of the operations from outside the simulation, and of those whose users
     /// have session tokens.
     pub(crate) fn of_outside(case: &Case) -> Box<Recorder> {
-        let scope = |clients: &Population| match clients.is_outside() || clients.token.is_some() {
-            true => RecordingScope::Everything,
-            false => RecordingScope::Nothing,
+        let scope = |clients: &Population| {
+            if clients.is_outside() || clients.token.is_some() {
+                RecordingScope::Everything
+            } else {
+                RecordingScope::Nothing
+            }
         };
         Recorder::new(case, case.populations.iter().map(scope).collect())
     }
@@ -313,9 +316,9 @@ impl Recorder {
             next,
             Record {
                 kind,
-                outcome,
-                version,
                 begun,
+                version,
+                outcome,
                 ..record
             },
         );

@@ -49,10 +49,10 @@ pub(super) fn steps_back<'h>(
     for reads in shown.values_mut() {
         reads.sort_unstable();
         let mut latest = Time::MIN;
-        reads.iter_mut().for_each(|(_, time)| {
+        for (_, time) in reads.iter_mut() {
             latest = latest.max(*time);
             *time = latest;
-        });
+        }
     }
     violations.iter().filter_map(move |&at| {
         let record = &history.records[at];

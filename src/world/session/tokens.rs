@@ -22,7 +22,7 @@ pub(crate) struct TokenRequirement {
 
 impl TokenRequirement {
     /// Whether the read was sent to another replica than the policy selected.
-    pub(crate) const fn has_moved(&self) -> bool {
+    pub(crate) const fn has_moved(self) -> bool {
         self.tried > 0
     }
 }

@@ -131,7 +131,7 @@ impl BoundedCaches {
     pub(crate) fn clear_at(&mut self, location: LocationIx) {
         self.tiers
             .iter_mut()
-            .flat_map(|tier| tier.get_mut(location.index()))
+            .filter_map(|tier| tier.get_mut(location.index()))
             .flatten()
             .for_each(BoundedCache::clear);
     }

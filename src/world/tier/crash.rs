@@ -27,7 +27,7 @@ impl World<'_> {
             self.context
                 .note_for_all_keys(namespace, StepKind::Emptied { at: site });
             self.notify_observers(|observers, world| {
-                observers.site_goes_down(world, namespace, site)
+                observers.site_goes_down(world, namespace, site);
             });
         }
         self.fail_jobs(site, caches_only);

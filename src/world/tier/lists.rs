@@ -168,7 +168,7 @@ impl World<'_> {
             let place = ListPlace::of(trial.case, request);
             let expires = trial.list_expiry(
                 (place.namespace, place.location, place.sub),
-                place.keys(),
+                &place.keys(),
                 ttl,
                 now,
             );

@@ -298,7 +298,7 @@ impl World<'_> {
         }
         match found {
             LookupResult::Serve(snapshot, source) => {
-                self.relay_hit(fetch, relayed(snapshot, now, source))
+                self.relay_hit(fetch, relayed(snapshot, now, source));
             }
             LookupResult::ServeAndRefresh(snapshot, source) => {
                 let rng_stream = Purpose::Refresh.of(edge.rng_stream);
@@ -344,14 +344,13 @@ impl World<'_> {
             key,
             ..
         } = edge;
-        let (tier, next, is_forgotten) = (Tier::Upper, NO_WAITER, false);
         let fetch = Fetch {
-            tier,
+            tier: Tier::Upper,
             sub,
             rng_stream,
+            is_forgotten: false,
             waiting,
-            next,
-            is_forgotten,
+            next: NO_WAITER,
             ..edge
         };
         let fetch = self.tiers.fetches.insert(fetch);
@@ -446,9 +445,10 @@ impl World<'_> {
             }
         }
         self.namespaces[fetch.namespace].note_fill(&mut self.context, &fetch);
-        match is_shared {
-            true => self.answer_waiters(id, &fetch, false),
-            false => self.answer_first(id, &fetch),
+        if is_shared {
+            self.answer_waiters(id, &fetch, false);
+        } else {
+            self.answer_first(id, &fetch);
         }
     }
 

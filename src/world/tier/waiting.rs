@@ -15,9 +15,10 @@ use edgelag_core::truth::AnswerSource;
 impl Tiers {
     /// Takes the requests that wait for their turn after a fetch, the first one first.
     pub(super) fn take_queue(&mut self, fetch: FetchId) -> VecDeque<u32> {
-        match self.queues.is_empty() {
-            true => VecDeque::new(),
-            false => self.queues.remove(&fetch).unwrap_or_default(),
+        if self.queues.is_empty() {
+            VecDeque::new()
+        } else {
+            self.queues.remove(&fetch).unwrap_or_default()
         }
     }
 }

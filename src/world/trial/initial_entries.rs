@@ -142,7 +142,7 @@ impl Trial<'_> {
     pub(crate) fn list_expiry(
         &self,
         (namespace, location, sub): (NamespaceIx, LocationIx, u16),
-        keys: impl Iterator<Item = KeyId> + Clone,
+        keys: &(impl Iterator<Item = KeyId> + Clone),
         ttl: Span,
         now: Time,
     ) -> Time {
@@ -168,7 +168,7 @@ impl Trial<'_> {
         &self,
         namespace: NamespaceIx,
         location: LocationIx,
-        keys: impl Iterator<Item = KeyId> + Clone,
+        keys: &(impl Iterator<Item = KeyId> + Clone),
     ) -> f64 {
         let begins = self.case.namespaces[namespace].begins;
         let clients = self.case.populations.iter().zip(&self.keys);
@@ -188,10 +188,8 @@ impl Trial<'_> {
             }
         };
         // Clients whose lists have other keys have lists of their own.
-        let (first, count) = (
-            keys.clone().next().map_or(0, |key| key.0),
-            keys.clone().count() as u32,
-        );
+        let first = keys.clone().next().map_or(0, |key| key.0);
+        let count = keys.clone().count() as u32;
         let left = self.case.namespaces[namespace].catalogue.count() as u32 - first;
         let requests_it = |clients: &Population| {
             let most = u32::from(clients.keys_per_list);

@@ -93,8 +93,9 @@ impl KeyChoice<'_> {
         }
         self.popularity.sample_each(times, rngs, keys);
         if let Some(order) = &self.order {
-            keys.iter_mut()
-                .for_each(|key| *key = KeyId(order.at(key.0)));
+            for key in keys.iter_mut() {
+                *key = KeyId(order.at(key.0));
+            }
         }
     }
 

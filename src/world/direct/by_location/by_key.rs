@@ -27,8 +27,8 @@ pub(crate) fn fits(trial: &Trial, arrival_streams: &[ArrivalStream], max_reads: 
     let keys = |namespace: &Namespace| namespace.catalogue.count() as u64;
     !trial.case.keys_interact()
         && arrival_streams.iter().map(rate).sum::<f64>() * seconds <= max_reads
-        && arrival_streams.len() <= usize::from(u16::MAX)
-        && trial.case.namespaces.iter().map(keys).sum::<u64>() <= u64::from(u32::MAX)
+        && u16::try_from(arrival_streams.len()).is_ok()
+        && u32::try_from(trial.case.namespaces.iter().map(keys).sum::<u64>()).is_ok()
 }
 
 /// Numbers the keys of all namespaces consecutively.
@@ -94,10 +94,9 @@ impl GroupReads<'_> {
         }
         drawn.sort(numbering.count);
         events.sort_by_key(|event| numbering.number(event));
-        self.world
-            .namespaces
-            .iter_mut()
-            .for_each(|state| state.keep_one());
+        for state in &mut self.world.namespaces {
+            state.keep_one();
+        }
         self.run_keys(&arrival_streams, &numbering, &mut drawn.reads, &events)?;
         self.drawn_reads = drawn;
         if on_progress(1.0) {
@@ -217,9 +216,9 @@ impl GroupReads<'_> {
         next_check: &mut u64,
     ) -> Result<(), TrialError> {
         self.world.context.pending.restart();
-        events
-            .iter()
-            .for_each(|it| self.world.context.at(it.at, it.turn, it.event));
+        for it in events {
+            self.world.context.at(it.at, it.turn, it.event);
+        }
         let mut rest = reads;
         while let Some((read, others)) = rest.split_first() {
             let &DrawnRead {
@@ -251,16 +250,12 @@ impl GroupReads<'_> {
                     sub,
                     kind: OpKind::Read,
                 };
-                match access.is_immediate() {
-                    true => self
-                        .world
-                        .begin(arrivals.population, arrivals.location, read),
-                    false => self.world.begin_at_location(
-                        arrivals.population,
-                        arrivals.location,
-                        read,
-                        at,
-                    ),
+                if access.is_immediate() {
+                    self.world
+                        .begin(arrivals.population, arrivals.location, read);
+                } else {
+                    self.world
+                        .begin_at_location(arrivals.population, arrivals.location, read, at);
                 }
                 rest = others;
             }

@@ -85,9 +85,10 @@ fn count_followed_writes(
     }
     let tally = &mut observations.namespaces[namespace];
     for (followed, since) in followed.iter().zip(since.chunks_exact(readers.max(1))) {
-        match since.contains(&Time::NEVER) {
-            true => tally.propagation.unfinished += 1,
-            false => trial.spread(spec, followed, since, tally),
+        if since.contains(&Time::NEVER) {
+            tally.propagation.unfinished += 1;
+        } else {
+            trial.spread(spec, followed, since, tally);
         }
     }
 }
@@ -195,9 +196,9 @@ impl<'a> GroupReads<'a> {
         {
             return self.run_by_key(arrival_streams, events, on_progress);
         }
-        events
-            .iter()
-            .for_each(|it| self.world.context.at(it.at, it.turn, it.event));
+        for it in &events {
+            self.world.context.at(it.at, it.turn, it.event);
+        }
         self.world.clients.arrivals = ArrivalQueue::new(
             self.world.context.trial,
             arrival_streams,

@@ -85,9 +85,10 @@ impl<'a> GroupReads<'a> {
             let fetched = self.ask(read_key, first, begun);
             previous = fetched.at;
             let is_shared = rules.shares(fetched.snapshot, fetched.at, rules.ttl.mean);
-            let (waiting, others) = match is_shared {
-                true => rest.split_at(waiting_for(fetched, rest)),
-                false => rest.split_at(1),
+            let (waiting, others) = if is_shared {
+                rest.split_at(waiting_for(fetched, rest))
+            } else {
+                rest.split_at(1)
             };
             self.count_waiting(read_key, (begun, fetched), waiting);
             rest = others;
