@@ -44,7 +44,7 @@ impl Delays {
 /// The simulator also inspects the next event before it removes it, because an arrival may come
 /// first.
 fn hold(pending: &mut Pending<Event>, delays: &mut Delays) -> bool {
-    let due = pending.next();
+    let due = pending.peek();
     let event = *pending.pop().expect("as many are put in as taken out");
     pending.after(delays.next(), Priority(0), event);
     due.is_some()

@@ -7,7 +7,7 @@
 
 use super::CaseTrials;
 use super::fault_intervals::FaultInterval;
-use edgelag_core::observe::{Bucket, Merge};
+use edgelag_core::observe::{FineSlice, Merge};
 use edgelag_core::stats::{Estimate, ratio};
 
 /// The figures of one phase, over all trials. `None` without such operations.
@@ -54,7 +54,7 @@ pub(super) fn fault_phases(
                 .map(|fault| (fault.from, fault.to))
                 .collect();
             let seconds = |time: edgelag_core::base::Time| time.as_nanos() as f64 / 1e9;
-            let starts: Vec<(f64, Bucket)> = timeline
+            let starts: Vec<(f64, FineSlice)> = timeline
                 .iter()
                 .map(|(at, bucket)| (seconds(at), *bucket))
                 .collect();
@@ -71,7 +71,7 @@ pub(super) fn fault_phases(
             let measured = intervals.filter(|((from, _), _)| *from >= measured_from - ROUNDING);
             Some(totals(&measured.collect::<Vec<_>>(), &faults))
         });
-    let trials: Vec<[(f64, Bucket); 3]> = trials.collect();
+    let trials: Vec<[(f64, FineSlice); 3]> = trials.collect();
     if trials
         .iter()
         .all(|phases| phases[1].1.answered + phases[1].1.failed == 0)
@@ -79,7 +79,7 @@ pub(super) fn fault_phases(
         return Vec::new();
     }
     let phase = |(at, name): (usize, &'static str)| {
-        let share = |part: fn(&Bucket) -> f64, of: fn(&Bucket) -> u64| {
+        let share = |part: fn(&FineSlice) -> f64, of: fn(&FineSlice) -> u64| {
             ratio(
                 &trials
                     .iter()
@@ -87,7 +87,8 @@ pub(super) fn fault_phases(
                     .collect::<Vec<_>>(),
             )
         };
-        let per_second = |(seconds, bucket): &(f64, Bucket)| (bucket.answered as f64 / seconds, 1);
+        let per_second =
+            |(seconds, bucket): &(f64, FineSlice)| (bucket.answered as f64 / seconds, 1);
         let lasting = trials
             .iter()
             .map(|phases| &phases[at])
@@ -108,7 +109,7 @@ pub(super) fn fault_phases(
 }
 
 /// The duration in seconds and the operations of each phase of a trial.
-fn totals(intervals: &[(Period, Bucket)], faults: &[Period]) -> [(f64, Bucket); 3] {
+fn totals(intervals: &[(Period, FineSlice)], faults: &[Period]) -> [(f64, FineSlice); 3] {
     let covers = |fault: &Period, interval: &Period| {
         fault.0 <= interval.0 + ROUNDING && interval.1 <= fault.1 + ROUNDING
     };
@@ -121,7 +122,7 @@ fn totals(intervals: &[(Period, Bucket)], faults: &[Period]) -> [(f64, Bucket); 
             .any(|(interval, _)| covers(fault, interval))
     };
     let short: Vec<Period> = faults.iter().filter(is_short).copied().collect();
-    let mut totals = [(0.0, Bucket::default()); 3];
+    let mut totals = [(0.0, FineSlice::default()); 3];
     for (interval, bucket) in intervals {
         let is_during = faults.iter().any(|fault| covers(fault, interval))
             || short.iter().any(|fault| overlaps(fault, interval));
@@ -150,9 +151,9 @@ mod tests {
             let from = 10.0 * at as f64;
             (
                 (from, from + 10.0),
-                Bucket {
+                FineSlice {
                     answered: 10_u64.pow(at as u32),
-                    ..Bucket::default()
+                    ..FineSlice::default()
                 },
             )
         };

@@ -11,7 +11,7 @@ use super::effective_sample::EffectiveSample;
 use super::fault_intervals::affecting_faults;
 use edgelag_core::base::{NamespaceIx, Time};
 use edgelag_core::case::Case;
-use edgelag_core::observe::{Bucket, FaultPeriod, FineTimeline, Merge};
+use edgelag_core::observe::{FaultPeriod, FineSlice, FineTimeline, Merge};
 use edgelag_core::stats::{
     CensoredDuration, Estimate, SampledEstimate, sampled_censored, sampled_ratio,
 };
@@ -71,7 +71,7 @@ fn fault_recoveries(outcome: &CaseTrials, namespace: usize) -> Vec<Vec<FaultReco
 fn fault_recovery(
     period: &FaultPeriod,
     adjacent: &AdjacentFaults,
-    buckets: &[(Time, &Bucket)],
+    buckets: &[(Time, &FineSlice)],
     case: &Case,
 ) -> Option<FaultRecovery> {
     let baseline_start = case
@@ -87,25 +87,22 @@ fn fault_recovery(
     }
     let before = buckets_within(buckets, baseline_start, period.from);
     let after = buckets_within(buckets, period.until, end);
-    let mut baseline = Bucket::default();
+    let mut baseline = FineSlice::default();
     for (_, bucket) in before {
         baseline.merge(bucket);
     }
-    if baseline.answered + baseline.failed == 0 || after.len() < FineTimeline::BUCKETS_PER_SLICE {
+    if baseline.answered + baseline.failed == 0 || after.len() < FineTimeline::PER_SLICE {
         return None;
     }
     // Times count from the first complete interval after the fault, which can start slightly after
     // its end.
-    let since_end = |bucket: &(Time, &Bucket)| bucket.0.since(after[0].0).as_secs_f64();
-    let time_to_baseline = |rate: fn(&Bucket) -> (u64, u64)| {
+    let since_end = |bucket: &(Time, &FineSlice)| bucket.0.since(after[0].0).as_secs_f64();
+    let time_to_baseline = |rate: fn(&FineSlice) -> (u64, u64)| {
         let recovered = after
-            .windows(FineTimeline::BUCKETS_PER_SLICE)
+            .windows(FineTimeline::PER_SLICE)
             .find(|slice| is_at_baseline(slice, rate, rate(&baseline)));
-        let censored = || {
-            CensoredDuration::Censored(since_end(
-                &after[after.len() - FineTimeline::BUCKETS_PER_SLICE],
-            ))
-        };
+        let censored =
+            || CensoredDuration::Censored(since_end(&after[after.len() - FineTimeline::PER_SLICE]));
         recovered.map_or_else(censored, |slice| {
             CensoredDuration::Complete(since_end(&slice[0]))
         })
@@ -121,11 +118,14 @@ fn fault_recovery(
 /// The maximum number of requests to the origin in one interval, after the fault and before it.
 /// Both periods have the same length, because the maximum grows with the number of intervals.
 /// `None` without an interval before the fault.
-fn peak_requests(before: &[(Time, &Bucket)], after: &[(Time, &Bucket)]) -> Option<(u64, u64)> {
+fn peak_requests(
+    before: &[(Time, &FineSlice)],
+    after: &[(Time, &FineSlice)],
+) -> Option<(u64, u64)> {
     let length = before.len().min(after.len());
-    let peak = |buckets: &[(Time, &Bucket)]| {
+    let peak = |buckets: &[(Time, &FineSlice)]| {
         buckets
-            .windows(FineTimeline::BUCKETS_PER_SLICE)
+            .windows(FineTimeline::PER_SLICE)
             .map(|slice| slice.iter().map(|(_, bucket)| bucket.origin).sum())
             .max()
     };
@@ -137,10 +137,10 @@ fn peak_requests(before: &[(Time, &Bucket)], after: &[(Time, &Bucket)]) -> Optio
 
 /// The intervals that lie completely within a period.
 fn buckets_within<'a>(
-    buckets: &'a [(Time, &'a Bucket)],
+    buckets: &'a [(Time, &'a FineSlice)],
     from: u64,
     until: u64,
-) -> &'a [(Time, &'a Bucket)] {
+) -> &'a [(Time, &'a FineSlice)] {
     let first = buckets.partition_point(|(at, _)| at.as_nanos() < from);
     // An interval ends where the next one starts.
     let after = buckets
@@ -152,11 +152,11 @@ fn buckets_within<'a>(
 /// Whether a rate exceeds the baseline by at most two standard errors, given the current number of
 /// operations.
 fn is_at_baseline(
-    slice: &[(Time, &Bucket)],
-    rate: fn(&Bucket) -> (u64, u64),
+    slice: &[(Time, &FineSlice)],
+    rate: fn(&FineSlice) -> (u64, u64),
     baseline: (u64, u64),
 ) -> bool {
-    let mut sum = Bucket::default();
+    let mut sum = FineSlice::default();
     for (_, bucket) in slice {
         sum.merge(bucket);
     }

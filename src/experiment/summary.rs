@@ -418,7 +418,7 @@ impl SummaryTable<'_> {
         self.share(
             OpKind::Update.name(),
             "increments_kept",
-            &per_trial(tallies, |tally| tally.updates_kept),
+            &per_trial(tallies, |tally| tally.updates_kept.as_fraction()),
         );
         let outranked = per_trial(tallies, |tally| (tally.outranked.hits, tally.outranked.of));
         self.share(OpKind::Write.name(), "outranked_writes", &outranked);

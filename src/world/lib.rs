@@ -188,7 +188,7 @@ impl<'a> World<'a> {
         };
         let (arrival, event) = (
             self.clients.arrivals.next().map(in_turn),
-            self.context.pending.next(),
+            self.context.pending.peek(),
         );
         let arrives = arrival.is_some_and(|arrival| event.is_none_or(|event| arrival < event));
         let next = if arrives { arrival } else { event };

@@ -234,7 +234,7 @@ impl Live<'_> {
             .arrivals
             .next()
             .into_iter()
-            .chain(context.pending.next())
+            .chain(context.pending.peek())
             .min()
     }
 
@@ -252,7 +252,7 @@ impl Live<'_> {
         } = &mut self.world;
         let arrival = clients.arrivals.next();
         if arrival
-            .is_none_or(|arrival| context.pending.next().is_some_and(|event| event <= arrival))
+            .is_none_or(|arrival| context.pending.peek().is_some_and(|event| event <= arrival))
         {
             return self.world.step();
         }

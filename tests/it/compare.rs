@@ -102,7 +102,7 @@ fn arrivals(tally: &NamespaceTally) -> (Vec<Vec<u64>>, Vec<(u64, u64)>) {
     let count = |place: &LocationTally| OpKind::ALL.map(|op| place.op(op).latency.count()).to_vec();
     let at_places = tally.locations.iter().flatten().map(|place| count(place));
     let slices = tally.timeline.iter().zip(&tally.all.timeline);
-    let slices = slices.map(|((_, _, slice), reads)| (reads.stale.of, slice.writes));
+    let slices = slices.map(|(slice, reads)| (reads.stale.of, slice.counts.writes));
     (at_places.collect(), slices.collect())
 }
 

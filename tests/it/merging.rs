@@ -56,7 +56,7 @@ fn a_strict_quorum_that_merges_is_never_stale() {
             for kind in [OpKind::Read, OpKind::Update] {
                 assert_eq!(tally.all.op(kind).judged.stale, 0, "{text}");
             }
-            let (kept, all) = tally.updates_kept;
+            let (kept, all) = tally.updates_kept.as_fraction();
             assert_eq!(kept, all, "{text}");
             let sessions = tally.all.sessions.reads;
             // A completed write has committed, and so has the result of a read that is not ahead.
@@ -111,7 +111,7 @@ fn outages_lose_no_update() {
             continue;
         }
         for trial in trials(&text) {
-            let (kept, all) = trial.namespaces[0].updates_kept;
+            let (kept, all) = trial.namespaces[0].updates_kept.as_fraction();
             assert_eq!(kept, all, "{text}");
         }
     }

@@ -304,7 +304,8 @@ fn large_random_quorums_intersect() {
     let judged: Vec<_> = found
         .each(|tally| tally.all.op(OpKind::Read).judged)
         .collect();
-    let count = |of: fn(&edgelag_core::observe::Judged) -> u64| judged.iter().map(of).sum::<u64>();
+    let count =
+        |of: fn(&edgelag_core::observe::VerdictTally) -> u64| judged.iter().map(of).sum::<u64>();
     assert!(count(|judged| judged.reads) > 390_000);
     assert!(count(|judged| judged.stale) <= 6, "{judged:?}");
 }

@@ -23,7 +23,9 @@ pub fn deserialize<'de, D: Deserializer<'de>, T: Deserialize<'de>, const N: usiz
     deserializer: D,
 ) -> Result<[T; N], D::Error> {
     let list = Vec::<T>::deserialize(deserializer)?;
-    let wrong_length =
-        |list: Vec<T>| Error::invalid_length(list.len(), &format!("{N} elements").as_str());
-    list.try_into().map_err(wrong_length)
+
+    <[T; N]>::try_from(list).map_err(|list| {
+        let expected = format!("{N} elements");
+        Error::invalid_length(list.len(), &expected.as_str())
+    })
 }

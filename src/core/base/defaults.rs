@@ -2,17 +2,17 @@
 
 use super::{Probability, Span};
 
-/// `true`.
+/// For a switch that is on unless the scenario turns it off.
 pub fn yes() -> bool {
     true
 }
 
-/// The number `N`.
+/// The number `N`, as in `default = "defaults::number::<u16, 1>"`.
 pub fn number<T: From<u8>, const N: u8>() -> T {
     T::from(N)
 }
 
-/// `N` seconds.
+/// `N` seconds, as in `default = "defaults::seconds::<60>"`.
 pub fn seconds<const N: u64>() -> Span {
     Span::from_nanos(N * 1_000_000_000)
 }

@@ -21,15 +21,14 @@ impl Coordinates {
     /// A value is outside its range or not a number.
     pub fn new(latitude_deg: f64, longitude_deg: f64) -> Result<Self, Problem> {
         if !(-90.0..=90.0).contains(&latitude_deg) {
-            return Err(Problem::new(format!(
-                "latitude {latitude_deg} is not between -90 and 90 degrees"
-            )));
+            let message = format!("latitude {latitude_deg} is not between -90 and 90 degrees");
+            return Err(Problem::new(message));
         }
         if !(-180.0..=180.0).contains(&longitude_deg) {
-            return Err(Problem::new(format!(
-                "longitude {longitude_deg} is not between -180 and 180 degrees"
-            )));
+            let message = format!("longitude {longitude_deg} is not between -180 and 180 degrees");
+            return Err(Problem::new(message));
         }
+
         Ok(Self {
             latitude_deg,
             longitude_deg,
@@ -37,13 +36,11 @@ impl Coordinates {
     }
 
     /// Degrees north of the equator, in [−90, 90].
-    #[must_use]
     pub fn latitude_deg(self) -> f64 {
         self.latitude_deg
     }
 
     /// Degrees east of Greenwich, in [−180, 180].
-    #[must_use]
     pub fn longitude_deg(self) -> f64 {
         self.longitude_deg
     }
@@ -54,15 +51,20 @@ impl Coordinates {
 /// Uses the haversine formula: exact to a millimetre, except within a few kilometres of the
 /// antipode, where rounding costs up to a metre. The result differs from the ellipsoid by at most
 /// 0.6 %.
-#[must_use]
 pub fn great_circle_km(a: Coordinates, b: Coordinates) -> f64 {
-    let half_sin = |degrees: f64| sin((degrees / 2.0).to_radians());
-    let north = half_sin(b.latitude_deg - a.latitude_deg);
-    let east = half_sin(b.longitude_deg - a.longitude_deg);
+    let north = haversine(b.latitude_deg - a.latitude_deg);
+    let east = haversine(b.longitude_deg - a.longitude_deg);
     let cosines = cos(a.latitude_deg.to_radians()) * cos(b.latitude_deg.to_radians());
-    let haversine = north * north + cosines * (east * east);
+
     // Rounding can lift the haversine of antipodes above 1, where the arcsine is undefined.
-    2.0 * EARTH_RADIUS_KM * asin(haversine.min(1.0).sqrt())
+    let haversine_of_arc = (north + cosines * east).min(1.0);
+    2.0 * EARTH_RADIUS_KM * asin(haversine_of_arc.sqrt())
+}
+
+/// sin²(θ / 2).
+fn haversine(degrees: f64) -> f64 {
+    let sine = sin((degrees / 2.0).to_radians());
+    sine * sine
 }
 
 crate::named! {
@@ -96,7 +98,6 @@ crate::named! {
 
 impl Area {
     /// The two-letter code in the tables.
-    #[must_use]
     pub fn code(self) -> &'static str {
         match self {
             Self::NorthAmerica => "NA",
@@ -114,7 +115,6 @@ impl Area {
 
     /// The area with this name, in upper or lower case, with spaces or hyphens: `Europe`,
     /// `north-america`.
-    #[must_use]
     pub fn named(name: &str) -> Option<Self> {
         let name = name.replace('-', " ");
         Self::ALL
@@ -123,7 +123,6 @@ impl Area {
     }
 
     /// The area with this code.
-    #[must_use]
     pub fn from_code(code: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|area| area.code() == code)
     }
@@ -137,10 +136,11 @@ mod tests {
         Coordinates::new(latitude_deg, longitude_deg).expect("on the globe")
     }
 
-    fn assert_close(actual: f64, expected: f64, tolerance: f64) {
+    fn assert_distance(a: Coordinates, b: Coordinates, expected_km: f64) {
+        let km = great_circle_km(a, b);
         assert!(
-            (actual - expected).abs() <= tolerance,
-            "{actual} is not within {tolerance} of {expected}"
+            (km - expected_km).abs() <= 1e-3,
+            "{km} km is not within a metre of {expected_km} km"
         );
     }
 
@@ -148,49 +148,24 @@ mod tests {
     /// with R = 6371.0088; computed by hand.
     #[test]
     fn arcs_of_known_angles_have_known_lengths() {
-        assert_close(
-            great_circle_km(at(0.0, 0.0), at(0.0, 90.0)),
-            10_007.557,
-            1e-3,
-        );
-        assert_close(
-            great_circle_km(at(0.0, 10.0), at(90.0, -123.0)),
-            10_007.557,
-            1e-3,
-        );
-        assert_close(
-            great_circle_km(at(0.0, 179.5), at(0.0, -179.5)),
-            111.195,
-            1e-3,
-        );
-        assert_close(
-            great_circle_km(at(-90.0, 0.0), at(90.0, 77.0)),
-            20_015.115,
-            1e-3,
-        );
-        assert_close(
-            great_circle_km(at(47.3, 8.5), at(-47.3, -171.5)),
-            20_015.115,
-            1e-3,
-        );
+        assert_distance(at(0.0, 0.0), at(0.0, 90.0), 10_007.557);
+        assert_distance(at(0.0, 10.0), at(90.0, -123.0), 10_007.557);
+        assert_distance(at(0.0, 179.5), at(0.0, -179.5), 111.195);
+        assert_distance(at(-90.0, 0.0), at(90.0, 77.0), 20_015.115);
+        assert_distance(at(47.3, 8.5), at(-47.3, -171.5), 20_015.115);
     }
 
     /// Ranges from the definition of latitude and longitude, both ends included.
     #[test]
     fn coordinates_out_of_range_are_rejected() {
         assert!(Coordinates::new(-90.0, 180.0).is_ok());
-        assert!(
-            Coordinates::new(90.1, 0.0)
-                .unwrap_err()
-                .message
-                .starts_with("latitude 90.1 ")
-        );
-        assert!(
-            Coordinates::new(0.0, -180.5)
-                .unwrap_err()
-                .message
-                .starts_with("longitude -180.5 ")
-        );
+
+        let too_far_north = Coordinates::new(90.1, 0.0).unwrap_err();
+        assert!(too_far_north.message.starts_with("latitude 90.1 "));
+
+        let too_far_west = Coordinates::new(0.0, -180.5).unwrap_err();
+        assert!(too_far_west.message.starts_with("longitude -180.5 "));
+
         assert!(Coordinates::new(f64::NAN, 0.0).is_err());
         assert!(Coordinates::new(0.0, f64::INFINITY).is_err());
     }

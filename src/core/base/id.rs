@@ -1,4 +1,4 @@
-//! Indices and versions.
+//! Typed indices into the lists of a case, and versions of keys.
 
 use std::ops::{Index, IndexMut};
 
@@ -19,7 +19,8 @@ macro_rules! index {
 
             /// Converts a position in a list; the limits of a scenario keep lists short enough.
             pub fn from_position(position: usize) -> $name {
-                $name(<$int>::try_from(position).expect("limits of the scenario keep indices small"))
+                let index = <$int>::try_from(position);
+                $name(index.expect("limits of the scenario keep indices small"))
             }
         }
 
@@ -85,9 +86,12 @@ index!(
 pub struct Version(u32);
 
 impl Version {
+    /// The lowest bit, below the number. One word keeps the large arrays of versions small.
+    const ABSENT: u32 = 1;
+
     /// The `number`-th write of the key; 0 is the initial state. `absent` marks a delete.
     pub const fn new(number: u32, absent: bool) -> Version {
-        Version(number << 1 | absent as u32)
+        Version((number << 1) | absent as u32)
     }
 
     /// The position in the key's write order, from 1; 0 is the initial state.
@@ -97,11 +101,12 @@ impl Version {
 
     /// Whether reading this version returns "not found".
     pub const fn is_absent(self) -> bool {
-        self.0 & 1 == 1
+        self.0 & Version::ABSENT != 0
     }
 
     /// This version after its value has expired.
+    #[must_use]
     pub const fn expired(self) -> Version {
-        Version(self.0 | 1)
+        Version(self.0 | Version::ABSENT)
     }
 }

@@ -1,4 +1,4 @@
-//! Layer 0: quantities, identifiers and random streams that all other modules use.
+//! What all other modules use: time, quantities with units, typed indices and random streams.
 
 pub mod array;
 pub mod defaults;

@@ -25,9 +25,10 @@ mod threads {
         /// # Errors
         /// The operating system refuses.
         pub fn new(threads: usize) -> Result<Pool, ThreadError> {
-            let pool = rayon::ThreadPoolBuilder::new().num_threads(threads).build();
-            pool.map(Pool)
-                .map_err(|error| ThreadError(error.to_string()))
+            match rayon::ThreadPoolBuilder::new().num_threads(threads).build() {
+                Ok(pool) => Ok(Pool(pool)),
+                Err(error) => Err(ThreadError(error.to_string())),
+            }
         }
 
         /// Runs work in which [`map`] uses the threads of this pool.
@@ -38,6 +39,7 @@ mod threads {
 
     /// The results for all items, in their order.
     pub fn map<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync + Send) -> Vec<R> {
+        // Items take long and unequal times, so each one is a task of its own.
         items.par_iter().with_max_len(1).map(work).collect()
     }
 }
@@ -53,12 +55,12 @@ mod threads {
         /// Starts no thread.
         ///
         /// # Errors
-        /// None.
+        /// Never; the signature is that of other platforms.
         pub fn new(_threads: usize) -> Result<Pool, ThreadError> {
             Ok(Pool)
         }
 
-        /// Runs work.
+        /// Runs work on the calling thread.
         pub fn install<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
             work()
         }
@@ -70,7 +72,7 @@ mod threads {
     }
 
     /// The results of both functions.
-    pub fn join<A, B>(one: impl FnOnce() -> A, other: impl FnOnce() -> B) -> (A, B) {
-        (one(), other())
+    pub fn join<A, B>(first: impl FnOnce() -> A, second: impl FnOnce() -> B) -> (A, B) {
+        (first(), second())
     }
 }

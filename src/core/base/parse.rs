@@ -1,167 +1,222 @@
-//! Parses quantities of a scenario: text with a number and a unit.
+//! Parses the quantities of a scenario, which are text with a number and a unit: `"250ms"`,
+//! `"400/s"`, `"5%"`, `"4KiB"`, `"1Gbit/s"`.
+//!
+//! Each quantity implements [`Parse`], and gets `Deserialize` and `JsonSchema` from that.
 
 use std::borrow::Cow;
 use std::fmt;
+use std::marker::PhantomData;
 use std::time::Duration;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{Deserialize, Deserializer, Error, Visitor};
 
-use super::{Bandwidth, Bytes, Probability, Rate, Span};
+use super::{Bandwidth, Bytes, Probability, Problem, Rate, Span};
 
 /// A quantity that is written as text with a unit.
 trait Parse: Sized {
     /// A description of the expected text, with examples.
     const EXPECTED: &str;
-    /// The format for a number without a unit in help texts; `{}` stands for the number.
-    const UNIT: &str;
+    /// The unit that help suggests for a number without one.
+    const USUAL_UNIT: &str;
     /// A regular expression for the JSON Schema.
     const PATTERN: &str;
-    /// Parses the text. The error is a message for the user.
-    fn read(text: &str) -> Result<Self, String>;
-    /// Converts a number without a unit; `None` if the quantity requires a unit.
-    fn from_bare_number(_number: f64) -> Option<Result<Self, String>> {
-        None
+
+    fn parse(text: &str) -> Result<Self, Problem>;
+
+    /// Converts a TOML number, which has no unit. `written` is the number as messages show it.
+    fn from_number(_number: f64, written: &str) -> Result<Self, Problem> {
+        Err(missing_unit::<Self>(written))
+    }
+
+    fn schema() -> Schema {
+        json_schema!({
+            "type": "string",
+            "description": Self::EXPECTED,
+            "pattern": Self::PATTERN,
+        })
     }
 }
 
 impl Parse for Span {
     const EXPECTED: &str = "a time with a unit, such as \"250ms\", \"60s\" or \"1h30m\"";
-    const UNIT: &str = "{}s";
+    const USUAL_UNIT: &str = "s";
     const PATTERN: &str = r"^\s*([0-9.]+\s*[a-zµ]+\s*)+$";
 
-    fn read(text: &str) -> Result<Span, String> {
+    fn parse(text: &str) -> Result<Span, Problem> {
         let text = text.trim();
         if text.starts_with('-') {
-            return Err(format!("`{text}` is negative"));
+            return Err(Problem::new(format!("`{text}` is negative")));
         }
+
+        // humantime would read months, which is hardly ever meant.
         if text.ends_with('M') {
             let number = text.trim_end_matches('M').trim_end();
-            return Err(format!(
-                "`{text}` is ambiguous\nhelp: write \"{number}ms\" for milliseconds or \"{number}min\" for minutes"
-            ));
+            let help =
+                format!("write \"{number}ms\" for milliseconds or \"{number}min\" for minutes");
+            return Err(Problem::new(format!("`{text}` is ambiguous")).help(help));
         }
-        let duration = humantime::parse_duration(text).ok().or_else(|| rounded(text)).ok_or_else(|| {
+
+        let Some(duration) = parse_duration(text) else {
             if text.parse::<f64>().is_ok() {
-                no_unit::<Span>(text)
-            } else {
-                format!(
-                    "`{text}` is not a time with a unit\nhelp: write for example \"250ms\", \"60s\" or \"1h30m\""
-                )
+                return Err(missing_unit::<Span>(text));
             }
-        })?;
-        match u64::try_from(duration.as_nanos()) {
-            Ok(nanos) if nanos <= Span::MAX.as_nanos() => Ok(Span::from_nanos(nanos)),
-            _ => Err(format!(
-                "`{text}` exceeds the maximum simulated time of 146 years"
-            )),
+            return Err(Problem::new(format!("`{text}` is not a time with a unit"))
+                .help("write for example \"250ms\", \"60s\" or \"1h30m\""));
+        };
+
+        let nanos = duration.as_nanos();
+        if nanos > u128::from(Span::MAX.as_nanos()) {
+            let message = format!("`{text}` exceeds the maximum simulated time of 146 years");
+            return Err(Problem::new(message));
         }
+        Ok(Span::from_nanos(nanos as u64))
     }
 }
 
-/// Nanoseconds of a time as measuring tools and dashboards write it, such as `13 ms` or `1,2 s`.
-/// Without a unit, it has `unit` nanoseconds.
-pub fn measured_nanos(text: &str, unit: f64) -> Option<f64> {
+fn parse_duration(text: &str) -> Option<Duration> {
+    if let Ok(duration) = humantime::parse_duration(text) {
+        return Some(duration);
+    }
+
+    // humantime rejects a time that is no whole number of nanoseconds, such as `0.3333333333s`.
+    // Programs write such numbers, so a single number with a single unit is rounded.
+    let (number, unit) = text.split_at(text.find(char::is_alphabetic)?);
+    if !unit.chars().all(char::is_alphabetic) {
+        return None;
+    }
+    let number: f64 = number.trim().parse().ok()?;
+    let one_unit = humantime::parse_duration(&format!("1{unit}")).ok()?;
+    Duration::try_from_secs_f64(number * one_unit.as_secs_f64()).ok()
+}
+
+/// The nanoseconds of a time as measuring tools and dashboards write it, such as `13 ms` or
+/// `1,2 s`; `None` if the text is no such time, or negative.
+///
+/// `default_unit` is the unit of a bare number, in nanoseconds.
+pub fn measured_nanos(text: &str, default_unit: f64) -> Option<f64> {
     let text = text.trim();
     let number_end = text
         .find(|c: char| !c.is_ascii_digit() && !".,-+".contains(c))
         .unwrap_or(text.len());
-    let (number, name) = text.split_at(number_end);
-    let unit = match name.trim() {
-        "" => unit,
+    let (number, unit) = text.split_at(number_end);
+
+    let nanos_per_unit = match unit.trim() {
+        "" => default_unit,
         "ns" => 1.0,
+        // The micro sign and the Greek letter are different characters.
         "us" | "µs" | "μs" => 1e3,
         "ms" => 1e6,
         "s" | "sec" | "seconds" => 1e9,
         "m" | "min" | "mins" => 60e9,
         _ => return None,
     };
-    number
-        .replace(',', ".")
-        .parse::<f64>()
-        .ok()
-        .filter(|number| *number >= 0.0)
-        .map(|number| number * unit)
-}
 
-/// A time that is no whole number of nanoseconds, such as `0.3333333333s`, rounded.
-fn rounded(text: &str) -> Option<Duration> {
-    let (number, unit) = text.split_at(text.find(char::is_alphabetic)?);
-    let unit = Some(unit).filter(|unit| unit.chars().all(char::is_alphabetic))?;
-    let seconds = humantime::parse_duration(&format!("1{unit}"))
-        .ok()?
-        .as_secs_f64();
-    Duration::try_from_secs_f64(number.trim().parse::<f64>().ok()? * seconds).ok()
+    let number: f64 = number.replace(',', ".").parse().ok()?;
+    if number < 0.0 {
+        return None;
+    }
+    Some(number * nanos_per_unit)
 }
 
 impl Parse for Rate {
     const EXPECTED: &str = "a rate with a unit, such as \"400/s\" or \"12/h\"";
-    const UNIT: &str = "{}/s";
+    const USUAL_UNIT: &str = "/s";
     const PATTERN: &str = r"^\s*[0-9._eE+-]+[kM]?\s*/\s*[0-9.]*\s*(s|min|h|d)\s*$";
 
-    fn read(text: &str) -> Result<Rate, String> {
-        let (number, unit) = text.split_once('/').ok_or_else(|| no_unit::<Rate>(text))?;
-        // The count before the unit is optional, as in 1200/5min.
-        let unit = unit.trim();
-        let (count, unit) = unit.split_at(unit.find(char::is_alphabetic).unwrap_or(unit.len()));
-        let count = if count.is_empty() {
-            1.0
-        } else {
-            read_number(count)?
+    fn parse(text: &str) -> Result<Rate, Problem> {
+        let Some((events, period)) = text.split_once('/') else {
+            return Err(missing_unit::<Rate>(text));
         };
-        let seconds = match unit {
-            "s" | "sec" => 1.0,
-            "min" => 60.0,
-            "h" => 3_600.0,
-            "d" | "day" => 86_400.0,
-            other => {
-                return Err(format!(
-                    "`{other}` is not a rate unit\nhelp: use /s, /min, /h or /d"
-                ));
-            }
-        };
-        let number = number.trim_end();
-        let (number, factor) = match number.strip_suffix('k') {
-            Some(thousands) => (thousands, 1e3),
-            None => number
-                .strip_suffix('M')
-                .map_or((number, 1.0), |millions| (millions, 1e6)),
-        };
-        Rate::per_second(read_number(number)? * factor / (count * seconds))
-            .ok_or_else(|| format!("`{text}` must be finite and not negative"))
+
+        let seconds = parse_period_seconds(period.trim())?;
+        let events = parse_event_count(events.trim_end())?;
+        Rate::per_second(events / seconds).ok_or_else(|| negative_or_infinite(text))
     }
+}
+
+/// Parses the part of a rate before the slash: `400`, `40k` or `0.5M`.
+fn parse_event_count(text: &str) -> Result<f64, Problem> {
+    if let Some(thousands) = text.strip_suffix('k') {
+        Ok(parse_number(thousands)? * 1e3)
+    } else if let Some(millions) = text.strip_suffix('M') {
+        Ok(parse_number(millions)? * 1e6)
+    } else {
+        parse_number(text)
+    }
+}
+
+/// Parses the part of a rate after the slash: `s`, or with a count, `5min`.
+fn parse_period_seconds(text: &str) -> Result<f64, Problem> {
+    let unit_start = text.find(char::is_alphabetic).unwrap_or(text.len());
+    let (count, unit) = text.split_at(unit_start);
+
+    let count = if count.is_empty() {
+        1.0
+    } else {
+        parse_number(count)?
+    };
+    let seconds_per_unit = match unit {
+        "s" | "sec" => 1.0,
+        "min" => 60.0,
+        "h" => 3_600.0,
+        "d" | "day" => 86_400.0,
+        _ => {
+            let problem = Problem::new(format!("`{unit}` is not a rate unit"));
+            return Err(problem.help("use /s, /min, /h or /d"));
+        }
+    };
+
+    Ok(count * seconds_per_unit)
 }
 
 impl Parse for Probability {
     const EXPECTED: &str = "a share from 0 to 1, such as 0.05 or \"5%\"";
-    const UNIT: &str = "{}";
+    const USUAL_UNIT: &str = "";
     const PATTERN: &str = r"^\s*[0-9.eE+-]+\s*%\s*$";
 
-    fn read(text: &str) -> Result<Probability, String> {
+    fn parse(text: &str) -> Result<Probability, Problem> {
         let Some(percent) = text.trim().strip_suffix('%') else {
-            return Err(format!(
-                "`{text}` is not a share\nhelp: write a number from 0 to 1, or a percentage such as \"5%\""
-            ));
+            return Err(Problem::new(format!("`{text}` is not a share"))
+                .help("write a number from 0 to 1, or a percentage such as \"5%\""));
         };
-        share(read_number(percent)? / 100.0, text)
+        Probability::from_number(parse_number(percent)? / 100.0, text)
     }
 
-    fn from_bare_number(number: f64) -> Option<Result<Probability, String>> {
-        Some(share(number, &number.to_string()))
+    fn from_number(number: f64, written: &str) -> Result<Probability, Problem> {
+        Probability::new(number).ok_or_else(|| {
+            Problem::new(format!(
+                "`{written}` is not between 0 and 1 (or 0% and 100%)"
+            ))
+        })
+    }
+
+    fn schema() -> Schema {
+        json_schema!({
+            "description": Self::EXPECTED,
+            "anyOf": [
+                { "type": "number", "minimum": 0, "maximum": 1 },
+                { "type": "string", "pattern": Self::PATTERN },
+            ],
+        })
     }
 }
 
 impl Parse for Bytes {
     const EXPECTED: &str = "a size with a unit, such as \"288B\", \"4KiB\" or \"25MB\"";
-    const UNIT: &str = "{}B";
+    const USUAL_UNIT: &str = "B";
     const PATTERN: &str = r"^\s*[0-9.]+\s*(B|kB|KB|MB|GB|KiB|MiB|GiB)\s*$";
 
-    fn read(text: &str) -> Result<Bytes, String> {
+    fn parse(text: &str) -> Result<Bytes, Problem> {
+        const EXABYTE: f64 = 1e18;
+
         let text = text.trim();
-        let split = text
-            .find(|c: char| c.is_ascii_alphabetic())
-            .ok_or_else(|| no_unit::<Bytes>(text))?;
-        let factor = match &text[split..] {
+        let Some(unit_start) = text.find(|c: char| c.is_ascii_alphabetic()) else {
+            return Err(missing_unit::<Bytes>(text));
+        };
+        let (number, unit) = text.split_at(unit_start);
+
+        let bytes_per_unit = match unit {
             "B" => 1.0,
             "kB" | "KB" => 1e3,
             "MB" => 1e6,
@@ -169,89 +224,86 @@ impl Parse for Bytes {
             "KiB" => 1024.0,
             "MiB" => 1024.0 * 1024.0,
             "GiB" => 1024.0 * 1024.0 * 1024.0,
-            other => {
-                return Err(format!(
-                    "`{other}` is not a size unit\nhelp: use B, kB, MB, GB, KiB, MiB or GiB"
-                ));
+            _ => {
+                let problem = Problem::new(format!("`{unit}` is not a size unit"));
+                return Err(problem.help("use B, kB, MB, GB, KiB, MiB or GiB"));
             }
         };
-        let bytes = read_number(&text[..split])? * factor;
-        if (0.0..=1e18).contains(&bytes) {
-            Ok(Bytes::new(bytes.round() as u64))
-        } else {
-            Err(format!("`{text}` must lie between 0 and 1 EB"))
+
+        let bytes = parse_number(number)? * bytes_per_unit;
+        if !(0.0..=EXABYTE).contains(&bytes) {
+            return Err(Problem::new(format!(
+                "`{text}` must lie between 0 and 1 EB"
+            )));
         }
+        Ok(Bytes::new(bytes.round() as u64))
     }
 }
 
 impl Parse for Bandwidth {
     const EXPECTED: &str = "a bandwidth with a unit, such as \"1Gbit/s\" or \"125MB/s\"";
-    const UNIT: &str = "{}Mbit/s";
+    const USUAL_UNIT: &str = "Mbit/s";
     const PATTERN: &str = r"^\s*[0-9.]+\s*((|k|M|G|T)bit|B|kB|KB|MB|GB|KiB|MiB|GiB)/s\s*$";
 
-    fn read(text: &str) -> Result<Bandwidth, String> {
-        let amount = text
-            .trim()
-            .strip_suffix("/s")
-            .ok_or_else(|| match text.parse::<f64>() {
-                Ok(_) => no_unit::<Bandwidth>(text),
-                Err(_) => format!(
-                    "`{text}` is not a bandwidth\nhelp: write {}",
-                    Bandwidth::EXPECTED
-                ),
-            })?;
-        let bits = match amount.strip_suffix("bit") {
-            None => Bytes::read(amount)?.as_u64() as f64 * 8.0,
-            Some(amount) => {
-                let prefixes = [('k', 1e3), ('M', 1e6), ('G', 1e9), ('T', 1e12)];
-                let prefix = prefixes
-                    .into_iter()
-                    .find(|&(prefix, _)| amount.ends_with(prefix));
-                let (number, factor) = prefix.map_or((amount, 1.0), |(prefix, factor)| {
-                    (amount.trim_end_matches(prefix), factor)
-                });
-                read_number(number)? * factor
+    fn parse(text: &str) -> Result<Bandwidth, Problem> {
+        let Some(amount) = text.trim().strip_suffix("/s") else {
+            if text.parse::<f64>().is_ok() {
+                return Err(missing_unit::<Bandwidth>(text));
             }
+            let problem = Problem::new(format!("`{text}` is not a bandwidth"));
+            return Err(problem.help(format!("write {}", Bandwidth::EXPECTED)));
         };
-        Bandwidth::bits_per_second(bits)
-            .ok_or_else(|| format!("`{text}` must be finite and not negative"))
+
+        let bits = match amount.strip_suffix("bit") {
+            Some(bits) => parse_bit_count(bits)?,
+            None => Bytes::parse(amount)?.as_u64() as f64 * 8.0,
+        };
+        Bandwidth::bits_per_second(bits).ok_or_else(|| negative_or_infinite(text))
     }
 }
 
-fn share(value: f64, text: &str) -> Result<Probability, String> {
-    Probability::new(value)
-        .ok_or_else(|| format!("`{text}` is not between 0 and 1 (or 0% and 100%)"))
+/// Parses the part of a bandwidth before `bit`: a number with an optional decimal prefix.
+fn parse_bit_count(text: &str) -> Result<f64, Problem> {
+    for (prefix, factor) in [('k', 1e3), ('M', 1e6), ('G', 1e9), ('T', 1e12)] {
+        if text.ends_with(prefix) {
+            return Ok(parse_number(text.trim_end_matches(prefix))? * factor);
+        }
+    }
+    parse_number(text)
 }
 
-fn read_number(text: &str) -> Result<f64, String> {
+/// Parses a finite number, in which `_` may group the digits.
+fn parse_number(text: &str) -> Result<f64, Problem> {
     let text = text.trim();
     if text.contains(',') {
-        return Err(format!(
-            "`{text}` contains a comma\nhelp: use a point as the decimal separator"
-        ));
+        let problem = Problem::new(format!("`{text}` contains a comma"));
+        return Err(problem.help("use a point as the decimal separator"));
     }
+
     match text.replace('_', "").parse::<f64>() {
         Ok(number) if number.is_finite() => Ok(number),
-        _ => Err(format!("`{text}` is not a finite number")),
+        _ => Err(Problem::new(format!("`{text}` is not a finite number"))),
     }
 }
 
-fn no_unit<T: Parse>(number: impl fmt::Display) -> String {
-    if number
-        .to_string()
-        .parse::<f64>()
-        .is_ok_and(|number| !number.is_finite())
-    {
-        return format!("`{number}` is not finite\nhelp: write {}", T::EXPECTED);
-    }
-    format!(
-        "`{number}` has no unit\nhelp: write \"{}\", or {}",
-        T::UNIT.replace("{}", &number.to_string()),
-        T::EXPECTED
-    )
+fn negative_or_infinite(text: &str) -> Problem {
+    Problem::new(format!("`{text}` must be finite and not negative"))
 }
 
-struct QuantityVisitor<T>(std::marker::PhantomData<T>);
+fn missing_unit<T: Parse>(number: &str) -> Problem {
+    // A unit would not mend `inf` or `NaN`.
+    if number.parse::<f64>().is_ok_and(|value| !value.is_finite()) {
+        let help = format!("write {}", T::EXPECTED);
+        return Problem::new(format!("`{number}` is not finite")).help(help);
+    }
+
+    let help = format!("write \"{number}{}\", or {}", T::USUAL_UNIT, T::EXPECTED);
+    Problem::new(format!("`{number}` has no unit")).help(help)
+}
+
+/// Accepts numbers as well as text, so that a number without a unit gets a helpful message instead
+/// of serde's "invalid type".
+struct QuantityVisitor<T>(PhantomData<T>);
 
 impl<T: Parse> Visitor<'_> for QuantityVisitor<T> {
     type Value = T;
@@ -261,124 +313,92 @@ impl<T: Parse> Visitor<'_> for QuantityVisitor<T> {
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<T, E> {
-        T::read(text).map_err(E::custom)
+        T::parse(text).map_err(E::custom)
     }
 
     fn visit_i64<E: Error>(self, number: i64) -> Result<T, E> {
-        T::from_bare_number(number as f64)
-            .unwrap_or_else(|| Err(no_unit::<T>(number)))
-            .map_err(E::custom)
+        T::from_number(number as f64, &number.to_string()).map_err(E::custom)
     }
 
     fn visit_f64<E: Error>(self, number: f64) -> Result<T, E> {
-        T::from_bare_number(number)
-            .unwrap_or_else(|| Err(no_unit::<T>(number)))
-            .map_err(E::custom)
+        T::from_number(number, &number.to_string()).map_err(E::custom)
     }
 }
 
+/// Implements foreign traits by [`Parse`]; the orphan rule forbids a blanket implementation.
 macro_rules! impl_deserialize_and_schema {
-    ($($name:ident),*) => {$(
-        impl<'de> Deserialize<'de> for $name {
-            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<$name, D::Error> {
-                deserializer.deserialize_any(QuantityVisitor::<$name>(std::marker::PhantomData))
+    ($quantity:ident) => {
+        impl<'de> Deserialize<'de> for $quantity {
+            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+                deserializer.deserialize_any(QuantityVisitor(PhantomData))
             }
         }
 
-        impl JsonSchema for $name {
+        impl JsonSchema for $quantity {
             fn schema_name() -> Cow<'static, str> {
-                stringify!($name).into()
+                stringify!($quantity).into()
             }
 
             fn json_schema(_: &mut SchemaGenerator) -> Schema {
-                if $name::from_bare_number(0.5).is_some() {
-                    json_schema!({
-                        "description": $name::EXPECTED,
-                        "anyOf": [
-                            { "type": "number", "minimum": 0, "maximum": 1 },
-                            { "type": "string", "pattern": $name::PATTERN }
-                        ]
-                    })
-                } else {
-                    json_schema!({ "type": "string", "description": $name::EXPECTED, "pattern": $name::PATTERN })
-                }
+                <Self as Parse>::schema()
             }
         }
-    )*};
+    };
 }
 
-impl_deserialize_and_schema!(Span, Rate, Probability, Bytes, Bandwidth);
+impl_deserialize_and_schema!(Span);
+impl_deserialize_and_schema!(Rate);
+impl_deserialize_and_schema!(Probability);
+impl_deserialize_and_schema!(Bytes);
+impl_deserialize_and_schema!(Bandwidth);
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn nanos(text: &str) -> u64 {
+        Span::parse(text).unwrap().as_nanos()
+    }
+
+    fn per_second(text: &str) -> f64 {
+        Rate::parse(text).unwrap().as_per_second()
+    }
+
+    fn assert_rejected<T: Parse>(texts: &[&str]) {
+        for text in texts {
+            assert!(T::parse(text).is_err(), "{text}");
+        }
+    }
+
     #[test]
     fn quantities_are_parsed_with_their_units() {
-        assert_eq!(Span::read("1h30m"), Ok(Span::from_nanos(5_400_000_000_000)));
-        assert_eq!(Span::read("0.2ms"), Ok(Span::from_nanos(200_000)));
-        assert_eq!(
-            Span::read("29.583333333333332ms"),
-            Ok(Span::from_nanos(29_583_333))
-        );
-        assert_eq!(
-            Rate::read("12/h").map(Rate::as_per_second),
-            Ok(12.0 / 3600.0)
-        );
-        assert_eq!(Rate::read("1200/5min").map(Rate::as_per_second), Ok(4.0));
+        assert_eq!(nanos("1h30m"), 5_400_000_000_000);
+        assert_eq!(nanos("0.2ms"), 200_000);
+        assert_eq!(nanos("29.583333333333332ms"), 29_583_333);
+
+        assert_eq!(per_second("12/h"), 12.0 / 3600.0);
+        assert_eq!(per_second("1200/5min"), 4.0);
         for text in ["40_000/s", "40k/s", "0.04M/s", "2_400k / min"] {
-            assert_eq!(
-                Rate::read(text).map(Rate::as_per_second),
-                Ok(40_000.0),
-                "{text}"
-            );
+            assert_eq!(per_second(text), 40_000.0, "{text}");
         }
-        assert_eq!(
-            Probability::read("0.1%").map(Probability::as_f64),
-            Ok(0.001)
-        );
+
         for text in ["1Gbit/s", "125MB/s", "1000 Mbit/s"] {
-            assert_eq!(
-                Bandwidth::read(text).map(Bandwidth::as_bits_per_second),
-                Ok(1e9),
-                "{text}"
-            );
+            let bandwidth = Bandwidth::parse(text).unwrap();
+            assert_eq!(bandwidth.as_bits_per_second(), 1e9, "{text}");
         }
-        assert_eq!(Bytes::read("25MiB"), Ok(Bytes::new(26_214_400)));
+
+        assert_eq!(Probability::parse("0.1%").unwrap().as_f64(), 0.001);
+        assert_eq!(Bytes::parse("25MiB"), Ok(Bytes::new(26_214_400)));
     }
 
     #[test]
     fn ambiguous_and_invalid_quantities_are_rejected() {
-        for text in [
-            "5M",
-            "-3s",
-            "60",
-            "1000000y",
-            "0,5s",
-            "0.3333333333s 1h",
-            "",
-        ] {
-            assert!(Span::read(text).is_err(), "{text}");
-        }
-        for text in ["-1/s", "inf/s", "NaN/s", "400", "3/fortnight", "0,5/s"] {
-            assert!(Rate::read(text).is_err(), "{text}");
-        }
-        for text in ["5", "101%", "-1%", "0,5%"] {
-            assert!(Probability::read(text).is_err(), "{text}");
-        }
-        for text in [
-            "1Gbit",
-            "1Gb/s",
-            "-1bit/s",
-            "10/s",
-            "1000",
-            "bit/s",
-            "1,5Mbit/s",
-        ] {
-            assert!(Bandwidth::read(text).is_err(), "{text}");
-        }
-        for text in ["64k", "12", "3Mb", "1e30GB"] {
-            assert!(Bytes::read(text).is_err(), "{text}");
-        }
+        assert_rejected::<Span>(&["5M", "-3s", "60", "1000000y", "0,5s", ""]);
+        assert_rejected::<Span>(&["0.3333333333s 1h"]);
+        assert_rejected::<Rate>(&["-1/s", "inf/s", "NaN/s", "400", "3/fortnight", "0,5/s"]);
+        assert_rejected::<Probability>(&["5", "101%", "-1%", "0,5%"]);
+        assert_rejected::<Bandwidth>(&["1Gbit", "1Gb/s", "-1bit/s", "10/s", "1000"]);
+        assert_rejected::<Bandwidth>(&["bit/s", "1,5Mbit/s"]);
+        assert_rejected::<Bytes>(&["64k", "12", "3Mb", "1e30GB"]);
     }
 }

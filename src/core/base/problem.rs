@@ -39,6 +39,11 @@ impl Problem {
         self
     }
 
+    /// The message and the help in one line, for a problem that becomes part of another message.
+    pub fn on_one_line(&self) -> String {
+        self.to_string().replace(HELP_PREFIX, "; ")
+    }
+
     /// The inverse of [`Display`](fmt::Display), for problems that have passed through serde, whose
     /// custom errors carry only text.
     pub fn from_displayed(text: &str) -> Problem {

@@ -1,30 +1,32 @@
-//! Rates, probabilities, sizes and bandwidths, and the trait that all quantities share.
+//! Rates, probabilities, sizes and bandwidths. Their constructors check the range, so a value of
+//! these types is always valid.
 
 use super::Span;
 
-/// A quantity that a scenario writes with a unit and that a distribution can produce.
+/// A quantity that a distribution can produce. Distributions compute in the base unit: nanoseconds
+/// or bytes.
 pub trait Quantity: Copy {
-    /// The value in the base unit (nanoseconds, bytes).
+    /// The value in the base unit.
     fn to_base(self) -> f64;
+
     /// Converts from the base unit; rounds and clamps to the valid range.
     fn from_base(value: f64) -> Self;
+}
+
+impl Quantity for Span {
+    fn to_base(self) -> f64 {
+        self.as_nanos() as f64
+    }
+
+    #[inline]
+    fn from_base(value: f64) -> Span {
+        Span::from_nanos_f64(value)
+    }
 }
 
 /// Events per second; finite, 0 or more.
 #[derive(Clone, Copy, PartialEq, PartialOrd, Debug, Default)]
 pub struct Rate(f64);
-
-/// A probability or share, 0 to 1.
-#[derive(Clone, Copy, PartialEq, PartialOrd, Debug, Default)]
-pub struct Probability(f64);
-
-/// A size in bytes.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
-pub struct Bytes(u64);
-
-/// A bandwidth in bits per second; finite, 0 or more.
-#[derive(Clone, Copy, PartialEq, PartialOrd, Debug, Default)]
-pub struct Bandwidth(f64);
 
 impl Rate {
     /// `None` if the rate is negative or not finite.
@@ -32,50 +34,45 @@ impl Rate {
         (rate.is_finite() && rate >= 0.0).then_some(Rate(rate))
     }
 
-    /// Events per second.
+    /// Events per second, whichever unit the scenario used.
     pub fn as_per_second(self) -> f64 {
         self.0
     }
 }
 
+/// A probability or share, 0 to 1.
+#[derive(Clone, Copy, PartialEq, PartialOrd, Debug, Default)]
+pub struct Probability(f64);
+
 impl Probability {
-    /// 0, the impossible event.
+    /// The impossible event.
     pub const ZERO: Probability = Probability(0.0);
-    /// 1, the certain event.
+    /// The certain event.
     pub const ONE: Probability = Probability(1.0);
 
-    /// `None` if the value is outside 0 to 1.
+    /// `None` if the value is outside 0 to 1, or NaN.
     pub fn new(share: f64) -> Option<Probability> {
         (0.0..=1.0).contains(&share).then_some(Probability(share))
     }
 
-    /// The value, 0 to 1.
+    /// The value from 0 to 1, not in percent.
     pub fn as_f64(self) -> f64 {
         self.0
     }
 
     /// Whether an event with this probability occurs, decided by 64 uniformly random bits.
     pub fn occurs(self, bits: u64) -> bool {
-        ((bits >> 11) as f64) < self.0 * (1u64 << 53) as f64
+        // A float holds only 53 bits exactly. With more, the draw could be rounded up to the number
+        // of outcomes, and a certain event would not occur.
+        let draw = bits >> (u64::BITS - f64::MANTISSA_DIGITS);
+        let outcomes = 1_u64 << f64::MANTISSA_DIGITS;
+        (draw as f64) < self.0 * outcomes as f64
     }
 }
 
-impl Bandwidth {
-    /// `None` if the bandwidth is negative or not finite.
-    pub fn bits_per_second(bits: f64) -> Option<Bandwidth> {
-        (bits.is_finite() && bits >= 0.0).then_some(Bandwidth(bits))
-    }
-
-    /// Bits per second.
-    pub fn as_bits_per_second(self) -> f64 {
-        self.0
-    }
-
-    /// The transmission time of this many bytes.
-    pub fn transmission_time(self, bytes: Bytes) -> Span {
-        Span::from_nanos_f64(bytes.0 as f64 * 8e9 / self.0)
-    }
-}
+/// A size in bytes.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub struct Bytes(u64);
 
 impl Bytes {
     /// A size of this many bytes.
@@ -89,31 +86,46 @@ impl Bytes {
     }
 }
 
-/// Formats an amount of memory for the user, rounded.
-pub fn format_memory(bytes: f64) -> String {
-    let mib = bytes / f64::from(1 << 20);
-    if mib < 1000.0 {
-        format!("{mib:.0} MiB")
-    } else {
-        format!("{:.1} GiB", mib / 1024.0)
-    }
-}
-
 impl Quantity for Bytes {
     fn to_base(self) -> f64 {
         self.0 as f64
     }
+
     fn from_base(value: f64) -> Bytes {
+        // The cast truncates and saturates.
         Bytes((value + 0.5) as u64)
     }
 }
 
-impl Quantity for Span {
-    fn to_base(self) -> f64 {
-        self.as_nanos() as f64
+/// A bandwidth in bits per second; finite, 0 or more.
+#[derive(Clone, Copy, PartialEq, PartialOrd, Debug, Default)]
+pub struct Bandwidth(f64);
+
+impl Bandwidth {
+    /// `None` if the bandwidth is negative or not finite.
+    pub fn bits_per_second(bits: f64) -> Option<Bandwidth> {
+        (bits.is_finite() && bits >= 0.0).then_some(Bandwidth(bits))
     }
-    #[inline]
-    fn from_base(value: f64) -> Span {
-        Span::from_nanos_f64(value)
+
+    /// Bits per second, even if the scenario gave bytes.
+    pub fn as_bits_per_second(self) -> f64 {
+        self.0
+    }
+
+    /// The time that it takes to send this many bytes, at most [`Span::MAX`].
+    pub fn transmission_time(self, bytes: Bytes) -> Span {
+        const NANOS_PER_BYTE_AT_ONE_BIT_PER_SECOND: f64 = 8e9;
+
+        Span::from_nanos_f64(bytes.0 as f64 * NANOS_PER_BYTE_AT_ONE_BIT_PER_SECOND / self.0)
+    }
+}
+
+/// Formats an amount of memory for the user: `250 MiB` or `1.5 GiB`.
+pub fn format_memory(bytes: f64) -> String {
+    let mib = bytes / (1024.0 * 1024.0);
+    if mib < 1000.0 {
+        format!("{mib:.0} MiB")
+    } else {
+        format!("{:.1} GiB", mib / 1024.0)
     }
 }

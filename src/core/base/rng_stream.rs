@@ -45,16 +45,15 @@ impl RngStream {
     }
 
     /// The stream for a purpose, an entity or a sequence number below this node.
+    #[must_use]
     pub const fn substream(self, label: u64) -> RngStream {
         RngStream(mix(self.0 ^ label.wrapping_add(1).wrapping_mul(STEP)))
     }
 
     /// The stream for a name. Adding another name does not change existing draws.
+    #[must_use]
     pub fn named(self, name: &str) -> RngStream {
-        let fnv = name.bytes().fold(0xCBF2_9CE4_8422_2325, |hash: u64, byte| {
-            (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01B3)
-        });
-        self.substream(fnv)
+        self.substream(fnv1a(name))
     }
 
     /// Creates a generator at the start of this stream.
@@ -66,6 +65,18 @@ impl RngStream {
     pub const fn bits(self) -> u64 {
         self.0
     }
+}
+
+/// The 64-bit FNV-1a hash. Unlike the hashers of the standard library, it never changes.
+fn fnv1a(text: &str) -> u64 {
+    const OFFSET_BASIS: u64 = 0xCBF2_9CE4_8422_2325;
+    const PRIME: u64 = 0x0000_0100_0000_01B3;
+
+    let mut hash = OFFSET_BASIS;
+    for byte in text.bytes() {
+        hash = (hash ^ u64::from(byte)).wrapping_mul(PRIME);
+    }
+    hash
 }
 
 /// The finaliser of SplitMix64: a bijection whose output bits each depend on every input bit.
@@ -99,8 +110,6 @@ mod tests {
     fn draws_of_a_fixed_seed_do_not_change() {
         let mut rng = RngStream::of_trial(7, 0).named("reader").substream(3).rng();
         let drawn: Vec<u32> = (0..4).map(|_| rng.random_range(0..1000)).collect();
-        assert_eq!(drawn, FROZEN);
+        assert_eq!(drawn, [162, 918, 828, 854]);
     }
-
-    const FROZEN: [u32; 4] = [162, 918, 828, 854];
 }

@@ -6,7 +6,7 @@ use std::ops::Range;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 
-/// Like [`toml::Spanned`], with the schema of its value.
+/// Like [`toml::Spanned`], which has no JSON Schema. This one has the schema of its value.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Deserialize, Serialize)]
 #[serde(transparent)]
 pub struct Spanned<T>(toml::Spanned<T>);
@@ -22,7 +22,7 @@ impl<T> Spanned<T> {
         self.0.span()
     }
 
-    /// The value.
+    /// The value without its place.
     pub fn get_ref(&self) -> &T {
         self.0.get_ref()
     }

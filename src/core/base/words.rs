@@ -1,4 +1,6 @@
-//! Small parts of messages, tables and scenarios.
+//! Small pieces of text that messages, tables and generated scenarios share.
+
+use toml_writer::{ToTomlKey, TomlKeyBuilder};
 
 /// A count with its noun: `1 trial`, `2 trials`.
 pub fn pluralize(count: usize, noun: &str) -> String {
@@ -6,20 +8,23 @@ pub fn pluralize(count: usize, noun: &str) -> String {
     format!("{count} {noun}{plural}")
 }
 
-/// A key, quoted if necessary, as a part of a dotted path.
+/// A key as a part of a dotted TOML path: bare if TOML allows that, otherwise in double quotes.
+///
+/// ```
+/// use edgelag_core::base::words::quoted;
+///
+/// assert_eq!(quoted("eu-readers"), "eu-readers");
+/// assert_eq!(quoted("São Paulo"), r#""São Paulo""#);
+/// assert_eq!(quoted(r#"a"b\c"#), r#""a\"b\\c""#);
+/// ```
 pub fn quoted(key: &str) -> String {
-    let bare = !key.is_empty()
-        && key
-            .chars()
-            .all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_');
-    if bare {
-        key.to_owned()
-    } else {
-        format!("\"{}\"", key.replace('\\', "\\\\").replace('"', "\\\""))
-    }
+    // The library's default would prefer single quotes for some keys.
+    let builder = TomlKeyBuilder::new(key);
+    let key = builder.as_unquoted().unwrap_or_else(|| builder.as_basic());
+    key.to_toml_key()
 }
 
-/// A number with at most this many decimals.
+/// A number with at most this many decimals, without trailing zeros: `2.5`, not `2.500`.
 pub fn trimmed(value: f64, decimals: usize) -> String {
     let text = format!("{value:.decimals$}");
     if text.contains('.') {

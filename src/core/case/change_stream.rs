@@ -2,8 +2,8 @@
 
 use rand::RngExt;
 
+use super::{Case, Population, Stream};
 use crate::base::{NamespaceIx, RngStream, Span, Time};
-use crate::case::{Case, Population, Stream};
 use crate::dist::Dist;
 use crate::model::workload::{ArrivalProcess, Mix, OpKind};
 
@@ -23,58 +23,67 @@ pub struct ChangeStream {
 }
 
 impl ChangeStream {
-    /// When the change of a write is sent that commits at `committed`. `phase` determines when
-    /// collected changes are sent, and `lag` the delay of this one.
-    pub fn sent_at(&self, committed: Time, phase: RngStream, lag: RngStream) -> Time {
-        let collected = match self.batch.as_nanos() {
-            0 => 0,
-            batch => {
-                (phase.rng().random_range(0..batch) + batch - committed.ordinal() % batch) % batch
-            }
+    /// When the change of a write is sent that commits at `committed`.
+    ///
+    /// `phase_stream` determines when batches are sent, so it must be the same for all changes.
+    /// `lag_stream` determines the lag of this change.
+    pub fn sent_at(&self, committed: Time, phase_stream: RngStream, lag_stream: RngStream) -> Time {
+        let lag = match &self.lag {
+            Some(lag) => lag.first_of(lag_stream),
+            None => Span::ZERO,
         };
-        let lag = self.lag.as_ref().map(|delay| delay.first_of(lag));
-        committed + Span::from_nanos(collected) + lag.unwrap_or_default()
+        committed + self.wait_for_batch(committed, phase_stream) + lag
+    }
+
+    /// The time from a commit until the next batch is sent.
+    fn wait_for_batch(&self, committed: Time, phase_stream: RngStream) -> Span {
+        let period = self.batch.as_nanos();
+        if period == 0 {
+            return Span::ZERO;
+        }
+
+        // Both are offsets within a period.
+        let batch_offset = phase_stream.rng().random_range(0..period);
+        let commit_offset = committed.ordinal() % period;
+        Span::from_nanos((batch_offset + period - commit_offset) % period)
     }
 }
 
 impl Case {
-    /// The namespaces that receive the changes of another one.
+    /// The namespaces that receive the changes of `source`, each with its stream.
     pub fn fed_by(
         &self,
         source: NamespaceIx,
     ) -> impl Iterator<Item = (NamespaceIx, &ChangeStream)> {
-        let streams = self.namespaces.iter().enumerate();
-        let streams = streams.filter_map(|(at, to)| {
-            Some((NamespaceIx::from_position(at), to.change_stream.as_ref()?))
-        });
-        streams.filter(move |(_, stream)| stream.source == source)
+        let namespaces = self.namespaces.iter().enumerate();
+        namespaces.filter_map(move |(index, receiver)| match &receiver.change_stream {
+            Some(stream) if stream.source == source => {
+                Some((NamespaceIx::from_position(index), stream))
+            }
+            _ => None,
+        })
     }
 }
 
 impl Population {
-    /// Their writes as a namespace receives them over a stream of changes. The population starts no
-    /// operations itself; its rates are for predictions.
+    /// Their writes as a namespace receives them over a stream of changes; `None` if they do not
+    /// write. The new population starts no operations itself; its rates are for predictions.
     pub fn as_changes_in(&self, namespace: NamespaceIx) -> Option<Population> {
-        let writes = |stream: &Stream| {
-            let per_second = stream.writes_per_second();
-            let mix = changes(&stream.mix);
-            Stream {
-                process: ArrivalProcess::Replayed(per_second),
-                per_second,
-                mix,
-                ..stream.clone()
-            }
-        };
-        (self.writes_per_second() > 0.0).then(|| Population {
+        let streams: Vec<Stream> = self
+            .streams
+            .iter()
+            .map(changes_of_stream)
+            .filter(|stream| stream.per_second > 0.0)
+            .collect();
+        if streams.is_empty() {
+            return None;
+        }
+
+        Some(Population {
             name: format!("changes of {}", self.name),
             namespace,
-            streams: self
-                .streams
-                .iter()
-                .map(writes)
-                .filter(|stream| stream.per_second > 0.0)
-                .collect(),
-            mix: changes(&self.mix),
+            streams,
+            mix: changes_of_mix(&self.mix),
             trace: None,
             keys_per_read: 1,
             think: None,
@@ -89,9 +98,27 @@ impl Population {
     }
 }
 
+/// The arrivals of the changes that a stream of operations causes.
+fn changes_of_stream(stream: &Stream) -> Stream {
+    let per_second = stream.writes_per_second();
+    Stream {
+        process: ArrivalProcess::Replayed(per_second),
+        per_second,
+        mix: changes_of_mix(&stream.mix),
+        ..stream.clone()
+    }
+}
+
 /// The mix of the changes that a mix of operations causes. An update arrives as a write.
-fn changes(mix: &Mix) -> Mix {
-    let count = |share: f64| (share * 1e9) as u64;
-    let writes = count(mix.share(OpKind::Write) + mix.share(OpKind::Update));
-    Mix::of_counts([0, writes, 0, count(mix.share(OpKind::Delete))])
+fn changes_of_mix(mix: &Mix) -> Mix {
+    // So many operations that whole numbers of them keep the shares.
+    const OPERATIONS: f64 = 1e9;
+
+    let writes = (mix.share(OpKind::Write) + mix.share(OpKind::Update)) * OPERATIONS;
+    let deletes = mix.share(OpKind::Delete) * OPERATIONS;
+
+    let mut counts = [0; 4];
+    counts[OpKind::Write as usize] = writes as u64;
+    counts[OpKind::Delete as usize] = deletes as u64;
+    Mix::of_counts(counts)
 }

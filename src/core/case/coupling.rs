@@ -1,8 +1,12 @@
 //! What makes the operations of a case depend on one another, and so decides how a trial can be
 //! divided.
+//!
+//! There are two shortcuts. If nothing couples reads and writes, all writes can be simulated before
+//! all reads. If nothing couples keys, they can be simulated apart, on several threads. A feature
+//! that is missing here allows both, and gives wrong results if it does couple operations.
 
+use super::{Case, Namespace, Population};
 use crate::base::LocationIx;
-use crate::case::{Case, Namespace, Population, Trace};
 use crate::model::cache::PurgeBy;
 use crate::model::conflicts::ConflictsSpec;
 use crate::model::replication::{Coupling, ReadPath};
@@ -11,11 +15,17 @@ use crate::model::workload::OpKind;
 /// Each group of keys draws all arrivals, about a tenth of the work, so more groups would gain
 /// little.
 const MAX_KEY_GROUPS: usize = 8;
+
 /// Each group has state for all keys, about 12 bytes each. This limits it to about 50 MB over all
 /// groups.
 const MAX_KEYS_OF_ALL_GROUPS: usize = 4_000_000;
 
 impl Case {
+    /// Whether reads and writes have to be simulated together, in order of time.
+    pub fn needs_time_order(&self) -> bool {
+        self.has_updates() || self.couples_operations()
+    }
+
     /// Clients whose writes depend on earlier reads. If there are any, writes cannot be simulated
     /// before reads.
     pub fn clients_with_dependent_writes(&self) -> impl Iterator<Item = &Population> {
@@ -24,125 +34,161 @@ impl Case {
             .filter(|population| population.mix.share(OpKind::Update) > 0.0)
     }
 
-    /// Whether requests for one key can evict others. Reads then cannot be simulated key by key.
-    /// For simplicity, this includes all local caches.
-    pub fn keys_interact(&self) -> bool {
-        let mut purges = self.namespaces.iter().flat_map(Namespace::purges);
-        purges.any(|purge| purge.by != PurgeBy::Key)
-            || self.limits_caches()
-            || self
-                .namespaces
-                .iter()
-                .any(|namespace| namespace.local.is_some())
-    }
-
-    /// Whether reads and writes have to be simulated together, in order of time.
-    pub fn needs_time_order(&self) -> bool {
-        self.clients_with_dependent_writes().next().is_some() || self.couples_operations()
-    }
-
-    /// Whether a key can be simulated without the reads of all other keys. Their writes are still
-    /// simulated.
-    pub fn keys_are_independent(&self) -> bool {
-        // The write of an update begins after its read, and can then delay the writes of other
-        // keys.
-        let has_updates = self.clients_with_dependent_writes().next().is_some();
-        let keeps_order = |namespace: &Namespace| namespace.capabilities.keeps_message_order;
-        let delays_others = has_updates && self.namespaces.iter().any(keeps_order);
-        !(self.keys_interact() || self.couples_operations() || delays_others)
+    fn has_updates(&self) -> bool {
+        self.clients_with_dependent_writes().next().is_some()
     }
 
     /// Whether anything except updates requires that reads and writes are simulated in order of
     /// time.
     fn couples_operations(&self) -> bool {
-        let latency_dependent = self
-            .populations
-            .iter()
-            .filter(|population| population.depends_on_latency());
-        let clients = self.closed_loop_clients().chain(self.session_clients());
-        let is_coupled = |trace: &Trace| trace.coupling().is_some();
-        let traces = self
-            .populations
-            .iter()
-            .filter(|population| population.trace.as_ref().is_some_and(is_coupled));
-        let mut clients = clients.chain(latency_dependent).chain(traces);
-        let needs_order = |namespace: &Namespace| {
-            let by_clock = !matches!(namespace.conflicts, ConflictsSpec::Arrival);
-            let in_steps = !matches!(
-                namespace.capabilities.reads,
-                ReadPath::Local | ReadPath::Collected
-            );
-            by_clock
-                || namespace.may_fail
-                || namespace.capabilities.coupled.is_some()
-                || in_steps
-                || namespace.policy.forgets_deletes()
-                || namespace.change_stream.is_some()
-        };
-        clients.next().is_some()
-            || self
-                .populations
-                .iter()
-                .any(|clients| clients.keys_per_read > 1 || clients.lists_keys())
+        self.populations.iter().any(Population::couples_operations)
+            || self.namespaces.iter().any(Namespace::couples_operations)
             || !self.sites.is_empty()
-            || self.namespaces.iter().any(needs_order)
             || self.writes_share_capacity()
+    }
+
+    /// Whether requests for one key can evict others. Reads then cannot be simulated key by key.
+    /// For simplicity, this includes all local caches.
+    pub fn keys_interact(&self) -> bool {
+        let purges_other_keys = self
+            .namespaces
+            .iter()
+            .flat_map(Namespace::purges)
+            .any(|purge| purge.by != PurgeBy::Key);
+        let has_local_caches = self
+            .namespaces
+            .iter()
+            .any(|namespace| namespace.local.is_some());
+
+        purges_other_keys || has_local_caches || self.limits_caches()
+    }
+
+    /// Whether a key can be simulated without the reads of all other keys. Their writes are still
+    /// simulated.
+    pub fn keys_are_independent(&self) -> bool {
+        if self.keys_interact() || self.couples_operations() {
+            return false;
+        }
+
+        // The write of an update begins after its read. If messages keep their order, it can then
+        // delay the writes of other keys.
+        let keeps_message_order = self
+            .namespaces
+            .iter()
+            .any(|namespace| namespace.capabilities.keeps_message_order);
+        !(self.has_updates() && keeps_message_order)
     }
 
     /// Whether requests at a location may have to wait for servers, judged by the mean load.
     pub fn may_queue(&self, at: LocationIx) -> bool {
-        let has_closed_loops = self.closed_loop_clients().next().is_some();
-        self.station(at)
-            .is_some_and(|station| station.headroom() < 1.0 || has_closed_loops)
+        let Some(station) = self.station(at) else {
+            return false;
+        };
+
+        // The load of closed loops is not known in advance.
+        station.headroom() < 1.0 || self.populations.iter().any(Population::has_closed_loop)
     }
 
     /// The number of groups of keys, at most `threads`, whose operations can be simulated apart.
-    /// Each group must be served at once by its share of the servers.
     pub fn key_groups(&self, threads: usize) -> usize {
-        let joins_keys = |it: &Population| {
-            it.acts_on_answers() || it.sessions.is_some() || it.lists_keys() || it.trace.is_some()
-        };
-        let sites = || self.sites.iter().flatten();
-        let are_joined = self.keys_interact()
-            || self.populations.iter().any(joins_keys)
-            || self.namespaces.iter().any(Namespace::joins_keys)
-            || sites().any(|site| site.bandwidth.is_some());
-        let shares = sites().filter_map(|site| Some(site.station.as_ref()?.headroom() as usize));
+        if self.couples_keys() {
+            return 1;
+        }
+
         let keys: usize = self
             .namespaces
             .iter()
             .map(|namespace| namespace.catalogue.count())
             .sum();
-        let most = threads
-            .min(MAX_KEY_GROUPS)
-            .min(MAX_KEYS_OF_ALL_GROUPS / keys.max(1));
-        if are_joined {
-            1
-        } else {
-            shares.fold(most, usize::min).max(1)
+        let fitting_in_memory = MAX_KEYS_OF_ALL_GROUPS / keys.max(1);
+        let mut groups = threads.min(MAX_KEY_GROUPS).min(fitting_in_memory);
+
+        // Each group must be served at once by its share of the servers.
+        for site in self.sites.iter().flatten() {
+            if let Some(station) = &site.station {
+                groups = groups.min(station.headroom() as usize);
+            }
         }
+
+        groups.max(1)
+    }
+
+    /// Whether the operations on one key can change what happens to those on another.
+    fn couples_keys(&self) -> bool {
+        let mut sites = self.sites.iter().flatten();
+        let limits_bandwidth = sites.any(|site| site.bandwidth.is_some());
+
+        limits_bandwidth
+            || self.keys_interact()
+            || self.populations.iter().any(Population::couples_keys)
+            || self.namespaces.iter().any(Namespace::couples_keys)
+    }
+}
+
+impl Population {
+    /// Whether these clients need reads and writes in order of time, apart from their updates.
+    fn couples_operations(&self) -> bool {
+        let has_coupled_trace = self
+            .trace
+            .as_ref()
+            .is_some_and(|trace| trace.coupling().is_some());
+
+        has_coupled_trace
+            || self.has_closed_loop()
+            || self.sessions.is_some()
+            || self.depends_on_latency()
+            || self.keys_per_read > 1
+            || self.lists_keys()
+    }
+
+    /// Whether their operations on one key depend on those on other keys.
+    fn couples_keys(&self) -> bool {
+        self.acts_on_answers()
+            || self.sessions.is_some()
+            || self.lists_keys()
+            || self.trace.is_some()
     }
 }
 
 impl Namespace {
+    /// Whether its replicas need reads and writes in order of time.
+    fn couples_operations(&self) -> bool {
+        let orders_writes_by_arrival = matches!(self.conflicts, ConflictsSpec::Arrival);
+        let reads_in_one_step = matches!(
+            self.capabilities.reads,
+            ReadPath::Local | ReadPath::Collected
+        );
+
+        !orders_writes_by_arrival
+            || !reads_in_one_step
+            || self.may_fail
+            || self.capabilities.coupled.is_some()
+            || self.policy.forgets_deletes()
+            || self.change_stream.is_some()
+    }
+
     /// Whether its replicas treat a key differently because of the operations on other keys.
-    fn joins_keys(&self) -> bool {
-        let Namespace {
-            capabilities,
-            quota,
-            conflicts,
-            policy,
-            ..
-        } = self;
-        capabilities.keeps_message_order
-            || capabilities.coupled.is_some_and(|coupling| coupling != Coupling::Repairs)
-            || self.has_faults && capabilities.resends_missed
-            || quota.is_some_and(|quota| quota.limits_reads() || quota.writes.is_some())
-            || matches!(conflicts, ConflictsSpec::HybridClock(_))
+    fn couples_keys(&self) -> bool {
+        // A repair concerns only the key that was read.
+        let policy_couples_keys = self
+            .capabilities
+            .coupled
+            .is_some_and(|coupling| coupling != Coupling::Repairs);
+        let resends_after_faults = self.has_faults && self.capabilities.resends_missed;
+        let keys_share_quota = self
+            .quota
+            .is_some_and(|quota| quota.limits_reads() || quota.writes.is_some());
+        let keys_share_clock = matches!(self.conflicts, ConflictsSpec::HybridClock(_));
+
+        policy_couples_keys
+            || resends_after_faults
+            || keys_share_quota
+            || keys_share_clock
+            || self.capabilities.keeps_message_order
             // Merged states are numbered across all keys.
-            || conflicts.merges()
-            || policy.hedges_by_quantile()
-            || policy.paces_hints()
+            || self.conflicts.merges()
+            || self.policy.hedges_by_quantile()
+            || self.policy.paces_hints()
             || self.change_stream.is_some()
     }
 }

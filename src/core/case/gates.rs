@@ -1,59 +1,22 @@
 //! Gates and objectives: what the results must meet, and what is optimised.
 
-use crate::case::metrics::Metric;
+use super::Metric;
 
-/// A condition that the results must meet.
+/// A gate: a condition that the results must meet. It compares each selected row with a bound.
 #[derive(Clone, PartialEq, Debug)]
 pub struct GateCondition {
-    /// The text, with a single space for each run of spaces and line breaks.
+    /// The gate as the scenario writes it, with a single space for each run of spaces and line
+    /// breaks.
     pub text: String,
-    /// The selected rows.
+    /// The left side of the comparison.
     pub rows: RowSelection,
-    /// The comparison.
+    /// How the value of a row must compare with the bound.
     pub operator: GateOperator,
-    /// The bound, in the unit of the metric.
+    /// The right side of the comparison, in the unit of the metric.
     pub bound: f64,
 }
 
-/// Stands for each location in a [`RowSelection`].
-pub const EACH_LOCATION: &str = "each";
-
-/// Selected rows of `summary.csv`.
-#[derive(Clone, PartialEq, Debug)]
-pub struct RowSelection {
-    /// The metric.
-    pub metric: &'static Metric,
-    /// The namespace; all if `None`.
-    pub namespace: Option<String>,
-    /// The location; all together if `None`, each one on its own if it is [`EACH_LOCATION`].
-    pub location: Option<String>,
-    /// The operation; all that the metric is reported for if `None`.
-    pub op: Option<&'static str>,
-    /// The statistic.
-    pub stat: &'static str,
-}
-
-impl RowSelection {
-    /// The location, if a single one is selected.
-    pub fn single_location(&self) -> Option<&str> {
-        self.location
-            .as_deref()
-            .filter(|name| *name != EACH_LOCATION)
-    }
-}
-
-/// The precision at which a run ends.
-#[derive(Clone, PartialEq, Debug)]
-pub struct Precision {
-    /// The rows whose intervals count; the headline figures if `None`.
-    pub rows: Option<RowSelection>,
-    /// The greatest half-width of an interval: relative to the value, or in the unit of the metric.
-    pub half_width: f64,
-    /// Whether it is relative to the value.
-    pub is_relative: bool,
-}
-
-/// The comparison of a gate.
+/// How a gate compares a value with its bound.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum GateOperator {
     /// `<`
@@ -68,10 +31,49 @@ pub enum GateOperator {
     Equal,
 }
 
-/// The objective of `edgelag solve`.
+/// The location of a [`RowSelection`] that selects each location on its own.
+pub const EACH_LOCATION: &str = "each";
+
+/// A filter for the rows of `summary.csv`.
+#[derive(Clone, PartialEq, Debug)]
+pub struct RowSelection {
+    /// The metric of all selected rows.
+    pub metric: &'static Metric,
+    /// The name of a namespace; all if `None`.
+    pub namespace: Option<String>,
+    /// The name of a location; all together if `None`, each one on its own if it is
+    /// [`EACH_LOCATION`].
+    pub location: Option<String>,
+    /// One of [`Metric::ops`]; all of them if `None`.
+    pub op: Option<&'static str>,
+    /// A statistic of the metric, such as `p99` or `rate`.
+    pub stat: &'static str,
+}
+
+impl RowSelection {
+    /// The location, if a single one is selected.
+    pub fn single_location(&self) -> Option<&str> {
+        self.location
+            .as_deref()
+            .filter(|name| *name != EACH_LOCATION)
+    }
+}
+
+/// The precision at which a run stops adding trials.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Precision {
+    /// The rows whose confidence intervals count; the headline figures if `None`.
+    pub rows: Option<RowSelection>,
+    /// The greatest half-width of an interval.
+    pub half_width: f64,
+    /// Whether `half_width` is relative to the value; otherwise it has the unit of the metric.
+    pub is_relative: bool,
+}
+
+/// What `edgelag solve` optimises.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Objective {
-    /// Its text in the scenario.
+    /// The objective as the scenario writes it.
     pub text: String,
     /// The row of the summary that is optimised.
     pub rows: RowSelection,

@@ -1,66 +1,97 @@
-//! Groups of locations that have to be simulated together.
+//! Groups of locations whose reads have to be simulated together, because they share upper caches.
 
+use super::{Case, UpperTier};
 use crate::base::LocationIx;
-use crate::case::Case;
 
 impl Case {
     /// The locations that read or probe, grouped by shared upper caches. If writes are simulated
     /// before reads, the groups are independent of each other.
     pub fn location_groups(&self) -> Vec<Vec<LocationIx>> {
-        let mut group_of: Vec<usize> = (0..self.locations.len()).collect();
-        for upper in self
-            .namespaces
-            .iter()
-            .filter_map(|namespace| namespace.upper.as_ref())
-        {
-            for (at, serving) in upper.serving.iter().enumerate() {
-                let first = upper
-                    .serving
-                    .iter()
-                    .position(|other| other == serving)
-                    .expect("at least itself");
-                let (from, to) = (group_of[at], group_of[first]);
-                group_of
-                    .iter_mut()
-                    .filter(|group| **group == from)
-                    .for_each(|group| *group = to);
-            }
+        let mut partition = LocationPartition::new(self.locations.len());
+        for upper in self.upper_tiers() {
+            join_users_of_same_cache(&mut partition, upper);
         }
-        self.merge_by_shared_capacity(&mut group_of);
-        let mut groups = vec![Vec::new(); self.locations.len()];
-        for (at, &group) in group_of.iter().enumerate() {
-            groups[group].push(LocationIx::from_position(at));
+        if self.limits_caches() {
+            self.join_users_of_same_capacity(&mut partition);
         }
-        // Limited caches report their entries even if only writes fill them.
-        let fills = |location: &LocationIx| self.limited_edge(*location).is_some();
-        let reads = |location: &LocationIx| {
-            self.namespaces
-                .iter()
-                .any(|n| n.visibility.reads_at(*location))
-        };
-        groups.retain(|group: &Vec<LocationIx>| group.iter().any(|at| reads(at) || fills(at)));
+
+        let mut groups = partition.into_groups();
+        groups.retain(|group| group.iter().any(|&location| self.has_reports(location)));
         groups
     }
 
-    /// Merges the groups whose upper caches share limited capacity across namespaces.
-    fn merge_by_shared_capacity(&self, group_of: &mut [usize]) {
-        if !self.limits_caches() {
-            return;
-        }
-        let mut first_served = vec![None; self.locations.len()];
-        for upper in self
-            .namespaces
+    fn upper_tiers(&self) -> impl Iterator<Item = &UpperTier> {
+        self.namespaces
             .iter()
             .filter_map(|namespace| namespace.upper.as_ref())
-        {
-            for (at, &serving) in upper.serving.iter().enumerate() {
-                let first = *first_served[upper.at[usize::from(serving)].index()].get_or_insert(at);
-                let (from, to) = (group_of[at], group_of[first]);
-                group_of
-                    .iter_mut()
-                    .filter(|group| **group == from)
-                    .for_each(|group| *group = to);
+    }
+
+    /// The upper caches of all namespaces at one location share its capacity.
+    fn join_users_of_same_capacity(&self, partition: &mut LocationPartition) {
+        let mut first_user_at = vec![None; self.locations.len()];
+
+        for upper in self.upper_tiers() {
+            for (user, &cache) in upper.serving.iter().enumerate() {
+                let cache_location = upper.at[usize::from(cache)];
+                let first_user = *first_user_at[cache_location].get_or_insert(user);
+                partition.join(user, first_user);
             }
         }
+    }
+
+    /// Whether the phase of reads has anything to report for a location.
+    fn has_reports(&self, location: LocationIx) -> bool {
+        let reads = self
+            .namespaces
+            .iter()
+            .any(|namespace| namespace.visibility.reads_at(location));
+
+        // Limited caches report their entries even if only writes fill them.
+        reads || self.limited_edge(location).is_some()
+    }
+}
+
+fn join_users_of_same_cache(partition: &mut LocationPartition, upper: &UpperTier) {
+    let mut first_user_of = vec![None; upper.at.len()];
+
+    for (user, &cache) in upper.serving.iter().enumerate() {
+        let first_user = *first_user_of[usize::from(cache)].get_or_insert(user);
+        partition.join(user, first_user);
+    }
+}
+
+/// Disjoint groups of locations, by their positions in the case.
+struct LocationPartition {
+    /// For each location, a label that it shares with the others in its group.
+    labels: Vec<usize>,
+}
+
+impl LocationPartition {
+    /// Each location in a group of its own.
+    fn new(locations: usize) -> LocationPartition {
+        LocationPartition {
+            labels: (0..locations).collect(),
+        }
+    }
+
+    /// Adds the whole group of `location` to the group of `target`.
+    fn join(&mut self, location: usize, target: usize) {
+        let old_label = self.labels[location];
+        let new_label = self.labels[target];
+
+        for label in &mut self.labels {
+            if *label == old_label {
+                *label = new_label;
+            }
+        }
+    }
+
+    /// The locations with each label. Labels that are no longer in use have empty groups.
+    fn into_groups(self) -> Vec<Vec<LocationIx>> {
+        let mut groups = vec![Vec::new(); self.labels.len()];
+        for (location, label) in self.labels.into_iter().enumerate() {
+            groups[label].push(LocationIx::from_position(location));
+        }
+        groups
     }
 }

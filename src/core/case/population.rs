@@ -1,24 +1,21 @@
-//! A population of clients.
+//! A population of clients: where they are, when their operations arrive, and which keys they use.
 
-use crate::base::{LocationIx, NamespaceIx, Span};
-use crate::case::Token;
-use crate::case::client_keys::PopulationKeys;
-use crate::case::sessions::UserSessions;
-use crate::case::trace::Trace;
-use crate::case::traffic::Stream;
-use crate::dist::Dist;
-use crate::model::conflicts::Retries;
-use crate::model::workload::{ArrivalProcess, Hedge, Mix, OpKind};
 use std::sync::Arc;
 
-/// A population of clients with the same behaviour.
+use super::{Token, Trace, UserSessions};
+use crate::base::{KeyId, LocationIx, NamespaceIx, Span, Time};
+use crate::dist::Dist;
+use crate::model::conflicts::Retries;
+use crate::model::workload::{ArrivalProcess, Hedge, HomeKeys, Mix, OpKind, Popularity};
+
+/// Clients with the same behaviour.
 #[derive(Clone, Debug)]
 pub struct Population {
-    /// Its name.
+    /// The `NAME` of `[client.NAME]`. Their random streams depend on it.
     pub name: String,
     /// The namespace that they use.
     pub namespace: NamespaceIx,
-    /// Their locations.
+    /// The locations where their operations enter.
     pub at: Vec<LocationIx>,
     /// Arrivals: one stream for each location, and those of flash crowds.
     pub streams: Vec<Stream>,
@@ -38,33 +35,36 @@ pub struct Population {
     pub think: Option<Dist<Span>>,
     /// Time after which a written value expires; never if `None`.
     pub expires: Option<Dist<Span>>,
-    /// One-way delay between a client and its location.
+    /// One-way delay between a client and its location; 0 if `None`.
     pub access_delay: Option<Dist<Span>>,
     /// Their user sessions, if simulated.
     pub sessions: Option<UserSessions>,
     /// The session token of their users, if they have one.
     pub token: Option<Token>,
-    /// How failed operations are retried.
+    /// How failed operations are retried, if at all.
     pub retries: Option<Retries>,
-    /// Client timeout; none if `None`.
+    /// How long they wait for an answer; without limit if `None`.
     pub timeout: Option<Span>,
-    /// How reads are hedged.
+    /// When they send a second request for a slow read, if at all.
     pub hedge: Option<Hedge>,
 }
 
-impl super::Case {
-    /// The clients of a namespace.
-    pub fn clients(&self, namespace: NamespaceIx) -> impl Iterator<Item = &Population> + Clone {
-        self.populations
-            .iter()
-            .filter(move |clients| clients.namespace == namespace)
-    }
-}
-
 impl Population {
-    /// Whether they list keys.
+    /// The keys for operations of this kind; `None` for the popularity of the namespace.
+    pub fn keys_for(&self, kind: OpKind) -> Option<&PopulationKeys> {
+        match kind {
+            OpKind::Read | OpKind::List => self.read_keys.as_deref(),
+            OpKind::Write | OpKind::Update | OpKind::Delete => self.write_keys.as_deref(),
+        }
+    }
+
+    /// Whether any of their operations are lists.
     pub fn lists_keys(&self) -> bool {
         self.mix.share(OpKind::List) > 0.0
+    }
+
+    pub(super) fn has_closed_loop(&self) -> bool {
+        self.streams.iter().any(Stream::is_closed_loop)
     }
 
     /// Whether their requests can time out, at the client or at a replica that lacks what their
@@ -73,30 +73,30 @@ impl Population {
         self.timeout.is_some() || self.token.is_some_and(|token| token.timeout.is_some())
     }
 
+    /// Whether operations of this kind have a timeout or are hedged.
+    pub fn has_timer_for(&self, kind: OpKind) -> bool {
+        self.timeout.is_some() || (self.hedge.is_some() && kind == OpKind::Read)
+    }
+
     /// Whether their requests depend on latencies or on earlier failures.
     pub fn depends_on_latency(&self) -> bool {
-        let budget = self.retries.and_then(|retries| retries.budget);
-        self.timeout.is_some() || self.hedge.is_some() || budget.is_some()
+        let has_retry_budget = self.retries.is_some_and(|retries| retries.budget.is_some());
+        self.timeout.is_some() || self.hedge.is_some() || has_retry_budget
     }
 
     /// Whether something happens because the answer to a read reaches its client: a timer stops, a
     /// session token changes, another read of the same request or the next operation of a closed
     /// loop waits.
     pub fn acts_on_answers(&self) -> bool {
-        let is_closed = |stream: &Stream| matches!(stream.process, ArrivalProcess::Closed { .. });
         self.depends_on_latency()
             || self.token.is_some()
             || self.keys_per_read > 1
             || self.read_backs_per_second() > 0.0
-            || self.streams.iter().any(is_closed)
+            || self.has_closed_loop()
     }
 
-    /// Whether operations of this kind have a timeout or are hedged.
-    pub fn has_timer_for(&self, kind: OpKind) -> bool {
-        self.timeout.is_some() || self.hedge.is_some() && kind == OpKind::Read
-    }
-
-    /// Whether their operations come from outside the simulation: they start none themselves.
+    /// Whether their operations come from outside the simulation, as in `edgelag serve`: they start
+    /// none themselves.
     pub fn is_outside(&self) -> bool {
         self.trace.is_none() && self.operations_per_second() == 0.0
     }
@@ -104,14 +104,19 @@ impl Population {
     /// Share of their writes, updates and deletes whose value expires.
     pub fn expiring_share(&self) -> f64 {
         let writes = self.mix.share_of_writes();
-        let values = self.mix.share(OpKind::Write) + self.mix.share(OpKind::Update);
-        match (&self.expires, &self.trace) {
-            _ if writes <= 0.0 => 0.0,
-            (Some(_), _) => values / writes,
-            (None, Some(trace)) => {
-                (trace.counts.with_expiry as f64 / trace.counts.rows as f64 / writes).min(1.0)
-            }
-            (None, None) => 0.0,
+        if writes <= 0.0 {
+            return 0.0;
+        }
+
+        if self.expires.is_some() {
+            // A delete leaves no value that could expire.
+            let with_value = self.mix.share(OpKind::Write) + self.mix.share(OpKind::Update);
+            with_value / writes
+        } else if let Some(trace) = &self.trace {
+            let with_expiry = trace.counts.with_expiry as f64 / trace.counts.rows as f64;
+            (with_expiry / writes).min(1.0)
+        } else {
+            0.0
         }
     }
 
@@ -125,20 +130,90 @@ impl Population {
         self.streams.iter().map(Stream::reads_per_second).sum()
     }
 
-    /// Mean read-backs per second (reads of a user's own last write), over all locations.
-    pub fn read_backs_per_second(&self) -> f64 {
-        match self
-            .sessions
-            .as_ref()
-            .and_then(|sessions| sessions.read_back.as_ref())
-        {
-            Some(_) => self.writes_per_second(),
-            None => 0.0,
-        }
-    }
-
     /// Mean writes, updates and deletes per second, over all locations.
     pub fn writes_per_second(&self) -> f64 {
         self.streams.iter().map(Stream::writes_per_second).sum()
     }
+
+    /// Mean read-backs per second (reads of a user's own last write), over all locations.
+    pub fn read_backs_per_second(&self) -> f64 {
+        match &self.sessions {
+            Some(sessions) if sessions.read_back.is_some() => self.writes_per_second(),
+            _ => 0.0,
+        }
+    }
+}
+
+/// How a population chooses keys, if not by the popularity of its namespace.
+#[derive(Clone, Debug)]
+pub struct PopulationKeys {
+    /// How its operations are distributed over the keys.
+    pub popularity: Popularity,
+    /// The name of the random stream that shuffles the keys before they are ranked by popularity.
+    /// `None` ranks them by number, as the namespace does.
+    pub order: Option<&'static str>,
+    /// The keys of each location, if operations use mostly those. `popularity` then describes all
+    /// keys approximately.
+    pub home: Option<HomeKeys>,
+}
+
+/// The arrivals of a population, or of a flash crowd, at one location.
+#[derive(Clone, Debug)]
+pub struct Stream {
+    /// Where the operations enter.
+    pub location: LocationIx,
+    /// When they arrive.
+    pub process: ArrivalProcess,
+    /// Their mean number per second until the horizon.
+    pub per_second: f64,
+    /// The shares of reads, writes and the other kinds among them.
+    pub mix: Mix,
+    /// The flash crowd, if they belong to one.
+    pub crowd: Option<FlashCrowd>,
+}
+
+impl Stream {
+    /// A stream that belongs to no flash crowd, in a trial that ends at `horizon`.
+    pub fn new(location: LocationIx, process: ArrivalProcess, mix: Mix, horizon: Time) -> Stream {
+        Stream {
+            location,
+            per_second: process.per_second(horizon),
+            process,
+            mix,
+            crowd: None,
+        }
+    }
+
+    /// The only key that its operations use; any key if `None`.
+    pub fn key(&self) -> Option<KeyId> {
+        self.crowd.as_ref().map(|crowd| crowd.key)
+    }
+
+    pub(super) fn is_closed_loop(&self) -> bool {
+        matches!(self.process, ArrivalProcess::Closed { .. })
+    }
+
+    /// Mean reads per second, without those of updates.
+    pub fn reads_per_second(&self) -> f64 {
+        self.per_second * self.mix.share(OpKind::Read)
+    }
+
+    /// Mean reads per second, including those of updates.
+    pub fn gets_per_second(&self) -> f64 {
+        self.per_second * (self.mix.share(OpKind::Read) + self.mix.share(OpKind::Update))
+    }
+
+    /// Mean writes, updates and deletes per second.
+    pub fn writes_per_second(&self) -> f64 {
+        self.per_second * self.mix.share_of_writes()
+    }
+}
+
+/// A sudden burst of reads of one key.
+#[derive(Clone, Debug)]
+pub struct FlashCrowd {
+    /// Its name in the scenario.
+    pub name: String,
+    /// The key that it reads.
+    pub key: KeyId,
 }

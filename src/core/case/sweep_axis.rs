@@ -1,5 +1,8 @@
 //! The keys that a sweep varies, for tables and charts.
 
+/// Values get a logarithmic scale if the largest is at least this many times the smallest.
+const MIN_RATIO_FOR_LOG_SCALE: f64 = 20.0;
+
 /// A key that a sweep varies.
 #[derive(Clone, PartialEq, Debug)]
 pub struct SweepAxis {
@@ -17,21 +20,19 @@ pub struct SweepAxis {
 }
 
 impl SweepAxis {
-    /// Whether a logarithmic scale fits better: all values are positive, and the largest is at
-    /// least twenty times the smallest.
+    /// Whether a logarithmic scale fits better: all values are positive, and far apart.
     pub fn suits_log_scale(&self) -> bool {
-        let (smallest, largest) = self
-            .numbers
-            .iter()
-            .fold((f64::MAX, f64::MIN), |(lo, hi), &at| {
-                (lo.min(at), hi.max(at))
-            });
-        smallest > 0.0 && largest >= 20.0 * smallest
+        let smallest = self.numbers.iter().copied().fold(f64::MAX, f64::min);
+        let largest = self.numbers.iter().copied().fold(f64::MIN, f64::max);
+
+        smallest > 0.0 && largest >= MIN_RATIO_FOR_LOG_SCALE * smallest
     }
 
-    /// The index of the value in a case, if the axes after this one have `values_after`
-    /// combinations.
-    pub fn position(&self, case: usize, values_after: usize) -> usize {
-        case / values_after.max(1) % self.values.len().max(1)
+    /// The index in `values` of this key's value in a case.
+    ///
+    /// Cases are numbered like an odometer, with the last axis turning fastest.
+    /// `later_combinations` is the product of the numbers of values of all later axes.
+    pub fn position(&self, case: usize, later_combinations: usize) -> usize {
+        (case / later_combinations.max(1)) % self.values.len().max(1)
     }
 }

@@ -5,23 +5,25 @@ use std::sync::{Arc, OnceLock};
 
 use thiserror::Error;
 
-use super::Case;
+use super::{Case, Population};
 use crate::base::limits::COMPACT_TRACE_ROWS;
 use crate::base::{KeyId, LocationIx, NamespaceIx, SourceFile, Span, Time};
-use crate::model::workload::{CompactRows, TraceKeys, TraceReader, TraceRow, TraceRows};
+use crate::model::workload::{
+    ArrivalProcess, CompactRows, TraceKeys, TraceReader, TraceRow, TraceRows,
+};
 
-/// A checked trace.
+/// A file of recorded operations that has been read once and checked.
 #[derive(Clone, Debug)]
 pub struct Trace {
     /// The file, as the scenario names it.
     pub file: String,
     /// Its keys, together with those of the namespace's other traces.
     pub keys: Arc<TraceKeys>,
-    /// Counts of its rows.
+    /// What the check found.
     pub counts: TraceCounts,
-    /// Locations for rows without one, each with its cumulative share.
+    /// The locations from which rows without a location draw one.
     pub location_shares: Vec<LocationShare>,
-    /// Names of the columns that are ignored.
+    /// Names of the columns that have no meaning for edgelag.
     pub ignored_columns: Vec<String>,
     /// Its replayed rows; `None` if there are too many to keep them in memory.
     pub rows: Option<Arc<CompactRows>>,
@@ -35,18 +37,103 @@ pub struct Trace {
     pub start: u64,
     /// The first row that cannot be replayed, with its line number and the problem.
     pub first_bad: Option<String>,
-    /// Why it could not be replayed as it was checked, if that happened.
+    /// Why a trial could not replay the file as it was checked, if that happened. All clones share
+    /// it, so the command can report it after the trials.
     pub broken: Arc<OnceLock<String>>,
 }
 
-/// A location for rows without one.
+impl Trace {
+    /// Why its reads and writes have to be simulated together; `None` if they can be simulated one
+    /// after the other.
+    pub fn coupling(&self) -> Option<TraceCoupling> {
+        let Some(rows) = &self.rows else {
+            return Some(TraceCoupling::TooLong);
+        };
+
+        if self.counts.with_ttl > 0 || self.counts.with_expiry > 0 {
+            Some(TraceCoupling::Ttls)
+        } else if rows.has_reads_before_writes() {
+            Some(TraceCoupling::ReadsBeforeWrites)
+        } else {
+            None
+        }
+    }
+
+    /// Its rows from the beginning. If the file cannot be opened any more, returns `None` and marks
+    /// the trace as broken.
+    pub fn open(&self) -> Option<TraceRows> {
+        match TraceRows::open(&self.source, &self.reader) {
+            Ok(rows) => Some(rows),
+            Err(problem) => {
+                self.mark_broken(problem.on_one_line());
+                None
+            }
+        }
+    }
+
+    /// Records why the trace cannot be replayed as it was checked. Only the first reason is kept.
+    pub fn mark_broken(&self, reason: String) {
+        self.broken.get_or_init(|| reason);
+    }
+
+    /// Why the trace could not be replayed as it was checked when the scenario was loaded.
+    pub fn broken(&self) -> Option<&str> {
+        self.broken.get().map(String::as_str)
+    }
+
+    /// Whether the text is a time as written in the file.
+    pub fn is_time(&self, text: &str) -> bool {
+        self.reader.is_time(text)
+    }
+
+    /// Converts a time as written in the file to the time in a trial; `None` if it is no time, or
+    /// before the start. Also returns the period over which rows with this time are spread.
+    pub fn time_in_trial(&self, text: &str) -> Option<(Time, Span)> {
+        let at = self.reader.time_in_trial(text, self.start)?;
+        let spread = self.reader.resolution().unwrap_or(Span::ZERO);
+        Some((at, spread))
+    }
+
+    /// The time of the file at which trials start, for messages; `None` if it is 0.
+    pub fn start(&self) -> Option<String> {
+        if self.start == 0 {
+            return None;
+        }
+        Some(self.reader.describe_time(self.start))
+    }
+
+    /// How many seconds of the recording have passed at a time of the trial.
+    pub fn recorded_seconds(&self, until: Time) -> f64 {
+        self.reader.recorded_seconds(until.since(Time::ZERO))
+    }
+}
+
+/// A location that a row without a location can draw.
 #[derive(Clone, Copy, Debug)]
 pub struct LocationShare {
+    /// A location of the clients that replay the trace.
     pub location: LocationIx,
+    /// The share of this location and all before it in the list, 0 to 1.
     pub cumulative: f64,
 }
 
-/// Counts of the rows of a trace.
+/// Why reads and writes of a trace have to be simulated together, in order of time. The messages
+/// continue the words "a trace".
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
+pub enum TraceCoupling {
+    /// It is too long for the memory.
+    #[error("of more than {:.1} million rows", COMPACT_TRACE_ROWS as f64 / 1e6)]
+    TooLong,
+    /// Its rows set TTLs.
+    #[error("whose rows set TTLs")]
+    Ttls,
+    /// A write follows a read at the same instant.
+    #[error("with writes after reads at the same instant")]
+    ReadsBeforeWrites,
+}
+
+/// Counts of the rows of a trace. A trial that reads the file again counts again, and so notices if
+/// the file has changed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct TraceCounts {
     /// Replayed rows.
@@ -65,111 +152,72 @@ pub struct TraceCounts {
     pub last: Time,
     /// Start time of the last row after the horizon.
     pub end: Time,
-    /// A hash of all replayed rows.
+    /// A hash of all replayed rows, in their order.
     pub fingerprint: u64,
-}
-
-impl Case {
-    /// The keys that the traces of a namespace name, if any.
-    pub fn traced_keys(&self, namespace: NamespaceIx) -> Option<&TraceKeys> {
-        let mut clients = self
-            .trace_clients()
-            .filter(|clients| clients.namespace == namespace);
-        clients.next()?.trace.as_ref().map(|trace| &*trace.keys)
-    }
-
-    /// The name of a key: as in the traces of its namespace, otherwise its number.
-    pub fn key_name(&self, namespace: NamespaceIx, key: KeyId) -> String {
-        let traced = self
-            .traced_keys(namespace)
-            .and_then(|keys| keys.name_of(key));
-        traced.map_or_else(|| key.0.to_string(), Cow::into_owned)
-    }
 }
 
 impl TraceCounts {
     /// Counts a replayed row.
     #[inline]
     pub fn replayed(&mut self, at: Time, location: Option<LocationIx>, key: u32, row: &TraceRow) {
-        self.rows += 1;
-        self.last = at;
-        let location = location.map_or(u64::from(u16::MAX), |location| u64::from(location.0));
         let ttl = row.ttl.map_or(0, Span::as_nanos);
         let expires = row.expires.map_or(0, Span::as_nanos);
+
+        self.rows += 1;
+        self.last = at;
         self.with_ttl += u64::from(ttl > 0);
         self.with_expiry += u64::from(expires > 0);
-        let at = at.as_nanos() ^ ttl.rotate_left(17) ^ expires.rotate_left(34);
-        let operation_bits = u64::from(key) << 20 ^ location << 2 ^ row.kind as u64;
-        let mixed = (self.fingerprint.rotate_left(5) ^ at).wrapping_mul(0x9E37_79B9_7F4A_7C15);
-        self.fingerprint =
-            (mixed.rotate_left(29) ^ operation_bits).wrapping_mul(0xBF58_476D_1CE4_E5B9);
+
+        // The row in two words. Rotations and shifts keep its fields from cancelling each other.
+        let location = location.map_or(u16::MAX, |location| location.0);
+        let times = at.as_nanos() ^ ttl.rotate_left(17) ^ expires.rotate_left(34);
+        let operation = (u64::from(key) << 20) ^ (u64::from(location) << 2) ^ row.kind as u64;
+        self.add_to_fingerprint(times, operation);
+    }
+
+    /// Two steps of a multiplicative hash, with the odd constants of SplitMix64. It runs for every
+    /// row, and only has to notice accidental changes.
+    #[inline]
+    fn add_to_fingerprint(&mut self, first: u64, second: u64) {
+        let hash = (self.fingerprint.rotate_left(5) ^ first).wrapping_mul(0x9E37_79B9_7F4A_7C15);
+        self.fingerprint = (hash.rotate_left(29) ^ second).wrapping_mul(0xBF58_476D_1CE4_E5B9);
     }
 }
 
-/// Why reads and writes of a trace have to be simulated together, in order of time.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
-pub enum TraceCoupling {
-    /// It is too long for the memory.
-    #[error("of more than {:.1} million rows", COMPACT_TRACE_ROWS as f64 / 1e6)]
-    TooLong,
-    /// Its rows set TTLs.
-    #[error("whose rows set TTLs")]
-    Ttls,
-    /// A write follows a read at the same instant.
-    #[error("with writes after reads at the same instant")]
-    ReadsBeforeWrites,
-}
+impl Case {
+    /// Clients that replay a trace.
+    pub fn trace_clients(&self) -> impl Iterator<Item = &Population> {
+        self.populations
+            .iter()
+            .filter(|population| population.trace.is_some())
+    }
 
-impl Trace {
-    /// Why its reads and writes have to be simulated together; `None` if they can be simulated one
-    /// after the other.
-    pub fn coupling(&self) -> Option<TraceCoupling> {
-        match &self.rows {
-            None => Some(TraceCoupling::TooLong),
-            _ if self.counts.with_ttl + self.counts.with_expiry > 0 => Some(TraceCoupling::Ttls),
-            Some(rows) => rows
-                .has_reads_before_writes()
-                .then_some(TraceCoupling::ReadsBeforeWrites),
+    /// The keys that the traces of a namespace name, if it has traces.
+    pub fn traced_keys(&self, namespace: NamespaceIx) -> Option<&TraceKeys> {
+        let trace = self
+            .clients(namespace)
+            .find_map(|population| population.trace.as_ref())?;
+        Some(&trace.keys)
+    }
+
+    /// The name of a key: as in the traces of its namespace, otherwise its number.
+    pub fn key_name(&self, namespace: NamespaceIx, key: KeyId) -> String {
+        let traced_name = self
+            .traced_keys(namespace)
+            .and_then(|keys| keys.name_of(key));
+        traced_name.map_or_else(|| key.0.to_string(), Cow::into_owned)
+    }
+
+    /// Whether a group of several locations replays reads of a trace. The trace then decides which
+    /// read comes first at the same instant, so the reads have to be simulated in its order.
+    pub fn replays_at_several(&self, group: &[LocationIx]) -> bool {
+        if group.len() < 2 {
+            return false;
         }
-    }
 
-    /// Its rows from the beginning. If the file cannot be opened any more, returns `None` and marks
-    /// the trace as broken.
-    pub fn open(&self) -> Option<TraceRows> {
-        let rows = TraceRows::open(&self.source, &self.reader);
-        rows.map_err(|reason| self.mark_broken(reason.to_string().replace("\nhelp: ", "; ")))
-            .ok()
-    }
-
-    /// The time in the trial of a time as written in the file, if it is not before the start; and
-    /// the period over which rows with this time are spread.
-    pub fn time_in_trial(&self, text: &str) -> Option<(Time, Span)> {
-        let at = self.reader.time_in_trial(text, self.start)?;
-        Some((at, self.reader.resolution().unwrap_or(Span::ZERO)))
-    }
-
-    /// Whether the text is a time as written in the file.
-    pub fn is_time(&self, text: &str) -> bool {
-        self.reader.is_time(text)
-    }
-
-    /// The time of the file at which trials start; `None` if it is 0.
-    pub fn start(&self) -> Option<String> {
-        (self.start > 0).then(|| self.reader.describe_time(self.start))
-    }
-
-    /// The seconds of the file until a time of the trial.
-    pub fn recorded_seconds(&self, until: Time) -> f64 {
-        self.reader.recorded_seconds(until.since(Time::ZERO))
-    }
-
-    /// Records why the trace cannot be replayed as it was checked.
-    pub fn mark_broken(&self, reason: String) {
-        let _ = self.broken.set(reason);
-    }
-
-    /// Why the trace could not be replayed as it was checked when the scenario was loaded.
-    pub fn broken(&self) -> Option<&str> {
-        self.broken.get().map(String::as_str)
+        self.trace_clients()
+            .flat_map(|population| &population.streams)
+            .filter(|stream| matches!(stream.process, ArrivalProcess::Replayed(_)))
+            .any(|stream| stream.reads_per_second() > 0.0 && group.contains(&stream.location))
     }
 }

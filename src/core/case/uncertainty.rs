@@ -1,49 +1,46 @@
-//! The futures of a case with uncertain numbers. Each trial simulates one.
+//! Uncertain numbers of a scenario, written as `{ low = …, mid = …, high = … }`.
+//!
+//! As in any Monte Carlo study, each trial simulates one *realisation*, in which every uncertain
+//! number has one value. Messages and the guide call a realisation a "future".
 
 use std::sync::Arc;
 
 use super::Case;
 
-/// The futures of a case; empty if all its numbers are certain.
+/// The uncertain numbers of a case and their realisations; empty if all its numbers are certain.
 #[derive(Clone, Debug, Default)]
 pub struct Uncertainty {
-    /// The uncertain numbers.
+    /// The uncertain numbers, with their value in each trial.
     pub inputs: Vec<UncertainInput>,
-    /// The case of each trial.
+    /// For each trial, the case with these values.
     pub realisations: Arc<[Case]>,
 }
 
-impl Case {
-    /// The case that a trial simulates.
-    pub fn in_trial(&self, trial: u32) -> &Case {
-        self.uncertainty
-            .realisations
-            .get(trial as usize)
-            .unwrap_or(self)
-    }
-}
-
 impl Uncertainty {
-    /// The assignments `key.path=value` that give a trial its future.
+    /// The assignments `key.path=value`, as for `--set`, that give the realisation of a trial.
     pub fn settings(&self, trial: u32) -> impl Iterator<Item = String> {
-        let assignment = move |input: &UncertainInput| {
-            Some(format!(
-                "{}={}",
-                input.path,
-                input.texts.get(trial as usize)?
-            ))
-        };
-        self.inputs.iter().filter_map(assignment)
+        self.inputs.iter().filter_map(move |input| {
+            let value = input.texts.get(trial as usize)?;
+            Some(format!("{}={value}", input.path))
+        })
     }
 }
 
-/// An uncertain number of the scenario, with its value in each trial.
+/// An uncertain number of the scenario.
 #[derive(Clone, Debug)]
 pub struct UncertainInput {
     /// Its dotted key.
     pub path: String,
-    /// The values in their base unit.
+    /// Its value in each trial, in the base unit.
     pub numbers: Vec<f64>,
-    /// The values as in the scenario.
+    /// The same values as a scenario would write them.
     pub texts: Vec<String>,
+}
+
+impl Case {
+    /// The case that a trial simulates: its realisation, or this case if nothing is uncertain.
+    pub fn in_trial(&self, trial: u32) -> &Case {
+        let realisations = &self.uncertainty.realisations;
+        realisations.get(trial as usize).unwrap_or(self)
+    }
 }

@@ -1,4 +1,4 @@
-//! The sort key of pending events: time, then priority, then insertion order.
+//! The sort key of pending events: time, then priority, then sequence number.
 
 use std::cmp::Ordering;
 
@@ -8,75 +8,99 @@ use crate::base::Time;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Priority(pub u8);
 
-/// Numbers that order events by more than their insertion begin here.
-pub(super) const RANKED: u64 = 1 << 52;
+/// An order among events of the same instant and priority that does not depend on when they were
+/// scheduled.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct EventRank {
+    /// Events with a lower number come first.
+    pub number: u32,
+    /// Orders the events that have the same number.
+    pub part: u8,
+}
 
-/// The priority uses the upper three bits of `order`, the slot in the sorted window the lower
-/// eight.
-const PRIORITY_SHIFT: u32 = 61;
-const SLOT_BITS: u64 = 0xFF;
+impl EventRank {
+    /// A sequence number after those of all events without a rank.
+    pub(super) fn sequence(self) -> u64 {
+        const RANKED: u64 = 1 << (SEQUENCE_BITS - 1);
+
+        RANKED | (u64::from(self.number) << u8::BITS) | u64::from(self.part)
+    }
+}
+
+// The fields of `EventKey::order`, from the highest bits to the lowest.
+const PRIORITY_BITS: u32 = 3;
+const SEQUENCE_BITS: u32 = 53;
+const SLOT_BITS: u32 = 8;
+
+const PRIORITY_SHIFT: u32 = SEQUENCE_BITS + SLOT_BITS;
+const SLOT_MASK: u64 = (1 << SLOT_BITS) - 1;
 
 /// The position of an event among all others. Keys are unique because of the sequence number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Key {
+pub(super) struct EventKey {
     pub(super) at: Time,
+    /// Priority and sequence number. The lowest bits never decide between two events, so the sorted
+    /// window uses them to note the slot in which it stores the event.
     pub(super) order: u64,
 }
 
-impl Key {
+impl EventKey {
     /// After every event.
-    pub(super) const MAX: Key = Key {
+    pub(super) const MAX: EventKey = EventKey {
         at: Time::NEVER,
         order: u64::MAX,
     };
 
-    pub(super) fn new(at: Time, priority: Priority, sequence: u64) -> Key {
-        debug_assert!(priority.0 < 8 && sequence < 1 << 53);
-        Key {
-            at,
-            order: u64::from(priority.0) << PRIORITY_SHIFT | sequence << SLOT_BITS.count_ones(),
-        }
+    pub(super) fn new(at: Time, priority: Priority, sequence: u64) -> EventKey {
+        debug_assert!(priority.0 < 1 << PRIORITY_BITS);
+        debug_assert!(sequence < 1 << SEQUENCE_BITS);
+
+        let order = (u64::from(priority.0) << PRIORITY_SHIFT) | (sequence << SLOT_BITS);
+        EventKey { at, order }
     }
 
     pub(super) fn priority(self) -> Priority {
         Priority((self.order >> PRIORITY_SHIFT) as u8)
     }
 
-    /// The same key with a slot number in the bits that the order does not use.
-    pub(super) fn in_slot(self, slot: u8) -> Key {
-        Key {
-            order: self.order & !SLOT_BITS | u64::from(slot),
-            ..self
-        }
+    pub(super) fn slot(self) -> u8 {
+        (self.order & SLOT_MASK) as u8
     }
 
-    pub(super) fn slot(self) -> usize {
-        (self.order & SLOT_BITS) as usize
+    pub(super) fn with_slot(self, slot: u8) -> EventKey {
+        let order = (self.order & !SLOT_MASK) | u64::from(slot);
+        EventKey { order, ..self }
+    }
+
+    /// A key that is not less than this one, whichever slot it is given.
+    pub(super) fn with_last_slot(self) -> EventKey {
+        self.with_slot(u8::MAX)
     }
 
     /// Time and order in one number. Comparing it needs no branch, which would often be
     /// mispredicted.
     const fn packed(self) -> u128 {
-        (self.at.ordinal() as u128) << 64 | self.order as u128
+        ((self.at.ordinal() as u128) << u64::BITS) | self.order as u128
     }
 }
 
-impl PartialOrd for Key {
-    fn partial_cmp(&self, other: &Key) -> Option<Ordering> {
+impl Ord for EventKey {
+    fn cmp(&self, other: &EventKey) -> Ordering {
+        self.packed().cmp(&other.packed())
+    }
+}
+
+impl PartialOrd for EventKey {
+    fn partial_cmp(&self, other: &EventKey) -> Option<Ordering> {
         Some(self.cmp(other))
     }
 
-    fn lt(&self, other: &Key) -> bool {
+    // The hot loops use `<` and `<=`, whose default methods would compute an `Ordering` first.
+    fn lt(&self, other: &EventKey) -> bool {
         self.packed() < other.packed()
     }
 
-    fn le(&self, other: &Key) -> bool {
+    fn le(&self, other: &EventKey) -> bool {
         self.packed() <= other.packed()
-    }
-}
-
-impl Ord for Key {
-    fn cmp(&self, other: &Key) -> Ordering {
-        self.packed().cmp(&other.packed())
     }
 }

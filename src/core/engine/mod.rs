@@ -1,9 +1,10 @@
-//! The pending-event set. It orders events by time and does not interpret them.
+//! The pending-event set: the priority queue of a discrete-event simulation. It orders events by
+//! time and does not interpret them.
 
 mod key;
 mod pending;
 mod radix_heap;
 mod sorted_window;
 
-pub use key::Priority;
+pub use key::{EventRank, Priority};
 pub use pending::Pending;

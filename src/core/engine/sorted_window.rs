@@ -1,17 +1,19 @@
 //! The next few events, sorted.
 
-use super::key::Key;
+use super::key::EventKey;
 
-/// Maximum number of events in the window. An insertion moves about half as many keys. Slots are
-/// numbered by a byte, including one extra slot in use before the window is truncated.
+/// Maximum number of events in the window. An insertion moves about half as many keys.
 pub(super) const WINDOW_CAPACITY: usize = 64;
+
+// A byte numbers the slots, including one more that is in use just before the window is truncated.
 const _: () = assert!(WINDOW_CAPACITY < 1 << u8::BITS);
 
-/// Keys in descending order, so the next event is last. Events stay in their slots; only keys move.
+/// A short sorted list of events. Events stay in their slots; only their keys move.
 pub(super) struct SortedWindow<E> {
-    keys: Vec<Key>,
+    /// In descending order, so the next event is last. Each key names the slot of its event.
+    keys: Vec<EventKey>,
     slots: Vec<E>,
-    free: Vec<u8>,
+    free_slots: Vec<u8>,
 }
 
 impl<E> Default for SortedWindow<E> {
@@ -19,7 +21,7 @@ impl<E> Default for SortedWindow<E> {
         SortedWindow {
             keys: Vec::new(),
             slots: Vec::new(),
-            free: Vec::new(),
+            free_slots: Vec::new(),
         }
     }
 }
@@ -29,56 +31,66 @@ impl<E: Copy> SortedWindow<E> {
         self.keys.len()
     }
 
-    pub(super) fn next(&self) -> Option<Key> {
+    pub(super) fn is_empty(&self) -> bool {
+        self.keys.is_empty()
+    }
+
+    /// The key of the next event.
+    pub(super) fn peek(&self) -> Option<EventKey> {
         self.keys.last().copied()
     }
 
-    pub(super) fn pop(&mut self) -> Option<(Key, &E)> {
-        let key = self.keys.pop()?;
-        self.free.push(key.slot() as u8);
-        Some((key, &self.slots[key.slot()]))
+    /// The key of the event at position `n` in time order, starting at 0.
+    pub(super) fn nth_key(&self, n: usize) -> EventKey {
+        self.keys[self.keys.len() - 1 - n]
     }
 
-    /// Inserts an event in order. Moves keys one by one: a binary search with one block move was
-    /// twice as slow, because reading a block that was just written elsewhere stalls.
-    pub(super) fn insert(&mut self, key: Key, event: E) {
+    /// Removes the next event.
+    pub(super) fn pop(&mut self) -> Option<(EventKey, &E)> {
+        let key = self.keys.pop()?;
+        self.free_slots.push(key.slot());
+        Some((key, &self.slots[usize::from(key.slot())]))
+    }
+
+    /// Inserts an event at its place in the order.
+    pub(super) fn insert(&mut self, key: EventKey, event: E) {
         self.append(key, event);
-        let keys = &mut self.keys[..];
-        let mut to = keys.len() - 1;
-        let key = keys[to];
-        while to > 0 && keys[to - 1] < key {
-            keys[to] = keys[to - 1];
-            to -= 1;
+
+        // One step of an insertion sort. A binary search with one block move was twice as slow,
+        // because reading a block that was just written elsewhere stalls the processor.
+        let keys = self.keys.as_mut_slice();
+        let mut position = keys.len() - 1;
+        let new_key = keys[position];
+        while position > 0 && keys[position - 1] < new_key {
+            keys[position] = keys[position - 1];
+            position -= 1;
         }
-        keys[to] = key;
+        keys[position] = new_key;
     }
 
     /// Appends an event without sorting. Call [`SortedWindow::sort`] afterwards.
-    pub(super) fn append(&mut self, key: Key, event: E) {
-        let slot = if let Some(slot) = self.free.pop() {
+    pub(super) fn append(&mut self, key: EventKey, event: E) {
+        let slot = if let Some(slot) = self.free_slots.pop() {
             self.slots[usize::from(slot)] = event;
             slot
         } else {
             self.slots.push(event);
             (self.slots.len() - 1) as u8
         };
-        self.keys.push(key.in_slot(slot));
+
+        self.keys.push(key.with_slot(slot));
     }
 
     pub(super) fn sort(&mut self) {
         self.keys.sort_unstable_by(|a, b| b.cmp(a));
     }
 
-    /// The key of the event at position `n` in time order, starting at 0.
-    pub(super) fn nth_key(&self, n: usize) -> Key {
-        self.keys[self.keys.len() - 1 - n]
-    }
-
-    /// Removes all but the next `kept` events.
-    pub(super) fn truncate(&mut self, kept: usize, mut receive: impl FnMut(Key, E)) {
-        for key in self.keys.drain(..self.keys.len() - kept) {
-            self.free.push(key.slot() as u8);
-            receive(key.in_slot(0), self.slots[key.slot()]);
+    /// Keeps only the next `kept` events, and hands the later ones to `receive`.
+    pub(super) fn truncate(&mut self, kept: usize, mut receive: impl FnMut(EventKey, E)) {
+        let removed = self.keys.len() - kept;
+        for key in self.keys.drain(..removed) {
+            self.free_slots.push(key.slot());
+            receive(key.with_slot(0), self.slots[usize::from(key.slot())]);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Reads by their key and their answer.
+//! What reads returned: no value, a value of a hot key, or several concurrent versions.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,10 +12,24 @@ pub struct AnswerTally {
     /// Stale reads among the reads of the hottest keys.
     pub hot_keys: Fraction,
 }
+
 merge_fields!(AnswerTally {
     not_found,
     hot_keys
 });
+
+impl AnswerTally {
+    /// Counts several reads of the same kind. `stale` is their number, with the stale ones as hits.
+    #[inline]
+    pub fn count(&mut self, kind: AnswerKind, stale: Fraction) {
+        if kind.is_absent {
+            self.not_found += stale.of;
+        }
+        if kind.is_hot {
+            self.hot_keys.merge(&stale);
+        }
+    }
+}
 
 /// The key and the answer of reads that are counted together.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -26,13 +40,34 @@ pub struct AnswerKind {
     pub is_hot: bool,
 }
 
-impl AnswerTally {
-    /// Counts reads: the stale ones and all.
-    #[inline]
-    pub fn count(&mut self, kind: AnswerKind, reads: Fraction) {
-        self.not_found += if kind.is_absent { reads.of } else { 0 };
-        if kind.is_hot {
-            self.hot_keys.merge(&reads);
-        }
+/// Reads of a namespace that keeps *siblings*: concurrent versions, which a read returns together.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct SiblingTally {
+    /// All reads.
+    pub reads: u64,
+    /// Reads that returned more than one version.
+    pub several: u64,
+    /// Versions returned by all reads, including deletions.
+    pub returned: u64,
+    /// The maximum number of versions returned by one read.
+    pub most: u32,
+}
+
+impl SiblingTally {
+    /// Counts a read that returned this many versions.
+    pub(super) fn count(&mut self, returned: u32) {
+        self.reads += 1;
+        self.several += u64::from(returned > 1);
+        self.returned += u64::from(returned);
+        self.most = self.most.max(returned);
+    }
+}
+
+impl Merge for SiblingTally {
+    fn merge(&mut self, other: &SiblingTally) {
+        self.reads += other.reads;
+        self.several += other.several;
+        self.returned += other.returned;
+        self.most = self.most.max(other.most);
     }
 }

@@ -2,27 +2,87 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::base::{Span, Time, nanos};
-
 use super::timeline::SLICES;
-use super::{Merge, merge_fields};
+use super::{CompletedRead, Merge, merge_fields};
+use crate::base::{Span, Time, nanos};
+use crate::model::workload::OpKind;
 
-/// Short slices of the time from the start of a trial to its horizon: ten per slice of the
-/// [`Timeline`](super::Timeline).
+/// Divides each slice of the [`Timeline`](super::Timeline) into ten fine slices.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct FineTimeline {
     /// Length of a slice of the timeline.
     #[serde(with = "nanos")]
-    long: Span,
+    slice_width: Span,
+    /// Length of a fine slice, rounded up. So the last one of each slice may be shorter.
     #[serde(with = "nanos")]
-    short: Span,
-    buckets: Vec<Bucket>,
+    fine_width: Span,
+    fine_slices: Vec<FineSlice>,
 }
-merge_fields!(FineTimeline { buckets, .. });
 
-/// Operations that began in one slice.
+merge_fields!(FineTimeline { fine_slices, .. });
+
+impl FineTimeline {
+    /// Fine slices per slice of the timeline.
+    pub const PER_SLICE: usize = 10;
+
+    pub(super) fn new(slice_width: Span) -> FineTimeline {
+        let fine_nanos = slice_width.as_nanos().div_ceil(Self::PER_SLICE as u64);
+
+        FineTimeline {
+            slice_width,
+            fine_width: Span::from_nanos(fine_nanos.max(1)),
+            fine_slices: vec![FineSlice::default(); SLICES * Self::PER_SLICE],
+        }
+    }
+
+    /// The fine slice that contains `time`; the last one for times after the horizon.
+    pub(super) fn at(&mut self, time: Time) -> &mut FineSlice {
+        let slice = time.as_nanos() / self.slice_width.as_nanos();
+        let nanos_in_slice = time.as_nanos() % self.slice_width.as_nanos();
+        let position_in_slice = nanos_in_slice / self.fine_width.as_nanos();
+
+        let index = slice as usize * Self::PER_SLICE + position_in_slice as usize;
+        let last = self.fine_slices.len() - 1;
+        &mut self.fine_slices[index.min(last)]
+    }
+
+    /// The fine slices in order, each with its start.
+    pub fn iter(&self) -> impl Iterator<Item = (Time, &FineSlice)> {
+        let fine_slices = self.fine_slices.iter().enumerate();
+        fine_slices.map(|(index, counts)| (self.start_of(index), counts))
+    }
+
+    fn start_of(&self, index: usize) -> Time {
+        let slice = (index / Self::PER_SLICE) as u64;
+        let position_in_slice = (index % Self::PER_SLICE) as u64;
+
+        let slice_start = slice * self.slice_width.as_nanos();
+        let nanos_in_slice = position_in_slice * self.fine_width.as_nanos();
+        Time::ZERO + Span::from_nanos(slice_start + nanos_in_slice)
+    }
+
+    /// The sum of the fine slices in one slice of the timeline.
+    pub fn slice(&self, index: usize) -> FineSlice {
+        let first = index * Self::PER_SLICE;
+
+        let mut sum = FineSlice::default();
+        for counts in &self.fine_slices[first..first + Self::PER_SLICE] {
+            sum.merge(counts);
+        }
+        sum
+    }
+
+    /// Whether the slices match those of another trial.
+    pub(super) fn fits(&self, other: &FineTimeline) -> bool {
+        self.slice_width == other.slice_width
+            && self.fine_width == other.fine_width
+            && self.fine_slices.len() == other.fine_slices.len()
+    }
+}
+
+/// Operations that began in one fine slice.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Bucket {
+pub struct FineSlice {
     /// Completed operations.
     pub answered: u64,
     /// Failed operations.
@@ -44,9 +104,46 @@ pub struct Bucket {
     /// Read requests sent to the replicas in this slice.
     pub origin: u64,
 }
-merge_fields! {
-    Bucket {
-        answered, failed, failed_reads, failed_writes, answered_reads, written, reads, stale, waited, origin
+
+merge_fields!(FineSlice {
+    answered,
+    failed,
+    failed_reads,
+    failed_writes,
+    answered_reads,
+    written,
+    reads,
+    stale,
+    waited,
+    origin
+});
+
+impl FineSlice {
+    #[inline]
+    pub(super) fn count_read(&mut self, read: &CompletedRead) {
+        // An update is answered only after its put.
+        if read.kind == OpKind::Read {
+            self.answered += 1;
+            self.answered_reads += 1;
+        }
+
+        self.reads += 1;
+        self.stale += u64::from(read.verdict.is_stale());
+        self.waited += read.waited();
+    }
+
+    pub(super) fn count_write(&mut self) {
+        self.answered += 1;
+        self.written += 1;
+    }
+
+    pub(super) fn count_failure(&mut self, kind: OpKind) {
+        self.failed += 1;
+        match kind {
+            OpKind::Read => self.failed_reads += 1,
+            OpKind::Write | OpKind::Update | OpKind::Delete => self.failed_writes += 1,
+            OpKind::List => {}
+        }
     }
 }
 
@@ -61,61 +158,9 @@ pub struct FaultPeriod {
     pub until: u64,
 }
 
-impl FineTimeline {
-    /// Short slices per slice of the timeline.
-    pub const BUCKETS_PER_SLICE: usize = 10;
-
-    /// Creates an empty timeline. `long` is the length of a slice of the
-    /// [`Timeline`](super::Timeline).
-    pub(super) fn new(long: Span) -> FineTimeline {
-        let short = Span::from_nanos(
-            long.as_nanos()
-                .div_ceil(FineTimeline::BUCKETS_PER_SLICE as u64)
-                .max(1),
-        );
-        FineTimeline {
-            long,
-            short,
-            buckets: vec![Bucket::default(); SLICES * FineTimeline::BUCKETS_PER_SLICE],
-        }
-    }
-
-    /// The short slice that contains `time`.
-    pub(super) fn at(&mut self, time: Time) -> &mut Bucket {
-        let (long, rest) = (
-            time.as_nanos() / self.long.as_nanos(),
-            time.as_nanos() % self.long.as_nanos(),
-        );
-        let index = long as usize * FineTimeline::BUCKETS_PER_SLICE
-            + (rest / self.short.as_nanos()) as usize;
-        let last = self.buckets.len() - 1;
-        &mut self.buckets[index.min(last)]
-    }
-
-    /// The short slices in order, each with its start.
-    pub fn iter(&self) -> impl Iterator<Item = (Time, &Bucket)> {
-        self.buckets.iter().enumerate().map(|(index, bucket)| {
-            let (long, short) = (
-                (index / FineTimeline::BUCKETS_PER_SLICE) as u64,
-                (index % FineTimeline::BUCKETS_PER_SLICE) as u64,
-            );
-            let nanos = long * self.long.as_nanos() + short * self.short.as_nanos();
-            (Time::ZERO + Span::from_nanos(nanos), bucket)
-        })
-    }
-
-    /// The sum of the short slices in one slice of the timeline.
-    pub fn slice(&self, index: usize) -> Bucket {
-        let mut sum = Bucket::default();
-        self.buckets[index * FineTimeline::BUCKETS_PER_SLICE..][..FineTimeline::BUCKETS_PER_SLICE]
-            .iter()
-            .for_each(|bucket| sum.merge(bucket));
-        sum
-    }
-
-    /// Whether the slices match those of another trial.
-    pub(super) fn fits(&self, other: &FineTimeline) -> bool {
-        (self.long, self.short, self.buckets.len())
-            == (other.long, other.short, other.buckets.len())
+impl FaultPeriod {
+    /// Whether it is valid in a case with this many faults.
+    pub(super) fn fits(&self, fault_count: usize) -> bool {
+        usize::from(self.fault) < fault_count && self.from <= self.until
     }
 }

@@ -1,50 +1,51 @@
-//! Successive hits of one edge cache, counted together.
+//! Successive hits of one edge cache, counted together. This is a faster way to the same counts as
+//! those of [`NamespaceTally::count_read`].
 
+use super::{AnswerKind, Fraction, NamespaceTally, VerdictTally};
 use crate::base::{LocationIx, Time};
-use crate::model::workload::OpKind;
 use crate::truth::{Cause, Verdict};
 
-use super::{AnswerKind, Fraction, Judged, NamespaceTally};
-
-/// Counts reads at one location that its edge cache answers immediately, in order of time.
+/// Counts reads at one location that one entry of its edge cache answers immediately.
+///
+/// The reads must come in order of time. Their counts are complete after [`HitTally::finish`].
 pub struct HitTally<'a> {
     tally: &'a mut NamespaceTally,
     location: LocationIx,
     /// Operations that begin earlier are excluded from measurement.
     warmup: Time,
-    /// The current slice of the timeline, its end, and the reads counted in it.
+    /// The index of the current slice of the timeline.
     slice: usize,
     slice_ends: Time,
-    reads: Fraction,
+    /// The stale reads among the reads in the current slice.
+    stale_in_slice: Fraction,
     /// Measured reads over all slices.
-    judged: Judged,
-    /// What the reads have in common.
+    verdicts: VerdictTally,
     kind: AnswerKind,
-    /// Bytes per answer; 0 if bytes are not counted.
-    bytes: u64,
+    bytes_per_answer: u64,
 }
 
 impl<'a> HitTally<'a> {
-    /// Starts without counts.
+    /// Prepares to count reads with answers of one `kind`. `bytes_per_answer` is 0 if bytes are not
+    /// counted.
     #[inline]
     pub fn new(
         tally: &'a mut NamespaceTally,
         location: LocationIx,
         warmup: Time,
-        (kind, bytes): (AnswerKind, u64),
+        kind: AnswerKind,
+        bytes_per_answer: u64,
     ) -> HitTally<'a> {
-        let (slice, slice_ends, judged) = (0, Time::ZERO, Judged::default());
-        let reads = Fraction::default();
         HitTally {
             tally,
             location,
             warmup,
-            slice,
-            slice_ends,
-            reads,
-            judged,
+            // A slice that has ended, so that the first read looks up its own.
+            slice: 0,
+            slice_ends: Time::ZERO,
+            stale_in_slice: Fraction::default(),
+            verdicts: VerdictTally::default(),
             kind,
-            bytes,
+            bytes_per_answer,
         }
     }
 
@@ -54,51 +55,57 @@ impl<'a> HitTally<'a> {
         if invoked < Time::ZERO {
             return;
         }
+
         if invoked >= self.slice_ends {
-            self.flush();
-            (self.slice, self.slice_ends) = self.tally.timeline.slice_and_end(invoked);
+            self.flush_slice();
+            (self.slice, self.slice_ends) = self.tally.timeline.index_and_end(invoked);
         }
-        self.reads.count(cause.is_some());
-        if invoked < self.warmup {
-            return;
-        }
-        self.judged.count(verdict, invoked);
-        if verdict.last_commit != Time::NEVER {
-            let age = invoked.since(verdict.last_commit);
-            self.tally
-                .location(self.location)
-                .by_age
-                .count(age, cause.is_none());
-        }
-        if let Some(cause) = cause {
-            self.tally
-                .location(self.location)
-                .stale(verdict, cause, invoked);
-            self.tally
-                .overdue
-                .record(verdict.overdue(invoked).as_nanos());
+        self.stale_in_slice.count(cause.is_some());
+
+        if invoked >= self.warmup {
+            self.count_measured(invoked, verdict, cause);
         }
     }
 
-    fn flush(&mut self) {
-        if self.reads.of > 0 {
-            let reads = std::mem::take(&mut self.reads);
-            self.tally.location(self.location).timeline[self.slice].hits(reads);
+    #[inline]
+    fn count_measured(&mut self, invoked: Time, verdict: Verdict, cause: Option<Cause>) {
+        self.verdicts.count(verdict, invoked);
+
+        if verdict.last_commit != Time::NEVER {
+            let age = invoked.since(verdict.last_commit);
+            let at_location = self.tally.location(self.location);
+            at_location.by_age.count(age, cause.is_none());
+        }
+
+        if let Some(cause) = cause {
+            let at_location = self.tally.location(self.location);
+            at_location.count_stale_read(verdict, cause, invoked);
+
+            let overdue = verdict.overdue(invoked);
+            self.tally.overdue.record(overdue.as_nanos());
+        }
+    }
+
+    fn flush_slice(&mut self) {
+        if self.stale_in_slice.of > 0 {
+            let stale = std::mem::take(&mut self.stale_in_slice);
+            self.tally.location(self.location).timeline[self.slice].count_hits(stale);
         }
     }
 
     /// Adds the counts to those of the namespace.
     #[inline]
     pub fn finish(mut self) {
-        self.flush();
-        self.tally.answered_bytes += self.judged.reads * self.bytes;
-        let reads = Fraction {
-            hits: self.judged.stale,
-            of: self.judged.reads,
+        self.flush_slice();
+
+        let stale = Fraction {
+            hits: self.verdicts.stale,
+            of: self.verdicts.reads,
         };
-        self.tally.answers.count(self.kind, reads);
-        let tally = self.tally.location(self.location);
-        tally.answered_immediately(OpKind::Read, self.judged.reads);
-        tally.hits(OpKind::Read, self.judged);
+        self.tally.answers.count(self.kind, stale);
+        self.tally.answered_bytes += self.verdicts.reads * self.bytes_per_answer;
+
+        let at_location = self.tally.location(self.location);
+        at_location.count_immediate_hits(self.verdicts);
     }
 }

@@ -1,4 +1,4 @@
-//! Adds up measurements.
+//! Adds up measurements: of the locations of a trial, or of parts of it that ran apart.
 
 use crate::stats::Histogram;
 
@@ -8,19 +8,28 @@ pub trait Merge {
     fn merge(&mut self, other: &Self);
 }
 
-/// Implements [`Merge`] for a struct by merging these fields. Without `..`, a field that is missing
-/// is an error.
+/// Implements [`Merge`] for a struct by merging the named fields.
+///
+/// The argument is used as a pattern. So the code does not compile if a new field is missing,
+/// unless the list ends with `..`.
 macro_rules! merge_fields {
-    ($Type:ident { $($fields:tt)* }) => { merge_fields!(@ $Type [$($fields)*] $($fields)*); };
-    (@ $Type:ident [$($pattern:tt)*] $($field:ident),* $(, ..)? $(,)?) => {
+    ($Type:ident { $($field:ident),+ $(,)? }) => {
         impl $crate::observe::Merge for $Type {
             fn merge(&mut self, other: &$Type) {
-                let $Type { $($pattern)* } = other;
-                $($crate::observe::Merge::merge(&mut self.$field, $field);)*
+                let $Type { $($field),+ } = other;
+                $($crate::observe::Merge::merge(&mut self.$field, $field);)+
+            }
+        }
+    };
+    ($Type:ident { $($field:ident,)+ .. }) => {
+        impl $crate::observe::Merge for $Type {
+            fn merge(&mut self, other: &$Type) {
+                $($crate::observe::Merge::merge(&mut self.$field, &other.$field);)+
             }
         }
     };
 }
+
 pub(super) use merge_fields;
 
 impl Merge for u64 {
@@ -35,41 +44,44 @@ impl Merge for u128 {
     }
 }
 
-impl Merge for (u64, u64) {
-    fn merge(&mut self, other: &(u64, u64)) {
-        *self = (self.0 + other.0, self.1 + other.1);
-    }
-}
-
 impl Merge for Histogram {
     fn merge(&mut self, other: &Histogram) {
+        // The inherent method, not this one.
         Histogram::merge(self, other);
     }
 }
 
 impl<T: Merge, const N: usize> Merge for [T; N] {
     fn merge(&mut self, other: &[T; N]) {
-        self.iter_mut()
-            .zip(other)
-            .for_each(|(own, other)| own.merge(other));
+        for (element, other) in self.iter_mut().zip(other) {
+            element.merge(other);
+        }
     }
 }
 
 /// Missing elements count as empty.
 impl<T: Merge + Clone> Merge for Vec<T> {
     fn merge(&mut self, other: &Vec<T>) {
-        self.iter_mut()
-            .zip(other)
-            .for_each(|(own, other)| own.merge(other));
-        self.extend_from_slice(other.get(self.len()..).unwrap_or_default());
+        for (element, other) in self.iter_mut().zip(other) {
+            element.merge(other);
+        }
+
+        if other.len() > self.len() {
+            self.extend_from_slice(&other[self.len()..]);
+        }
     }
 }
 
+/// `None` counts as empty.
 impl<T: Merge + Clone> Merge for Option<Box<T>> {
     fn merge(&mut self, other: &Option<Box<T>>) {
-        match (self, other) {
-            (Some(own), Some(other)) => own.merge(other),
-            (own, other) => *own = own.take().or_else(|| other.clone()),
+        let Some(other) = other else {
+            return;
+        };
+
+        match self {
+            Some(value) => value.merge(other),
+            None => *self = Some(other.clone()),
         }
     }
 }

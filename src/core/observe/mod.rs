@@ -1,38 +1,45 @@
 //! Measurements of one trial. All counts are integers, so sums do not depend on the order of
 //! additions.
+//!
+//! A *tally* is a set of counts. Operations that begin before [`Time::ZERO`](crate::base::Time) are
+//! not counted at all. Those of the warm-up appear only in timelines; all later ones are
+//! *measured*.
+//!
+//! The `fits` methods check tallies that were read from a journal, which may be damaged or forged.
+//! Code that combines trials relies on equal dimensions.
 
 mod answers;
 mod bins;
-mod capacity;
+mod caches;
 mod fine_timeline;
 mod hits;
 mod location;
 mod merge;
 mod namespace;
+mod operation;
 mod sessions;
-mod siblings;
 mod site;
 mod spread;
 mod timeline;
 mod visibility;
 
-pub use answers::{AnswerKind, AnswerTally};
+use serde::{Deserialize, Serialize};
+
+pub use answers::{AnswerKind, AnswerTally, SiblingTally};
 pub use bins::{AgeBins, Fraction, LogHistogram};
-pub use capacity::BoundedCacheTally;
-pub use fine_timeline::{Bucket, FaultPeriod, FineTimeline};
+pub use caches::{BoundedCacheTally, TierOutcome, TierTally};
+pub use fine_timeline::{FaultPeriod, FineSlice, FineTimeline};
 pub use hits::HitTally;
-pub use location::{Judged, LocationTally, OpTally, TierTally, UpdateTally};
+pub use location::{ListTally, LocationTally, OpTally, ProbeOrigin, UpdateTally, VerdictTally};
 pub use merge::Merge;
 use merge::merge_fields;
-pub use namespace::{NamespaceTally, ReadOutcome};
+pub use namespace::{FurtherUnits, NamespaceTally};
+pub use operation::{CompletedRead, EndedOperation};
 pub use sessions::{GuaranteeTally, SessionTally, SessionTimes};
-pub use siblings::SiblingTally;
 pub use site::{SiteSlice, SiteTally};
 pub use spread::{SpreadSample, SpreadWrite};
-pub use timeline::{LocationSlice, Slice, Timeline};
+pub use timeline::{LocationSlice, NamespaceSlice, TimedSlice, Timeline};
 pub use visibility::{PROPAGATION_SHARES, Propagation, Thresholds};
-
-use serde::{Deserialize, Serialize};
 
 /// All measurements of one trial.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -51,8 +58,14 @@ pub struct Observations {
 }
 
 impl Observations {
-    /// The measurements in the format of `postcard`. Histograms have thousands of counts, so this
-    /// belongs into an optimised package.
+    /// The measurements in the format of `postcard`.
+    ///
+    /// Callers could serialise them themselves, but the generic code would then be compiled in a
+    /// package that the profile `dev` does not optimise, and histograms have thousands of counts.
+    #[expect(
+        clippy::missing_panics_doc,
+        reason = "postcard accepts all these types, and a vector does not run full"
+    )]
     pub fn to_bytes(&self) -> Vec<u8> {
         postcard::to_stdvec(self).expect("counts can be written into memory")
     }
@@ -62,34 +75,34 @@ impl Observations {
         postcard::from_bytes(bytes).ok()
     }
 
-    /// Whether the dimensions match those of another trial, so that both can be combined. Data read
-    /// from a file may be invalid.
-    pub fn fits(&self, other: &Observations, faults: usize) -> bool {
-        let sites = self
-            .sites
-            .iter()
-            .zip(&other.sites)
-            .all(|sites| match sites {
-                (Some(own), Some(other)) => own.fits(other),
-                (own, other) => own.is_none() && other.is_none(),
-            });
-        let namespaces = self.namespaces.iter().zip(&other.namespaces);
-        self.namespaces.len() == other.namespaces.len()
-            && namespaces.into_iter().all(|(own, other)| own.fits(other))
-            && self.sites.len() == other.sites.len()
-            && sites
-            && self
-                .faults
-                .iter()
-                .all(|period| usize::from(period.fault) < faults && period.from <= period.until)
+    /// Whether the dimensions match those of another trial of a case with `fault_count` faults, so
+    /// that both can be combined.
+    pub fn fits(&self, other: &Observations, fault_count: usize) -> bool {
+        if self.namespaces.len() != other.namespaces.len() || self.sites.len() != other.sites.len()
+        {
+            return false;
+        }
+
+        let mut namespaces = self.namespaces.iter().zip(&other.namespaces);
+        let namespaces_fit = namespaces.all(|(tally, other)| tally.fits(other));
+
+        let mut sites = self.sites.iter().zip(&other.sites);
+        let sites_fit = sites.all(|pair| match pair {
+            (Some(site), Some(other)) => site.fits(other),
+            (None, None) => true,
+            _ => false,
+        });
+
+        let faults_fit = self.faults.iter().all(|period| period.fits(fault_count));
+        namespaces_fit && sites_fit && faults_fit
     }
 
-    /// Adds the measurements of another part of the same trial.
-    pub fn merged(mut self, other: Observations) -> Observations {
-        self.fingerprint = self.fingerprint.wrapping_add(other.fingerprint);
-        self.events += other.events;
-        self.sites.merge(&other.sites);
-        self.namespaces.merge(&other.namespaces);
-        self
+    /// Adds the measurements of another part of the same trial. Its faults are the same, so they
+    /// are not added.
+    pub fn add_part(&mut self, part: &Observations) {
+        self.fingerprint = self.fingerprint.wrapping_add(part.fingerprint);
+        self.events += part.events;
+        self.sites.merge(&part.sites);
+        self.namespaces.merge(&part.namespaces);
     }
 }

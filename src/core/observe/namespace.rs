@@ -1,24 +1,25 @@
-//! Measurements of one namespace.
+//! Measurements of one namespace. The simulation reports each operation here, and the tally passes
+//! it on to the timelines and to the counts of its location.
 
 use std::cmp::Ordering;
 
 use serde::{Deserialize, Serialize};
 
+use super::{
+    AnswerTally, BoundedCacheTally, CompletedRead, EndedOperation, FineTimeline, Fraction,
+    LocationTally, Propagation, SessionTimes, SiblingTally, SpreadSample, SpreadWrite, Thresholds,
+    Timeline, merge_fields,
+};
 use crate::base::{Failure, LocationIx, Span, Time};
 use crate::model::workload::OpKind;
 use crate::stats::{Histogram, Resolution};
-use crate::truth::{AnswerSource, Cause, UpdateConflict, Verdict};
-
-use super::visibility::{Propagation, Thresholds};
-use super::{
-    AnswerTally, BoundedCacheTally, FineTimeline, Fraction, LocationTally, SessionTimes,
-    SiblingTally, SpreadSample, SpreadWrite, Timeline, merge_fields,
-};
+use crate::truth::{KeptUpdates, UpdateConflict, Verdict};
 
 /// All measurements of one namespace in one trial.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct NamespaceTally {
-    /// Totals over all locations. Latencies have a finer resolution here than per location.
+    /// Totals over all locations, complete after [`NamespaceTally::finish`]. Latencies have a finer
+    /// resolution here than per location.
     pub all: LocationTally,
     /// Per location of the case; `None` if it has neither clients nor probes.
     pub locations: Vec<Option<Box<LocationTally>>>,
@@ -26,7 +27,7 @@ pub struct NamespaceTally {
     pub overdue: Histogram,
     /// Measured reads by their key and their answer.
     pub answers: AnswerTally,
-    /// Times in sessions.
+    /// By how much time session guarantees were violated.
     pub session_times: SessionTimes,
     /// For sampled or isolated writes: the time after the commit from which a random read is fresh.
     pub thresholds: Thresholds,
@@ -42,68 +43,87 @@ pub struct NamespaceTally {
     pub outranked: Fraction,
     /// Those of the committed writes that were lost with a disk before any other replica had them.
     pub lost_writes: u64,
-    /// Concurrent versions returned by reads and by the gets of updates.
+    /// Concurrent versions returned by reads (index 0) and by the gets of updates (index 1).
     pub siblings: [SiblingTally; 2],
-    /// Updates included in the newest values, and all committed updates, including the warm-up.
-    pub updates_kept: (u64, u64),
-    /// Purges sent after the warm-up, including lost ones: to the edge caches and to the upper
-    /// caches.
+    /// The updates that the newest values include. It counts those of the warm-up, too.
+    pub updates_kept: KeptUpdates,
+    /// Purges sent after the warm-up, including lost ones, by tier: edge (0) and upper (1).
     pub purges: [u64; 2],
-    /// Counts of caches with limited capacity, for the edge and the upper tier, by location; empty
-    /// if there are none.
+    /// Counts of caches with limited capacity, by tier and location; empty if there are none.
     pub bounded_caches: [Vec<BoundedCacheTally>; 2],
     /// Bytes of values in answers to reads and gets of updates after the warm-up. Counted only if
     /// they have a price.
     pub answered_bytes: u64,
     /// Bytes of values in answered writes. Counted only if there are prices.
     pub written_bytes: u64,
-    /// Billed units beyond one for each request, because of large values: of origin requests,
-    /// writes and deletes.
-    pub further_units: [u64; 3],
+    /// What large values add to the billed requests.
+    pub further_units: FurtherUnits,
     /// Bytes of all values at the start of the trial. Counted only if they have a price.
     pub stored_bytes: u64,
     /// Counts in short slices of time; present if the case has faults.
     pub fine_timeline: Option<Box<FineTimeline>>,
 }
-merge_fields! {
-    NamespaceTally {
-        all, locations, overdue, answers, session_times, thresholds, propagation, spread, timeline, commits,
-        outranked, lost_writes, siblings, updates_kept, purges, bounded_caches, answered_bytes, written_bytes,
-        further_units, stored_bytes, fine_timeline
-    }
+
+merge_fields!(NamespaceTally {
+    all,
+    locations,
+    overdue,
+    answers,
+    session_times,
+    thresholds,
+    propagation,
+    spread,
+    timeline,
+    commits,
+    outranked,
+    lost_writes,
+    siblings,
+    updates_kept,
+    purges,
+    bounded_caches,
+    answered_bytes,
+    written_bytes,
+    further_units,
+    stored_bytes,
+    fine_timeline
+});
+
+merge_fields!(KeptUpdates {
+    included,
+    committed
+});
+
+/// Billed units beyond one for each request. Some price lists bill a large value as several
+/// requests.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct FurtherUnits {
+    /// Of reads that reached the replicas.
+    pub origin_requests: u64,
+    /// Of writes and updates.
+    pub writes: u64,
+    /// Of deletes.
+    pub deletes: u64,
 }
 
-/// The result of a completed read.
-#[derive(Clone, Copy, Debug)]
-pub struct ReadOutcome {
-    /// Read or update.
-    pub kind: OpKind,
-    /// Start time.
-    pub invoked: Time,
-    /// Comparison with the actual commits.
-    pub verdict: Verdict,
-    /// How the edge cache answered it; `None` if it did not reach an edge cache.
-    pub edge: Option<AnswerSource>,
-    /// The cause, if it was stale.
-    pub cause: Option<Cause>,
-    /// Latency; `None` for the get of an update, which is still in progress.
-    pub latency: Option<Span>,
-    /// Whether it began after the warm-up.
-    pub measured: bool,
-}
+merge_fields!(FurtherUnits {
+    origin_requests,
+    writes,
+    deletes
+});
 
 impl NamespaceTally {
-    /// Creates empty counts for a trial up to `horizon`, with an entry for each of the locations
-    /// `used`.
+    /// Creates empty counts for a trial up to `horizon`. The locations `used` get their counts now,
+    /// so that they are reported even if nothing happens there.
     pub fn new(
-        locations: usize,
+        location_count: usize,
         used: impl Iterator<Item = LocationIx>,
         horizon: Time,
     ) -> NamespaceTally {
-        let mut locations = vec![None; locations];
-        used.for_each(|location| {
-            locations[location] = Some(Box::new(LocationTally::new(Resolution::Coarse)));
-        });
+        let mut locations = vec![None; location_count];
+        for location in used {
+            locations[location] = Some(new_location_tally());
+        }
+
         NamespaceTally {
             locations,
             timeline: Timeline::new(horizon),
@@ -116,29 +136,13 @@ impl NamespaceTally {
         self.fine_timeline = Some(Box::new(FineTimeline::new(self.timeline.width())));
     }
 
-    /// Counts a read that is forwarded to the replicas.
-    #[inline]
-    pub fn count_origin_request(&mut self, now: Time) {
-        if now < Time::ZERO {
-            return;
-        }
-        // Retries and late operations continue after the horizon, which the last slice must not
-        // contain.
-        if now < self.timeline.ends() {
-            self.timeline.at(now).origin += 1;
-        }
-        if let Some(fine_timeline) = &mut self.fine_timeline {
-            fine_timeline.at(now).origin += 1;
-        }
-    }
-
-    /// The counts of a location with clients.
+    /// The counts of a location, which are created if it has none yet.
     #[inline]
     pub fn location(&mut self, location: LocationIx) -> &mut LocationTally {
-        location_tally(&mut self.locations, location)
+        self.locations[location].get_or_insert_with(new_location_tally)
     }
 
-    /// The counts of the bounded caches of a tier at a location.
+    /// The counts of the limited caches of a tier at a location.
     #[inline]
     pub fn bounded_cache(&mut self, tier: usize, location: LocationIx) -> &mut BoundedCacheTally {
         let caches = &mut self.bounded_caches[tier];
@@ -150,191 +154,175 @@ impl NamespaceTally {
 
     /// Counts a completed read or the completed get of an update.
     #[inline]
-    pub fn read(&mut self, location: LocationIx, outcome: &ReadOutcome) {
-        let &ReadOutcome {
-            kind,
-            invoked,
-            verdict,
-            edge,
-            cause,
-            latency,
-            measured,
-        } = outcome;
-        if invoked < Time::ZERO {
+    pub fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
+        if read.invoked < Time::ZERO {
             return;
         }
-        let is_hit = matches!(edge, Some(AnswerSource::Hit | AnswerSource::Revalidating));
-        let later = latency.filter(|&latency| latency != Span::ZERO);
-        let index = self.timeline.index(invoked);
-        if let Some(latency) = later {
-            self.timeline
-                .slice_mut(index)
-                .latency
-                .record(latency.as_nanos());
+
+        // Immediate answers reach the histograms over all locations only in `finish`.
+        let nonzero_latency = read.latency.filter(|&latency| latency != Span::ZERO);
+
+        let slice = self.timeline.index(read.invoked);
+        if let Some(latency) = nonzero_latency {
+            let latencies = &mut self.timeline.slice_mut(slice).latency;
+            latencies.record(latency.as_nanos());
         }
         if let Some(fine_timeline) = &mut self.fine_timeline {
-            let bucket = fine_timeline.at(invoked);
-            let is_read = u64::from(kind == OpKind::Read);
-            bucket.answered += is_read;
-            bucket.answered_reads += is_read;
-            bucket.reads += 1;
-            bucket.stale += u64::from(verdict.is_stale());
-            bucket.waited += latency.map_or(0, Span::as_nanos);
+            fine_timeline.at(read.invoked).count_read(read);
         }
-        let tally = location_tally(&mut self.locations, location);
-        let slice = &mut tally.timeline[index];
-        slice.waited += u128::from(latency.map_or(0, Span::as_nanos));
-        if edge.is_some() {
-            slice.edge.count(is_hit);
-        }
-        if kind == OpKind::Read {
-            slice.stale.count(verdict.is_stale());
-        }
-        if !measured {
+        let at_location = self.location(location);
+        at_location.timeline[slice].count_read(read);
+
+        if !read.measured {
             return;
         }
-        if let Some(latency) = latency {
-            tally.answered(kind, latency);
+
+        at_location.count_read(read);
+        if let Some(latency) = nonzero_latency {
+            self.all.op_mut(read.kind).count_answer(latency);
         }
-        if let Some(latency) = later {
-            self.all.answered(kind, latency);
+        if read.kind == OpKind::Read && read.cause.is_some() {
+            let overdue = read.verdict.overdue(read.invoked);
+            self.overdue.record(overdue.as_nanos());
         }
-        if edge.is_some() {
-            tally
-                .edge
-                .count(is_hit, edge == Some(AnswerSource::Coalesced));
-        }
-        tally.judged(kind, verdict, invoked);
-        if kind != OpKind::Read {
+    }
+
+    /// Counts a read that is forwarded to the replicas.
+    #[inline]
+    pub fn count_origin_request(&mut self, now: Time) {
+        if now < Time::ZERO {
             return;
         }
-        if verdict.last_commit != Time::NEVER {
-            tally
-                .by_age
-                .count(invoked.since(verdict.last_commit), !verdict.is_stale());
+
+        // Retries and late operations continue after the horizon, which the last slice must not
+        // contain.
+        if now < self.timeline.ends() {
+            self.timeline.at(now).origin += 1;
         }
-        if let Some(cause) = cause {
-            tally.stale(verdict, cause, invoked);
-            self.overdue.record(verdict.overdue(invoked).as_nanos());
+        if let Some(fine_timeline) = &mut self.fine_timeline {
+            fine_timeline.at(now).origin += 1;
         }
     }
 
     /// Counts the versions returned by a measured read or by the get of an update.
-    pub fn siblings(&mut self, kind: OpKind, returned: u32) {
-        self.siblings[usize::from(kind != OpKind::Read)].count(returned);
+    pub fn count_siblings(&mut self, kind: OpKind, returned: u32) {
+        let [of_reads, of_updates] = &mut self.siblings;
+        if kind == OpKind::Read {
+            of_reads.count(returned);
+        } else {
+            of_updates.count(returned);
+        }
     }
 
-    /// Counts a key of a measured list. `read` compares the version that a read would have returned
-    /// with the listed version.
-    pub fn listed_key(
+    /// Counts a key of a measured list. `read_vs_listed` compares the version that a read would
+    /// have returned with the listed version.
+    pub fn count_listed_key(
         &mut self,
         location: LocationIx,
-        (verdict, invoked): (Verdict, Time),
-        read: Ordering,
+        verdict: Verdict,
+        invoked: Time,
+        read_vs_listed: Ordering,
     ) {
         let tally = self.location(location);
-        tally.judged(OpKind::List, verdict, invoked);
-        tally.lists.newer += u64::from(read == Ordering::Less);
-        tally.lists.older += u64::from(read == Ordering::Greater);
-    }
+        tally.op_mut(OpKind::List).judged.count(verdict, invoked);
 
-    /// Counts a completed list.
-    pub fn listed(&mut self, location: LocationIx, invoked: Time, now: Time, measured: bool) {
-        if let (Some(fine_timeline), true) = (&mut self.fine_timeline, invoked >= Time::ZERO) {
-            fine_timeline.at(invoked).answered += 1;
-        }
-        if measured {
-            self.answered(location, OpKind::List, now.since(invoked));
+        match read_vs_listed {
+            Ordering::Less => tally.lists.newer += 1,
+            Ordering::Greater => tally.lists.older += 1,
+            Ordering::Equal => {}
         }
     }
 
-    /// Counts a completed write or update.
-    pub fn written(
-        &mut self,
-        location: LocationIx,
-        kind: OpKind,
-        invoked: Time,
-        now: Time,
-        measured: bool,
-    ) {
-        if invoked < Time::ZERO {
+    /// Counts a list that is answered `now`.
+    pub fn count_list(&mut self, list: EndedOperation, now: Time) {
+        if let Some(fine_timeline) = &mut self.fine_timeline
+            && list.invoked >= Time::ZERO
+        {
+            fine_timeline.at(list.invoked).answered += 1;
+        }
+
+        if list.measured {
+            self.count_latency(list, now);
+        }
+    }
+
+    /// Counts a write, update or delete that is answered `now`.
+    pub fn count_write(&mut self, write: EndedOperation, now: Time) {
+        if write.invoked < Time::ZERO {
             return;
         }
-        self.timeline.at(invoked).writes += 1;
+
+        self.timeline.at(write.invoked).writes += 1;
         if let Some(fine_timeline) = &mut self.fine_timeline {
-            let bucket = fine_timeline.at(invoked);
-            bucket.answered += 1;
-            bucket.written += 1;
+            fine_timeline.at(write.invoked).count_write();
         }
-        if measured {
-            self.answered(location, kind, now.since(invoked));
+
+        if write.measured {
+            self.count_latency(write, now);
         }
     }
 
-    /// Counts the latency of a measured operation.
-    fn answered(&mut self, location: LocationIx, kind: OpKind, latency: Span) {
-        self.location(location).answered(kind, latency);
+    fn count_latency(&mut self, operation: EndedOperation, answered: Time) {
+        let latency = answered.since(operation.invoked);
+        let at_location = self.location(operation.location);
+        at_location.op_mut(operation.kind).count_answer(latency);
+
+        // Immediate answers reach the totals only in `finish`.
         if latency != Span::ZERO {
-            self.all.answered(kind, latency);
+            self.all.op_mut(operation.kind).count_answer(latency);
         }
     }
 
-    /// Counts the effect of a commit on updates.
+    /// Counts an operation that has failed for good.
+    pub fn count_failure(&mut self, operation: EndedOperation, failure: Failure) {
+        if operation.invoked < Time::ZERO {
+            return;
+        }
+
+        self.timeline.at(operation.invoked).failed += 1;
+        if let Some(fine_timeline) = &mut self.fine_timeline {
+            let slice = fine_timeline.at(operation.invoked);
+            slice.count_failure(operation.kind);
+        }
+
+        if operation.measured {
+            let at_location = self.location(operation.location);
+            at_location.op_mut(operation.kind).failed[failure as usize] += 1;
+        }
+    }
+
+    /// Counts a further attempt of a measured operation after a failure.
+    pub fn count_retry(&mut self, location: LocationIx, kind: OpKind) {
+        self.location(location).op_mut(kind).retries += 1;
+    }
+
+    /// Counts a second request for a measured operation whose first one is slow.
+    pub fn count_hedge(&mut self, location: LocationIx, kind: OpKind) {
+        self.location(location).op_mut(kind).hedges += 1;
+    }
+
+    /// Counts the effect on updates of a commit whose client is at `location`.
     pub fn count_update_conflict(&mut self, location: LocationIx, conflict: &UpdateConflict) {
         let updates = &mut self.location(location).updates;
-        updates.committed += u64::from(conflict.is_update);
-        updates.blind += u64::from(conflict.is_update && conflict.has_outdated_base);
-        for &location in &conflict.lost {
-            self.location(location).updates.overwritten += 1;
+        if conflict.is_update {
+            updates.committed += 1;
+            updates.blind += u64::from(conflict.has_outdated_base);
+        }
+
+        for &loser in &conflict.lost {
+            self.location(loser).updates.overwritten += 1;
         }
     }
 
     /// Counts a write that all `readers` serve. `write.since` has the same order as `readers`.
-    pub fn spread(&mut self, readers: &[LocationIx], write: SpreadWrite) {
-        let delays: Vec<Span> = write
-            .since
-            .iter()
-            .map(|since| since.since(write.committed))
-            .collect();
+    pub fn count_spread(&mut self, readers: &[LocationIx], write: SpreadWrite) {
+        let delays: Vec<Span> = write.delays().collect();
         for (&reader, &delay) in readers.iter().zip(&delays) {
             self.location(reader).propagation.record_times(delay, 1);
         }
-        self.propagation.spread(delays);
+
+        self.propagation.count_write(delays);
         self.spread.insert(write);
-    }
-
-    /// Counts a retry.
-    pub fn retried(&mut self, location: LocationIx, kind: OpKind) {
-        self.location(location).op_mut(kind).retries += 1;
-    }
-
-    /// Counts a hedged request.
-    pub fn hedged(&mut self, location: LocationIx, kind: OpKind) {
-        self.location(location).op_mut(kind).hedges += 1;
-    }
-
-    /// Counts a failed operation.
-    pub fn failed(
-        &mut self,
-        location: LocationIx,
-        kind: OpKind,
-        invoked: Time,
-        failure: Failure,
-        measured: bool,
-    ) {
-        if invoked < Time::ZERO {
-            return;
-        }
-        self.timeline.at(invoked).failed += 1;
-        if let Some(fine_timeline) = &mut self.fine_timeline {
-            let bucket = fine_timeline.at(invoked);
-            bucket.failed += 1;
-            bucket.failed_reads += u64::from(kind == OpKind::Read);
-            bucket.failed_writes += u64::from(!matches!(kind, OpKind::Read | OpKind::List));
-        }
-        if measured {
-            self.location(location).failed(kind, failure);
-        }
     }
 
     /// Ends the trial or a part of it: computes the totals over all locations.
@@ -348,48 +336,36 @@ impl NamespaceTally {
 
     /// Whether the dimensions match those of another trial, so that both can be combined.
     pub(super) fn fits(&self, other: &NamespaceTally) -> bool {
-        let locations = other.locations.len();
-        let Propagation {
-            locations: location_times,
-            shares,
-            ..
-        } = &self.propagation;
-        let mut fine = [&self.overdue, &self.thresholds.later, location_times]
-            .into_iter()
-            .chain(shares);
+        let location_count = other.locations.len();
+
+        let mut locations = self.locations.iter().flatten();
+        let locations_fit = self.locations.len() == location_count
+            && locations.all(|tally| tally.fits(Resolution::Coarse));
+        let caches_fit = self
+            .bounded_caches
+            .iter()
+            .all(|caches| caches.len() <= location_count);
         let fine_timelines_fit = match (&self.fine_timeline, &other.fine_timeline) {
-            (Some(own), Some(other)) => own.fits(other),
-            (own, other) => own.is_none() && other.is_none(),
+            (Some(timeline), Some(other)) => timeline.fits(other),
+            (None, None) => true,
+            _ => false,
         };
-        self.all.fits(Resolution::Fine)
-            && self.locations.len() == locations
-            && self
-                .locations
-                .iter()
-                .flatten()
-                .all(|tally| tally.fits(Resolution::Coarse))
-            && fine.all(|distribution| distribution.fits(Resolution::Fine))
-            && self.session_times.fits()
-            && self.spread.fits(locations)
-            && self.timeline.fits(&other.timeline)
-            && self
-                .bounded_caches
-                .iter()
-                .all(|caches| caches.len() <= locations)
+
+        locations_fit
+            && caches_fit
             && fine_timelines_fit
+            && self.all.fits(Resolution::Fine)
+            && self.overdue.fits(Resolution::Fine)
+            && self.thresholds.later.fits(Resolution::Fine)
+            && self.propagation.fits()
+            && self.session_times.fits()
+            && self.spread.fits(location_count)
+            && self.timeline.fits(&other.timeline)
     }
 }
 
-#[inline]
-fn location_tally(
-    locations: &mut [Option<Box<LocationTally>>],
-    location: LocationIx,
-) -> &mut LocationTally {
-    locations[location].get_or_insert_with(new_location_tally)
-}
-
-/// Creates the counts of a location that has no clients. (A separate function, because the counts
-/// pass through the stack, which frequent functions would otherwise reserve for them.)
+/// Not inlined: the large counts pass through the stack, and frequent functions would otherwise
+/// reserve room for them on each call.
 #[cold]
 #[inline(never)]
 fn new_location_tally() -> Box<LocationTally> {

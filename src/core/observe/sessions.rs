@@ -13,16 +13,38 @@ pub struct SessionTally {
     pub reads: GuaranteeTally,
     /// Writes and deletes, including the puts of updates.
     pub writes: GuaranteeTally,
-    /// Read-backs that returned an older value than the user had written, and all read-backs.
+    /// Read-backs that returned an older value than the user had written, among all read-backs.
     pub read_backs: Fraction,
 }
+
 merge_fields!(SessionTally {
     reads,
     writes,
     read_backs
 });
 
-/// Times in sessions, in nanoseconds.
+/// Operations of one kind, by session guarantee in the order of [`Guarantee::ALL`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct GuaranteeTally {
+    /// Operations that were checked against the guarantee.
+    pub judged: [u64; Guarantee::ALL.len()],
+    /// Operations that violated it.
+    pub broken: [u64; Guarantee::ALL.len()],
+}
+
+merge_fields!(GuaranteeTally { judged, broken });
+
+impl GuaranteeTally {
+    /// Counts an operation that was checked against some guarantees.
+    pub fn count(&mut self, checked: &[Guarantee], violated: ViolatedGuarantees) {
+        for &guarantee in checked {
+            self.judged[guarantee as usize] += 1;
+            self.broken[guarantee as usize] += u64::from(violated.contains(guarantee));
+        }
+    }
+}
+
+/// By how much time session guarantees were violated, in nanoseconds.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct SessionTimes {
     /// For each stale read-back: the time from the answer to the write until its location returned
@@ -31,41 +53,15 @@ pub struct SessionTimes {
     /// The size of the step back in time of each monotonic-read violation.
     pub step_back: Histogram,
 }
+
 merge_fields!(SessionTimes {
     read_back_lag,
     step_back
 });
 
-/// Operations of one kind.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct GuaranteeTally {
-    /// Operations checked against each guarantee, in the order of [`Guarantee::ALL`].
-    pub judged: [u64; Guarantee::ALL.len()],
-    /// Operations that violated each guarantee, in the order of [`Guarantee::ALL`].
-    pub broken: [u64; Guarantee::ALL.len()],
-}
-merge_fields!(GuaranteeTally { judged, broken });
-
-impl SessionTally {
-    /// Counts an operation that was checked against some guarantees.
-    pub fn count(&mut self, writes: bool, judged: &[Guarantee], violated: ViolatedGuarantees) {
-        let tally = if writes {
-            &mut self.writes
-        } else {
-            &mut self.reads
-        };
-        for &guarantee in judged {
-            tally.judged[guarantee as usize] += 1;
-            tally.broken[guarantee as usize] += u64::from(violated.contains(guarantee));
-        }
-    }
-}
-
 impl SessionTimes {
     /// Whether the dimensions are valid.
     pub(super) fn fits(&self) -> bool {
-        [&self.read_back_lag, &self.step_back]
-            .into_iter()
-            .all(|times| times.fits(Resolution::Fine))
+        self.read_back_lag.fits(Resolution::Fine) && self.step_back.fits(Resolution::Fine)
     }
 }

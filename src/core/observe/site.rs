@@ -2,38 +2,46 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::merge_fields;
-use super::timeline::SLICES;
-use crate::base::Time;
+use super::timeline::{SLICES, slice_width, with_times};
+use super::{TimedSlice, merge_fields};
+use crate::base::{Span, Time, nanos};
 use crate::stats::{Histogram, Resolution};
 
 /// All measurements of the servers and the link of one location, over all namespaces.
+///
+/// The totals cover the *measured* time, from the end of the warm-up to the horizon.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SiteTally {
-    /// Busy time between warm-up and horizon in nanoseconds, summed over the servers.
+    /// Busy time in nanoseconds, summed over the servers.
     pub busy: u128,
-    /// Queue length integrated over time between warm-up and horizon, in requests times
-    /// nanoseconds.
+    /// Queue length integrated over time, in requests times nanoseconds.
     pub queued: u128,
-    /// Maximum queue length between warm-up and horizon.
+    /// Maximum queue length.
     pub most_queued: u64,
-    /// Waiting times in nanoseconds of requests that arrived between warm-up and horizon; 0 for
-    /// requests served immediately.
+    /// Waiting times in nanoseconds; 0 for requests served immediately.
     pub waits: Histogram,
-    /// Requests rejected in that time because the queue was full.
+    /// Requests rejected because the queue was full.
     pub refused: u64,
-    /// Bytes of values sent in that time to other locations and to clients.
+    /// Bytes of values sent to other locations and to clients.
     pub egress: u64,
     /// Slices over time, including the warm-up.
     slices: Vec<SiteSlice>,
-    /// The width of a slice in nanoseconds.
-    slice: u64,
-    measured: (Time, Time),
+    #[serde(with = "nanos")]
+    slice_width: Span,
+    warmup: Time,
+    horizon: Time,
 }
-// Only trials without queues have several parts.
-merge_fields! { SiteTally { busy, waits, egress, slices, .. } }
 
-/// One slice of time.
+// Only trials without queues have several parts, so the counts of queues need no merging.
+merge_fields!(SiteTally {
+    busy,
+    waits,
+    egress,
+    slices,
+    ..
+});
+
+/// The load of the servers in one slice of time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct SiteSlice {
     /// See [`SiteTally::busy`].
@@ -41,10 +49,11 @@ pub struct SiteSlice {
     /// See [`SiteTally::queued`].
     pub queued: u128,
 }
-merge_fields! { SiteSlice { busy, queued } }
+
+merge_fields!(SiteSlice { busy, queued });
 
 impl SiteTally {
-    /// Creates empty counts.
+    /// Creates empty counts for a trial whose warm-up ends at `warmup`.
     pub fn new(warmup: Time, horizon: Time) -> SiteTally {
         SiteTally {
             busy: 0,
@@ -54,98 +63,102 @@ impl SiteTally {
             refused: 0,
             egress: 0,
             slices: vec![SiteSlice::default(); SLICES],
-            slice: horizon.as_nanos().div_ceil(SLICES as u64).max(1),
-            measured: (warmup, horizon),
+            slice_width: slice_width(horizon),
+            warmup,
+            horizon,
+        }
+    }
+
+    /// The slices in order of time.
+    pub fn timeline(&self) -> impl Iterator<Item = TimedSlice<'_, SiteSlice>> {
+        with_times(&self.slices, self.slice_width)
+    }
+
+    /// Counts an interval in which one server was busy.
+    pub fn count_busy(&mut self, from: Time, to: Time) {
+        self.busy += self.measured_nanos(from, to);
+        self.add_to_slices(from, to, |slice, overlap| slice.busy += overlap);
+    }
+
+    /// Counts an interval in which this number of requests waited.
+    pub fn count_queued(&mut self, requests: u64, from: Time, to: Time) {
+        if requests == 0 || from == to {
+            return;
+        }
+
+        let measured = self.measured_nanos(from, to);
+        if measured > 0 {
+            self.queued += u128::from(requests) * measured;
+            self.most_queued = self.most_queued.max(requests);
+        }
+
+        self.add_to_slices(from, to, |slice, overlap| {
+            slice.queued += u128::from(requests) * overlap;
+        });
+    }
+
+    /// Counts the waiting time of a request whose service starts `now`.
+    pub fn count_wait(&mut self, arrived: Time, now: Time) {
+        if self.is_measured(arrived) {
+            self.waits.record(now.since(arrived).as_nanos());
+        }
+    }
+
+    /// Counts a request that found the queue full.
+    pub fn count_refusal(&mut self, now: Time) {
+        if self.is_measured(now) {
+            self.refused += 1;
+        }
+    }
+
+    /// Counts the bytes of a value that is sent at this time.
+    pub fn count_egress(&mut self, bytes: u64, sent: Time) {
+        if self.is_measured(sent) {
+            self.egress += bytes;
+        }
+    }
+
+    /// Undoes [`SiteTally::count_egress`] for a value that was counted in advance, but not sent.
+    pub fn retract_egress(&mut self, bytes: u64, sent: Time) {
+        if self.is_measured(sent) {
+            self.egress -= bytes;
+        }
+    }
+
+    fn is_measured(&self, at: Time) -> bool {
+        (self.warmup..self.horizon).contains(&at)
+    }
+
+    /// The length of the measured part of an interval.
+    fn measured_nanos(&self, from: Time, to: Time) -> u128 {
+        let measured = to.min(self.horizon).since(from.max(self.warmup));
+        u128::from(measured.as_nanos())
+    }
+
+    /// Calls `add` for each slice that overlaps the interval, with the length of the overlap in
+    /// nanoseconds.
+    fn add_to_slices(&mut self, from: Time, to: Time, mut add: impl FnMut(&mut SiteSlice, u128)) {
+        let width = self.slice_width.as_nanos();
+        let end = to.min(self.horizon).as_nanos();
+
+        let mut overlap_start = from.as_nanos();
+        while overlap_start < end {
+            let index = overlap_start / width;
+            let overlap_end = end.min((index + 1) * width);
+
+            if let Some(slice) = self.slices.get_mut(index as usize) {
+                add(slice, u128::from(overlap_end - overlap_start));
+            }
+            overlap_start = overlap_end;
         }
     }
 
     /// Whether the slices match those of another trial.
     pub(super) fn fits(&self, other: &SiteTally) -> bool {
-        (self.slice, self.slices.len(), self.measured)
-            == (other.slice, other.slices.len(), other.measured)
+        self.slice_width == other.slice_width
+            && self.slices.len() == other.slices.len()
+            && self.warmup == other.warmup
+            && self.horizon == other.horizon
             && self.waits.fits(Resolution::Fine)
-    }
-
-    /// The slices in order, each with its start and end in seconds.
-    pub fn timeline(&self) -> impl Iterator<Item = (f64, f64, SiteSlice)> + '_ {
-        let width = self.slice as f64 / 1e9;
-        let slices = self.slices.iter().enumerate();
-        slices.map(move |(at, &slice)| (at as f64 * width, (at + 1) as f64 * width, slice))
-    }
-
-    fn measures(&self, at: Time) -> bool {
-        self.measured.0 <= at && at < self.measured.1
-    }
-
-    /// The measured part of an interval in nanoseconds.
-    fn measured_part(&self, from: Time, to: Time) -> u128 {
-        u128::from(
-            to.min(self.measured.1)
-                .since(from.max(self.measured.0))
-                .as_nanos(),
-        )
-    }
-
-    /// Calls `add` for each slice that overlaps the interval, with the length of the overlap in
-    /// nanoseconds.
-    fn each_slice(&mut self, from: Time, to: Time, mut add: impl FnMut(&mut SiteSlice, u128)) {
-        let width = self.slice;
-        let to = to.min(self.measured.1).as_nanos();
-        let mut from = from.as_nanos();
-        while from < to {
-            let index = from / width;
-            let end = to.min((index + 1) * width);
-            if let Some(slice) = self.slices.get_mut(index as usize) {
-                add(slice, u128::from(end - from));
-            }
-            from = end;
-        }
-    }
-
-    /// Counts the busy time of a server.
-    pub fn busy(&mut self, from: Time, to: Time) {
-        self.busy += self.measured_part(from, to);
-        self.each_slice(from, to, |slice, time| slice.busy += time);
-    }
-
-    /// Counts the time during which this number of requests waited.
-    pub fn queued(&mut self, requests: u64, from: Time, to: Time) {
-        if requests == 0 || from == to {
-            return;
-        }
-        let measured = self.measured_part(from, to);
-        self.queued += u128::from(requests) * measured;
-        if measured > 0 {
-            self.most_queued = self.most_queued.max(requests);
-        }
-        self.each_slice(from, to, |slice, time| {
-            slice.queued += u128::from(requests) * time;
-        });
-    }
-
-    /// Counts the waiting time of a request when its service starts.
-    pub fn served(&mut self, arrived: Time, now: Time) {
-        if self.measures(arrived) {
-            self.waits.record(now.since(arrived).as_nanos());
-        }
-    }
-
-    /// Counts a rejected request.
-    pub fn refused(&mut self, now: Time) {
-        self.refused += u64::from(self.measures(now));
-    }
-
-    /// Removes the bytes of a value that was counted as sent.
-    pub fn retract(&mut self, bytes: u64, now: Time) {
-        if self.measures(now) {
-            self.egress -= bytes;
-        }
-    }
-
-    /// Counts the bytes of a sent value.
-    pub fn sent(&mut self, bytes: u64, now: Time) {
-        if self.measures(now) {
-            self.egress += bytes;
-        }
     }
 }

@@ -2,7 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::base::{KeyId, LocationIx, Time, Version};
+use super::Merge;
+use crate::base::{KeyId, LocationIx, Span, Time, Version};
+
+/// Maximum number of writes in the sample.
+const MAX_WRITES: usize = 32;
 
 /// A sampled write that all observed locations serve.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -10,7 +14,7 @@ pub struct SpreadWrite {
     /// Random number from the write's own stream. The writes with the lowest numbers form the
     /// sample.
     pub order: u64,
-    /// The key.
+    /// The written key.
     pub key: KeyId,
     /// The written version.
     pub version: Version,
@@ -25,54 +29,58 @@ pub struct SpreadWrite {
     pub since: Vec<Time>,
 }
 
-/// The writes with the lowest random numbers. The sample does not depend on the order of insertion.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct SpreadSample {
-    writes: Vec<SpreadWrite>,
+impl SpreadWrite {
+    /// For each observed location, the time from the commit until it serves the write.
+    pub(super) fn delays(&self) -> impl Iterator<Item = Span> {
+        self.since.iter().map(|served| served.since(self.committed))
+    }
+
+    /// Key and version decide between equal random numbers.
+    fn sort_key(&self) -> (u64, KeyId, Version) {
+        (self.order, self.key, self.version)
+    }
 }
 
-/// Maximum number of writes in the sample.
-const MAX_WRITES: usize = 32;
+/// The writes with the lowest random numbers. The sample does not depend on the order of insertion,
+/// so all executions of a trial choose the same writes.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct SpreadSample {
+    /// Sorted by [`SpreadWrite::sort_key`].
+    writes: Vec<SpreadWrite>,
+}
 
 impl SpreadSample {
     /// Adds a write if its number is among the lowest.
     pub(super) fn insert(&mut self, write: SpreadWrite) {
-        let order_key = |write: &SpreadWrite| (write.order, write.key, write.version);
-        let index = self
+        let position = self
             .writes
-            .partition_point(|other| order_key(other) < order_key(&write));
-        if index < MAX_WRITES {
-            self.writes.truncate(MAX_WRITES - 1);
-            self.writes.insert(index, write);
-        }
-    }
+            .partition_point(|sampled| sampled.sort_key() < write.sort_key());
 
-    /// Whether all locations are valid for this number of locations.
-    pub(super) fn fits(&self, locations: usize) -> bool {
-        self.writes
-            .iter()
-            .all(|write| write.from.index() < locations)
+        if position < MAX_WRITES {
+            self.writes.truncate(MAX_WRITES - 1);
+            self.writes.insert(position, write);
+        }
     }
 
     /// The writes sorted by the time from the commit until all locations served them.
     pub fn by_time_taken(&self) -> Vec<&SpreadWrite> {
         let mut writes: Vec<&SpreadWrite> = self.writes.iter().collect();
-        writes.sort_by_key(|write| {
-            write
-                .since
-                .iter()
-                .max()
-                .map(|last| last.since(write.committed))
-        });
+        writes.sort_by_key(|write| write.delays().max());
         writes
+    }
+
+    /// Whether all writes come from one of this many locations.
+    pub(super) fn fits(&self, location_count: usize) -> bool {
+        self.writes
+            .iter()
+            .all(|write| write.from.index() < location_count)
     }
 }
 
-impl super::Merge for SpreadSample {
+impl Merge for SpreadSample {
     fn merge(&mut self, other: &SpreadSample) {
-        other
-            .writes
-            .iter()
-            .for_each(|write| self.insert(write.clone()));
+        for write in &other.writes {
+            self.insert(write.clone());
+        }
     }
 }

@@ -1,35 +1,162 @@
-//! Measurements per slice of simulated time.
+//! Measurements per slice of simulated time. An operation counts in the slice in which it began.
 
 use serde::{Deserialize, Serialize};
 
+use super::{CompletedRead, Fraction, Merge, TierOutcome, merge_fields};
 use crate::base::{Span, Time, nanos};
+use crate::model::workload::OpKind;
 use crate::stats::{Histogram, Resolution};
 
-use super::{Fraction, Merge, merge_fields};
+/// Number of slices per trial.
+pub(super) const SLICES: usize = 60;
 
-/// Equal slices of the time from the start of a trial to its horizon.
+/// The length of the slices of a trial, rounded up so that they reach the horizon.
+pub(super) fn slice_width(horizon: Time) -> Span {
+    Span::from_nanos(horizon.as_nanos().div_ceil(SLICES as u64).max(1))
+}
+
+/// The counts of a slice with its place in time.
+#[derive(Debug)]
+pub struct TimedSlice<'a, T> {
+    /// Start of the slice in seconds.
+    pub from: f64,
+    /// End of the slice in seconds.
+    pub to: f64,
+    /// What happened in between.
+    pub counts: &'a T,
+}
+
+pub(super) fn with_times<T>(slices: &[T], width: Span) -> impl Iterator<Item = TimedSlice<'_, T>> {
+    let seconds = width.as_secs_f64();
+
+    let numbered = slices.iter().enumerate();
+    numbered.map(move |(index, counts)| TimedSlice {
+        from: index as f64 * seconds,
+        to: (index + 1) as f64 * seconds,
+        counts,
+    })
+}
+
+/// Equal slices of the time from the start of a trial to its horizon, for one namespace.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Timeline {
     #[serde(with = "nanos")]
-    slice: Span,
+    width: Span,
+    /// The reciprocal of `width`.
     slices_per_nanosecond: f64,
-    slices: Vec<Slice>,
+    slices: Vec<NamespaceSlice>,
 }
+
 merge_fields!(Timeline { slices, .. });
+
+impl Timeline {
+    /// Creates an empty timeline up to `horizon`.
+    pub fn new(horizon: Time) -> Timeline {
+        let width = slice_width(horizon);
+        let empty = NamespaceSlice {
+            latency: Histogram::new(Resolution::Coarse),
+            writes: 0,
+            failed: 0,
+            origin: 0,
+        };
+
+        Timeline {
+            width,
+            slices_per_nanosecond: 1.0 / width.as_nanos() as f64,
+            slices: vec![empty; SLICES],
+        }
+    }
+
+    /// Length of a slice.
+    pub fn width(&self) -> Span {
+        self.width
+    }
+
+    /// The end of the last slice.
+    pub(super) fn ends(&self) -> Time {
+        Time::ZERO + Span::from_nanos(self.width.as_nanos() * SLICES as u64)
+    }
+
+    /// The slices in order of time.
+    pub fn iter(&self) -> impl Iterator<Item = TimedSlice<'_, NamespaceSlice>> {
+        with_times(&self.slices, self.width)
+    }
+
+    /// The slice that contains `time`; the last one for times after the horizon.
+    #[inline]
+    pub fn at(&mut self, time: Time) -> &mut NamespaceSlice {
+        self.slice_mut(self.index(time))
+    }
+
+    #[inline]
+    pub(super) fn slice_mut(&mut self, index: usize) -> &mut NamespaceSlice {
+        &mut self.slices[index]
+    }
+
+    /// Index of the slice that contains `time`; of the last one for times after the horizon.
+    #[inline]
+    pub(super) fn index(&self, time: Time) -> usize {
+        (self.whole_slices_before(time) as usize).min(SLICES - 1)
+    }
+
+    /// [`Timeline::index`], and the first later time at which the index may be another.
+    #[inline]
+    pub(super) fn index_and_end(&self, time: Time) -> (usize, Time) {
+        let before = self.whole_slices_before(time);
+        let end = Time::ZERO + Span::from_nanos((before + 1) * self.width.as_nanos());
+        ((before as usize).min(SLICES - 1), end)
+    }
+
+    /// `time / width`, rounded down. Every read needs it, and a division would be slow.
+    #[inline]
+    fn whole_slices_before(&self, time: Time) -> u64 {
+        let nanos = time.as_nanos();
+        let width = self.width.as_nanos();
+
+        // Processors convert signed integers faster than unsigned ones.
+        let estimate = nanos.cast_signed() as f64 * self.slices_per_nanosecond;
+        let mut quotient = (estimate as i64).cast_unsigned();
+
+        // Rounding makes the estimate wrong by at most one, in either direction.
+        quotient -= u64::from(quotient * width > nanos);
+        quotient += u64::from((quotient + 1) * width <= nanos);
+        quotient
+    }
+
+    /// Adds immediate answers to the latencies at the end of a trial. They are those of all `reads`
+    /// whose latency has not been recorded.
+    pub(super) fn finish(&mut self, reads: &[LocationSlice; SLICES]) {
+        for (slice, reads) in self.slices.iter_mut().zip(reads) {
+            let immediate = reads.stale.of - slice.latency.count();
+            slice.latency.record_times(0, immediate);
+        }
+    }
+
+    /// Whether the slices match those of another trial.
+    pub(super) fn fits(&self, other: &Timeline) -> bool {
+        let latencies_fit = self
+            .slices
+            .iter()
+            .all(|slice| slice.latency.fits(Resolution::Coarse));
+
+        latencies_fit && self.width == other.width && self.slices.len() == other.slices.len()
+    }
+}
 
 /// Operations that began in one slice of time, over all locations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Slice {
+pub struct NamespaceSlice {
     /// Latency of reads in nanoseconds. Immediate answers are added at the end of a trial.
     pub latency: Histogram,
-    /// Completed writes.
+    /// Completed writes, updates and deletes.
     pub writes: u64,
-    /// Failed operations.
+    /// Failed operations of any kind.
     pub failed: u64,
     /// Read requests sent to the replicas in this slice.
     pub origin: u64,
 }
-merge_fields!(Slice {
+
+merge_fields!(NamespaceSlice {
     latency,
     writes,
     failed,
@@ -46,117 +173,30 @@ pub struct LocationSlice {
     /// Sum of the latencies of all reads in nanoseconds.
     pub waited: u128,
 }
+
 merge_fields!(LocationSlice {
     stale,
     edge,
     waited
 });
 
-/// Number of slices per trial.
-pub(super) const SLICES: usize = 60;
-
 impl LocationSlice {
-    /// Counts reads that the edge cache answered immediately.
-    pub(super) fn hits(&mut self, reads: Fraction) {
-        self.edge.merge(&Fraction {
-            hits: reads.of,
-            of: reads.of,
-        });
-        self.stale.merge(&reads);
-    }
-}
-
-impl Timeline {
-    /// The end of the last slice.
-    pub(super) fn ends(&self) -> Time {
-        Time::ZERO + Span::from_nanos(self.slice.as_nanos() * SLICES as u64)
-    }
-
-    /// Index and end of the slice that contains `begun`.
     #[inline]
-    pub(super) fn slice_and_end(&self, begun: Time) -> (usize, Time) {
-        let index = self.slice_index(begun);
-        let end = (index as u64 + 1) * self.slice.as_nanos();
-        (index.min(SLICES - 1), Time::ZERO + Span::from_nanos(end))
-    }
+    pub(super) fn count_read(&mut self, read: &CompletedRead) {
+        self.waited += u128::from(read.waited());
 
-    /// Division by multiplication with the reciprocal. The float result is off by at most one,
-    /// which two products correct. The cast goes through `i64` because processors convert signed
-    /// numbers faster.
-    #[inline]
-    fn slice_index(&self, begun: Time) -> usize {
-        let (begun, slice) = (begun.as_nanos(), self.slice.as_nanos());
-        let index = (begun as i64 as f64 * self.slices_per_nanosecond) as i64 as u64;
-        let index = index - u64::from(index * slice > begun);
-        (index + u64::from((index + 1) * slice <= begun)) as usize
-    }
-
-    /// Adds immediate answers to the latencies at the end of a trial: all `reads` that are not yet
-    /// included.
-    pub(super) fn finish(&mut self, reads: &[LocationSlice; SLICES]) {
-        for (slice, reads) in self.slices.iter_mut().zip(reads) {
-            slice
-                .latency
-                .record_times(0, reads.stale.of - slice.latency.count());
+        if let Some(outcome) = read.edge_outcome() {
+            self.edge.count(outcome == TierOutcome::Hit);
+        }
+        if read.kind == OpKind::Read {
+            self.stale.count(read.verdict.is_stale());
         }
     }
 
-    /// Creates an empty timeline up to `horizon`.
-    pub fn new(horizon: Time) -> Timeline {
-        let slice = Span::from_nanos(horizon.as_nanos().div_ceil(SLICES as u64).max(1));
-        let empty = Slice {
-            latency: Histogram::new(Resolution::Coarse),
-            writes: 0,
-            failed: 0,
-            origin: 0,
-        };
-        let slices_per_nanosecond = 1.0 / slice.as_nanos() as f64;
-        Timeline {
-            slice,
-            slices_per_nanosecond,
-            slices: vec![empty; SLICES],
-        }
-    }
-
-    /// Index of the slice that contains `begun`.
-    #[inline]
-    pub(super) fn index(&self, begun: Time) -> usize {
-        self.slice_index(begun).min(SLICES - 1)
-    }
-
-    /// The slice that contains `begun`.
-    #[inline]
-    pub fn at(&mut self, begun: Time) -> &mut Slice {
-        let index = self.index(begun);
-        &mut self.slices[index]
-    }
-
-    /// Length of a slice.
-    pub fn width(&self) -> Span {
-        self.slice
-    }
-
-    #[inline]
-    pub(super) fn slice_mut(&mut self, index: usize) -> &mut Slice {
-        &mut self.slices[index]
-    }
-
-    /// Whether the slices match those of another trial.
-    pub(super) fn fits(&self, other: &Timeline) -> bool {
-        self.slice == other.slice
-            && self.slices.len() == other.slices.len()
-            && self
-                .slices
-                .iter()
-                .all(|slice| slice.latency.fits(Resolution::Coarse))
-    }
-
-    /// The slices in order, each with its start and end in seconds.
-    pub fn iter(&self) -> impl Iterator<Item = (f64, f64, &Slice)> {
-        let width = self.slice.as_secs_f64();
-        self.slices
-            .iter()
-            .enumerate()
-            .map(move |(at, slice)| (at as f64 * width, (at + 1) as f64 * width, slice))
+    /// Counts reads that the edge cache answered immediately, of which some were `stale`.
+    pub(super) fn count_hits(&mut self, stale: Fraction) {
+        self.edge.hits += stale.of;
+        self.edge.of += stale.of;
+        self.stale.merge(&stale);
     }
 }

@@ -1,6 +1,7 @@
 //! Lost updates: updates that overwrite versions they have not read.
 
 use rustc_hash::FxHashMap;
+use serde::{Deserialize, Serialize};
 
 use crate::base::{KeyId, LocationIx, Version};
 
@@ -25,7 +26,7 @@ pub struct UpdateConflict {
 }
 
 /// How many of the committed updates the final values include.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeptUpdates {
     /// The committed updates that the final values include.
     pub included: u64,

@@ -3,7 +3,8 @@
 use super::TimelinePoint;
 use crate::effective_sample::EffectiveSample;
 use edgelag_core::observe::{
-    Fraction, LocationSlice, LocationTally, Merge, NamespaceTally, Slice, Timeline,
+    Fraction, LocationSlice, LocationTally, Merge, NamespaceSlice, NamespaceTally, TimedSlice,
+    Timeline,
 };
 use edgelag_core::stats::{Estimate, Histogram, quantiles, ratio};
 
@@ -22,18 +23,15 @@ pub(super) fn everywhere(
         .iter()
         .map(|tally| tally.timeline.iter().collect())
         .collect();
-    let any_failed = slices
-        .iter()
-        .flatten()
-        .any(|(_, _, slice)| slice.failed > 0);
+    let any_failed = slices.iter().flatten().any(|slice| slice.counts.failed > 0);
     let mut points = Vec::new();
     let slice_count = slices.first().map_or(0, Vec::len);
     let sample = sample.during(1.0 / slice_count as f64);
     for at in 0..slice_count {
-        let (from, to, _) = slices[0][at];
+        let TimedSlice { from, to, .. } = slices[0][at];
         let reads: Vec<LocationSlice> =
             tallies.iter().map(|tally| tally.all.timeline[at]).collect();
-        let current: Vec<&Slice> = slices.iter().map(|trial| trial[at].2).collect();
+        let current: Vec<&NamespaceSlice> = slices.iter().map(|trial| trial[at].counts).collect();
         let rate = |counts: &mut dyn Iterator<Item = u64>| {
             ratio(
                 &counts
@@ -82,7 +80,10 @@ pub(super) fn of_location(
     timeline: &Timeline,
     sample: &EffectiveSample,
 ) -> Vec<TimelinePoint> {
-    let bounds: Vec<(f64, f64)> = timeline.iter().map(|(from, to, _)| (from, to)).collect();
+    let bounds: Vec<(f64, f64)> = timeline
+        .iter()
+        .map(|slice| (slice.from, slice.to))
+        .collect();
     let mut points = Vec::new();
     let slice_count = bounds.len();
     for (at, bounds) in bounds.chunks(SLICES_PER_INTERVAL).enumerate() {
@@ -143,7 +144,7 @@ fn read_metrics(slices: &[LocationSlice], sample: &EffectiveSample) -> [MetricEs
     ]
 }
 
-fn p99(slices: &[&Slice]) -> Option<Estimate> {
+fn p99(slices: &[&NamespaceSlice]) -> Option<Estimate> {
     let latencies: Vec<&Histogram> = slices.iter().map(|slice| &slice.latency).collect();
     quantiles(&latencies, &[0.99])
         .first()

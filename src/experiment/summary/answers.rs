@@ -48,8 +48,8 @@ impl SummaryTable<'_> {
             let slices = tally
                 .timeline
                 .iter()
-                .filter(|(from, ..)| *from >= self.warmup);
-            slices.map(|(_, _, slice)| slice.origin).max()
+                .filter(|slice| slice.from >= self.warmup);
+            slices.map(|slice| slice.counts.origin).max()
         };
         let Some(peaks) = tallies.iter().map(peak).collect::<Option<Vec<u64>>>() else {
             return;

@@ -67,15 +67,15 @@ fn bill(namespace: &Namespace, tally: &NamespaceTally, seconds: f64) -> Bill {
     };
     let all = &tally.all;
     let answered = |kind| all.op(kind).latency.count();
-    let [further_reads, further_writes, further_deletes] = tally.further_units;
+    let further = tally.further_units;
     let quantity = |part| match part {
         CostItem::Reads => all.op(OpKind::Read).judged.reads + all.op(OpKind::Update).judged.reads,
         // Changes from another namespace; deletes are billed like writes.
-        CostItem::Writes if namespace.change_stream.is_some() => tally.commits + further_writes,
-        CostItem::Writes => answered(OpKind::Write) + answered(OpKind::Update) + further_writes,
-        CostItem::Deletes => answered(OpKind::Delete) + further_deletes,
+        CostItem::Writes if namespace.change_stream.is_some() => tally.commits + further.writes,
+        CostItem::Writes => answered(OpKind::Write) + answered(OpKind::Update) + further.writes,
+        CostItem::Deletes => answered(OpKind::Delete) + further.deletes,
         CostItem::Lists => answered(OpKind::List),
-        CostItem::OriginRequests => all.origin_requests + further_reads,
+        CostItem::OriginRequests => all.origin_requests + further.origin_requests,
         CostItem::OriginBytes => all.origin_bytes,
         CostItem::Egress => tally.answered_bytes,
         CostItem::Transfer => tally.written_bytes * other_locations(namespace),

@@ -4,7 +4,7 @@ use super::{ANY, CaseTrials, EVERY_NAMESPACE, NANOS, Row, RowKey, per_second, pe
 use crate::TimelinePoint;
 use crate::effective_sample::EffectiveSample;
 use edgelag_core::case::Site;
-use edgelag_core::observe::{SiteSlice, SiteTally};
+use edgelag_core::observe::{SiteSlice, SiteTally, TimedSlice};
 use edgelag_core::stats::{Estimate, SampledEstimate, ratio, sampled_quantiles, sampled_ratio};
 
 /// Adds the estimates of all locations with servers or a limited link.
@@ -53,11 +53,11 @@ pub(crate) fn timelines(outcome: &CaseTrials) -> Vec<SiteTimeline> {
         let slices: Vec<Vec<_>> = tallies.map(|tally| tally.timeline().collect()).collect();
         let mut points = Vec::new();
         for slice in 0..slices.first().map_or(0, Vec::len) {
-            let (from, to, _) = slices[0][slice];
+            let TimedSlice { from, to, .. } = slices[0][slice];
             let point = |metric, of: &dyn Fn(SiteSlice) -> f64| {
                 let counts = slices
                     .iter()
-                    .map(|trial| (of(trial[slice].2) / (NANOS * (to - from)), 1));
+                    .map(|trial| (of(*trial[slice].counts) / (NANOS * (to - from)), 1));
                 let estimate = ratio(&counts.collect::<Vec<_>>())?;
                 Some(TimelinePoint {
                     from,

@@ -174,7 +174,7 @@ impl<'a> ParsedVariant<'a> {
         let uncertain = uncertain::take(&mut document)?;
 
         let mut case = resolve(&self.file, &document, &self.name, common)?;
-        case.uncertainty = uncertain::futures(&uncertain, &mut document, &case, count, common)?;
+        case.uncertainty = uncertain::realise(&uncertain, &mut document, &case, count, common)?;
         Ok(case)
     }
 

@@ -304,7 +304,7 @@ fn resolve_point(
 
     let mut case = resolve(&file, &document, &point.label, common)
         .map_err(|errors| at_point(with_unknown_names(errors, &document), point))?;
-    case.uncertainty = uncertain::futures(&uncertain, &mut document, &case, count, common)?;
+    case.uncertainty = uncertain::realise(&uncertain, &mut document, &case, count, common)?;
     Ok((case, file))
 }
 

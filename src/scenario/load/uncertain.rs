@@ -219,7 +219,7 @@ impl SampledNumber<'_> {
 ///
 /// # Errors
 /// Errors in a future, or too many futures in all cases together.
-pub(super) fn futures(
+pub(super) fn realise(
     numbers: &[UncertainNumber],
     document: &mut Document,
     case: &Case,

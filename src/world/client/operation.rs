@@ -17,6 +17,7 @@ use edgelag_core::case::Population;
 use edgelag_core::model::cache::{Object, Snapshot};
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::EndedOperation;
 use edgelag_core::truth::{AnswerSource, Verdict};
 
 impl World<'_> {
@@ -336,9 +337,13 @@ impl World<'_> {
             .first_attempt_start(rng_stream)
             .unwrap_or(invoked);
         let now = self.context.now();
-        self.namespaces[namespace]
-            .tally
-            .listed(location, since, now, measured);
+        let list = EndedOperation {
+            location,
+            kind: OpKind::List,
+            invoked: since,
+            measured,
+        };
+        self.namespaces[namespace].tally.count_list(list, now);
         self.finish_operation(operation, now);
     }
 
@@ -469,7 +474,13 @@ impl World<'_> {
             operation.snapshot.version,
         );
         let tally = &mut self.namespaces[operation.namespace].tally;
-        tally.failed(operation.location, kind, invoked, failure, measured);
+        let ended = EndedOperation {
+            location: operation.location,
+            kind,
+            invoked,
+            measured,
+        };
+        tally.count_failure(ended, failure);
         if let Some(recorder) = &mut self.recorder {
             recorder.failed(operation.rng_stream, self.context.now(), failure);
         }
@@ -492,9 +503,13 @@ impl World<'_> {
         }
         if operation.phase == Phase::Writing {
             let state = &mut self.namespaces[operation.namespace];
-            state
-                .tally
-                .written(operation.location, kind, invoked, at, measured);
+            let write = EndedOperation {
+                location: operation.location,
+                kind,
+                invoked,
+                measured,
+            };
+            state.tally.count_write(write, at);
             if measured {
                 state.count_written_value(operation.key, kind == OpKind::Delete);
             }

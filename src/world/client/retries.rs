@@ -113,7 +113,7 @@ impl World<'_> {
         );
         if measured {
             let tally = &mut self.namespaces[operation.namespace].tally;
-            tally.retried(operation.location, kind);
+            tally.count_retry(operation.location, kind);
         }
         let phase = first_phase(kind, &self.namespaces[operation.namespace].spec.updates);
         if let Some(recorder) = &mut self.recorder {

@@ -223,7 +223,7 @@ impl World<'_> {
         if measured {
             self.namespaces[operation.namespace]
                 .tally
-                .hedged(home, kind);
+                .count_hedge(home, kind);
         }
         let Operation {
             namespace,

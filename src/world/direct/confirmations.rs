@@ -7,6 +7,7 @@ use crate::priority;
 use crate::replica::exchange::RunningExchange;
 use crate::trial::MemberMessage;
 use edgelag_core::base::ReplicaIx;
+use edgelag_core::engine::EventRank;
 use edgelag_core::model::replication::{ExchangeKind, Message, Participant};
 
 impl World<'_> {
@@ -53,9 +54,13 @@ impl World<'_> {
         running.exchange.responses = majority as u16 - 1;
         running.pending += 1;
         let event = Event::MessageAtMember(id, Participant::Coordinator, Message::LeaderConfirmed);
+        let rank = EventRank {
+            number: running.rank,
+            part: 1,
+        };
         self.context
             .pending
-            .at_ranked(decides, priority::READ_ANSWER, (running.rank, 1), event);
+            .at_ranked(decides, priority::READ_ANSWER, rank, event);
         true
     }
 }

@@ -233,9 +233,9 @@ impl World<'_> {
             if let Some(station) = self.stations.at(at) {
                 let bytes = state.size(key).as_u64();
                 if adds {
-                    station.tally.sent(bytes, read_at);
+                    station.tally.count_egress(bytes, read_at);
                 } else {
-                    station.tally.retract(bytes, read_at);
+                    station.tally.retract_egress(bytes, read_at);
                 }
             }
         }

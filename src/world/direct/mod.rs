@@ -69,7 +69,10 @@ pub(crate) fn run(
         run_ahead(world, &|done| on_progress(done / f64::from(count)))
     });
     match parts.into_iter().collect::<Result<Option<Vec<_>>, _>>()? {
-        Some(parts) => Ok(parts.into_iter().reduce(Observations::merged)),
+        Some(parts) => Ok(parts.into_iter().reduce(|mut sum, part| {
+            sum.add_part(&part);
+            sum
+        })),
         // All servers may be enough where the share of a group was not.
         None => run(trial, 1, &|_| on_progress(0.0)),
     }

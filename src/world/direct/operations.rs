@@ -95,7 +95,7 @@ impl World<'_> {
             && self
                 .context
                 .pending
-                .next()
+                .peek()
                 .is_none_or(|(next, _)| next > at)
     }
 

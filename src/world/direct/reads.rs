@@ -15,6 +15,7 @@ use crate::service::station::Stations;
 use crate::trial::streams::Purpose;
 use crate::trial::{MemberMessage, Trial};
 use edgelag_core::base::{LocationIx, ReplicaIx, RngStream, Span, Time, Version};
+use edgelag_core::engine::EventRank;
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::{
@@ -127,9 +128,13 @@ impl World<'_> {
             Requester::Change(_) => {}
         }
         let (rank, event) = (self.exchanges.requests, Event::ReadAnswered(requester, now));
+        let rank = EventRank {
+            number: rank,
+            part: 0,
+        };
         self.context
             .pending
-            .at_ranked(at, priority::READ_ANSWER, (rank, 0), event);
+            .at_ranked(at, priority::READ_ANSWER, rank, event);
         true
     }
 
@@ -230,7 +235,9 @@ impl World<'_> {
         if !version.is_absent()
             && let Some(station) = self.stations.at(from)
         {
-            station.tally.sent(state.size(request.key).as_u64(), at);
+            station
+                .tally
+                .count_egress(state.size(request.key).as_u64(), at);
         }
     }
 }

@@ -10,7 +10,7 @@ use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::conflicts::ConflictsSpec;
 use edgelag_core::model::price::CostItem;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::{AnswerKind, Fraction, ReadOutcome};
+use edgelag_core::observe::{AnswerKind, CompletedRead, Fraction};
 use edgelag_core::truth::{AnswerSource, Cause, Verdict, cause};
 
 impl NamespaceState<'_> {
@@ -71,7 +71,7 @@ impl NamespaceState<'_> {
             )
         {
             self.tally
-                .siblings(kind, self.replicas.siblings(snapshot.version));
+                .count_siblings(kind, self.replicas.siblings(snapshot.version));
         }
         if measured {
             self.tally.answered_bytes += self.bytes_answered(key, snapshot);
@@ -97,9 +97,9 @@ impl NamespaceState<'_> {
                 .bounded_cache(Tier::Edge as usize, location)
                 .count(bytes, is_hit);
         }
-        self.tally.read(
+        self.tally.count_read(
             location,
-            &ReadOutcome {
+            &CompletedRead {
                 kind,
                 invoked,
                 verdict,
@@ -174,7 +174,8 @@ impl NamespaceState<'_> {
             let bytes = self.size(key).as_u64();
             self.tally.location(location).origin_bytes += bytes;
             if let Some(price) = &self.spec.price {
-                self.tally.further_units[0] += price.further_units(CostItem::OriginRequests, bytes);
+                self.tally.further_units.origin_requests +=
+                    price.further_units(CostItem::OriginRequests, bytes);
             }
         }
     }
@@ -185,12 +186,11 @@ impl NamespaceState<'_> {
             return;
         };
         let bytes = self.size(key).as_u64();
-        let (at, item) = if is_delete {
-            (2, CostItem::Deletes)
+        if is_delete {
+            self.tally.further_units.deletes += price.further_units(CostItem::Deletes, bytes);
         } else {
-            (1, CostItem::Writes)
-        };
-        self.tally.further_units[at] += price.further_units(item, bytes);
-        self.tally.written_bytes += if is_delete { 0 } else { bytes };
+            self.tally.further_units.writes += price.further_units(CostItem::Writes, bytes);
+            self.tally.written_bytes += bytes;
+        }
     }
 }

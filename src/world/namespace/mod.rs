@@ -355,10 +355,10 @@ impl<'a> NamespaceState<'a> {
     /// Returns the measurements at the end of the trial.
     pub(crate) fn into_tally(mut self) -> NamespaceTally {
         if let Some(updates) = &self.updates {
-            self.tally.updates_kept = updates.kept().as_fraction();
+            self.tally.updates_kept = updates.kept();
         }
         if let Some(kept) = self.count_kept_updates() {
-            self.tally.updates_kept = kept.as_fraction();
+            self.tally.updates_kept = kept;
         }
         self.tally.finish();
         self.tally

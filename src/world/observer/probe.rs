@@ -10,6 +10,7 @@ use crate::trial::streams::Purpose;
 use crate::write_log::ScheduledEvent;
 use edgelag_core::base::{KeyId, LocationIx, NamespaceIx, RngStream, Time, Version};
 use edgelag_core::model::replication::ReadJoins;
+use edgelag_core::observe::ProbeOrigin;
 
 /// A committed write that is probed.
 #[derive(Clone, Copy, Debug)]
@@ -91,9 +92,9 @@ impl Observers {
             .filter(|&&at| is_simulated(world, at))
         {
             if state.is_always_fresh {
-                self.tallies[namespace].location(location).probed(
+                self.tallies[namespace].location(location).count_probe(
                     usize::from(delay),
-                    location == writer,
+                    ProbeOrigin::of(location, writer),
                     true,
                 );
             } else {
@@ -126,7 +127,7 @@ impl Observers {
         } = self.probes[id.0 as usize];
         let fresh = joins.covers(&world.namespaces[namespace].replicas, answer, version);
         let tally = self.tallies[namespace].location(location);
-        tally.probed(usize::from(delay), location == writer, fresh);
+        tally.count_probe(usize::from(delay), ProbeOrigin::of(location, writer), fresh);
     }
 }
 

@@ -39,7 +39,7 @@ impl Trial<'_> {
             committed,
             since,
         };
-        tally.spread(&namespace.visibility.readers, write);
+        tally.count_spread(&namespace.visibility.readers, write);
         self.draw_thresholds(namespace, followed, &mut tally.thresholds);
     }
 

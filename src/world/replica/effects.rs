@@ -11,6 +11,7 @@ use crate::trial::streams::Purpose;
 use crate::trial::{MemberMessage, Part};
 use crate::{World, priority};
 use edgelag_core::base::{NamespaceIx, ReplicaIx, Span, Version};
+use edgelag_core::engine::EventRank;
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::replication::{
     Applied, Delivery, Effect, Exchange, Message, Participant, Policy, PolicyContext, ReplicaAccess,
@@ -193,9 +194,11 @@ impl World<'_> {
             // The direct execution schedules these earlier, so their order must not depend on when
             // they are scheduled.
             (Message::LeaderConfirmed, Delivery::Independent, Participant::Replica(voter)) => {
-                self.context
-                    .pending
-                    .at_ranked(at, turn, (running.rank, 1 + voter.0 as u8), event);
+                let rank = EventRank {
+                    number: running.rank,
+                    part: 1 + voter.0 as u8,
+                };
+                self.context.pending.at_ranked(at, turn, rank, event);
             }
             _ => self.context.at(at, turn, event),
         }

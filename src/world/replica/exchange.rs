@@ -10,6 +10,7 @@ use crate::trace::{Payload, RequestTrace, StepKind, Subject};
 use crate::trial::streams::Purpose;
 use crate::{World, priority};
 use edgelag_core::base::{Failure, LocationIx, NamespaceIx, PopulationIx, RngStream};
+use edgelag_core::engine::EventRank;
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::{Exchange, ExchangeKind, Message, Participant};
@@ -330,10 +331,14 @@ impl World<'_> {
             ExchangeKind::Write => self.after(delay, priority::WRITE, Event::ReplyAtRequester(id)),
             ExchangeKind::Read => {
                 let at = self.context.now() + delay.unwrap_or_default();
+                let rank = EventRank {
+                    number: rank,
+                    part: 0,
+                };
                 self.context.pending.at_ranked(
                     at,
                     priority::READ_ANSWER,
-                    (rank, 0),
+                    rank,
                     Event::ReplyAtRequester(id),
                 );
             }

@@ -65,7 +65,7 @@ impl Stations<'_> {
                 return Err(at);
             }
         }
-        station.tally.sent(bytes.as_u64(), now);
+        station.tally.count_egress(bytes.as_u64(), now);
         Ok(station.link_free.max(now).since(now))
     }
 

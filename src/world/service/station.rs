@@ -178,8 +178,8 @@ impl<'a> Stations<'a> {
     pub(crate) fn begin_ahead(&mut self, services: &[Service]) {
         for &(at, from, to) in services {
             let Some(station) = self.at(at) else { continue };
-            station.tally.served(from, from);
-            station.tally.busy(from, to);
+            station.tally.count_wait(from, from);
+            station.tally.count_busy(from, to);
             let may_wait = station.load.as_mut().is_some_and(|load| load.add(from, to));
             self.may_have_queued |= may_wait;
         }
@@ -248,7 +248,7 @@ impl Station<'_> {
     /// Records the length of the queue until now. Must be called before each change of the queue.
     fn record_queue(&mut self, now: Time) {
         self.tally
-            .queued(self.waiting.len() as u64, self.queue_changed, now);
+            .count_queued(self.waiting.len() as u64, self.queue_changed, now);
         self.queue_changed = now;
     }
 
@@ -258,7 +258,7 @@ impl Station<'_> {
         let mut jobs = Vec::new();
         for (_, served) in &mut self.in_service {
             if let Some(job) = served.job.take_if(|job| is_affected(*job)) {
-                self.tally.busy(served.begun, now);
+                self.tally.count_busy(served.begun, now);
                 self.aborted += 1;
                 jobs.push(job);
             }
@@ -304,10 +304,10 @@ impl Stations<'_> {
             return Submission::Immediate;
         };
         if station.busy() < servers as usize {
-            station.tally.served(now, now);
+            station.tally.count_wait(now, now);
             self.begin_service(context, at, task);
         } else if station.is_full() {
-            station.tally.refused(now);
+            station.tally.count_refusal(now);
             return Submission::Rejected;
         } else {
             station.record_queue(now);
@@ -361,7 +361,7 @@ impl Stations<'_> {
             }
             station.record_queue(now);
             station.waiting.pop_front();
-            station.tally.served(arrived, now);
+            station.tally.count_wait(arrived, now);
             self.waiting -= 1;
             self.begin_service(context, at, task);
         }
@@ -381,7 +381,7 @@ impl Stations<'_> {
             station.aborted -= 1;
             return None;
         };
-        station.tally.busy(begun, context.now());
+        station.tally.count_busy(begun, context.now());
         self.serve_next(context, at);
         Some(job)
     }

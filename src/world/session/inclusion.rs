@@ -112,11 +112,12 @@ pub(crate) fn count_session_violations(
         |state: &mut NamespaceState, place: usize, guarantees, violations: ViolatedGuarantees| {
             let record = &history.records[place];
             if is_counted(record) {
-                state.tally.location(record.location).sessions.count(
-                    record.writes(),
-                    guarantees,
-                    violations,
-                );
+                let sessions = &mut state.tally.location(record.location).sessions;
+                if record.writes() {
+                    sessions.writes.count(guarantees, violations);
+                } else {
+                    sessions.reads.count(guarantees, violations);
+                }
                 went_back.extend(
                     violations
                         .contains(Guarantee::MonotonicReads)

@@ -224,7 +224,7 @@ impl NamespaceState<'_> {
                 .version_for_reads(request, key, now)
                 .map_or(Ordering::Equal, |it| it.cmp(&listed));
             self.tally
-                .listed_key(request.location, (verdict, request.invoked), read);
+                .count_listed_key(request.location, verdict, request.invoked, read);
         }
     }
 

@@ -8,6 +8,7 @@ use crate::requests::{Operation, Phase, local_sub_cache};
 use crate::trace::{RequestTrace, StepKind};
 use edgelag_core::model::cache::Snapshot;
 use edgelag_core::model::workload::OpKind;
+use edgelag_core::observe::TierOutcome;
 use edgelag_core::truth::AnswerSource;
 
 impl World<'_> {
@@ -59,7 +60,12 @@ impl World<'_> {
             cache.record_use(key);
         }
         if client.measured {
-            state.tally.location(at).local.count(value.is_some(), false);
+            let outcome = if value.is_some() {
+                TierOutcome::Hit
+            } else {
+                TierOutcome::Miss
+            };
+            state.tally.location(at).local.count(outcome);
         }
         if value.is_some() {
             let trace_id = RequestTrace::of(rng_stream);

@@ -11,7 +11,7 @@ use edgelag_core::model::cache::{Lookup, Snapshot};
 use edgelag_core::model::network::Leg;
 use edgelag_core::model::replication::ExchangeKind;
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::TierTally;
+use edgelag_core::observe::{TierOutcome, TierTally};
 use edgelag_core::truth::AnswerSource;
 
 /// How a cache handles a request. Other requests can join an `open` fetch.
@@ -68,7 +68,12 @@ impl LookupResult {
     }
 
     fn count(&self, tally: &mut TierTally) {
-        tally.count(self.is_hit(), matches!(self, LookupResult::Join(_)));
+        let outcome = match self {
+            LookupResult::Join(_) => TierOutcome::Coalesced,
+            _ if self.is_hit() => TierOutcome::Hit,
+            _ => TierOutcome::Miss,
+        };
+        tally.count(outcome);
     }
 }
 

@@ -34,7 +34,11 @@ fn concurrent_updates_are_lost_in_an_open_loop() {
         found.share(|tally| (tally.all.updates.overwritten, tally.all.updates.committed));
     agrees("blind", blind, clash);
     agrees("overwritten", overwritten, clash);
-    agrees("kept", found.share(|tally| tally.updates_kept), 0.625);
+    agrees(
+        "kept",
+        found.share(|tally| tally.updates_kept.as_fraction()),
+        0.625,
+    );
 }
 
 /// As before, but D = 0.3 is the time in which the clients think between get and put. It is no part
@@ -64,7 +68,11 @@ fn before_release_updates_are_lost_while_clients_think() {
         "#);
     let blind = found.share(|tally| (tally.all.updates.blind, tally.all.updates.committed));
     agrees("blind", blind, 0.451_188_363_905_973_6);
-    agrees("kept", found.share(|tally| tally.updates_kept), 0.625);
+    agrees(
+        "kept",
+        found.share(|tally| tally.updates_kept.as_fraction()),
+        0.625,
+    );
     let latency = found.figure("update", "latency", "p99").value;
     assert!((latency / 0.001 - 1.0).abs() < 0.002, "{latency}");
     assert_eq!(found.figure("update", "availability", "rate").value, 1.0);

@@ -55,7 +55,7 @@ fn counters_lose_no_increment() {
     );
     assert!(
         found
-            .each(|tally| tally.updates_kept)
+            .each(|tally| tally.updates_kept.as_fraction())
             .all(|(kept, all)| kept == all && all > 10_000)
     );
 }
@@ -95,7 +95,7 @@ fn updates_leave_at_most_two_siblings() {
     }
     assert!(
         found
-            .each(|tally| tally.updates_kept)
+            .each(|tally| tally.updates_kept.as_fraction())
             .all(|(kept, all)| kept == all && all > 10_000)
     );
 }

@@ -54,7 +54,7 @@ fn compare_and_set_and_an_owner_lose_no_update() {
             (0, 0),
             "scenario {index}:\n{text}"
         );
-        let (kept, all) = tally.updates_kept;
+        let (kept, all) = tally.updates_kept.as_fraction();
         assert_eq!(kept, all, "scenario {index}:\n{text}");
         updates += all;
         let op = tally.all.op(edgelag_core::model::workload::OpKind::Update);

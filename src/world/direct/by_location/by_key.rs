@@ -235,7 +235,7 @@ impl GroupReads<'_> {
                 .world
                 .context
                 .pending
-                .next()
+                .peek()
                 .is_some_and(|event| !access.is_before(read, event))
             {
                 self.world.handle_next_event();

@@ -49,7 +49,7 @@ pub(crate) fn run(
     let mut served = vec![Vec::new(); log.namespaces.len()];
     for reads in results {
         let (read_observations, served_in_groups) = reads.finish();
-        observations = observations.merged(read_observations);
+        observations.add_part(&read_observations);
         served
             .iter_mut()
             .zip(served_in_groups)

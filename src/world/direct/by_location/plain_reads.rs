@@ -138,7 +138,7 @@ impl<'a> GroupReads<'a> {
                 let until = cache
                     .entry(key)
                     .map_or(Time::MIN, |entry| entry.expires.before(rules.refresh_ahead));
-                let next_event = self.world.context.pending.next();
+                let next_event = self.world.context.pending.peek();
                 self.serve_hits(read_key, snapshot, reads, |read| {
                     read.at < until
                         && read.sub == first.sub
@@ -191,10 +191,8 @@ impl<'a> GroupReads<'a> {
             self.world.context.events += served as u64;
             return served;
         }
-        let answer = (
-            state.answer_kind(key, snapshot),
-            state.bytes_answered(key, snapshot),
-        );
+        let kind = state.answer_kind(key, snapshot);
+        let bytes = state.bytes_answered(key, snapshot);
         let NamespaceState {
             truth: Truth::Past(commit_reader),
             tally,
@@ -208,7 +206,8 @@ impl<'a> GroupReads<'a> {
             tally,
             location,
             self.world.context.trial.case.warmup,
-            answer,
+            kind,
+            bytes,
         );
         let mut served = 0;
         for read in reads

@@ -2,12 +2,13 @@
 //! `edgelag metrics`, the page and the README use this table. `tests/it/metrics.rs` compares it
 //! with published results and the README.
 
-pub mod key_metrics;
-pub mod table;
+mod key_metrics;
+mod table;
 
+pub use key_metrics::{KEY_METRICS, KeyMetric, QuantityKind};
 pub use table::{METRICS, MetricName};
 
-/// Which direction is better.
+/// Whether lower or higher values of a metric are better.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Better {
     /// Lower values are better.
@@ -66,7 +67,7 @@ pub struct Metric {
     pub at_locations: &'static [&'static str],
     /// Operations that it is reported for. If the first one is `*`, it is the default in gates.
     pub ops: &'static [&'static str],
-    /// Which direction is better.
+    /// How comparisons rank its values.
     pub better: Better,
     /// For a share: the independent events behind it.
     pub independent: Independent,
@@ -76,15 +77,14 @@ pub struct Metric {
 
 /// The name of an operation, a metric and a statistic in tables, such as `read latency p99`. A
 /// rate, and what concerns all operations, need no word.
-pub fn name_in_tables(&[op, metric, stat]: &[&'static str; 3]) -> String {
-    let parts = [op, metric, stat]
-        .into_iter()
-        .filter(|part| !["*", "rate"].contains(part));
-    parts.collect::<Vec<_>>().join(" ")
+pub fn name_in_tables(op_metric_stat: &[&'static str; 3]) -> String {
+    let mut words = op_metric_stat.to_vec();
+    words.retain(|&word| word != "*" && word != "rate");
+    words.join(" ")
 }
 
 impl Metric {
-    /// The metric with this name.
+    /// The metric with this name in `summary.csv`, if there is one.
     pub fn named(name: &str) -> Option<&'static Metric> {
         METRICS.iter().find(|metric| metric.name == name)
     }
@@ -103,15 +103,18 @@ impl Metric {
         self.unit == "1" && stat == "rate"
     }
 
-    /// The range of its values.
+    /// The range of its default statistic, in words for the reference.
     pub fn range(&self) -> &'static str {
-        match (self.unit, self.is_share(self.stats_at(None)[0])) {
-            (_, true) => "0 to 1",
-            ("s", _) => "0 s or more",
-            ("1/s", _) => "0 /s or more",
-            ("B", _) => "0 B or more",
-            ("B/s", _) => "0 B/s or more",
-            ("USD", _) => "0 USD or more",
+        if self.is_share(self.default_stat(None)) {
+            return "0 to 1";
+        }
+
+        match self.unit {
+            "s" => "0 s or more",
+            "1/s" => "0 /s or more",
+            "B" => "0 B or more",
+            "B/s" => "0 B/s or more",
+            "USD" => "0 USD or more",
             _ => "0 or more",
         }
     }

@@ -1,0 +1,180 @@
+//! A namespace of a case: its keys, replicas and caches, and how its writes are observed.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::ChangeStream;
+use crate::base::{Bytes, LocationIx, Probability, Rate, Span, Time};
+use crate::model::cache::{LocalSpec, PurgeSpec, TierSpec};
+use crate::model::conflicts::{ConflictsSpec, UpdatesSpec};
+use crate::model::price::Price;
+use crate::model::quota::QuotaSpec;
+use crate::model::replication::{Capabilities, CatchUp, Placement, Policy};
+use crate::model::workload::Keys;
+
+/// Keys with the same placement, replication and caches.
+#[derive(Clone, Debug)]
+pub struct Namespace {
+    /// The `NAME` of `[namespace.NAME]`.
+    pub name: String,
+    /// When its clients start: before time zero, early enough for its caches to reach their
+    /// long-run state.
+    pub begins: Time,
+    /// Its keys, with their popularity and the sizes of their values.
+    pub catalogue: Keys,
+    /// Locations of its replicas.
+    pub placement: Placement,
+    /// How writes reach the replicas and how reads are answered.
+    pub policy: Policy,
+    /// Properties of the policy that other parts depend on.
+    pub capabilities: Capabilities,
+    /// Rules of the local caches in front of the edge caches, if it has any.
+    pub local: Option<LocalSpec>,
+    /// Rules of the edge caches, if it has any.
+    pub edge: Option<TierSpec>,
+    /// The tier of caches between the edge caches and the replicas, if it has one.
+    pub upper: Option<UpperTier>,
+    /// Whether caches serve values that have expired.
+    pub serves_expired: bool,
+    /// How long a location keeps a list of keys; zero if each list asks the replicas.
+    pub list_ttl: Span,
+    /// The stream that brings its writes, if clients write to another namespace.
+    pub change_stream: Option<ChangeStream>,
+    /// How the visibility of its writes is observed.
+    pub visibility: VisibilityPlan,
+    /// How conflicting writes of a key are resolved.
+    pub conflicts: ConflictsSpec,
+    /// How replicas that were down catch up.
+    pub catch_up: CatchUp,
+    /// Request quota; unlimited if `None`.
+    pub quota: Option<QuotaSpec>,
+    /// How updates (get, change, put) are executed.
+    pub updates: UpdatesSpec,
+    /// Timeout of a request to the replicas, if there is one.
+    pub timeout: Option<Span>,
+    /// Published limits of its system, if known.
+    pub limits: Option<SystemLimits>,
+    /// Its prices, if the cost is calculated.
+    pub price: Option<Price>,
+    /// Whether any fault or replica outage affects it.
+    pub has_faults: bool,
+    /// Whether an operation may end without an answer, for any reason.
+    pub may_fail: bool,
+}
+
+impl Namespace {
+    /// The TTL of its local caches; zero without them.
+    pub fn local_ttl(&self) -> Span {
+        self.local.map_or(Span::ZERO, |local| local.ttl)
+    }
+
+    /// The rules of its edge tier and of its upper tier, if it has them.
+    pub fn tiers(&self) -> impl Iterator<Item = &TierSpec> {
+        let upper_rules = self.upper.iter().map(|upper| &upper.rules);
+        self.edge.iter().chain(upper_rules)
+    }
+
+    /// The purge rules of those tiers that have any.
+    pub(super) fn purges(&self) -> impl Iterator<Item = &PurgeSpec> {
+        self.tiers().filter_map(|rules| rules.purge.as_ref())
+    }
+}
+
+/// The caches that edge caches ask after a miss.
+#[derive(Clone, Debug)]
+pub struct UpperTier {
+    /// TTLs, purges and the like, which are the same at all its locations.
+    pub rules: TierSpec,
+    /// The locations with an upper cache.
+    pub at: Vec<LocationIx>,
+    /// For each location of the case, the index in `at` of the upper cache that it uses.
+    pub serving: Vec<u16>,
+}
+
+/// All caches of one tier of a namespace at one location.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum CacheGroup {
+    /// The edge caches of a location.
+    Edge(LocationIx),
+    /// The upper caches, by the index of their location in [`UpperTier::at`].
+    Upper(u16),
+}
+
+impl CacheGroup {
+    /// Location and purge rules of the caches; `None` if writes do not purge them.
+    pub fn purge(self, namespace: &Namespace) -> Option<(LocationIx, &PurgeSpec)> {
+        match self {
+            CacheGroup::Edge(location) => {
+                let edge = namespace.edge.as_ref()?;
+                Some((location, edge.purge.as_ref()?))
+            }
+            CacheGroup::Upper(index) => {
+                let upper = namespace.upper.as_ref()?;
+                Some((upper.at[usize::from(index)], upper.rules.purge.as_ref()?))
+            }
+        }
+    }
+
+    /// Whether reads at a location use these caches.
+    pub fn serves(self, namespace: &Namespace, reader: LocationIx) -> bool {
+        match self {
+            CacheGroup::Edge(location) => location == reader,
+            CacheGroup::Upper(index) => namespace
+                .upper
+                .as_ref()
+                .is_some_and(|upper| upper.serving[reader] == index),
+        }
+    }
+}
+
+/// How a trial observes when writes become visible. It has three ways, none of which changes what
+/// clients see:
+///
+/// - *Probes* read a key at fixed delays after a commit.
+/// - *Isolated writes* are additional writes, each with one read.
+/// - *Followed writes* are watched until every location that reads would serve them.
+#[derive(Clone, Debug)]
+pub struct VisibilityPlan {
+    /// Delays between a commit and its probes.
+    pub delays: Vec<Span>,
+    /// Locations that send probes.
+    pub from: Vec<LocationIx>,
+    /// Share of the writes that are probed.
+    pub probed_share: Probability,
+    /// Number of isolated writes per trial. If there are any, `t_visibility` is estimated from them
+    /// alone.
+    pub isolated_writes: u64,
+    /// All locations that read. The spread of a followed write is observed there.
+    pub readers: Vec<LocationIx>,
+    /// Share of the writes that are followed until they have spread.
+    pub followed_share: Probability,
+    /// Writes that commit later are not followed: the trial would end before they have spread.
+    pub follow_until: Time,
+}
+
+impl VisibilityPlan {
+    /// Whether clients or probes read at a location.
+    pub fn reads_at(&self, location: LocationIx) -> bool {
+        self.readers.contains(&location) || self.from.contains(&location)
+    }
+}
+
+/// Published limits of the system that stores a namespace. They do not change the simulation:
+/// edgelag warns if the scenario exceeds them, and comparisons do not rank the system. Limits that
+/// reject requests belong to `quota`.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SystemLimits {
+    /// Maximum size of all values together, such as `"5MB"`; default unlimited.
+    pub data: Option<Bytes>,
+    /// Maximum size of a value; default unlimited.
+    pub value: Option<Bytes>,
+    /// Maximum number of keys; default unlimited.
+    pub keys: Option<u64>,
+    /// Maximum rate of writes, updates and deletes of all clients together; default unlimited.
+    pub writes: Option<Rate>,
+    /// Minimum TTL of edge caches; default none.
+    pub min_ttl: Option<Span>,
+    /// Where the limits are published, and when.
+    pub source: String,
+}

@@ -1,0 +1,76 @@
+//! Measurements of caches: hits of each tier, and the contents of caches with limited capacity.
+
+use serde::{Deserialize, Serialize};
+
+use super::merge_fields;
+
+/// What a tier of caches did with a request.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum TierOutcome {
+    /// It answered from an entry.
+    Hit,
+    /// It let the request wait for a fetch in progress.
+    Coalesced,
+    /// It passed the request on.
+    Miss,
+}
+
+/// Requests that reached a tier of caches.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct TierTally {
+    /// All requests, including misses.
+    pub requests: u64,
+    /// Requests answered from a cache entry.
+    pub hits: u64,
+    /// Requests coalesced with a fetch in progress.
+    pub coalesced: u64,
+}
+
+merge_fields!(TierTally {
+    requests,
+    hits,
+    coalesced
+});
+
+impl TierTally {
+    /// Counts a measured request.
+    #[inline]
+    pub fn count(&mut self, outcome: TierOutcome) {
+        self.requests += 1;
+        self.hits += u64::from(outcome == TierOutcome::Hit);
+        self.coalesced += u64::from(outcome == TierOutcome::Coalesced);
+    }
+}
+
+/// Counts of one namespace in the limited caches of one tier at one location.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct BoundedCacheTally {
+    /// Bytes requested by measured requests, counted at the requesting location.
+    pub asked_bytes: u64,
+    /// Those of them that were served from cache entries.
+    pub hit_bytes: u64,
+    /// Evictions during the measured time.
+    pub evictions: u64,
+    /// Entries at the end of the trial, including expired ones.
+    pub entries: u64,
+    /// Bytes of the values of these entries.
+    pub bytes: u64,
+}
+
+merge_fields!(BoundedCacheTally {
+    asked_bytes,
+    hit_bytes,
+    evictions,
+    entries,
+    bytes
+});
+
+impl BoundedCacheTally {
+    /// Counts a measured request for this many bytes.
+    pub fn count(&mut self, bytes: u64, is_hit: bool) {
+        self.asked_bytes += bytes;
+        if is_hit {
+            self.hit_bytes += bytes;
+        }
+    }
+}

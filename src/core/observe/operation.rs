@@ -1,0 +1,57 @@
+//! What the simulation reports about an operation when it ends.
+
+use super::TierOutcome;
+use crate::base::{LocationIx, Span, Time};
+use crate::model::workload::OpKind;
+use crate::truth::{AnswerSource, Cause, Verdict};
+
+/// An operation that has been answered or has failed.
+#[derive(Clone, Copy, Debug)]
+pub struct EndedOperation {
+    /// Where it entered.
+    pub location: LocationIx,
+    /// What the client asked for.
+    pub kind: OpKind,
+    /// Its intended start at the client.
+    pub invoked: Time,
+    /// Whether it began after the warm-up.
+    pub measured: bool,
+}
+
+/// A read, or the get of an update, that has returned a version.
+#[derive(Clone, Copy, Debug)]
+pub struct CompletedRead {
+    /// Read or update.
+    pub kind: OpKind,
+    /// Its intended start at the client.
+    pub invoked: Time,
+    /// How the returned version compares with the actual commits.
+    pub verdict: Verdict,
+    /// How the edge cache answered it; `None` if it did not reach an edge cache.
+    pub edge: Option<AnswerSource>,
+    /// Why it was stale; `None` if it was fresh.
+    pub cause: Option<Cause>,
+    /// Its latency; `None` for the get of an update, which is still in progress.
+    pub latency: Option<Span>,
+    /// Whether it began after the warm-up.
+    pub measured: bool,
+}
+
+impl CompletedRead {
+    /// What the read adds to sums of latencies, in nanoseconds.
+    #[inline]
+    pub(super) fn waited(&self) -> u64 {
+        self.latency.map_or(0, Span::as_nanos)
+    }
+
+    /// How it counts for the edge cache; `None` if it did not reach one.
+    #[inline]
+    pub(super) fn edge_outcome(&self) -> Option<TierOutcome> {
+        let outcome = match self.edge? {
+            AnswerSource::Hit | AnswerSource::Revalidating => TierOutcome::Hit,
+            AnswerSource::Coalesced => TierOutcome::Coalesced,
+            _ => TierOutcome::Miss,
+        };
+        Some(outcome)
+    }
+}
