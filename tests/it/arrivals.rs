@@ -273,10 +273,9 @@ fn ycsb_mixes_have_the_published_shares() {
         };
         let scenario = load(&text);
         let found = kinds.map(|kind| scenario.cases[0].populations[0].mix.share(kind));
-        found
-            .iter()
-            .zip(shares)
-            .for_each(|(found, share)| assert!((found - share).abs() < 1e-12, "{letter}"));
+        for (found, share) in found.iter().zip(shares) {
+            assert!((found - share).abs() < 1e-12, "{letter}");
+        }
     }
 }
 

@@ -3,6 +3,8 @@
 mod formats;
 mod variations;
 
+use std::collections::BTreeMap;
+
 use edgelag_core::base::{RngStream, Span, math};
 use edgelag_core::dist::{Dist, DistSpec, WeightedSpec};
 use rand::RngExt;
@@ -247,7 +249,7 @@ fn humantime(text: &str) -> f64 {
 fn calibrated(name: &str, text: &str) -> String {
     let text = match edgelag_measurements::read(text.as_bytes(), name) {
         Ok(measured) => {
-            edgelag_measurements::fragment(&[(name.to_owned(), measured)], &Default::default())
+            edgelag_measurements::fragment(&[(name.to_owned(), measured)], &BTreeMap::new())
         }
         Err(error) => panic!("{name}: {error}"),
     };

@@ -3,10 +3,11 @@
 use edgelag_scenario::preset_named;
 
 use crate::edgelag::Folder;
+use crate::repository::root;
 
 /// The cards that `tools/cards` has written.
 fn published_cards() -> String {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/results/presets/cards.txt");
+    let path = root().join("results/presets/cards.txt");
     std::fs::read_to_string(path).unwrap()
 }
 

@@ -45,7 +45,7 @@ fn behind(scenario: &Scenario) -> u32 {
         .iter()
         .find_map(|record| match record.outcome {
             Outcome::Read { behind, .. } => Some(behind),
-            _ => None,
+            Outcome::Write { .. } => None,
         });
     read.expect("there is a read")
 }
@@ -130,9 +130,9 @@ fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
                     first.is_some_and(|at| (20_000..20_010).contains(&at))
                         && last.is_some_and(|at| caught_up.contains(&at)),
                     "{policy}: {first:?} {last:?}"
-                )
+                );
             } else {
-                assert_eq!(first, None, "{policy}")
+                assert_eq!(first, None, "{policy}");
             }
         }
     }

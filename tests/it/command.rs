@@ -3,12 +3,12 @@
 mod results;
 
 use std::fs;
-use std::path::Path;
 use std::process::Command;
 
 use serde_json::Value;
 
 use crate::edgelag::{Folder, SMALL};
+use crate::repository::root;
 
 /// Results go to standard output and messages to standard error, for every command.
 #[test]
@@ -517,7 +517,7 @@ fn all_included_scenarios_pass_check() {
 }
 
 fn scenarios() -> std::path::PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios")
+    root().join("scenarios")
 }
 
 /// The first command of the README is interactive: it takes less than a second.

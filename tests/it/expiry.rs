@@ -53,8 +53,9 @@ fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
     };
     rows.sort_by(|a, b| time(a.0).total_cmp(&time(b.0)));
     let mut trace = "time,location,operation,key,expires\n".to_owned();
-    rows.iter()
-        .for_each(|(row, expires, ..)| writeln!(trace, "{row},a,{expires}").expect("a text"));
+    for (row, expires, ..) in &rows {
+        writeln!(trace, "{row},a,{expires}").expect("a text");
+    }
     for serves_expired in [false, true] {
         let text = WORLD.replace(
             "cache.edge",

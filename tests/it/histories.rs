@@ -122,10 +122,9 @@ fn before_release_the_program_agrees_with_a_naive_checker_on_every_operation() {
                 "monotonic_writes",
                 "writes_follow_reads",
             ];
-            of_each
-                .iter_mut()
-                .zip(names)
-                .for_each(|(count, name)| *count += usize::from(broken.contains(name)));
+            for (count, name) in of_each.iter_mut().zip(names) {
+                *count += usize::from(broken.contains(name));
+            }
         }
         for (at, op) in commits.iter().enumerate().filter(|(_, op)| !op.writes) {
             let (behind, overdue) = missed(&commits, at);
@@ -280,13 +279,12 @@ fn users_move_with_the_configured_probability() {
                 all * share
             );
         };
-        moves
-            .into_iter()
-            .zip([0.8, 0.1, 0.1])
-            .for_each(|(count, share)| near(count, share));
+        for (count, share) in moves.into_iter().zip([0.8, 0.1, 0.1]) {
+            near(count, share);
+        }
         assert_eq!(of_user.len(), 12);
-        of_user
-            .into_values()
-            .for_each(|count| near(count, 1.0 / 12.0));
+        for count in of_user.into_values() {
+            near(count, 1.0 / 12.0);
+        }
     }
 }

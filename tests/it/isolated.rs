@@ -175,7 +175,9 @@ fn counts_are_exact_at_the_configured_delays() {
         .iter()
         .filter(|point| point.source == "threshold");
     assert!(curve.clone().count() > 5);
-    curve.for_each(|point| assert_eq!(point.fresh.value == 1.0, point.at >= 0.070_03, "{point:?}"));
+    for point in curve {
+        assert_eq!(point.fresh.value == 1.0, point.at >= 0.070_03, "{point:?}");
+    }
 }
 
 /// Request and answer take half of one measured round trip each. With exponential halves of mean 1,

@@ -133,7 +133,7 @@ impl Run<'_> {
 
     /// The ratio of estimated to used memory, and a line with both.
     fn compare(&self) -> (f64, String) {
-        let (estimated, peak) = (self.estimated() / 1048576.0, self.peak() / 1048576.0);
+        let (estimated, peak) = (self.estimated() / 1_048_576.0, self.peak() / 1_048_576.0);
         let Run {
             settings,
             execution,

@@ -1,15 +1,11 @@
 //! The table of metrics, and the texts generated from it.
 
 use std::fs;
-use std::path::Path;
 
 use edgelag_core::case::{METRICS, Metric};
 
 use crate::edgelag::Folder;
-
-fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-}
+use crate::repository::root;
 
 #[test]
 fn the_command_lists_them() {

@@ -8,6 +8,7 @@ use edgelag_world::{Execution, Outcome, record_trial};
 
 use crate::lab::{agrees, agrees_within, load, load_with_file, millis, run, run_all};
 use crate::policies::draw::{Draw, EDGES};
+use crate::repository::has_extension;
 use crate::scenario_text::scenario;
 
 /// Writes to two keys while `n3` is down from 5 s to 45 s, noticed by others from 6 s on, and reads
@@ -39,7 +40,7 @@ fn behind(limit: &str) -> Vec<u32> {
         .iter()
         .filter_map(|record| match record.outcome {
             Outcome::Read { behind, .. } => Some(behind),
-            _ => None,
+            Outcome::Write { .. } => None,
         });
     reads.collect()
 }
@@ -341,7 +342,7 @@ fn tables(text: &str) -> Vec<(String, Vec<u8>)> {
     let report = Bundle::new(&scenario, &results).report();
     let (mut files, _) = report.files(false);
     files.retain(|(name, _)| {
-        name.ends_with(".csv") && name != "faults.csv" && name != "recovery.csv"
+        has_extension(name, "csv") && name != "faults.csv" && name != "recovery.csv"
     });
     files
 }

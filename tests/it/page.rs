@@ -5,6 +5,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use sha2::{Digest, Sha256};
 
 use super::edgelag::{Folder, SMALL};
+use crate::repository::root;
 
 fn small() -> Folder {
     let folder = Folder::with_small();
@@ -287,11 +288,10 @@ fn names_on_the_page_are_escaped() {
 /// Size limit for 344 locations and all tables of a typical run.
 #[test]
 fn the_page_stays_below_its_size_limit() {
-    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
     let folder = Folder::empty();
     let run = folder
         .edgelag("run --quiet --trials 2 --out out")
-        .arg(root.join("scenarios/global-kv.toml"));
+        .arg(root().join("scenarios/global-kv.toml"));
     run.set("warmup=10s").set("horizon=40s").run().exits(0);
     assert_eq!(cells(&folder.bytes("out/locations.csv")).len(), 1 + 344);
     let size = folder.bytes("out/report.html").len();

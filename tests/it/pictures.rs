@@ -16,7 +16,7 @@ const EM: f64 = 2816.0;
 
 /// A text with its area in logical pixels.
 struct Text {
-    text: String,
+    content: String,
     is_centred: bool,
     is_panel_title: bool,
     left: f64,
@@ -69,7 +69,7 @@ impl Text {
             top: baseline - 0.72 * size,
             right: left + width,
             bottom: baseline + 0.1 * size,
-            text,
+            content: text,
         }
     }
 
@@ -114,7 +114,7 @@ fn defects(svg: &str) -> Vec<String> {
     let mut panel: Option<Vec<&Text>> = None;
     for (at, text) in texts.iter().enumerate() {
         let Text {
-            text: name,
+            content: name,
             left,
             top,
             right,
@@ -135,14 +135,14 @@ fn defects(svg: &str) -> Vec<String> {
             defects.push(format!("{name:?} is not rounded"));
         }
         let touched = texts[..at].iter().filter(|other| other.touches(text));
-        defects.extend(touched.map(|other| format!("{name:?} touches {:?}", other.text)));
+        defects.extend(touched.map(|other| format!("{name:?} touches {:?}", other.content)));
         if text.is_panel_title {
             panel = Some(Vec::new());
         }
         // Ticks are numbers, and the cells of tables are centred.
         let is_name = !text.is_centred && name.starts_with(char::is_alphabetic);
         if let Some(panel) = panel.as_mut().filter(|_| is_name) {
-            if panel.iter().any(|other| other.text == *name) {
+            if panel.iter().any(|other| other.content == *name) {
                 defects.push(format!("{name:?} is repeated in its panel"));
             }
             panel.push(text);

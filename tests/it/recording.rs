@@ -178,7 +178,7 @@ fn a_read_at_another_location_has_messages_there_and_back() {
 }
 
 /// Whether a step is a message between two locations.
-fn is_message(step: &&Step) -> bool {
+fn is_message(step: &Step) -> bool {
     match step.what {
         StepKind::Sent { from, to, .. } | StepKind::Lost { from, to, .. } => from != to,
         _ => false,
@@ -216,7 +216,8 @@ fn a_recording_shows_what_the_trial_counts() {
             cut += 1;
             continue;
         }
-        let sent = traced.trace.steps.iter().filter(is_message).count();
+        let steps = traced.trace.steps.iter();
+        let sent = steps.filter(|step| is_message(step)).count();
         assert_eq!(recording.messages.len(), sent, "scenario {index}\n{text}");
         let counted = traced.observations.namespaces[0].overdue.count();
         let shown = recording

@@ -35,7 +35,7 @@ fn writes_rejected_by_a_full_backup_are_resent() {
         .iter()
         .filter_map(|record| match record.outcome {
             Outcome::Read { behind, .. } => Some(behind),
-            _ => None,
+            Outcome::Write { .. } => None,
         })
         .collect();
     assert_eq!(behind, [2, 2, 0]);

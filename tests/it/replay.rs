@@ -14,6 +14,7 @@ use flate2::write::GzEncoder;
 
 use crate::edgelag::Folder;
 use crate::lab::{load, load_with_file, try_load};
+use crate::repository::root;
 
 /// Three cities on a deterministic network, without clients. The two uneven delays prevent one from
 /// being a multiple of another.
@@ -136,8 +137,9 @@ fn rows_follow_the_configured_format() {
 #[test]
 fn missing_columns_are_sampled() {
     let mut trace = "time,key\n".to_owned();
-    (0..8_000)
-        .for_each(|row| trace += &format!("{},k{}\n", 5_000.0 + f64::from(row) / 100.0, row % 7));
+    for row in 0..8_000 {
+        trace += &format!("{},k{}\n", 5_000.0 + f64::from(row) / 100.0, row % 7);
+    }
     let text = world("trace.file = \"t.csv\"\nweights.each = { FRA = 3, SIN = 1, SJC = 0 }");
     let all = begun(&load_with_file(&text, &trace));
     assert_eq!((all.len(), all[0].0), (8_000, 0));
@@ -531,13 +533,11 @@ fn traces_of_a_namespace_share_its_keys() {
 #[test]
 #[ignore = "needs Python 3"]
 fn the_script_reproduces_the_committed_trace() {
-    let root = env!("CARGO_MANIFEST_DIR");
     let made = Command::new("python3")
-        .arg(format!("{root}/tools/trace.py"))
+        .arg(root().join("tools/trace.py"))
         .output()
         .expect("this test needs Python 3");
-    let committed =
-        std::fs::read(format!("{root}/scenarios/trace-replay.csv")).expect("it is there");
+    let committed = std::fs::read(root().join("scenarios/trace-replay.csv")).expect("it is there");
     assert!(
         made.status.success() && made.stdout == committed,
         "tools/trace.py makes another trace"

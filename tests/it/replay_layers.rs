@@ -65,8 +65,9 @@ fn a_trace_replaces_inherited_arrivals() {
 fn large_traces_work_with_shares() {
     let mut trace = "time,location,key,rest\n".to_owned();
     let rest = "x".repeat(65_000);
-    (0..1_040)
-        .for_each(|row| writeln!(trace, "{}.5,FRA,k{},{rest}", row / 11, row % 3).expect("a text"));
+    for row in 0..1_040 {
+        writeln!(trace, "{}.5,FRA,k{},{rest}", row / 11, row % 3).expect("a text");
+    }
     assert!(trace.len() > 64 << 20);
     let text = format!(
         "{NAMESPACE}client.users = {{ at = \"FRA\", namespace = \"kv\", trace.file = \"t.csv\" }}\n\

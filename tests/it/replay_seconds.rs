@@ -22,10 +22,12 @@ fn rows_of_a_second_can_be_spread() {
         ("FRA", spread, 2 * 200),
     ] {
         let mut trace = "time,key,op,location\n".to_owned();
-        (0..200).for_each(|second| {
+        for second in 0..200 {
             trace += &format!("{second},a,set,{writer}\n");
-            (0..9).for_each(|_| trace += &format!("{second},a,get,SIN\n"));
-        });
+            for _ in 0..9 {
+                trace += &format!("{second},a,get,SIN\n");
+            }
+        }
         let folder = Folder::empty()
             .file("case.toml", text.replace("MORE", more))
             .file("t.csv", trace.clone());

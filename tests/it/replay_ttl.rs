@@ -45,8 +45,9 @@ fn entries_expire_by_the_ttl_of_their_row() {
         ("80.2,FRA,get", "", Some(false), 0),
     ];
     let mut trace = "time,location,operation,key,ttl\n".to_owned();
-    ROWS.iter()
-        .for_each(|(row, ttl, ..)| writeln!(trace, "{row},a,{ttl}").expect("a text"));
+    for (row, ttl, ..) in ROWS {
+        writeln!(trace, "{row},a,{ttl}").expect("a text");
+    }
     let (_, history) =
         record_trial(&load_with_file(WORLD, &trace).cases[0], 0).expect("nothing waits");
     assert_eq!(history.records.len(), ROWS.len());

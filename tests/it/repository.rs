@@ -17,3 +17,10 @@ pub(crate) fn assert_generated(path: &str, text: &str) {
     let committed = Data::read_from(&root().join(path), Some(DataFormat::Text));
     assert_data_eq!(text, committed.raw());
 }
+
+/// Whether the name of a file has this extension, such as `csv`.
+pub(crate) fn has_extension(name: &str, extension: &str) -> bool {
+    Path::new(name)
+        .extension()
+        .is_some_and(|found| found == extension)
+}

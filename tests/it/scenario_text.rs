@@ -60,29 +60,29 @@ impl ScenarioText {
     }
 
     pub(crate) fn network(mut self, fields: &str) -> ScenarioText {
-        self.network = fields.to_owned();
+        fields.clone_into(&mut self.network);
         self
     }
 
     /// Names the namespace, which is `store` otherwise.
     pub(crate) fn namespace(mut self, name: &str) -> ScenarioText {
-        self.namespace = name.to_owned();
+        name.clone_into(&mut self.namespace);
         self
     }
 
     pub(crate) fn keys(mut self, fields: &str) -> ScenarioText {
-        self.keys = fields.to_owned();
+        fields.clone_into(&mut self.keys);
         self
     }
 
     /// Sets the locations of the replicas and the replication policy, such as `single = {}`.
     pub(crate) fn replicas(mut self, locations: &str, policy: &str) -> ScenarioText {
-        self.replicas = locations.to_owned();
+        locations.clone_into(&mut self.replicas);
         self.with(&format!("replication = {{ {policy} }}"))
     }
 
     pub(crate) fn visibility(mut self, fields: &str) -> ScenarioText {
-        self.visibility = fields.to_owned();
+        fields.clone_into(&mut self.visibility);
         self
     }
 

@@ -102,13 +102,13 @@ impl Browser {
             is_dark,
         } = screen;
         let metrics = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600 });
-        self.devtools("Emulation.setDeviceMetricsOverride", metrics);
+        self.devtools("Emulation.setDeviceMetricsOverride", &metrics);
         let scheme = if is_dark { "dark" } else { "light" };
         let media = json!({ "features": [
             { "name": "prefers-color-scheme", "value": scheme },
             { "name": "prefers-reduced-motion", "value": motion },
         ] });
-        self.devtools("Emulation.setEmulatedMedia", media);
+        self.devtools("Emulation.setEmulatedMedia", &media);
         self.post("/url", &json!({ "url": address }));
     }
 
@@ -188,7 +188,7 @@ impl Browser {
     /// Sets the download folder.
     pub(crate) fn download_into(&self, folder: &Path) {
         let params = json!({ "behavior": "allow", "downloadPath": folder });
-        self.devtools("Browser.setDownloadBehavior", params);
+        self.devtools("Browser.setDownloadBehavior", &params);
     }
 
     /// New console messages since the last call.
@@ -215,7 +215,7 @@ impl Browser {
     pub(crate) fn picture(&self) -> Vec<u8> {
         let shot = self.devtools(
             "Page.captureScreenshot",
-            json!({ "captureBeyondViewport": true }),
+            &json!({ "captureBeyondViewport": true }),
         );
         BASE64
             .decode(shot["data"].as_str().expect("a picture has data"))
@@ -230,7 +230,7 @@ impl Browser {
             .clone()
     }
 
-    fn devtools(&self, command: &str, params: Value) -> Value {
+    fn devtools(&self, command: &str, params: &Value) -> Value {
         self.post(
             "/goog/cdp/execute",
             &json!({ "cmd": command, "params": params }),

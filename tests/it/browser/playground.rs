@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::DESK;
 use super::driver::Browser;
 use crate::edgelag::{Edgelag, Folder, SMALL};
+use crate::repository::root;
 
 /// `edgelag play` with the address of its page. It ends with the test.
 pub(super) struct Served {
@@ -53,7 +54,7 @@ impl Playground {
     fn open(scenario: &str) -> Playground {
         let browser = Browser::start();
         let folder = Folder::empty();
-        let scenario = format!("{}/scenarios/{scenario}.toml", env!("CARGO_MANIFEST_DIR"));
+        let scenario = root().join(format!("scenarios/{scenario}.toml"));
         let served = Served::start(folder.edgelag("play --address 127.0.0.1:0").arg(&scenario));
         browser.open_address(&served.address, DESK);
         browser.wait_for(FINISHED);
@@ -114,10 +115,7 @@ fn the_playground_gives_the_published_results() {
     page.browser.click("#csv");
     page.browser
         .until("summary.csv", || page.folder.at("summary.csv").exists());
-    let published = concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/results/published/quickstart/summary.csv"
-    );
+    let published = root().join("results/published/quickstart/summary.csv");
     assert!(
         page.folder.bytes("summary.csv") == std::fs::read(published).unwrap(),
         "the tables differ"

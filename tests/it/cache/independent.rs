@@ -3,11 +3,11 @@
 //! package the test prints a note and passes.
 
 use std::io::{BufRead, BufReader, Write};
-use std::path::Path;
 use std::process::{Command, Stdio};
 
 use super::traces::{LARGE, Trace, traces};
 use super::{ask, room};
+use crate::repository::root;
 
 /// Policies with the same definition in both programs: the name in libcachesim, and the setting of
 /// a scenario.
@@ -39,7 +39,7 @@ fn is_installed() -> bool {
 fn hits_are_those_of_an_independent_program() {
     assert!(is_installed(), "this test needs Python 3 with libcachesim");
 
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/cache/libcachesim_hits.py");
+    let script = root().join("tests/it/cache/libcachesim_hits.py");
     let mut child = Command::new("python3")
         .arg(script)
         .stdin(Stdio::piped())
@@ -52,10 +52,9 @@ fn hits_are_those_of_an_independent_program() {
     let mut differ = Vec::new();
     for trace in traces() {
         let mut text = "trace\n".to_owned();
-        trace
-            .requests
-            .iter()
-            .for_each(|(key, size)| text += &format!("{key} {size}\n"));
+        for (key, size) in &trace.requests {
+            text += &format!("{key} {size}\n");
+        }
         asked.write_all(text.as_bytes()).expect("it reads");
         for (theirs, ours) in ALIKE
             .into_iter()

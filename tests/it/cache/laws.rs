@@ -172,7 +172,9 @@ fn objects_larger_than_the_cache_evict_nothing() {
     for policy in POLICIES {
         let mut room = room(policy, 10);
         let mut evicted = Vec::new();
-        (1..=10).for_each(|key| assert!(room.store(object(key), Bytes::new(1), 0, &mut evicted)));
+        for key in 1..=10 {
+            assert!(room.store(object(key), Bytes::new(1), 0, &mut evicted));
+        }
         assert!(!room.store(object(11), Bytes::new(11), 0, &mut evicted));
         assert!(evicted.is_empty() && room.objects().count() == 10);
         assert!(room.store(object(12), Bytes::new(10), 0, &mut evicted));

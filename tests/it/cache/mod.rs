@@ -39,9 +39,9 @@ fn ask(room: &mut BoundedCache, (key, size): (u32, u64)) -> bool {
     let object = object(key);
     let hit = room.contains(object);
     if hit {
-        room.record_use(object)
+        room.record_use(object);
     } else {
-        drop(room.store(object, Bytes::new(size), 0, &mut Vec::new()))
+        room.store(object, Bytes::new(size), 0, &mut Vec::new());
     }
     hit
 }

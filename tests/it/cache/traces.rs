@@ -77,10 +77,14 @@ fn scans_and_loops(rng: &mut Rng) -> Vec<u32> {
     let mut requests = Vec::new();
     let mut fresh = 10_000;
     while requests.len() < REQUESTS {
-        (0..500).for_each(|_| requests.push(draw(rng)));
+        for _ in 0..500 {
+            requests.push(draw(rng));
+        }
         requests.extend(fresh..fresh + 300);
         fresh += 300;
-        (0..4).for_each(|_| requests.extend(5_000..5_120));
+        for _ in 0..4 {
+            requests.extend(5_000..5_120);
+        }
     }
     requests
 }

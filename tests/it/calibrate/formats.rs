@@ -28,6 +28,15 @@ Tag=read,10.000,5.000,98.042,HISTFAAAAFZ4nF2IsQ1AUBiE732KF6X80REDaGygYgOF2io2sIA
 
 /// Formats with single requests or samples, in files that say nothing else.
 pub(super) fn samples() -> Vec<(&'static str, String)> {
+    let mut samples = request_samples();
+    samples.extend(access_logs());
+    samples.extend(round_trip_samples());
+    samples.push(("log.hlog", HDR_LOG.to_owned()));
+    samples
+}
+
+/// Files of load generators, and traces.
+fn request_samples() -> Vec<(&'static str, String)> {
     let k6_json = |at: usize, time: u64| {
         format!(
             "{{\"metric\":\"http_req_duration\",\"type\":\"Point\",\"data\":{{\"time\":\"2026-12-21T01:00:{:02}.5Z\",\"value\":\
@@ -44,13 +53,7 @@ pub(super) fn samples() -> Vec<(&'static str, String)> {
             start + time * 1_000_000
         )
     };
-    let access = |at: usize, time: &str| {
-        format!(
-            "10.0.0.{} - - [21/Dec/2026:08:40:{:02} +0530] \"GET /{at} HTTP/1.1\" 200 512 \"-\" \"a b\" {time}",
-            at % 2,
-            at % 60
-        )
-    };
+
     vec![
         (
             "k6.csv",
@@ -83,6 +86,20 @@ pub(super) fn samples() -> Vec<(&'static str, String)> {
             }),
         ),
         ("spans", lines("", span)),
+    ]
+}
+
+/// Logs of web servers.
+fn access_logs() -> Vec<(&'static str, String)> {
+    let access = |at: usize, time: &str| {
+        format!(
+            "10.0.0.{} - - [21/Dec/2026:08:40:{:02} +0530] \"GET /{at} HTTP/1.1\" 200 512 \"-\" \"a b\" {time}",
+            at % 2,
+            at % 60
+        )
+    };
+
+    vec![
         (
             "nginx",
             lines("", |at, time| {
@@ -108,6 +125,12 @@ pub(super) fn samples() -> Vec<(&'static str, String)> {
                 access(at, &format!("{} kv.example", time * 1000))
             }),
         ),
+    ]
+}
+
+/// Output of tools that measure round trips.
+fn round_trip_samples() -> Vec<(&'static str, String)> {
+    vec![
         (
             "ping",
             lines(
@@ -154,7 +177,6 @@ pub(super) fn samples() -> Vec<(&'static str, String)> {
                 )
             }),
         ),
-        ("log.hlog", HDR_LOG.to_owned()),
     ]
 }
 

@@ -40,10 +40,10 @@ fn agrees_with(found: &Finding, hits: f64) {
 #[test]
 #[ignore = "slow: 5 s"]
 fn caches_of_three_keys_match_exact_hit_ratios() {
-    agrees_with(&run(&scenario(8, 1.0, 3, "lru")), 0.535615335901961);
+    agrees_with(&run(&scenario(8, 1.0, 3, "lru")), 0.535_615_335_901_961);
     agrees_with(
         &run_by(Execution::General, &scenario(8, 1.0, 3, "fifo")),
-        0.5089580862292699,
+        0.508_958_086_229_269_9,
     );
 }
 
@@ -53,10 +53,10 @@ fn caches_of_three_keys_match_exact_hit_ratios() {
 fn caches_of_four_keys_match_exact_hit_ratios() {
     agrees_with(
         &run_by(Execution::General, &scenario(10, 0.8, 4, "lru")),
-        0.5206024168933059,
+        0.520_602_416_893_305_9,
     );
     let fifo = run(&scenario(10, 0.8, 4, "fifo"));
-    agrees_with(&fifo, 0.496875636273996);
+    agrees_with(&fifo, 0.496_875_636_273_996);
     // The cache fills quickly.
     assert_eq!(fifo.figure("*", "cache_entries", "mean").value, 4.0);
 }
@@ -69,12 +69,12 @@ fn before_release_large_caches_match_known_hit_ratios() {
     agrees_but_for(
         "Che",
         lru.read("hit_ratio", "rate"),
-        0.33118623374223816,
+        0.331_186_233_742_238_16,
         0.003,
     );
     agrees(
         "exact FIFO",
         run(&scenario(10_000, 0.8, 500, "fifo")).read("hit_ratio", "rate"),
-        0.29381962019791663,
+        0.293_819_620_197_916_63,
     );
 }

@@ -69,7 +69,7 @@ fn read_keys_have_their_own_popularity() {
             0.01,
             shuffled,
             found.read("hit_ratio", "rate"),
-            0.6716780094419329,
+            0.671_678_009_441_932_9,
             0.0,
         );
     }
@@ -100,7 +100,7 @@ fn users_read_mostly_their_own_keys() {
 }
 
 const BOTH: [Execution; 2] = [Execution::General, Execution::Direct];
-const AT_HOME: f64 = 0.024591099522670076;
+const AT_HOME: f64 = 0.024_591_099_522_670_076;
 
 /// If users read and write only at home, and writes fill the cache there, no read is stale. If all
 /// locations use all keys, reads miss the writes of the other location.

@@ -31,7 +31,7 @@ fn a_value_exists_if_it_was_written_within_its_time_to_live() {
         agrees(
             "not found",
             found.read("not_found", "rate"),
-            0.36787944117144233,
+            0.367_879_441_171_442_33,
         );
         assert_eq!(found.read("stale_rate", "rate").value, 0.0);
     }
@@ -50,7 +50,9 @@ fn random_times_to_live_follow_their_distribution() {
 /// 250 s. Each is read at λ = 0.2/s through a cache with T = 10 s.
 fn written_once(cache: &str) -> (ScenarioText, String) {
     let mut trace = "time,key,op,expires\n".to_owned();
-    (0..1_000).for_each(|key| writeln!(trace, "50,k{key},set,100").expect("a text"));
+    for key in 0..1_000 {
+        writeln!(trace, "50,k{key},set,100").expect("a text");
+    }
     let text = scenario()
         .seed(20)
         .times("0s", "250s")
@@ -73,8 +75,8 @@ fn written_once(cache: &str) -> (ScenarioText, String) {
 #[test]
 fn caches_serve_an_expired_value_until_their_entries_end() {
     for (serves_expired, by_expiry, not_found) in [
-        (true, 0.013333333333333334, 0.6),
-        (false, 0.0, 0.6133333333333333),
+        (true, 0.013_333_333_333_333_334, 0.6),
+        (false, 0.0, 0.613_333_333_333_333_3),
     ] {
         let (text, trace) = written_once(&format!(
             "cache = {{ edge.ttl = '10s', serves_expired = {serves_expired} }}"
@@ -82,7 +84,7 @@ fn caches_serve_an_expired_value_until_their_entries_end() {
         let found = run_all(&load_with_file(&text.text(), &trace)).remove(0);
         agrees("hits", found.read("hit_ratio", "rate"), 2.0 / 3.0);
         agrees("not found", found.read("not_found", "rate"), not_found);
-        let by_write = 0.013333333333333334;
+        let by_write = 0.013_333_333_333_333_334;
         agrees_within(
             0.03,
             "stale",
@@ -92,9 +94,9 @@ fn caches_serve_an_expired_value_until_their_entries_end() {
         );
         let edge = found.share(|tally| (tally.all.causes[Cause::EdgeCache as usize], reads(tally)));
         if serves_expired {
-            agrees_within(0.03, "stale by expiry", edge, by_expiry, 0.0)
+            agrees_within(0.03, "stale by expiry", edge, by_expiry, 0.0);
         } else {
-            assert_eq!(edge.value, 0.0)
+            assert_eq!(edge.value, 0.0);
         }
         // An entry that was stored just before the expiry ends T later.
         assert_eq!(found.overdue_by(10.0).value, 0.0);

@@ -38,7 +38,7 @@ fn a_list_is_newer_than_cached_values() {
             "arrivals.poisson = '2/s', mix.list = 1, keys_per_list = 50",
         );
     let [stale, newer, older] = shares(&run(&text.text()));
-    agrees_within(0.01, "newer", newer, 0.5 * 0.21306131942526685, 0.0);
+    agrees_within(0.01, "newer", newer, 0.5 * 0.213_061_319_425_266_85, 0.0);
     assert_eq!((stale.value, older.value), (0.0, 0.0));
 }
 
@@ -53,7 +53,7 @@ fn a_kept_list_misses_later_writes() {
         "arrivals.poisson = '1/s', mix.list = 1, keys_per_list = 50",
     );
     let [stale, newer, older] = shares(&run(&text.text()));
-    agrees_within(0.02, "stale", stale, 0.5 * 0.21306131942526685, 0.0);
+    agrees_within(0.02, "stale", stale, 0.5 * 0.213_061_319_425_266_85, 0.0);
     assert_eq!((newer.value, older.value), (0.0, stale.value));
 }
 

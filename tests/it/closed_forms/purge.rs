@@ -45,12 +45,12 @@ fn before_release_reads_are_stale_until_a_purge_by_key_arrives() {
         agrees(
             "stale",
             found.read("stale_rate", "rate"),
-            0.14985452452925485,
+            0.149_854_524_529_254_85,
         );
         agrees(
             "hit ratio",
             found.read("hit_ratio", "rate"),
-            0.9090909090909091,
+            0.909_090_909_090_909_1,
         );
         agrees("purges", found.write("edge_purges", "rate"), 0.2);
         // No read is overdue by more than the time of a purge.
@@ -71,12 +71,12 @@ fn before_release_lost_purges_leave_stale_entries() {
     agrees(
         "stale",
         found.read("stale_rate", "rate"),
-        0.21538979166489222,
+        0.215_389_791_664_892_22,
     );
     agrees(
         "hit ratio",
         found.read("hit_ratio", "rate"),
-        0.9174311926605504,
+        0.917_431_192_660_550_4,
     );
     let found = by_key(", loss = 1");
     agrees_but_for("stale", found.read("stale_rate", "rate"), 1.0, 1e-4);
@@ -99,12 +99,12 @@ fn before_release_a_purge_by_tag_drops_keys_that_were_not_written() {
     agrees(
         "stale",
         found.read("stale_rate", "rate"),
-        0.12533010108499268,
+        0.125_330_101_084_992_68,
     );
     agrees(
         "hit ratio",
         found.read("hit_ratio", "rate"),
-        0.8333333333333334,
+        0.833_333_333_333_333_4,
     );
 }
 
@@ -119,7 +119,7 @@ fn a_write_has_spread_when_the_next_purge_arrives() {
     agrees(
         "propagation",
         found.write("propagation_100", "mean"),
-        0.8239511223728099,
+        0.823_951_122_372_809_9,
     );
 }
 

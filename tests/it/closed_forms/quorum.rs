@@ -49,12 +49,12 @@ fn the_second_of_three_exponential() {
     let network = r#"legs = { read_request = "0s", read_response.exponential.mean = "10ms" }"#;
     let found = run(&quorum(3, 2, 1, network, "read", 5_000_000));
     let percentiles = [
-        ("p50", 6.931471805599452),
-        ("p95", 19.99888587110232),
-        ("p99", 28.318609507231464),
-        ("p99.9", 39.97022560644728),
+        ("p50", 6.931_471_805_599_452),
+        ("p95", 19.998_885_871_102_32),
+        ("p99", 28.318_609_507_231_464),
+        ("p99.9", 39.970_225_606_447_28),
     ];
-    latency(&found, "read", 8.333333333333332, &percentiles);
+    latency(&found, "read", 8.333_333_333_333_332, &percentiles);
 }
 
 /// Cassandra's `speculative_retry = 95p`. Each read asks one random replica, and another one after
@@ -92,12 +92,12 @@ fn before_release_the_third_of_five_exponential() {
     let network = r#"legs = { write_request = "0s", write_ack.exponential.mean = "10ms" }"#;
     let found = run(&quorum(5, 1, 3, network, "write", 4_000_000));
     let percentiles = [
-        ("p50", 6.931471805599452),
-        ("p95", 16.646579726018373),
-        ("p99", 22.47719672520088),
-        ("p99.9", 30.459335712195177),
+        ("p50", 6.931_471_805_599_452),
+        ("p95", 16.646_579_726_018_373),
+        ("p99", 22.477_196_725_200_88),
+        ("p99.9", 30.459_335_712_195_177),
     ];
-    latency(&found, "write", 7.833333333333333, &percentiles);
+    latency(&found, "write", 7.833_333_333_333_333, &percentiles);
 }
 
 /// Each replica has its own log-normal delay.
@@ -132,11 +132,11 @@ fn the_third_of_five_that_differ() {
         1_000_000,
     ));
     let percentiles = [
-        ("p50", 74.52715244104638),
-        ("p95", 125.08778901745578),
-        ("p99", 153.0783594364778),
+        ("p50", 74.527_152_441_046_38),
+        ("p95", 125.087_789_017_455_78),
+        ("p99", 153.078_359_436_477_8),
     ];
-    latency(&found, "read", 78.32064096471696, &percentiles);
+    latency(&found, "read", 78.320_640_964_716_96, &percentiles);
 }
 
 /// The 2nd of 3 acknowledgements with different parameters, by the same integral.
@@ -152,11 +152,11 @@ fn the_second_of_three_that_differ() {
         1_000_000,
     ));
     let percentiles = [
-        ("p50", 11.883187372718025),
-        ("p95", 25.337771265306806),
-        ("p99", 33.86343920652417),
+        ("p50", 11.883_187_372_718_025),
+        ("p95", 25.337_771_265_306_806),
+        ("p99", 33.863_439_206_524_17),
     ];
-    latency(&found, "write", 13.152141577726477, &percentiles);
+    latency(&found, "write", 13.152_141_577_726_477, &percentiles);
 }
 
 /// The 2nd of 3 round trips of two exponential legs of rates 0.2 and 0.1: each is hypoexponential
@@ -166,11 +166,11 @@ fn a_round_trip_is_the_sum_of_two_legs() {
     let network = r#"legs = { read_request.exponential.mean = "5ms", read_response.exponential.mean = "10ms" }"#;
     let found = run(&quorum(3, 2, 1, network, "read", 1_500_000));
     let percentiles = [
-        ("p50", 12.279471772995155),
-        ("p95", 26.573388398948758),
-        ("p99", 35.09946000316887),
+        ("p50", 12.279_471_772_995_155),
+        ("p95", 26.573_388_398_948_758),
+        ("p99", 35.099_460_003_168_87),
     ];
-    latency(&found, "read", 13.499999999999996, &percentiles);
+    latency(&found, "read", 13.499_999_999_999_996, &percentiles);
 }
 
 /// A write that all of 10 replicas acknowledge, each after an exponential time of rate 0.05: the
@@ -182,8 +182,8 @@ fn a_write_to_all_waits_for_the_last_of_ten() {
     latency(
         &found,
         "write",
-        58.579365079365076,
-        &[("p99", 138.06473588952196)],
+        58.579_365_079_365_076,
+        &[("p99", 138.064_735_889_521_96)],
     );
 }
 

@@ -22,11 +22,11 @@ use crate::scenario_text::scenario;
 #[ignore = "slow: 4 s"]
 fn a_user_misses_its_own_write_behind_a_ttl() {
     for (after, expected, lag) in [
-        ("constant = '10s'", 0.8064516129032258, 35.0),
+        ("constant = '10s'", 0.806_451_612_903_225_8, 35.0),
         (
             "exponential.mean = '10s'",
-            0.8068514116413977,
-            34.01783817239027,
+            0.806_851_411_641_397_7,
+            34.017_838_172_390_27,
         ),
     ] {
         let sessions = format!("users = 1_000_000, read_back = {{ at = 'edge', after.{after} }}");
@@ -53,7 +53,7 @@ fn a_user_misses_its_own_write_behind_a_ttl() {
 #[test]
 #[ignore = "slow: 8 s"]
 fn before_release_a_user_misses_its_own_write_at_random_quorums() {
-    for (n, r, w, further, expected) in [(3, 1, 1, 2, 0.2962962962962963), (5, 2, 2, 0, 0.3)] {
+    for (n, r, w, further, expected) in [(3, 1, 1, 2, 0.296_296_296_296_296_3), (5, 2, 2, 0, 0.3)] {
         let sessions =
             format!("users = 1, read_back = {{ at = 'hub', after.constant = '{further}s' }}");
         let text = random_quorums(n, r, w)
@@ -89,7 +89,7 @@ fn before_release_monotonic_reads_fail_at_random_quorums() {
     agrees(
         "monotonic reads",
         stats::share(&counts, u64::MAX).expect("there are reads"),
-        0.2962962962962963,
+        0.296_296_296_296_296_3,
     );
 }
 

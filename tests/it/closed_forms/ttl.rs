@@ -17,12 +17,12 @@ fn hits_follow_from_the_ttl_and_the_read_rate() {
     agrees(
         "hit ratio",
         found.read("hit_ratio", "rate"),
-        0.967741935483871,
+        0.967_741_935_483_871,
     );
     agrees(
         "fetches",
         found.read("origin_requests", "rate"),
-        0.016129032258064516,
+        0.016_129_032_258_064_516,
     );
 }
 
@@ -35,17 +35,21 @@ fn coalesced_reads_wait_for_a_slow_fetch() {
         .readers("edge", "2/s")
         .writers("origin", "0/s");
     let found = run(&text.text());
-    agrees("hits", found.read("hit_ratio", "rate"), 0.847457627118644);
+    agrees(
+        "hits",
+        found.read("hit_ratio", "rate"),
+        0.847_457_627_118_644,
+    );
     agrees(
         "delayed hits",
         found.read("coalesced_ratio", "rate"),
-        0.06779661016949153,
+        0.067_796_610_169_491_53,
     );
-    agrees("misses", found.origin_fraction(), 0.0847457627118644);
+    agrees("misses", found.origin_fraction(), 0.084_745_762_711_864_4);
     agrees(
         "mean latency",
         found.read("latency", "mean"),
-        0.04745762711864407,
+        0.047_457_627_118_644_07,
     );
     // A share of 0.0847 waits 0.4 s, and 0.0678 wait uniformly less, so the 95th percentile is
     // 0.4 s.
@@ -65,10 +69,18 @@ fn latencies_follow_from_random_fetch_times() {
     agrees(
         "mean latency",
         found.read("latency", "mean"),
-        0.010714285714285714,
+        0.010_714_285_714_285_714,
     );
-    agrees_in_resolution("p95", found.read("latency", "p95"), 0.07621400520468967);
-    agrees_in_resolution("p99", found.read("latency", "p99"), 0.23715779644809977);
+    agrees_in_resolution(
+        "p95",
+        found.read("latency", "p95"),
+        0.076_214_005_204_689_67,
+    );
+    agrees_in_resolution(
+        "p99",
+        found.read("latency", "p99"),
+        0.237_157_796_448_099_77,
+    );
 }
 
 /// Σ p λ T/(1 + pλT) · p over Zipf popularities p ~ i^-0.9 of 1,000 keys, λ = 100, T = 10.
@@ -82,13 +94,17 @@ fn hits_of_zipf_keys_add_up() {
     agrees(
         "hit ratio",
         found.read("hit_ratio", "rate"),
-        0.6716780094419329,
+        0.671_678_009_441_932_9,
     );
-    agrees("misses", found.origin_fraction(), 1.0 - 0.6716780094419329);
+    agrees(
+        "misses",
+        found.origin_fraction(),
+        1.0 - 0.671_678_009_441_932_9,
+    );
     agrees(
         "fetches",
         found.read("origin_requests", "rate"),
-        32.832199055806726,
+        32.832_199_055_806_726,
     );
 }
 

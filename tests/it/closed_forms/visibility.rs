@@ -26,14 +26,14 @@ fn before_release_random_quorums_of_one_in_three_miss_two_thirds_of_writes() {
     agrees(
         "stale",
         found.read("stale_rate", "rate"),
-        0.6666666666666666,
+        0.666_666_666_666_666_6,
     );
     let known = [
-        (1, 0.6666666666666666),
-        (2, 0.4444444444444444),
-        (3, 0.2962962962962962),
-        (5, 0.13168724279835387),
-        (10, 0.017341529915832606),
+        (1, 0.666_666_666_666_666_6),
+        (2, 0.444_444_444_444_444_4),
+        (3, 0.296_296_296_296_296_2),
+        (5, 0.131_687_242_798_353_87),
+        (10, 0.017_341_529_915_832_606),
     ];
     for (k, share) in known {
         agrees(&format!("behind by {k}"), found.behind_by(k), share);
@@ -132,14 +132,14 @@ fn holds(found: &Finding, decay_per_milli: f64, known: &Stale, t_of_999_permille
 #[ignore = "slow: 10 s"]
 fn before_release_slow_writes_to_one_of_three() {
     let known = [
-        (0.0, 0.5804409559831594),
-        (1.0, 0.525204695934126),
-        (5.0, 0.35205523595669724),
-        (10.0, 0.21353229452010242),
-        (20.0, 0.07855414118011111),
+        (0.0, 0.580_440_955_983_159_4),
+        (1.0, 0.525_204_695_934_126),
+        (5.0, 0.352_055_235_956_697_24),
+        (10.0, 0.213_532_294_520_102_42),
+        (20.0, 0.078_554_141_180_111_11),
     ];
     for found in wars_both_ways(1, 1, "10ms") {
-        holds(&found, 0.1, &known, 63.637880836189154);
+        holds(&found, 0.1, &known, 63.637_880_836_189_154);
     }
 }
 
@@ -147,14 +147,14 @@ fn before_release_slow_writes_to_one_of_three() {
 #[ignore = "slow: 9 s"]
 fn before_release_fast_writes_to_one_of_three() {
     let known = [
-        (0.0, 0.05705327398449093),
-        (1.0, 0.0010449671637199481),
-        (5.0, 1.17595562345113e-10),
-        (10.0, 2.4238251931032896e-19),
-        (20.0, 1.0297268073203317e-36),
+        (0.0, 0.057_053_273_984_490_93),
+        (1.0, 0.001_044_967_163_719_948_1),
+        (5.0, 1.175_955_623_451_13e-10),
+        (10.0, 2.423_825_193_103_289_6e-19),
+        (20.0, 1.029_726_807_320_331_7e-36),
     ];
     for found in wars_both_ways(1, 1, "250us") {
-        holds(&found, 4.0, &known, 1.0109963656613807);
+        holds(&found, 4.0, &known, 1.010_996_365_661_380_7);
     }
 }
 
@@ -162,14 +162,14 @@ fn before_release_fast_writes_to_one_of_three() {
 #[ignore = "slow: 12 s"]
 fn before_release_reads_of_two_of_three() {
     let known = [
-        (0.0, 0.2426975602936283),
-        (1.0, 0.1987039563093912),
-        (5.0, 0.08928344285449241),
-        (10.0, 0.032845543063173076),
-        (20.0, 0.004445160873514886),
+        (0.0, 0.242_697_560_293_628_3),
+        (1.0, 0.198_703_956_309_391_2),
+        (5.0, 0.089_283_442_854_492_41),
+        (10.0, 0.032_845_543_063_173_076),
+        (20.0, 0.004_445_160_873_514_886),
     ];
     for found in wars_both_ways(2, 1, "10ms") {
-        holds(&found, 0.2, &known, 27.459080301639);
+        holds(&found, 0.2, &known, 27.459_080_301_639);
     }
 }
 
@@ -177,14 +177,14 @@ fn before_release_reads_of_two_of_three() {
 #[ignore = "slow: 6 s"]
 fn before_release_writes_to_two_of_three() {
     let known = [
-        (0.0, 0.28677912845017756),
-        (1.0, 0.2594884861334614),
-        (5.0, 0.17394033397070024),
-        (10.0, 0.1055001455138846),
-        (20.0, 0.03881133457515371),
+        (0.0, 0.286_779_128_450_177_56),
+        (1.0, 0.259_488_486_133_461_4),
+        (5.0, 0.173_940_333_970_700_24),
+        (10.0, 0.105_500_145_513_884_6),
+        (20.0, 0.038_811_334_575_153_71),
     ];
     for found in wars_both_ways(1, 2, "10ms") {
-        holds(&found, 0.1, &known, 56.587123321936964);
+        holds(&found, 0.1, &known, 56.587_123_321_936_964);
     }
 }
 
@@ -194,9 +194,9 @@ fn before_release_writes_to_two_of_three() {
 fn before_release_probes_agree_with_thresholds() {
     let found = wars(1, 1, "10ms", 1_000_000, r#"delays = ["0ms", "1ms", "5ms"]"#);
     for (seconds, share) in [
-        (0.0, 0.5804409559831594),
-        (0.001, 0.525204695934126),
-        (0.005, 0.35205523595669724),
+        (0.0, 0.580_440_955_983_159_4),
+        (0.001, 0.525_204_695_934_126),
+        (0.005, 0.352_055_235_956_697_24),
     ] {
         let probed = complement(found.fresh_at("probe", "own", seconds));
         agrees(&format!("stale after {seconds} s"), probed, share);
@@ -216,7 +216,7 @@ fn a_remote_cache_hides_a_new_write() {
     agrees(
         "stale",
         complement(found.fresh_at("probe", "elsewhere", 10.0)),
-        0.8064516129032258,
+        0.806_451_612_903_225_8,
     );
 }
 
@@ -228,7 +228,7 @@ fn a_remote_cache_hides_a_new_write() {
 fn before_release_intervals_of_t_visibility_have_the_expected_width() {
     let found = wars(1, 1, "10ms", 2_000_000, "delays = []");
     let median = millis(found.read("t_visibility", "p50"));
-    agrees_in_resolution("t at 50 %", median, 1.491801);
+    agrees_in_resolution("t at 50 %", median, 1.491_801);
     let error = standard_error(&median);
     // With 20 trials the standard error is known within a factor of 2 (χ² with 19 degrees of
     // freedom, beyond 0.9999).
@@ -260,17 +260,17 @@ fn before_release_a_broadcast_ends_at_the_slowest_of_ten_backups() {
     agrees(
         "half of them",
         millis(found.write("propagation_50", "mean")),
-        12.912698412698413,
+        12.912_698_412_698_413,
     );
     agrees(
         "all of them",
         millis(found.write("propagation_100", "mean")),
-        58.579365079365076,
+        58.579_365_079_365_076,
     );
     agrees_in_resolution(
         "p99",
         millis(found.write("propagation_100", "p99")),
-        138.06473588952196,
+        138.064_735_889_521_96,
     );
     let curve = &found.curves.propagation;
     let ten = curve

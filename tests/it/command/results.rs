@@ -4,6 +4,7 @@ use std::fs;
 
 use super::assert_complete;
 use crate::edgelag::{Edgelag, Folder, interrupted, until};
+use crate::repository::has_extension;
 
 /// BI088: no folder can be created below a regular file, not even by root.
 #[test]
@@ -27,7 +28,7 @@ fn a_run_leaves_what_its_manifest_lists() {
     let names = folder.names("results/small");
     assert!(
         names.contains(&"summary.csv".to_owned())
-            && names.iter().all(|name| !name.ends_with(".png"))
+            && names.iter().all(|name| !has_extension(name, "png"))
     );
     // The stored scenario gives the same bytes when run again.
     let again = Folder::empty().file("small.toml", manifest["resolved"].as_str().unwrap());

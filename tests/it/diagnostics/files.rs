@@ -2,6 +2,7 @@
 
 use super::{refused, small};
 use crate::edgelag::Folder;
+use crate::repository::has_extension;
 
 #[test]
 fn files_that_extend_one_another_in_a_cycle() {
@@ -145,7 +146,7 @@ fn names_are_escaped_for_each_file_format() {
         .says_nothing();
     for (name, bytes) in folder.results("out") {
         let text = String::from_utf8(bytes).unwrap();
-        if name.ends_with(".csv") {
+        if has_extension(&name, "csv") {
             let mut rows = csv::Reader::from_reader(text.as_bytes());
             let cells = rows.records().map(Result::unwrap);
             for cell in cells.flat_map(|row| row.iter().map(str::to_owned).collect::<Vec<_>>()) {
@@ -153,7 +154,7 @@ fn names_are_escaped_for_each_file_format() {
                 assert!(!runs, "{name}: {cell}");
             }
         }
-        if name.ends_with(".svg") {
+        if has_extension(&name, "svg") {
             assert!(!text.contains("<script") && !text.contains("<b>"), "{name}");
         }
     }

@@ -82,10 +82,9 @@ impl Tables {
                 .entry(row.text(key).to_owned())
                 .or_insert([[0.0; K]; 2]);
             let place = usize::from(row.text("location") != "*");
-            sum[place]
-                .iter_mut()
-                .zip(of(&row))
-                .for_each(|(sum, value)| *sum += value);
+            for (sum, value) in sum[place].iter_mut().zip(of(&row)) {
+                *sum += value;
+            }
         }
         sums.into_iter()
             .map(|(key, [all, places])| (key, all, places))

@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use serde_json::{Value, json};
 
 use super::ask;
+use crate::repository::root;
 
 /// Answers each line of the standard input with a line.
 const SCRIPT: &str = r#"
@@ -28,8 +29,7 @@ WebAssembly.instantiate(engine, {}).then(({ instance }) => {
 /// The answers of the engine for browsers, run by Node.js.
 fn ask_wasm(requests: &[Value]) -> Vec<Value> {
     let mut node = Command::new("node");
-    node.args(["-e", SCRIPT])
-        .current_dir(env!("CARGO_MANIFEST_DIR"));
+    node.args(["-e", SCRIPT]).current_dir(root());
     let child = node.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
     let mut child = child.expect("this test needs Node.js");
     let lines: String = requests

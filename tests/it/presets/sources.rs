@@ -58,7 +58,7 @@ fn figures(text: &str) -> Vec<(usize, String)> {
             continue;
         }
         if open == 0 && line.starts_with('[') {
-            table = line.to_owned();
+            line.clone_into(&mut table);
             above.clear();
             continue;
         }

@@ -29,8 +29,8 @@ pub(super) fn exit_codes() -> String {
     let mut codes: Vec<(&str, String)> = Vec::new();
     for line in list.lines().take_while(|line| line.starts_with("  ")) {
         let first = line.trim_start().split(' ').next().unwrap();
-        if let Ok(_) = first.parse::<u8>() {
-            codes.push((first, line.trim_start()[first.len()..].trim().to_owned()))
+        if first.parse::<u8>().is_ok() {
+            codes.push((first, line.trim_start()[first.len()..].trim().to_owned()));
         } else {
             let (_, meaning) = codes.last_mut().expect("the list starts with a code");
             *meaning = format!("{meaning} {}", line.trim());

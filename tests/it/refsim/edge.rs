@@ -72,12 +72,12 @@ fn ttl0_strict_own_fetches() {
     .run();
     let recorded = [
         Recorded("stale_rate", 0.0, 0.0),
-        Recorded("lat_mean", 58.1730856, 0.172446778),
-        Recorded("lat_p50", 52.2636102, 0.159638212),
-        Recorded("lat_p99", 152.631632, 0.953353417),
-        Recorded("wlat_mean", 18.3665023, 0.138762967),
-        Recorded("wlat_p50", 16.7705865, 0.179920478),
-        Recorded("wlat_p99", 46.7734578, 1.16524197),
+        Recorded("lat_mean", 58.173_085_6, 0.172_446_778),
+        Recorded("lat_p50", 52.263_610_2, 0.159_638_212),
+        Recorded("lat_p99", 152.631_632, 0.953_353_417),
+        Recorded("wlat_mean", 18.366_502_3, 0.138_762_967),
+        Recorded("wlat_p50", 16.770_586_5, 0.179_920_478),
+        Recorded("wlat_p99", 46.773_457_8, 1.165_241_97),
     ];
     compares("ttl0-strict-own-fetches", &found, &recorded);
 }
@@ -112,19 +112,19 @@ fn ttl0_strict_coalesced() {
     }
     .run();
     let recorded = [
-        Recorded("stale_rate", 0.000152860962, 2.76858215e-05),
-        Recorded("mean_k", 0.000152860962, 2.76858215e-05),
-        Recorded("mean_delta_ms", 0.00329015401, 0.000869365058),
-        Recorded("P_k0", 0.999847139, 2.76858215e-05),
-        Recorded("P_k1", 0.000152860962, 2.76858215e-05),
-        Recorded("delayed", 0.0910861691, 0.000779019739),
-        Recorded("miss", 0.908968942, 0.000773806566),
-        Recorded("lat_mean", 56.2545272, 0.0897286038),
-        Recorded("lat_p50", 50.7871467, 0.0944040718),
-        Recorded("lat_p99", 151.685817, 0.555062088),
-        Recorded("wlat_mean", 18.228637, 0.0720556183),
-        Recorded("wlat_p50", 16.7467617, 0.0893167068),
-        Recorded("wlat_p99", 45.0820318, 0.614028211),
+        Recorded("stale_rate", 0.000_152_860_962, 2.768_582_15e-05),
+        Recorded("mean_k", 0.000_152_860_962, 2.768_582_15e-05),
+        Recorded("mean_delta_ms", 0.003_290_154_01, 0.000_869_365_058),
+        Recorded("P_k0", 0.999_847_139, 2.768_582_15e-05),
+        Recorded("P_k1", 0.000_152_860_962, 2.768_582_15e-05),
+        Recorded("delayed", 0.091_086_169_1, 0.000_779_019_739),
+        Recorded("miss", 0.908_968_942, 0.000_773_806_566),
+        Recorded("lat_mean", 56.254_527_2, 0.089_728_603_8),
+        Recorded("lat_p50", 50.787_146_7, 0.094_404_071_8),
+        Recorded("lat_p99", 151.685_817, 0.555_062_088),
+        Recorded("wlat_mean", 18.228_637, 0.072_055_618_3),
+        Recorded("wlat_p50", 16.746_761_7, 0.089_316_706_8),
+        Recorded("wlat_p99", 45.082_031_8, 0.614_028_211),
     ];
     compares("ttl0-strict-coalesced", &found, &recorded);
 }
@@ -158,22 +158,22 @@ fn ttl5s_partial_one_key() {
     }
     .run();
     let recorded = [
-        Recorded("stale_rate", 0.607342757, 0.00290804057),
-        Recorded("mean_k", 1.20997048, 0.00942209915),
-        Recorded("mean_delta_ms", 1205.93955, 7.42172032),
-        Recorded("P_k0", 0.392657243, 0.00290804057),
-        Recorded("P_k1", 0.271039303, 0.00228437714),
-        Recorded("P_k2", 0.173897687, 0.00165875421),
-        Recorded("P_k3", 0.0945997579, 0.00138991314),
-        Recorded("hit", 0.938203782, 0.000207252855),
-        Recorded("delayed", 0.0242908482, 0.000199571139),
-        Recorded("miss", 0.0375053703, 5.26612401e-05),
-        Recorded("lat_mean", 6.49636163, 0.0233442422),
+        Recorded("stale_rate", 0.607_342_757, 0.002_908_040_57),
+        Recorded("mean_k", 1.209_970_48, 0.009_422_099_15),
+        Recorded("mean_delta_ms", 1205.93955, 7.421_720_32),
+        Recorded("P_k0", 0.392_657_243, 0.002_908_040_57),
+        Recorded("P_k1", 0.271_039_303, 0.002_284_377_14),
+        Recorded("P_k2", 0.173_897_687, 0.001_658_754_21),
+        Recorded("P_k3", 0.094_599_757_9, 0.001_389_913_14),
+        Recorded("hit", 0.938_203_782, 0.000_207_252_855),
+        Recorded("delayed", 0.024_290_848_2, 0.000_199_571_139),
+        Recorded("miss", 0.037_505_370_3, 5.266_124_01e-05),
+        Recorded("lat_mean", 6.496_361_63, 0.023_344_242_2),
         Recorded("lat_p50", 0.0, 0.0),
-        Recorded("lat_p99", 145.226445, 0.438176882),
-        Recorded("wlat_mean", 46.0370698, 0.0907464447),
-        Recorded("wlat_p50", 42.9090544, 0.0926378124),
-        Recorded("wlat_p99", 105.690063, 0.878601505),
+        Recorded("lat_p99", 145.226_445, 0.438_176_882),
+        Recorded("wlat_mean", 46.037_069_8, 0.090_746_444_7),
+        Recorded("wlat_p50", 42.909_054_4, 0.092_637_812_4),
+        Recorded("wlat_p99", 105.690_063, 0.878_601_505),
     ];
     compares("ttl5s-partial-one-key", &found, &recorded);
 }
@@ -207,22 +207,22 @@ fn ttl30s_zipf_three_edges() {
     }
     .run();
     let recorded = [
-        Recorded("stale_rate", 0.498400569, 0.00146084675),
-        Recorded("mean_k", 2.40980582, 0.0243974311),
-        Recorded("mean_delta_ms", 6323.20181, 25.8261056),
-        Recorded("P_k0", 0.501599431, 0.00146084675),
-        Recorded("P_k1", 0.15762944, 0.00122562908),
-        Recorded("P_k2", 0.0810635081, 0.00100569273),
-        Recorded("P_k3", 0.0511341278, 0.000853952726),
-        Recorded("hit", 0.895004952, 0.000122661345),
-        Recorded("delayed", 0.0019603181, 3.68329062e-05),
-        Recorded("miss", 0.103038511, 0.00012705466),
-        Recorded("lat_mean", 6.95548807, 0.00967608269),
+        Recorded("stale_rate", 0.498_400_569, 0.001_460_846_75),
+        Recorded("mean_k", 2.409_805_82, 0.024_397_431_1),
+        Recorded("mean_delta_ms", 6323.20181, 25.826_105_6),
+        Recorded("P_k0", 0.501_599_431, 0.001_460_846_75),
+        Recorded("P_k1", 0.157_629_44, 0.001_225_629_08),
+        Recorded("P_k2", 0.081_063_508_1, 0.001_005_692_73),
+        Recorded("P_k3", 0.051_134_127_8, 0.000_853_952_726),
+        Recorded("hit", 0.895_004_952, 0.000_122_661_345),
+        Recorded("delayed", 0.001_960_318_1, 3.683_290_62e-05),
+        Recorded("miss", 0.103_038_511, 0.000_127_054_66),
+        Recorded("lat_mean", 6.955_488_07, 0.009_676_082_69),
         Recorded("lat_p50", 0.0, 0.0),
-        Recorded("lat_p99", 80.8748371, 0.0684074061),
-        Recorded("wlat_mean", 31.7461794, 0.0355416468),
-        Recorded("wlat_p50", 31.1467724, 0.0451980342),
-        Recorded("wlat_p99", 48.8647324, 0.180858788),
+        Recorded("lat_p99", 80.874_837_1, 0.068_407_406_1),
+        Recorded("wlat_mean", 31.746_179_4, 0.035_541_646_8),
+        Recorded("wlat_p50", 31.146_772_4, 0.045_198_034_2),
+        Recorded("wlat_p99", 48.864_732_4, 0.180_858_788),
     ];
     compares("ttl30s-zipf-three-edges", &found, &recorded);
 }
@@ -255,21 +255,21 @@ fn ttl2s_slow_origin_own_fetches() {
     }
     .run();
     let recorded = [
-        Recorded("stale_rate", 0.0659317679, 0.000807752109),
-        Recorded("mean_k", 0.071029477, 0.000890795908),
-        Recorded("mean_delta_ms", 50.9623589, 0.745659083),
-        Recorded("P_k0", 0.934068232, 0.000807752109),
-        Recorded("P_k1", 0.0611462525, 0.0007618085),
-        Recorded("P_k2", 0.00449022375, 0.00015221041),
-        Recorded("P_k3", 0.000278389567, 4.4158309e-05),
-        Recorded("hit", 0.598541912, 0.000640474487),
-        Recorded("miss", 0.40150939, 0.000641691332),
-        Recorded("lat_mean", 185.657729, 0.492715937),
+        Recorded("stale_rate", 0.065_931_767_9, 0.000_807_752_109),
+        Recorded("mean_k", 0.071_029_477, 0.000_890_795_908),
+        Recorded("mean_delta_ms", 50.962_358_9, 0.745_659_083),
+        Recorded("P_k0", 0.934_068_232, 0.000_807_752_109),
+        Recorded("P_k1", 0.061_146_252_5, 0.000_761_808_5),
+        Recorded("P_k2", 0.004_490_223_75, 0.000_152_210_41),
+        Recorded("P_k3", 0.000_278_389_567, 4.415_830_9e-05),
+        Recorded("hit", 0.598_541_912, 0.000_640_474_487),
+        Recorded("miss", 0.401_509_39, 0.000_641_691_332),
+        Recorded("lat_mean", 185.657_729, 0.492_715_937),
         Recorded("lat_p50", 0.0, 0.0),
-        Recorded("lat_p99", 1181.19404, 3.54098989),
-        Recorded("wlat_mean", 31.9677455, 0.150676752),
-        Recorded("wlat_p50", 27.4539816, 0.216357297),
-        Recorded("wlat_p99", 101.086549, 1.02689857),
+        Recorded("lat_p99", 1181.19404, 3.540_989_89),
+        Recorded("wlat_mean", 31.967_745_5, 0.150_676_752),
+        Recorded("wlat_p50", 27.453_981_6, 0.216_357_297),
+        Recorded("wlat_p99", 101.086_549, 1.026_898_57),
     ];
     compares("ttl2s-slow-origin-own-fetches", &found, &recorded);
 }
@@ -303,22 +303,22 @@ fn ttl1s_five_replicas_coalesced() {
     }
     .run();
     let recorded = [
-        Recorded("stale_rate", 0.248612699, 0.00145713312),
-        Recorded("mean_k", 0.369417178, 0.00327153547),
-        Recorded("mean_delta_ms", 94.9263413, 0.624822692),
-        Recorded("P_k0", 0.751387301, 0.00145713312),
-        Recorded("P_k1", 0.164252869, 0.00103142396),
-        Recorded("P_k2", 0.0578107286, 0.0010719387),
-        Recorded("P_k3", 0.0190000835, 0.00053420177),
-        Recorded("hit", 0.678176637, 0.000498772318),
-        Recorded("delayed", 0.0899993072, 0.000439242007),
-        Recorded("miss", 0.231850301, 0.000345747585),
-        Recorded("lat_mean", 37.2455697, 0.057510944),
+        Recorded("stale_rate", 0.248_612_699, 0.001_457_133_12),
+        Recorded("mean_k", 0.369_417_178, 0.003_271_535_47),
+        Recorded("mean_delta_ms", 94.926_341_3, 0.624_822_692),
+        Recorded("P_k0", 0.751_387_301, 0.001_457_133_12),
+        Recorded("P_k1", 0.164_252_869, 0.001_031_423_96),
+        Recorded("P_k2", 0.057_810_728_6, 0.001_071_938_7),
+        Recorded("P_k3", 0.019_000_083_5, 0.000_534_201_77),
+        Recorded("hit", 0.678_176_637, 0.000_498_772_318),
+        Recorded("delayed", 0.089_999_307_2, 0.000_439_242_007),
+        Recorded("miss", 0.231_850_301, 0.000_345_747_585),
+        Recorded("lat_mean", 37.245_569_7, 0.057_510_944),
         Recorded("lat_p50", 0.0, 0.0),
-        Recorded("lat_p99", 194.176393, 0.196488012),
-        Recorded("wlat_mean", 46.8101246, 0.0825384197),
-        Recorded("wlat_p50", 43.187519, 0.130572493),
-        Recorded("wlat_p99", 106.027989, 0.856347069),
+        Recorded("lat_p99", 194.176_393, 0.196_488_012),
+        Recorded("wlat_mean", 46.810_124_6, 0.082_538_419_7),
+        Recorded("wlat_p50", 43.187_519, 0.130_572_493),
+        Recorded("wlat_p99", 106.027_989, 0.856_347_069),
     ];
     compares("ttl1s-five-replicas-coalesced", &found, &recorded);
 }

@@ -58,17 +58,17 @@ fn leaderless_n5r2w2_busy_lognormal() {
     }
     .run();
     let recorded = [
-        Recorded("stale_rate", 0.000289750085, 3.7442449e-05),
-        Recorded("mean_k", 0.000289750085, 3.7442449e-05),
-        Recorded("mean_delta_ms", 0.00311558224, 0.000621437699),
-        Recorded("P_k0", 0.99971025, 3.7442449e-05),
-        Recorded("P_k1", 0.000289750085, 3.7442449e-05),
-        Recorded("lat_mean", 18.0832096, 0.0130953015),
-        Recorded("lat_p50", 17.7821418, 0.0141836596),
-        Recorded("lat_p99", 28.0011262, 0.0668412558),
-        Recorded("wlat_mean", 54.0429253, 0.101285545),
-        Recorded("wlat_p50", 52.6856016, 0.103954103),
-        Recorded("wlat_p99", 91.133583, 0.588353068),
+        Recorded("stale_rate", 0.000_289_750_085, 3.744_244_9e-05),
+        Recorded("mean_k", 0.000_289_750_085, 3.744_244_9e-05),
+        Recorded("mean_delta_ms", 0.003_115_582_24, 0.000_621_437_699),
+        Recorded("P_k0", 0.999_710_25, 3.744_244_9e-05),
+        Recorded("P_k1", 0.000_289_750_085, 3.744_244_9e-05),
+        Recorded("lat_mean", 18.083_209_6, 0.013_095_301_5),
+        Recorded("lat_p50", 17.782_141_8, 0.014_183_659_6),
+        Recorded("lat_p99", 28.001_126_2, 0.066_841_255_8),
+        Recorded("wlat_mean", 54.042_925_3, 0.101_285_545),
+        Recorded("wlat_p50", 52.685_601_6, 0.103_954_103),
+        Recorded("wlat_p99", 91.133_583, 0.588_353_068),
     ];
     compares("leaderless-n5r2w2-busy-lognormal", &found, &recorded);
 }
@@ -100,12 +100,12 @@ fn leaderless_n3r2w2_strict() {
     .run();
     let recorded = [
         Recorded("stale_rate", 0.0, 0.0),
-        Recorded("lat_mean", 18.2211549, 0.0363132514),
-        Recorded("lat_p50", 16.7480913, 0.0310150066),
-        Recorded("lat_p99", 45.3807103, 0.314879688),
-        Recorded("wlat_mean", 54.7855498, 0.188068517),
-        Recorded("wlat_p50", 50.4466992, 0.251729046),
-        Recorded("wlat_p99", 136.040091, 1.85525464),
+        Recorded("lat_mean", 18.221_154_9, 0.036_313_251_4),
+        Recorded("lat_p50", 16.748_091_3, 0.031_015_006_6),
+        Recorded("lat_p99", 45.380_710_3, 0.314_879_688),
+        Recorded("wlat_mean", 54.785_549_8, 0.188_068_517),
+        Recorded("wlat_p50", 50.446_699_2, 0.251_729_046),
+        Recorded("wlat_p99", 136.040_091, 1.855_254_64),
     ];
     compares("leaderless-n3r2w2-strict", &found, &recorded);
 }
@@ -135,19 +135,19 @@ fn leaderless_n3r1w1_one_busy_key() {
     }
     .run();
     let recorded = [
-        Recorded("stale_rate", 0.234809703, 0.00136713419),
-        Recorded("mean_k", 0.276678105, 0.00167493831),
-        Recorded("mean_delta_ms", 6.29601828, 0.050120121),
-        Recorded("P_k0", 0.765190297, 0.00136713419),
-        Recorded("P_k1", 0.197788373, 0.00132217186),
-        Recorded("P_k2", 0.0326174581, 0.000471888308),
-        Recorded("P_k3", 0.00400866376, 0.000119655736),
-        Recorded("lat_mean", 4.81315459, 0.00632975363),
-        Recorded("lat_p50", 4.20944155, 0.0102015611),
-        Recorded("lat_p99", 14.4534906, 0.0497091998),
-        Recorded("wlat_mean", 17.830651, 0.044535886),
-        Recorded("wlat_p50", 14.1608946, 0.042550211),
-        Recorded("wlat_p99", 66.7057655, 0.357824616),
+        Recorded("stale_rate", 0.234_809_703, 0.001_367_134_19),
+        Recorded("mean_k", 0.276_678_105, 0.001_674_938_31),
+        Recorded("mean_delta_ms", 6.296_018_28, 0.050_120_121),
+        Recorded("P_k0", 0.765_190_297, 0.001_367_134_19),
+        Recorded("P_k1", 0.197_788_373, 0.001_322_171_86),
+        Recorded("P_k2", 0.032_617_458_1, 0.000_471_888_308),
+        Recorded("P_k3", 0.004_008_663_76, 0.000_119_655_736),
+        Recorded("lat_mean", 4.813_154_59, 0.006_329_753_63),
+        Recorded("lat_p50", 4.209_441_55, 0.010_201_561_1),
+        Recorded("lat_p99", 14.453_490_6, 0.049_709_199_8),
+        Recorded("wlat_mean", 17.830_651, 0.044_535_886),
+        Recorded("wlat_p50", 14.160_894_6, 0.042_550_211),
+        Recorded("wlat_p99", 66.705_765_5, 0.357_824_616),
     ];
     compares("leaderless-n3r1w1-one-busy-key", &found, &recorded);
 }
@@ -178,19 +178,19 @@ fn leaderless_n3r2w1_zipf_wide_lognormal() {
     }
     .run();
     let recorded = [
-        Recorded("stale_rate", 0.0238426751, 0.000458511569),
-        Recorded("mean_k", 0.0242962963, 0.000488516109),
-        Recorded("mean_delta_ms", 1.09880763, 0.0284021216),
-        Recorded("P_k0", 0.976157325, 0.000458511569),
-        Recorded("P_k1", 0.0233978105, 0.000431978196),
-        Recorded("P_k2", 0.000436108071, 5.06943089e-05),
-        Recorded("P_k3", 8.75654142e-06, 7.85459207e-06),
-        Recorded("lat_mean", 24.8451003, 0.0272255824),
-        Recorded("lat_p50", 22.8990169, 0.032332683),
-        Recorded("lat_p99", 58.7052949, 0.196874183),
-        Recorded("wlat_mean", 37.352575, 0.0927660646),
-        Recorded("wlat_p50", 30.1003419, 0.0631674712),
-        Recorded("wlat_p99", 140.074904, 1.30036602),
+        Recorded("stale_rate", 0.023_842_675_1, 0.000_458_511_569),
+        Recorded("mean_k", 0.024_296_296_3, 0.000_488_516_109),
+        Recorded("mean_delta_ms", 1.098_807_63, 0.028_402_121_6),
+        Recorded("P_k0", 0.976_157_325, 0.000_458_511_569),
+        Recorded("P_k1", 0.023_397_810_5, 0.000_431_978_196),
+        Recorded("P_k2", 0.000_436_108_071, 5.069_430_89e-05),
+        Recorded("P_k3", 8.756_541_42e-06, 7.854_592_07e-06),
+        Recorded("lat_mean", 24.845_100_3, 0.027_225_582_4),
+        Recorded("lat_p50", 22.899_016_9, 0.032_332_683),
+        Recorded("lat_p99", 58.705_294_9, 0.196_874_183),
+        Recorded("wlat_mean", 37.352_575, 0.092_766_064_6),
+        Recorded("wlat_p50", 30.100_341_9, 0.063_167_471_2),
+        Recorded("wlat_p99", 140.074_904, 1.300_366_02),
     ];
     compares("leaderless-n3r2w1-zipf-wide-lognormal", &found, &recorded);
 }

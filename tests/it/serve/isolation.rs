@@ -88,7 +88,9 @@ fn the_session_that_was_not_used_for_longest_ends() {
             .status_code
     };
     server.put("CDG", "k", "main");
-    (0..256).for_each(|session| assert_eq!(at(session, "PUT"), 200));
+    for session in 0..256 {
+        assert_eq!(at(session, "PUT"), 200);
+    }
     assert_eq!(
         [at(0, "GET"), at(256, "PUT"), at(0, "GET"), at(1, "GET")],
         [200, 200, 200, 404]

@@ -1,12 +1,12 @@
 //! Real Workers on the simulated store, in Cloudflare's runtime workerd.
 
 use std::io::{BufRead, BufReader};
-use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
 use minreq::Response;
 
 use super::server::Server;
+use crate::repository::root;
 
 /// The processes of workerd, which end with the test.
 struct Workers {
@@ -84,7 +84,6 @@ impl Workers {
 #[test]
 #[ignore = "needs workerd"]
 fn workers_read_old_preferences_elsewhere() {
-    let tools = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
     for (file, embed) in [
         (
             "worker.js",
@@ -96,7 +95,7 @@ fn workers_read_old_preferences_elsewhere() {
         ),
     ] {
         let script =
-            std::fs::read_to_string(tools.join("tools/npm/examples/preferences").join(file))
+            std::fs::read_to_string(root().join("tools/npm/examples/preferences").join(file))
                 .unwrap();
         let server = Server::start("--clock manual --no-traffic --port-per-location");
         let workers = Workers::start(&server, &script, embed);

@@ -1,17 +1,17 @@
 //! Stored trials are identified by the content of the scenario, not by its formatting.
 
 use std::fs;
-use std::path::Path;
 
 use edgelag_core::base::SourceFile;
 use edgelag_scenario::{Scenario, Setting, load, presets};
 
 use super::undisturbed;
 use crate::edgelag::Folder;
+use crate::repository::root;
 
 /// A scenario with access to the files of the project.
 fn loaded(text: &str, settings: &[&str]) -> Scenario {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
+    let folder = root().join("scenarios");
     let files = |name: &str| {
         fs::read(folder.join(name))
             .map(SourceFile::from)
@@ -26,7 +26,7 @@ fn loaded(text: &str, settings: &[&str]) -> Scenario {
 
 /// All included scenarios.
 fn scenarios() -> Vec<String> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
+    let folder = root().join("scenarios");
     let files = fs::read_dir(folder)
         .unwrap()
         .map(|entry| entry.unwrap().path());

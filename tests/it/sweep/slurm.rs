@@ -5,6 +5,7 @@ use std::process::Command;
 
 use super::undisturbed;
 use crate::edgelag::{Folder, until};
+use crate::repository::root;
 
 const TASKS: &str = "4";
 
@@ -50,9 +51,7 @@ fn output(folder: &Folder, program: impl AsRef<Path>, args: &[&str]) -> Option<S
 }
 
 fn example(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("tools/slurm")
-        .join(name)
+    root().join("tools/slurm").join(name)
 }
 
 fn wait_for_end(folder: &Folder, job: &str) {

@@ -2,12 +2,12 @@
 //! visible.
 
 use std::fs;
-use std::path::PathBuf;
 
 use unicode_width::UnicodeWidthStr;
 
 use super::width;
 use crate::edgelag::{Folder, Ran, SMALL};
+use crate::repository::root;
 
 /// Lists, errors, and results of the included scenarios. Runs are short: only their texts matter.
 const COMMANDS: [&str; 26] = [
@@ -40,7 +40,7 @@ const COMMANDS: [&str; 26] = [
 ];
 
 fn run(folder: &Folder, command: &str) -> Ran {
-    let scenarios = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("scenarios");
+    let scenarios = root().join("scenarios");
     // Copied files have short paths, as in the folder of a project.
     for entry in fs::read_dir(&scenarios).unwrap() {
         let path = entry.unwrap().path();

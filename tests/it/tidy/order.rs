@@ -156,7 +156,9 @@ fn no_files_import_each_other_in_a_circle() {
         .map(|(&name, _)| name)
     {
         open.remove(free);
-        open.values_mut().for_each(|used| _ = used.remove(free));
+        for used in open.values_mut() {
+            used.remove(free);
+        }
     }
     assert_none(
         open.iter()

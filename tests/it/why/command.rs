@@ -5,6 +5,7 @@ use std::fs;
 use serde_json::Value;
 
 use crate::edgelag::{Folder, SMALL};
+use crate::repository::has_extension;
 
 fn manifest(folder: &Folder, name: &str) -> Value {
     serde_json::from_str(&folder.text(&format!("{name}/run.json"))).unwrap()
@@ -519,7 +520,7 @@ fn hostile_names_are_escaped() {
     let diagrams = folder
         .names("results/small")
         .into_iter()
-        .filter(|name| name.ends_with(".svg"));
+        .filter(|name| has_extension(name, "svg"));
     for name in diagrams {
         let svg = folder.text(&format!("results/small/{name}"));
         assert!(

@@ -6,7 +6,6 @@
 //! compares the result.
 
 use std::fs;
-use std::path::Path;
 
 use edgelag_core::case::Case;
 use edgelag_experiment::why;
@@ -21,11 +20,10 @@ use edgelag_world::{History, Outcome as Of, Record, record_trial};
 
 use super::exported::{Row, ZERO, rows};
 use crate::lab::load_with;
+use crate::repository::root;
 
 fn text(scenario: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("scenarios")
-        .join(format!("{scenario}.toml"));
+    let path = root().join("scenarios").join(format!("{scenario}.toml"));
     fs::read_to_string(path).unwrap()
 }
 
@@ -88,7 +86,7 @@ fn number(text: &str) -> u64 {
 
 /// Parses a time in a sentence.
 fn instant(nanos: u64) -> String {
-    let millis = (nanos.wrapping_sub(ZERO) as i64 + 500_000).div_euclid(1_000_000);
+    let millis = (nanos.wrapping_sub(ZERO).cast_signed() + 500_000).div_euclid(1_000_000);
     let (sign, millis) = (if millis < 0 { "−" } else { "" }, millis.abs());
     format!("{sign}{}.{:03}", millis / 1_000, millis % 1_000)
 }
@@ -176,17 +174,7 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
         .find(is_it)
         .unwrap_or_else(|| panic!("not in the history: {sentences:?}"));
     for text in [returned, heading] {
-        let overdue: Vec<&str> = text
-            .split_once("overdue by ")
-            .unwrap()
-            .1
-            .split(' ')
-            .take(2)
-            .collect();
-        is_length(
-            overdue.join(" ").trim_end_matches('.'),
-            row.overdue.unwrap(),
-        );
+        check_overdue(text, row);
     }
     assert_eq!(between(heading, " at ", " s, key"), begins);
     let newest_text = between(heading, "instead of version ", ",");
@@ -223,21 +211,38 @@ fn check(why: &Why, read: &Explanation, answered: &[Row], committed: &[Row]) {
             .unwrap();
         assert_eq!(rest.trim_end_matches(" s."), instant(answer.end.unwrap()));
     }
-    if let Some(user) = wrote.strip_prefix("User ") {
-        let (user, home) = user.split_once(' ').unwrap();
-        assert!(
-            first
-                .client
-                .ends_with(&format!("/{}/{user}", between(home, "of ", " "))),
-            "{wrote}"
-        );
-    }
+    check_writer(wrote, first);
     if let Some(seen) = sentences
         .iter()
         .find(|line| line.starts_with("The first later read"))
     {
         check_seen(why, seen, (row, missed), &rows);
     }
+}
+
+/// Checks for how long a sentence says that a read was overdue.
+#[track_caller]
+fn check_overdue(sentence: &str, read: &Row) {
+    let (_, rest) = sentence.split_once("overdue by ").unwrap();
+    let number_and_unit: Vec<&str> = rest.split(' ').take(2).collect();
+    is_length(
+        number_and_unit.join(" ").trim_end_matches('.'),
+        read.overdue.unwrap(),
+    );
+}
+
+/// If the sentence about a write names a user, checks that this user wrote it.
+#[track_caller]
+fn check_writer(sentence: &str, write: &Row) {
+    let Some(rest) = sentence.strip_prefix("User ") else {
+        return;
+    };
+    let (user, rest) = rest.split_once(' ').unwrap();
+    let home = between(rest, "of ", " ");
+    assert!(
+        write.client.ends_with(&format!("/{home}/{user}")),
+        "{sentence}"
+    );
 }
 
 /// The first read that returned the missed version.

@@ -54,7 +54,9 @@ pub(super) fn reads(scenario: &str, trace: &str) -> BTreeMap<String, Vec<(i64, &
                 .push((ms, picture));
         }
     }
-    cities.values_mut().for_each(|reads| reads.sort_unstable());
+    for reads in cities.values_mut() {
+        reads.sort_unstable();
+    }
     cities
 }
 
