@@ -6,9 +6,11 @@ use edgelag_core::case::Case;
 use edgelag_core::model::workload::{ArrivalGenerator, ArrivalProcess, OpKind};
 use edgelag_scenario::{self as scenario, Scenario};
 use edgelag_world::record_trial;
+use snapbox::str;
 
 use crate::edgelag::Folder;
 use crate::lab::{load, try_load};
+use crate::snapshot::{Transcript, assert_text, stored};
 
 /// Four standard errors: exceeded once in sixteen thousand cases.
 const FAR: f64 = 4.0;
@@ -279,90 +281,52 @@ fn ycsb_mixes_have_the_published_shares() {
     }
 }
 
+/// The error messages for clients with these lines.
 #[track_caller]
-fn refused(clients: &str, why: &str) {
+fn errors(clients: &str) -> String {
     let text = three(clients);
     let files = |_: &str| Err("there is no such file".to_owned());
-    let failure = scenario::load("case", text.as_bytes(), &[], &files)
-        .expect_err("it is wrong")
-        .to_string();
-    assert!(failure.contains(why), "{failure}");
+    let loaded = scenario::load("case", text.as_bytes(), &[], &files);
+    loaded.expect_err("it is wrong").to_string()
 }
 
 /// Invalid settings are reported with a valid alternative.
 #[test]
 fn invalid_arrivals_are_reported() {
+    let mut messages = Transcript::default();
+    let mut refused = |clients: &str| messages.add(clients, errors(clients));
+
     let poisson = "arrivals.poisson = \"1/s\"\n";
-    refused(
-        &format!("{poisson}mix.ycsb = \"E\""),
-        "scans up to a hundred keys",
-    );
-    refused(
-        &format!("{poisson}mix.ycsb = \"D\""),
-        "keys.popularity.latest",
-    );
-    refused(
-        &format!("{poisson}mix = {{ ycsb = \"A\", read = 1 }}"),
-        "`ycsb` already defines all weights",
-    );
-    refused(
-        "arrivals.every = \"1s\"\nday.sine = { peak = \"20h\", night = 0 }",
-        "these arrivals have no rate",
-    );
-    refused(
-        &format!("{poisson}day.sine = {{ peak = \"24h\", night = 0 }}"),
-        "less than 24h",
-    );
-    refused(
-        &format!("{poisson}day.hourly.weights = [1, 2]"),
-        "one for each hour",
-    );
-    refused(
-        &format!("{poisson}weights.each = {{ FRA = 1, SIN = 1 }}"),
-        "`SJC` has no weight",
-    );
-    refused(
-        &format!("{poisson}weights.each = {{ FRA = 1, SIN = 1, SJX = 1 }}"),
-        "did you mean `SJC`?",
-    );
-    refused(
-        &format!("{poisson}weights.each = {{ FRA = 1, SIN = -1, SJC = 1 }}"),
-        "it must be from 0 to 1e12",
-    );
-    refused(
-        "arrivals.every = \"1s\"\nweights.each = { FRA = 1, SIN = 1, SJC = 1 }",
-        "these arrivals have no rate",
-    );
+    refused(&format!("{poisson}mix.ycsb = \"E\""));
+    refused(&format!("{poisson}mix.ycsb = \"D\""));
+    refused(&format!("{poisson}mix = {{ ycsb = \"A\", read = 1 }}"));
+    refused("arrivals.every = \"1s\"\nday.sine = { peak = \"20h\", night = 0 }");
+    refused(&format!(
+        "{poisson}day.sine = {{ peak = \"24h\", night = 0 }}"
+    ));
+    refused(&format!("{poisson}day.hourly.weights = [1, 2]"));
+    refused(&format!("{poisson}weights.each = {{ FRA = 1, SIN = 1 }}"));
+    refused(&format!(
+        "{poisson}weights.each = {{ FRA = 1, SIN = 1, SJX = 1 }}"
+    ));
+    refused(&format!(
+        "{poisson}weights.each = {{ FRA = 1, SIN = -1, SJC = 1 }}"
+    ));
+    refused("arrivals.every = \"1s\"\nweights.each = { FRA = 1, SIN = 1, SJC = 1 }");
     let flash = |more: &str| format!("{poisson}flash.x = {{ at = \"1s\", for = \"9s\", {more} }}");
-    refused(
-        &flash("key = 50, factor = 2"),
-        "the namespace has only 50 keys",
-    );
-    refused(
-        &flash("key = 1, factor = 2, extra = \"5/s\""),
-        "either `factor` or `extra`",
-    );
-    refused(&flash("key = 1, factor = 0.5"), "it must be from 1 to 1e9");
-    refused(
-        &flash("key = 1, factor = 2").replace("1s", "48h"),
-        "the flash crowd at 2days starts after the horizon",
-    );
-    refused(
-        "arrivals.bursts = { at = [\"50h\", \"60h\"], for = \"10s\", rate = \"30/s\" }",
-        "the burst at 2days 2h starts after the horizon",
-    );
-    refused(
-        &flash("key = 1, factor = 5, ramp = \"5s\""),
-        "at most half of `for`",
-    );
-    refused(
-        &format!("{}\nmix = {{ write = 1 }}", flash("key = 1, factor = 5")),
-        "these clients have no reads in their mix",
-    );
-    refused(
-        "arrivals.bursts = { at = [\"5s\", \"9s\"], for = \"10s\", rate = \"30/s\" }",
-        "the burst at 9s overlaps the one at 5s",
-    );
+    refused(&flash("key = 50, factor = 2"));
+    refused(&flash("key = 1, factor = 2, extra = \"5/s\""));
+    refused(&flash("key = 1, factor = 0.5"));
+    refused(&flash("key = 1, factor = 2").replace("1s", "48h"));
+    refused("arrivals.bursts = { at = [\"50h\", \"60h\"], for = \"10s\", rate = \"30/s\" }");
+    refused(&flash("key = 1, factor = 5, ramp = \"5s\""));
+    refused(&format!(
+        "{}\nmix = {{ write = 1 }}",
+        flash("key = 1, factor = 5")
+    ));
+    refused("arrivals.bursts = { at = [\"5s\", \"9s\"], for = \"10s\", rate = \"30/s\" }");
+    messages.assert_eq(stored("arrivals/invalid_arrivals_are_reported"));
+
     let own = "[locations.own.moon]\n";
     let text = three(&format!(
         "{poisson}day.sine = {{ peak = \"20h\", night = 0 }}"
@@ -370,9 +334,18 @@ fn invalid_arrivals_are_reported() {
     .replace("at = \"edges\"", "at = \"moon\"")
     .replace("[namespace.kv]", &format!("{own}[namespace.kv]"));
     let failure = try_load(&text, "").expect_err("the longitude is unknown");
-    assert!(
-        failure.contains("`day` needs the longitude of `moon`"),
-        "{failure}"
+    assert_text(
+        &failure,
+        str![[r#"
+error: `day` needs the longitude of `moon`
+  --> case.toml:18:1
+   |
+18 | day.sine = { peak = "20h", night = 0 }
+   | ^^^
+   |
+   = help: set { latitude = …, longitude = … } under [locations.own], or remove `day`
+
+"#]],
     );
 }
 

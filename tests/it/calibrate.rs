@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use edgelag_core::base::{RngStream, Span, math};
 use edgelag_core::dist::{Dist, DistSpec, WeightedSpec};
 use rand::RngExt;
+use snapbox::str;
 
 use crate::edgelag::Folder;
 
@@ -112,7 +113,10 @@ fn simulated(file: &str, text: &str, scenario: &str) -> impl Fn(&str) -> f64 + u
         .edgelag(&format!("calibrate {file} -o measured.toml"))
         .run()
         .exits(0);
-    written.says("extends = \"measured.toml\"");
+    written.stderr_eq(str![[r#"
+created measured.toml; use it in a scenario: extends = "measured.toml"
+
+"#]]);
     folder.edgelag("run s.toml -o out -q").run().exits(0);
     let summary = folder.text("out/summary.csv");
     move |stat| {

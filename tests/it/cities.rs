@@ -1,8 +1,11 @@
 //! Cities: their names in scenarios, their populations as weights, and the list of built-in
 //! locations.
 
+use snapbox::str;
+
 use crate::edgelag::{Folder, SMALL};
 use crate::lab::load;
+use crate::snapshot::assert_text;
 
 /// The locations of the first clients of the small scenario and their rates, after text
 /// replacements.
@@ -96,17 +99,35 @@ fn edges_can_be_the_largest_cities() {
 
 #[test]
 fn invalid_cities_are_reported() {
-    let says = |from: &str, to: &str, words: &str| {
+    let errors = |from: &str, to: &str| {
         let folder = Folder::empty().file("s.toml", SMALL.replace(from, to));
-        folder.edgelag("check s.toml").run().exits(2).says(words);
+        folder.edgelag("check s.toml").run().exits(2).stderr()
     };
     let edges = "edges = [\"FRA\", \"SIN\"]";
-    says(
-        edges,
-        "edges = { top = 0 }",
-        "`top` is 0; it must be from 1 to 340",
+    assert_text(
+        errors(edges, "edges = { top = 0 }"),
+        str![[r#"
+error: `top` is 0; it must be from 1 to 340
+ --> s.toml:6:9
+  |
+6 | edges = { top = 0 }
+  |         ^^^^^^^^^^^
+
+"#]],
     );
-    says(edges, "edges = { tops = 4 }", "unknown key `tops`");
+    assert_text(
+        errors(edges, "edges = { tops = 4 }"),
+        str![[r#"
+error: unknown key `tops`
+ --> s.toml:6:11
+  |
+6 | edges = { tops = 4 }
+  |           ^^^^ not a key of `locations.edges`
+  |
+  = help: did you mean `top`?
+
+"#]],
+    );
     let cloud = "edges = [\"FRA\", \"aws:eu-central-1\"]";
     let weights = "[client.users]\nweights = \"population\"";
     let folder = Folder::empty().file(
@@ -116,7 +137,16 @@ fn invalid_cities_are_reported() {
             .replace("[client.users]", weights),
     );
     let refused = folder.edgelag("check s.toml").run().exits(2);
-    refused.says("the population of `aws:eu-central-1` is unknown: it is no built-in edge city");
+    refused.stderr_eq(str![[r#"
+error: the population of `aws:eu-central-1` is unknown: it is no built-in edge city
+  --> s.toml:15:11
+   |
+15 | weights = "population"
+   |           ^^^^^^^^^^^^
+   |
+   = help: set the weights: weights.each = { FRA = 3, SIN = 2 }
+
+"#]]);
 }
 
 /// A filter that equals a cell selects only those rows; otherwise a part of a cell suffices.
@@ -160,7 +190,11 @@ fn places_are_listed() {
         .edgelag("places atlantis")
         .run()
         .exits(2)
-        .says("no built-in location matches `atlantis`");
+        .stderr_eq(str![[r#"
+error: no built-in location matches `atlantis`
+  = help: search for a part of a code, a city, a country code (DE) or a region (Europe)
+
+"#]]);
 }
 
 /// `--location` and the rows of a trace accept the same names as a scenario.
@@ -180,7 +214,11 @@ fn explanations_and_traces_accept_cities() {
         .edgelag("why small.toml --location London")
         .run()
         .exits(2)
-        .says("unknown location `London`");
+        .stderr_eq(str![[r#"
+error: unknown location `London`
+  = help: available: FRA, IAD, SIN
+
+"#]]);
 
     let traffic = |rows: &str| {
         let poisson = "arrivals.poisson = \"20/s\"\nmix = { read = 0.9, write = 0.1 }";

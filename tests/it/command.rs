@@ -6,9 +6,11 @@ use std::fs;
 use std::process::Command;
 
 use serde_json::Value;
+use snapbox::str;
 
 use crate::edgelag::{Folder, SMALL};
 use crate::repository::root;
+use crate::snapshot::{Transcript, stored};
 
 /// Results go to standard output and messages to standard error, for every command.
 #[test]
@@ -48,48 +50,80 @@ fn no_arguments_give_the_usage() {
         .run()
         .exits(2)
         .prints_nothing()
-        .says("Usage: edgelag");
+        .stderr_eq(str![[r#"
+Simulate staleness and latency of a geo-distributed key-value store
+
+Usage: edgelag [OPTIONS] <COMMAND>
+
+Commands:
+  run          Run a scenario and write its results
+  compare      Compare scenarios, or the variants of one scenario, and report significant
+               differences
+  sweep        Run all combinations of the values in [sweep]
+  merge        Combine the shards of a sweep into one set of results
+  solve        Find the best point of a sweep that meets all gates
+  check        Validate a scenario and show what it would run
+  report       Recreate report.html from run.json in a results folder
+  why          Explain individual stale reads: the cause, and changes that prevent them
+  verify       Check a trial or a recorded history for linearizability and session guarantees
+  export       Export the operations of one trial for other programs
+  new          Write a commented scenario to start from
+  calibrate    Turn your own measurements into a part of a scenario
+  probe        Measure how stale the reads of a real store are, and when writes become visible
+  validate     Compare what a scenario predicts with what you measured
+  presets      List the built-in scenarios that model real systems, or print one
+  prices       List the built-in price lists for cost estimates, or print one
+  places       List the built-in locations with city, country, region and population
+  metrics      List all metrics with their meaning
+  schema       Print the JSON Schema of scenario files, for editor support, or of results
+  serve        Serve the simulated store to Workers, wrangler and tests
+  play         Catch an old value in the browser; then change a scenario and see its results at once
+  completions  Print a shell completion script
+  man          Print the manual pages (roff)
+  help         Print this message or the help of the given subcommand(s)
+
+Options:
+      --color <WHEN>  When to colour the output [default: auto] [possible values: auto, always,
+                      never]
+  -h, --help          Print help (see more with '--help')
+  -V, --version       Print version
+
+Start with `edgelag new my.toml`, then `edgelag run my.toml`.
+
+"#]]);
 }
 
 /// BI125 and other invalid arguments.
 #[test]
 fn invalid_arguments_have_exit_code_2() {
     let folder = Folder::with_small();
-    for (args, words) in [
-        (
-            "run small.toml --seed 1 --seed 2",
-            "cannot be used multiple times",
-        ),
-        ("run", "required arguments"),
-        ("run small.toml --threads 0", "0 is not in 1..=1024"),
-        (
-            "run small.toml --frmat json",
-            "a similar argument exists: '--format'",
-        ),
-        ("run small.toml -q -v", "cannot be used with"),
-        (
-            "chek small.toml",
-            "some similar subcommands exist: 'schema', 'check'",
-        ),
-        ("run small.toml --seed -1", "unexpected argument '-1'"),
-        (
-            "run small.toml --seed 9223372036854775808",
-            "is not in 0..=9223372036854775807",
-        ),
-        ("run small.toml --trials 1.5", "invalid digit"),
-        ("completions tcl", "invalid value 'tcl'"),
-        ("presets show worker-kv", "did you mean `workers-kv`?"),
-        ("run preset:worker-kv", "did you mean `workers-kv`?"),
-        ("check nope.toml", "cannot read the scenario nope.toml"),
-        ("check .", "it is a directory"),
+
+    let mut messages = Transcript::default();
+    for args in [
+        "run small.toml --seed 1 --seed 2",
+        "run",
+        "run small.toml --threads 0",
+        "run small.toml --frmat json",
+        "run small.toml -q -v",
+        "chek small.toml",
+        "run small.toml --seed -1",
+        "run small.toml --seed 9223372036854775808",
+        "run small.toml --trials 1.5",
+        "completions tcl",
+        "presets show worker-kv",
+        "run preset:worker-kv",
+        "check nope.toml",
+        "check .",
     ] {
         folder
             .edgelag(args)
             .run()
             .exits(2)
             .prints_nothing()
-            .says(words);
+            .add_stderr_to(&mut messages, args);
     }
+    messages.assert_eq(stored("command/invalid_arguments_have_exit_code_2"));
+
     assert_eq!(
         folder.names("."),
         ["small.toml"],
@@ -111,7 +145,10 @@ fn arguments_that_are_not_utf8_cause_no_panic() {
         .arg(odd)
         .run()
         .exits(2)
-        .says("cannot read the scenario");
+        .stderr_eq(str![[r#"
+error: cannot read the scenario �.toml: No such file or directory (os error 2)
+
+"#]]);
     fs::write(folder.at(".").join(odd), SMALL).unwrap();
     folder.edgelag("run").arg(odd).run().exits(0);
     folder
@@ -309,7 +346,11 @@ fn png_charts_are_drawn_or_refused() {
             folder.names("out")
         );
     } else {
-        ran.exits(2).says("--features png");
+        ran.exits(2).stderr_eq(str![[r#"
+error: this edgelag draws no PNG charts
+  = help: cargo install --path . --features png
+
+"#]]);
     }
 }
 
@@ -410,7 +451,11 @@ fn a_new_scenario_can_be_checked_and_run() {
         .run()
         .exits(0)
         .prints_nothing()
-        .says("edgelag run my.toml");
+        .stderr_eq(str![[r#"
+created my.toml; run it with: edgelag run my.toml
+created scenario.schema.json, the JSON Schema for editor support
+
+"#]]);
     let text = folder.text("my.toml");
     assert_eq!(folder.edgelag("new").run().exits(0).stdout(), text);
     folder
@@ -424,13 +469,20 @@ fn a_new_scenario_can_be_checked_and_run() {
         .edgelag("new my.toml --preset dynamo-quorum")
         .run()
         .exits(2)
-        .says("my.toml already exists");
+        .stderr_eq(str![[r#"
+error: my.toml already exists
+  = help: choose another file name
+
+"#]]);
     assert_eq!(folder.text("my.toml"), text, "nothing is overwritten");
     folder
         .edgelag("new missing/my.toml")
         .run()
         .exits(4)
-        .says("missing/my.toml");
+        .stderr_eq(str![[r#"
+error: writing missing/my.toml: No such file or directory (os error 2)
+
+"#]]);
     folder
         .edgelag("new other.toml --preset dynamo-quorum")
         .run()
@@ -453,7 +505,12 @@ fn a_scenario_can_come_by_standard_input() {
         .stdin(b"")
         .run()
         .exits(2)
-        .says("the scenario is empty");
+        .stderr_eq(str![[r#"
+error: the scenario is empty
+--> -
+ = help: run `edgelag new` to create one
+
+"#]]);
 }
 
 #[test]

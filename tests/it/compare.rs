@@ -13,9 +13,11 @@ use edgelag_experiment::{self as experiment, CaseTrials};
 use edgelag_scenario::{self as scenario, Scenario, Workloads};
 use edgelag_world::Execution;
 use serde_json::Value;
+use snapbox::str;
 
 use crate::edgelag::{Folder, Ran, SMALL};
 use crate::lab;
+use crate::snapshot::assert_text;
 
 const HEADER: &str = "namespace,location,op,metric,stat,unit,a,b,value_a,value_b,difference,ci_lo,ci_hi,verdict,\
                       trials_needed";
@@ -357,13 +359,18 @@ fn several_files_are_run_with_one_seed() {
         .replace("seed = 7\ntrials = 4\n", "seed = 8\ntrials = 9\n")
         .replace("ttl = \"2s\"", "ttl = \"1s\"");
     let folder = Folder::with_small().file("other.toml", other);
-    let notes = "note: all variants run with `seed` = 7, the value of `small`; `other` has 8\n\
-                 note: all variants run with `trials` = 4, the value of `small`; `other` has 9\n";
     let ran = folder
         .edgelag("compare small.toml other.toml")
         .run()
         .exits(0);
-    assert_eq!(ran.stderr(), notes);
+    assert_text(
+        ran.stderr(),
+        str![[r#"
+note: all variants run with `seed` = 7, the value of `small`; `other` has 8
+note: all variants run with `trials` = 4, the value of `small`; `other` has 9
+
+"#]],
+    );
     let manifest: Value =
         serde_json::from_str(&folder.text("results/small-vs-other/run.json")).unwrap();
     assert_eq!(manifest["cases"][1]["trials"], 4);
@@ -448,19 +455,20 @@ fn a_setting_of_a_swept_key_has_no_effect() {
     let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n";
     let folder = Folder::with_small().file("swept.toml", with(sweep));
     let set = "--set namespace.kv.cache.edge.ttl=3s";
-    let warning =
-        "the value of `namespace.kv.cache.edge.ttl` has no effect, because the scenario sweeps it";
+
     folder
         .edgelag(&format!("check swept.toml {set}"))
         .run()
         .exits(0)
-        .says(warning);
+        .stderr_eq(str![[r#"
+warning: the value of `namespace.kv.cache.edge.ttl` has no effect, because the scenario sweeps it; to run a single case, add --set sweep={} to `edgelag run`
+
+"#]]);
     let replaced = "check swept.toml --set sweep={seed=[3,4]} --seed 5";
-    folder
-        .edgelag(replaced)
-        .run()
-        .exits(0)
-        .says("the value of `seed` has no effect");
+    folder.edgelag(replaced).run().exits(0).stderr_eq(str![[r#"
+warning: the value of `seed` has no effect, because the scenario sweeps it; to run a single case, add --set sweep={} to `edgelag run`
+
+"#]]);
     folder
         .edgelag(&format!("check swept.toml {set} --set sweep={{}}"))
         .run()
@@ -470,7 +478,16 @@ fn a_setting_of_a_swept_key_has_no_effect() {
         .edgelag("compare small.toml swept.toml")
         .run()
         .exits(2)
-        .says("remove the sweep: --set sweep={}");
+        .stderr_eq(str![[r#"
+error: `swept` cannot be one side of a comparison: it has a `sweep` table
+  --> swept.toml:19:1
+   |
+19 | [sweep]
+   | ^^^^^^^
+   |
+   = help: set the key in each [variant.NAME] instead, or remove the sweep: --set sweep={}
+
+"#]]);
     folder
         .edgelag(&format!(
             "compare small.toml swept.toml --set sweep={{}} {set}"
@@ -485,8 +502,13 @@ fn namespaces_of_a_single_variant_are_listed() {
     let second = "[namespace.log]\nkeys.count = 5\nreplicas = [\"IAD\"]\nreplication.quorum = { r = 1, w = 1 }\n";
     let folder = Folder::with_small().file("two.toml", with(second));
     let ran = folder.edgelag("compare small.toml two.toml").run().exits(0);
-    let note = "note: not compared, because the other variant has no namespace of that name: `log` of `two`\n";
-    assert_eq!(ran.stderr(), note);
+    assert_text(
+        ran.stderr(),
+        str![[r#"
+note: not compared, because the other variant has no namespace of that name: `log` of `two`
+
+"#]],
+    );
     let rows = cells(&folder.text("results/small-vs-two/comparison.csv"), HEADER);
     assert!(rows.iter().all(|row| row[0] == "kv"));
 }

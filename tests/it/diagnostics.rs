@@ -10,7 +10,10 @@ mod policies;
 mod sites;
 mod together;
 
+use snapbox::{IntoData, str};
+
 use crate::edgelag::{Folder, Ran, SMALL};
+use crate::snapshot::{Transcript, assert_text, assert_text_like, stored};
 
 /// The output of `edgelag check s.toml` for an invalid scenario.
 #[track_caller]
@@ -23,9 +26,10 @@ fn refused(text: impl AsRef<[u8]>) -> Ran {
         .prints_nothing()
 }
 
+/// Asserts the whole message for an invalid scenario.
 #[track_caller]
-fn says(text: &str, expected: &str) {
-    assert_eq!(refused(text).stderr(), expected.trim_start_matches('\n'));
+fn says(text: &str, expected: impl IntoData) {
+    refused(text).stderr_eq(expected);
 }
 
 /// The small scenario with text replacements.
@@ -43,7 +47,7 @@ fn small(replacements: &[(&str, &str)]) -> String {
 fn a_mistyped_key() {
     says(
         &small(&[("horizon", "horizn")]),
-        r#"
+        str![[r#"
 error: unknown key `horizn`
  --> s.toml:4:1
   |
@@ -51,7 +55,8 @@ error: unknown key `horizn`
   | ^^^^^^ not a key of the scenario
   |
   = help: did you mean `horizon`?
-"#,
+
+"#]],
     );
 }
 
@@ -60,7 +65,7 @@ error: unknown key `horizn`
 fn a_missing_unit() {
     says(
         &small(&[("ttl = \"2s\"", "ttl = 2")]),
-        r#"
+        str![[r#"
 error: `2` has no unit
   --> s.toml:13:22
    |
@@ -68,7 +73,8 @@ error: `2` has no unit
    |                      ^ the value of `namespace.kv.cache.edge.ttl`
    |
    = help: write "2s", or a time with a unit, such as "250ms", "60s" or "1h30m"
-"#,
+
+"#]],
     );
 }
 
@@ -77,13 +83,14 @@ error: `2` has no unit
 fn more_acknowledgements_than_replicas() {
     says(
         &small(&[("w = 2", "w = 4")]),
-        r"
+        str![[r#"
 error: `w` is 4; it must be from 1 to n, the number of replicas (3)
   --> s.toml:12:35
    |
 12 | replication.quorum = { r = 1, w = 4 }
    |                                   ^
-",
+
+"#]],
     );
 }
 
@@ -92,7 +99,7 @@ error: `w` is 4; it must be from 1 to n, the number of replicas (3)
 fn an_unknown_location() {
     says(
         &small(&[("\"SIN\"]\n[network]", "\"SNI\"]\n[network]")]),
-        r#"
+        str![[r#"
 error: unknown location `SNI`
  --> s.toml:6:17
   |
@@ -100,11 +107,12 @@ error: unknown location `SNI`
   |                 ^^^^^ not a location
   |
   = help: did you mean `SIN`?
-"#,
+
+"#]],
     );
     says(
         &small(&[("at = \"edges\"", "at = \"middle-earth\"")]),
-        r#"
+        str![[r#"
 error: unknown location `middle-earth`
   --> s.toml:15:6
    |
@@ -112,11 +120,12 @@ error: unknown location `middle-earth`
    |      ^^^^^^^^^^^^^^ not a location
    |
    = help: use a city (Frankfurt), its IATA code (FRA) or a cloud region (aws:eu-central-1), or define it under [locations.own]; `edgelag places` lists all built-in locations
-"#,
+
+"#]],
     );
     says(
         &small(&[("at = \"edges\"", "at = \"San Jose\"")]),
-        r#"
+        str![[r#"
 error: several cities are called `San Jose`
   --> s.toml:15:6
    |
@@ -124,7 +133,8 @@ error: several cities are called `San Jose`
    |      ^^^^^^^^^^
    |
    = help: use `SJO` (CR) or `SJC` (US)
-"#,
+
+"#]],
     );
 }
 
@@ -133,11 +143,12 @@ error: several cities are called `San Jose`
 fn an_empty_file() {
     says(
         "",
-        r"
+        str![[r#"
 error: the scenario is empty
 --> s.toml
  = help: run `edgelag new` to create one
-",
+
+"#]],
     );
 }
 
@@ -152,7 +163,7 @@ fn invalid_isolated_writes() {
             ),
             ("mix = { read = 0.9, write = 0.1 }", ""),
         ]),
-        r#"
+        str![[r#"
 error: `isolated_writes` is 10000000001; the limit is 10000000000
   --> s.toml:13:30
    |
@@ -184,7 +195,8 @@ error: isolated writes need clients that write, but no client writes to this nam
    |                              ^^^^^^^^^^^^^^
    |
    = help: add writes to a mix, such as { read = 0.99, write = 0.01 }
-"#,
+
+"#]],
     );
     // Zero isolated writes are always valid.
     let none = small(&[("w = 2 }", "w = 2 }\nvisibility.isolated_writes = 0")]);
@@ -206,7 +218,7 @@ fn syntax_errors_are_reported_together() {
             ("ttl = \"2s\"", "ttl = \"2s\", tttl = \"1s\""),
             ("\"20/s\"", "\"20\""),
         ]),
-        r#"
+        str![[r#"
 error: expected an integer, found a string
  --> s.toml:1:8
   |
@@ -244,7 +256,8 @@ error: `20` has no unit
    |                    ^^^^ the value of `client.users.arrivals.poisson`
    |
    = help: write "20/s", or a rate with a unit, such as "400/s" or "12/h"
-"#,
+
+"#]],
     );
 }
 
@@ -258,7 +271,7 @@ fn semantic_errors_are_reported_together() {
             ("at = \"edges\"", "at = \"edgs\""),
             ("namespace = \"kv\"", "namespace = \"kw\""),
         ]),
-        r#"
+        str![[r#"
 error: nothing is measured: `horizon` is not later than `warmup`
  --> s.toml:4:11
   |
@@ -290,7 +303,8 @@ error: unknown namespace `kw`
    |             ^^^^
    |
    = help: did you mean `kv`?
-"#,
+
+"#]],
     );
 }
 
@@ -305,22 +319,26 @@ fn errors_in_an_extended_file_show_that_file() {
         .run()
         .exits(2)
         .prints_nothing();
-    let expected = r#"error: `2` has no unit
+    assert_text(
+        ran.stderr(),
+        str![[r#"
+error: `2` has no unit
   --> base.toml:13:22
    |
 13 | cache.edge = { ttl = 2 }
    |                      ^ the value of `namespace.kv.cache.edge.ttl`
    |
    = help: write "2s", or a time with a unit, such as "250ms", "60s" or "1h30m"
-"#;
-    assert_eq!(ran.stderr(), expected);
+
+"#]],
+    );
 }
 
 #[test]
 fn errors_in_overrides_of_a_preset_show_the_override() {
     says(
         "extends = \"preset:workers-kv\"\nnamespace.kv.cache.edge.tll = \"5s\"\n",
-        r#"
+        str![[r#"
 error: unknown key `tll`
  --> s.toml:2:25
   |
@@ -328,7 +346,8 @@ error: unknown key `tll`
   |                         ^^^ not a key of `namespace.kv.cache.edge`
   |
   = help: did you mean `ttl`?
-"#,
+
+"#]],
     );
 }
 
@@ -340,22 +359,26 @@ fn errors_in_a_setting_show_the_setting() {
         .set("namespace.kv.cache.egde.ttl=5s")
         .run()
         .exits(2);
-    let expected = r"error: unknown key `egde`
+    assert_text(
+        ran.stderr(),
+        str![[r#"
+error: unknown key `egde`
  --> --set:1:20
   |
 1 | namespace.kv.cache.egde.ttl=5s
   |                    ^^^^ not a key of `namespace.kv.cache`
   |
   = help: did you mean `edge`?
-";
-    assert_eq!(ran.stderr(), expected);
+
+"#]],
+    );
 }
 
 #[test]
 fn an_invalid_point_of_a_sweep() {
     says(
         &format!("{SMALL}[sweep]\n\"namespace.kv.replication.quorum.w\" = [1, 4]\n"),
-        r#"
+        str![[r#"
 error: `w` is 4; it must be from 1 to n, the number of replicas (3)
   --> s.toml:20:43
    |
@@ -363,29 +386,32 @@ error: `w` is 4; it must be from 1 to n, the number of replicas (3)
    |                                           ^
    |
    = help: this error is at the point w=4 of the sweep
-"#,
+
+"#]],
     );
 }
 
 #[test]
 fn malformed_settings() {
     let folder = Folder::with_small();
-    for (assignment, words) in [
-        ("horizon", "expected `key.path=value`"),
-        ("=1", "the path has an empty key"),
-        ("horizon=", "the value is missing"),
-        ("a..b=1", "the path has an empty key"),
-        ("seed.x=1", "seed"),
-        ("namespace.kv.replicas=[\"FRA\"", "unclosed array"),
-        ("namespace.kv.cache.edge.ttl=5", "`5` has no unit"),
-        ("namespace.kv.cache.edge.ttl=inf", "`inf` is not finite"),
-        ("client.users.mix.read=-1", "`read` is -1"),
-        ("namespace.kv.replication.quorum.w=4", "`w` is 4"),
-        ("sweep=[1]", "`sweep` must be a table of lists"),
-        ("sweep={seed=1}", "`seed` must be a list of values"),
-        ("sweep={seed=[]}", "`seed` has no values"),
-        ("sweep={seed=[1,2,1]}", "`seed` has the value 1 twice"),
-        ("sweep={\"nothing.here\"=[1,2]}", "unknown key `nothing`"),
+
+    let mut messages = Transcript::default();
+    for assignment in [
+        "horizon",
+        "=1",
+        "horizon=",
+        "a..b=1",
+        "seed.x=1",
+        "namespace.kv.replicas=[\"FRA\"",
+        "namespace.kv.cache.edge.ttl=5",
+        "namespace.kv.cache.edge.ttl=inf",
+        "client.users.mix.read=-1",
+        "namespace.kv.replication.quorum.w=4",
+        "sweep=[1]",
+        "sweep={seed=1}",
+        "sweep={seed=[]}",
+        "sweep={seed=[1,2,1]}",
+        "sweep={\"nothing.here\"=[1,2]}",
     ] {
         folder
             .edgelag("check small.toml")
@@ -393,8 +419,10 @@ fn malformed_settings() {
             .run()
             .exits(2)
             .prints_nothing()
-            .says(words);
+            .add_stderr_to(&mut messages, assignment);
     }
+    messages.assert_eq(stored("diagnostics/malformed_settings"));
+
     // Valid paths are much shorter.
     let deep = format!("{}b=1", "a.".repeat(10_000));
     folder
@@ -402,7 +430,14 @@ fn malformed_settings() {
         .set(&deep)
         .run()
         .exits(2)
-        .says("at most 40 keys");
+        .stderr_eq(str![[r#"
+error: a path has at most 40 keys
+ --> --set:1:1
+  |
+1 | a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a...a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.b=1
+  | ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^...^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+
+"#]]);
 }
 
 #[test]
@@ -413,6 +448,13 @@ fn more_memory_than_is_allowed() {
         .set("limits.memory=1MiB")
         .run()
         .exits(2);
-    run.says("error: the run needs more memory than its limit of 1 MiB")
-        .says("[limits] memory");
+    assert_text_like(
+        run.stderr(),
+        str![[r#"
+error: the run needs more memory than its limit of 1 MiB
+  = help: use fewer --threads, reduce trials, keys or the horizon, or raise the limit: [limits] memory = "…GiB"
+interrupted: [..]
+
+"#]],
+    );
 }

@@ -1,5 +1,6 @@
 //! Runs the built command in a temporary folder.
 
+use std::fmt::Display;
 use std::fs;
 use std::io::Write;
 use std::path::PathBuf;
@@ -7,7 +8,10 @@ use std::process::{Child, Command, Output, Stdio};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
+use snapbox::IntoData;
 use tempfile::TempDir;
+
+use crate::snapshot::{Transcript, assert_text, assert_text_like};
 
 /// The default limit of [`Edgelag::cpu_limit`]. The longest command of a test takes half a minute.
 const CPU_SECONDS: u32 = 600;
@@ -247,14 +251,30 @@ impl Ran {
         self
     }
 
-    /// Asserts that standard error contains these texts.
+    /// Asserts that all of standard output is the snapshot.
     #[track_caller]
-    pub(crate) fn says(self, words: &str) -> Ran {
-        assert!(
-            self.stderr().contains(words),
-            "`{words}` is not in: {}",
-            self.stderr()
-        );
+    pub(crate) fn stdout_eq(self, expected: impl IntoData) -> Ran {
+        assert_text(self.stdout(), expected);
+        self
+    }
+
+    /// Asserts that all of standard error is the snapshot.
+    #[track_caller]
+    pub(crate) fn stderr_eq(self, expected: impl IntoData) -> Ran {
+        assert_text(self.stderr(), expected);
+        self
+    }
+
+    /// As [`Ran::stderr_eq`], with the wildcards of [`assert_text_like`].
+    #[track_caller]
+    pub(crate) fn stderr_like(self, expected: impl IntoData) -> Ran {
+        assert_text_like(self.stderr(), expected);
+        self
+    }
+
+    /// Adds standard error to the snapshot of a table of cases.
+    pub(crate) fn add_stderr_to(self, messages: &mut Transcript, heading: impl Display) -> Ran {
+        messages.add(heading, self.stderr());
         self
     }
 
@@ -297,7 +317,8 @@ pub(crate) fn interrupted(command: impl Fn() -> Edgelag, by: &str, message: &str
         let ran = Ran::of(child);
         let was_early = matches!(ran.code(), 130 | 143) && !ran.stderr().contains(message);
         if !was_early || wait > Duration::from_mins(1) {
-            return ran.says(message);
+            assert!(ran.stderr().contains(message), "{}", ran.stderr());
+            return ran;
         }
         wait *= 2;
     }

@@ -3,10 +3,12 @@
 use std::fmt::Write;
 
 use edgelag_world::{Outcome, Record, record_trial};
+use snapbox::str;
 
 use crate::edgelag::Folder;
 use crate::lab::{load, load_with_file, try_load};
 use crate::policies::draw::Draw;
+use crate::snapshot::assert_text;
 
 /// The replica is 50 ms from the caches, each way.
 const WORLD: &str = r#"
@@ -157,16 +159,46 @@ fn times_to_live_without_effect_are_refused() {
         try_load(&text, "").expect_err("it is invalid")
     };
     let no_writes = failed("mix = { read = 0.9, delete = 0.1 }, expires = '60s'", "");
-    assert!(
-        no_writes.contains("`expires` has no effect: these clients write no values"),
-        "{no_writes}"
+    assert_text(
+        no_writes,
+        str![[r#"
+error: `expires` has no effect: these clients write no values
+ --> case.toml:3:120
+  |
+3 | client.users = { at = 'FRA', namespace = 'kv', arrivals.poisson = '1/s', mix = { read = 0.9, delete = 0.1 }, expires = '60s' }
+  |                                                                                                                        ^^^^^
+  |
+  = help: add writes to the mix, or remove `expires`
+
+"#]],
     );
     let zero = failed("mix.write = 1, expires = '0s'", "");
-    assert!(zero.contains("`expires` must be longer than 0s"), "{zero}");
+    assert_text(
+        zero,
+        str![[r#"
+error: `expires` must be longer than 0s
+ --> case.toml:3:99
+  |
+3 | client.users = { at = 'FRA', namespace = 'kv', arrivals.poisson = '1/s', mix.write = 1, expires = '0s' }
+  |                                                                                                   ^^^^
+  |
+  = help: remove it for values that do not expire
+
+"#]],
+    );
     let merged = failed("mix.write = 1, expires = '60s'", ", conflicts = 'siblings'");
-    assert!(
-        merged.contains("values cannot expire where replicas merge them"),
-        "{merged}"
+    assert_text(
+        merged,
+        str![[r#"
+error: values cannot expire where replicas merge them (`conflicts`)
+ --> case.toml:3:99
+  |
+3 | client.users = { at = 'FRA', namespace = 'kv', arrivals.poisson = '1/s', mix.write = 1, expires = '60s' }
+  |                                                                                                   ^^^^^
+  |
+  = help: remove `expires` or `conflicts`
+
+"#]],
     );
 }
 

@@ -5,47 +5,45 @@ mod verdicts;
 use std::collections::BTreeSet;
 
 use edgelag_core::case::METRICS;
+use snapbox::{IntoData, str};
 
 use crate::edgelag::{Folder, SMALL};
+use crate::snapshot::{Transcript, assert_text, stored};
 
-/// The error message of `check` for a gate in single quotes, without the common lines.
+/// The error message of `check` for a gate in single quotes.
 #[track_caller]
 fn refused(gate: &str) -> String {
     let folder = Folder::empty().file("s.toml", format!("gates = ['{gate}']\n{SMALL}"));
-    let said = folder
-        .edgelag("check s.toml")
-        .run()
-        .exits(2)
-        .prints_nothing()
-        .stderr();
-    let is_common = |line: &&str| *line == "  |" || line.is_empty();
-    said.lines()
-        .filter(|line| !is_common(line))
-        .collect::<Vec<_>>()
-        .join("\n")
+    let ran = folder.edgelag("check s.toml").run();
+    ran.exits(2).prints_nothing().stderr()
 }
 
 #[track_caller]
-fn says(gate: &str, expected: &str) {
-    assert_eq!(refused(gate), expected.trim_matches('\n'), "{gate}");
+fn says(gate: &str, expected: impl IntoData) {
+    assert_text(refused(gate), expected);
 }
 
 #[test]
 fn a_mistyped_metric() {
     says(
         "stale_rat < 0.1%",
-        r"
+        str![[r#"
 error: unknown metric `stale_rat`
  --> s.toml:1:11
+  |
 1 | gates = ['stale_rat < 0.1%']
   |           ^^^^^^^^^
-  = help: did you mean `stale_rate`?",
+  |
+  = help: did you mean `stale_rate`?
+
+"#]],
     );
 }
 
 /// Tables name some metrics in words, and details by operation, metric and statistic.
 #[test]
 fn names_from_tables_are_translated() {
+    let mut messages = Transcript::default();
     for (name, metric) in [
         ("stale reads", "stale_rate{op=read}"),
         ("Read  p99", "latency{op=read}.p99"),
@@ -58,19 +56,14 @@ fn names_from_tables_are_translated() {
         ("read stale_rate", "stale_rate{op=read}"),
     ] {
         let said = refused(&format!("{name} < 5"));
-        assert!(
-            said.starts_with(&format!("error: unknown metric `{name}`")),
-            "{said}"
-        );
-        assert!(
-            said.ends_with(&format!("  = help: write it as `{metric}`")),
-            "{name}: {said}"
-        );
-        assert!(
-            !refused(&format!("{metric} < x")).contains("write it as"),
-            "{metric}"
-        );
+        assert!(said.contains(&format!("write it as `{metric}`")), "{said}");
+        messages.add(name, said);
+
+        // The suggested name needs no further translation.
+        let said = refused(&format!("{metric} < x"));
+        assert!(!said.contains("write it as"), "{said}");
     }
+    messages.assert_eq(stored("gates/names_from_tables_are_translated"));
 }
 
 /// The marker covers the name with its quotes, or a string with escapes.
@@ -78,12 +71,16 @@ fn names_from_tables_are_translated() {
 fn a_mistyped_location() {
     says(
         r#"stale_rate{location="SNI"} < 0.1%"#,
-        r#"
+        str![[r#"
 error: the scenario has no location `SNI`
  --> s.toml:1:31
+  |
 1 | gates = ['stale_rate{location="SNI"} < 0.1%']
   |                               ^^^^^
-  = help: did you mean `SIN`?"#,
+  |
+  = help: did you mean `SIN`?
+
+"#]],
     );
     let escaped = format!("gates = [\"stale_rate{{location=\\\"XXX\\\"}} < 0.1%\"]\n{SMALL}");
     let said = Folder::empty()
@@ -92,7 +89,9 @@ error: the scenario has no location `SNI`
         .run()
         .exits(2)
         .stderr();
-    let expected = r#"
+    assert_text(
+        said,
+        str![[r#"
 error: the scenario has no location `XXX`
  --> s.toml:1:10
   |
@@ -100,47 +99,64 @@ error: the scenario has no location `XXX`
   |          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
   |
   = help: available names: FRA, IAD, SIN
-"#;
-    assert_eq!(said, expected.trim_start());
+
+"#]],
+    );
 }
 
 #[test]
 fn unknown_labels_and_statistics() {
     says(
         r#"latency{loc="SIN"}.p99 < 1s"#,
-        r#"
+        str![[r#"
 error: unknown label `loc`
  --> s.toml:1:19
+  |
 1 | gates = ['latency{loc="SIN"}.p99 < 1s']
   |                   ^^^
-  = help: labels are namespace, location and op"#,
+  |
+  = help: labels are namespace, location and op
+
+"#]],
     );
     says(
         r#"latency{location="SIN"}.p90 < 1s"#,
-        r#"
+        str![[r#"
 error: `latency` has no statistic `p90` for single locations
  --> s.toml:1:35
+  |
 1 | gates = ['latency{location="SIN"}.p90 < 1s']
   |                                   ^^^
-  = help: available statistics for single locations: mean, p50, p95, p99, max"#,
+  |
+  = help: available statistics for single locations: mean, p50, p95, p99, max
+
+"#]],
     );
     says(
         r#"stale_rate{op="write"} < 1%"#,
-        r#"
+        str![[r#"
 error: `stale_rate` is not reported for the operation `write`
  --> s.toml:1:25
+  |
 1 | gates = ['stale_rate{op="write"} < 1%']
   |                         ^^^^^^^
-  = help: available operations: read, update, list"#,
+  |
+  = help: available operations: read, update, list
+
+"#]],
     );
     says(
         r#"propagation_99{location="SIN"}.p50 < 1s"#,
-        r#"
+        str![[r#"
 error: `propagation_99` is reported only for all locations together
  --> s.toml:1:35
+  |
 1 | gates = ['propagation_99{location="SIN"}.p50 < 1s']
   |                                   ^^^^^
-  = help: remove `location`"#,
+  |
+  = help: remove `location`
+
+"#]],
     );
 }
 
@@ -148,65 +164,78 @@ error: `propagation_99` is reported only for all locations together
 fn invalid_values_and_comparisons() {
     says(
         "latency.p99 < 50",
-        r"
+        str![[r#"
 error: `50` has no unit
  --> s.toml:1:25
+  |
 1 | gates = ['latency.p99 < 50']
   |                         ^^
-  = help: write 50s, or a time with a unit, such as 250ms, 60s or 1h30m",
+  |
+  = help: write 50s, or a time with a unit, such as 250ms, 60s or 1h30m
+
+"#]],
     );
     says(
         "stale_rate < 101%",
-        r"
+        str![[r#"
 error: `101%` is not between 0 and 1 (or 0% and 100%)
  --> s.toml:1:24
+  |
 1 | gates = ['stale_rate < 101%']
-  |                        ^^^^",
+  |                        ^^^^
+
+"#]],
     );
     says(
         "stale_rate = 0",
-        r"
+        str![[r#"
 error: expected a comparison, found `=`
  --> s.toml:1:22
+  |
 1 | gates = ['stale_rate = 0']
   |                      ^
-  = help: a gate compares with <, <=, >, >= or ==",
+  |
+  = help: a gate compares with <, <=, >, >= or ==
+
+"#]],
     );
     says(
         "stale_rate == 1%",
-        r"
+        str![[r#"
 error: `stale_rate` cannot be tested for exactly this value
  --> s.toml:1:22
+  |
 1 | gates = ['stale_rate == 1%']
   |                      ^^
+  |
   = help: `==` works only with 0 (none was observed) and, for shares, with 100% (all were)
-  = help: otherwise use <, <=, > or >=",
+  = help: otherwise use <, <=, > or >=
+
+"#]],
     );
     says(
         "stale_rate >= 0%",
-        r"
+        str![[r#"
 error: `stale_rate` is never below this value, so the gate always passes
  --> s.toml:1:25
+  |
 1 | gates = ['stale_rate >= 0%']
   |                         ^^
-  = help: use `== 0` to require that none was observed, and `== 100%` for all",
+  |
+  = help: use `== 0` to require that none was observed, and `== 100%` for all
+
+"#]],
     );
 }
 
 /// A time or a share below 0 is impossible, so these gates fail whatever happens.
 #[test]
 fn impossible_gates_are_refused() {
-    for (gate, help) in [
-        ("stale_rate < 0%", "use `== 0` to require"),
-        ("latency{op=read}.p99 < 0ms", "use a value above 0"),
-    ] {
-        let said = refused(gate);
-        assert!(
-            said.contains("is never below this value, so the gate always fails")
-                && said.contains(help),
-            "{said}"
-        );
+    let mut messages = Transcript::default();
+    for gate in ["stale_rate < 0%", "latency{op=read}.p99 < 0ms"] {
+        messages.add(gate, refused(gate));
     }
+    messages.assert_eq(stored("gates/impossible_gates_are_refused"));
 }
 
 /// All errors at once, including a duplicate gate.
@@ -221,48 +250,31 @@ fn errors_of_all_gates_are_reported() {
         .run()
         .exits(2)
         .stderr();
-    for message in [
-        "error: expected a value after the comparison",
-        "error: expected a metric",
-        "error: the same gate is listed twice",
-        "error: the name has no closing quote",
-    ] {
-        assert!(said.contains(message), "{message} is not in {said}");
-    }
+    assert_text(said, stored("gates/errors_of_all_gates"));
 }
 
 /// Gates on quantities that the scenario does not have are reported before the run, with the
 /// reason.
 #[test]
 fn gates_on_quantities_without_results() {
-    for (gate, reason) in [
-        (
-            r#"stale_rate{location="IAD"} < 1%"#,
-            "`kv` has no clients at IAD",
-        ),
-        ("ryw_violations == 0", "`kv` has no clients with sessions"),
-        (
-            r#"latency{op="delete"}.p99 < 1s"#,
-            "no client of `kv` performs the operation delete",
-        ),
-        ("cost < 5 USD", "`kv` has no price"),
-        (
-            r#"utilisation{location="IAD"} < 50%"#,
-            "no [site] at IAD has servers",
-        ),
-        ("recovery < 5s", "`kv` has no faults or outages"),
-        ("upper_hit_ratio > 50%", "`kv` has no upper tier of caches"),
+    let mut messages = Transcript::default();
+    for gate in [
+        r#"stale_rate{location="IAD"} < 1%"#,
+        "ryw_violations == 0",
+        r#"latency{op="delete"}.p99 < 1s"#,
+        "cost < 5 USD",
+        r#"utilisation{location="IAD"} < 50%"#,
+        "recovery < 5s",
+        "upper_hit_ratio > 50%",
     ] {
         let folder = Folder::empty().file(
             "s.toml",
             format!("gates = ['{gate}', 'stale_rate < 90%']\n{SMALL}"),
         );
         let said = folder.edgelag("check s.toml").run().exits(0).stderr();
-        assert_eq!(
-            said,
-            format!("warning: the gate `{gate}` has no result: {reason}\n")
-        );
+        messages.add(gate, said);
     }
+    messages.assert_eq(stored("gates/gates_on_quantities_without_results"));
 }
 
 /// A gate can name every row of every published summary, with its unit.

@@ -8,7 +8,10 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::process::Command;
 
+use snapbox::str;
+
 use crate::edgelag::{Folder, Ran};
+use crate::snapshot::{Transcript, stored};
 
 /// A file outside the folder that must not change.
 const MINE: &str = "mine, and secret\n";
@@ -35,6 +38,8 @@ const WRITTEN: [&str; 7] = [
 #[test]
 fn no_command_writes_through_a_link() {
     let folder = results();
+
+    let mut messages = Transcript::default();
     for name in WRITTEN {
         for command in ["report out", "why out -q", "run small.toml -q -o out"] {
             let place = folder.at("out").join(name);
@@ -47,14 +52,15 @@ fn no_command_writes_through_a_link() {
                 "{command} wrote through {name}"
             );
             if name == ".edgelag.lock" {
-                ran.exits(4)
-                    .says(".edgelag.lock: it is a symbolic link; links are not followed");
+                ran.exits(4).add_stderr_to(&mut messages, command);
                 fs::remove_file(&place).unwrap();
             } else {
                 ran.exits(0);
             }
         }
     }
+    messages.assert_eq(stored("hostile/no_command_writes_through_a_link"));
+
     assert!(
         folder
             .names("out")
@@ -74,7 +80,10 @@ fn a_lock_with_a_second_name_is_refused() {
         .edgelag("report out")
         .run()
         .exits(4)
-        .says("it has another hard link");
+        .stderr_eq(str![[r#"
+error: opening out/.edgelag.lock: it has another hard link
+
+"#]]);
     assert_eq!(folder.text("mine.txt"), MINE);
 }
 
@@ -91,12 +100,18 @@ fn a_sweep_writes_through_no_link() {
         .edgelag("sweep s.toml -q -o out")
         .run()
         .exits(4)
-        .says("trials.edgelag: it is a symbolic link");
+        .stderr_eq(str![[r#"
+error: opening out/trials.edgelag: it is a symbolic link; links are not followed
+
+"#]]);
     folder
         .edgelag("merge out -q -o merged")
         .run()
         .exits(4)
-        .says("it is a symbolic link");
+        .stderr_eq(str![[r#"
+error: reading out: it is a symbolic link; links are not followed
+
+"#]]);
     assert_eq!(folder.text("mine.txt"), MINE);
 }
 
@@ -168,29 +183,34 @@ fn forged_pictures_are_left_out() {
 fn a_manifest_that_is_a_link_or_too_large_is_refused() {
     let folder = results();
     let place = folder.at("out/run.json");
-    let refused = |problem: &str| {
+    let mut messages = Transcript::default();
+    let mut refused = |case: &str| {
         for command in ["report out", "why out -q"] {
             folder
                 .edgelag(command)
                 .run()
                 .exits(4)
                 .prints_nothing()
-                .says(&format!("out/run.json: {problem}"));
+                .add_stderr_to(&mut messages, format!("{command}, with {case}"));
         }
     };
     fs::File::create(&place)
         .unwrap()
         .set_len((256 << 20) + 1)
         .unwrap();
-    refused("it is larger than the limit of 256 MiB");
+    refused("a large manifest");
     fs::remove_file(&place).unwrap();
     symlink("/dev/zero", &place).unwrap();
-    refused("it is a symbolic link; links are not followed");
+    refused("a link as manifest");
+    messages.assert_eq(stored(
+        "hostile/a_manifest_that_is_a_link_or_too_large_is_refused",
+    ));
 }
 
 /// The manifest and the lock file may themselves be pipes.
 #[test]
 fn pipes_in_the_place_of_files_are_refused() {
+    let mut messages = Transcript::default();
     for (name, command) in [
         ("run.json", "report out"),
         ("run.json", "why out"),
@@ -212,8 +232,9 @@ fn pipes_in_the_place_of_files_are_refused() {
             .edgelag(command)
             .run()
             .exits(4)
-            .says("it is not a regular file");
+            .add_stderr_to(&mut messages, format!("{command}, with {name} as a pipe"));
     }
+    messages.assert_eq(stored("hostile/pipes_in_the_place_of_files_are_refused"));
 }
 
 /// A rerun removes files of earlier results. A forged manifest must not extend this to other files.
@@ -243,13 +264,24 @@ fn error_messages_do_not_quote_other_files() {
         .edgelag("check theirs.toml")
         .run()
         .exits(2)
-        .says("`secret` is not a scenario file");
+        .stderr_eq(str![[r#"
+error: `secret` is not a scenario file
+ --> theirs.toml:1:11
+  |
+1 | extends = "secret"
+  |           ^^^^^^^^
+  |
+  = help: use a file whose name ends in .toml
+
+"#]]);
     assert!(!ran.stderr().contains("token"), "{}", ran.stderr());
     let replays = "horizon = \"1s\"\nlocations.edges = [\"FRA\"]\n[namespace.kv]\nkeys.count = 1\nreplicas = [\"FRA\"]\n\
                    replication.single = {}\n[client.users]\nat = \"FRA\"\nnamespace = \"kv\"\ntrace.file = \"secret.csv\"\n";
     let folder = folder
         .file("secret.csv", "token,secret\nmine,hidden\n2,hidden\n")
         .file("replays.toml", replays);
+
+    let mut messages = Transcript::default();
     for columns in [
         "",
         "trace.header=false",
@@ -263,7 +295,7 @@ fn error_messages_do_not_quote_other_files() {
         {
             check = check.set(&format!("client.users.{setting}"));
         }
-        let said = check.run().says("secret.csv").stderr();
+        let said = check.run().add_stderr_to(&mut messages, columns).stderr();
         assert!(
             ["token", "mine", "hidden"]
                 .iter()
@@ -271,20 +303,25 @@ fn error_messages_do_not_quote_other_files() {
             "{said}"
         );
     }
+    messages.assert_eq(stored("hostile/error_messages_do_not_quote_other_files"));
 }
 
 /// Text from a folder is escaped before it is printed.
 #[test]
 fn text_from_a_manifest_is_escaped() {
     let folder = results();
+    let version = env!("CARGO_PKG_VERSION");
     let raw = folder
         .text("out/run.json")
-        .replace("\"edgelag\": \"", "\"edgelag\": \"\\u001b[31m\\u009b31m");
+        .replacen(version, "\\u001b[31m\\u009b31m", 1);
     fs::write(folder.at("out/run.json"), raw).unwrap();
     let said = folder
         .edgelag("why out -q")
         .run()
-        .says("were written by edgelag")
+        .stderr_eq(str![[r#"
+warning: the results were written by edgelag \u{1b}[31m\u{9b}31m, this is [VERSION]; trials may differ
+
+"#]])
         .stderr();
     assert!(
         said.chars().all(|c| c == '\n' || !c.is_control()),

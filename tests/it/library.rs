@@ -3,8 +3,10 @@
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use edgelag::{Error, Metric, Op, Options, Results, Stat, Verdict, run};
+use snapbox::str;
 
 use crate::edgelag::Folder;
+use crate::snapshot::assert_text;
 
 const SCENARIO: &str = r#"
 title = "Two readers"
@@ -131,14 +133,34 @@ fn gates_have_verdicts() {
 #[test]
 fn errors_quote_the_scenario() {
     let error = run("horizon = 5", &Options::new().name("mine")).unwrap_err();
-    assert!(
-        matches!(&error, Error::Scenario(text) if text.contains("mine.toml:1:11")),
-        "{error}"
+    assert!(matches!(error, Error::Scenario(_)), "{error}");
+    assert_text(
+        error.to_string(),
+        str![[r#"
+error: `5` has no unit
+ --> mine.toml:1:11
+  |
+1 | horizon = 5
+  |           ^ the value of `horizon`
+  |
+  = help: write "5s", or a time with a unit, such as "250ms", "60s" or "1h30m"
+
+"#]],
     );
+
     let error = run(SCENARIO, &Options::new().set("horizn=\"1s\"")).unwrap_err();
-    assert!(
-        error.to_string().contains("did you mean `horizon`?"),
-        "{error}"
+    assert_text(
+        error.to_string(),
+        str![[r#"
+error: unknown key `horizn`
+ --> edit:1:1
+  |
+1 | horizn="1s"
+  | ^^^^^^ not a key of the scenario
+  |
+  = help: did you mean `horizon`?
+
+"#]],
     );
 }
 
@@ -165,9 +187,16 @@ fn files_come_from_the_caller() {
         "[network]\nrtt.matrix = \"rtt.csv\"\n[namespace",
     );
     let error = run(&text, &Options::new()).unwrap_err();
-    assert!(
-        error.to_string().contains("no such file is provided"),
-        "{error}"
+    assert_text(
+        error.to_string(),
+        str![[r#"
+error: cannot read `rtt.csv`: no such file is provided
+ --> scenario.toml:8:1
+  |
+8 | rtt.matrix = "rtt.csv"
+  | ^^^
+
+"#]],
     );
     let matrix = "from,to,rtt_ms\nFRA,SIN,160\n";
     run(&text, &Options::new().file("rtt.csv", matrix)).unwrap();

@@ -6,8 +6,10 @@ use edgelag_core::case::Case;
 use edgelag_core::model::faults::FaultEffect;
 use edgelag_core::model::topology;
 use edgelag_scenario as scenario;
+use snapbox::str;
 
 use crate::lab::{load, try_load};
+use crate::snapshot::assert_text;
 
 /// Four edges, two of them in Europe, and a European region of a cloud provider.
 const TEXT: &str = "trials = 2\nhorizon = '9s'\nlocations.edges = ['FRA', 'SIN', 'LHR', 'JFK']\n\
@@ -39,11 +41,28 @@ fn lists_can_contain_groups() {
     assert_eq!(with("['JFK', 'edges']"), ["JFK", "FRA", "SIN", "LHR"]);
     assert_eq!(with("['SIN', 'europe']"), ["SIN", "FRA", "LHR"]);
     let error = try_load(&TEXT.replace("'JFK', 'aws", "'FRA', 'aws"), "").unwrap_err();
-    assert!(error.contains("`FRA` is listed twice"), "{error}");
+    assert_text(
+        &error,
+        str![[r#"
+error: `FRA` is listed twice
+ --> case.toml:4:53
+  |
+4 | namespace.kv = { keys.count = 1, replicas = ['FRA', 'FRA', 'aws:eu-north-1'], replication.multi-primary = {} }
+  |                                                     ^^^^^
+
+"#]],
+    );
     let error = try_load(&TEXT.replace("'LHR', 'JFK'", "'edges'"), "").unwrap_err();
-    assert!(
-        error.contains("the group `edges` cannot contain itself"),
-        "{error}"
+    assert_text(
+        &error,
+        str![[r#"
+error: the group `edges` cannot contain itself
+ --> case.toml:3:34
+  |
+3 | locations.edges = ['FRA', 'SIN', 'edges']
+  |                                  ^^^^^^^
+
+"#]],
     );
 }
 
@@ -78,9 +97,18 @@ fn regions_name_the_locations_of_the_scenario_in_them() {
     };
     assert_eq!(down[..], [ReplicaIx(0), ReplicaIx(2)]);
     let error = try_load(&TEXT.replace("at = 'edges'", "at = 'south-america'"), "").unwrap_err();
-    assert!(
-        error.contains("the scenario has no location in South America"),
-        "{error}"
+    assert_text(
+        &error,
+        str![[r#"
+error: the scenario has no location in South America
+ --> case.toml:5:19
+  |
+5 | client.c = { at = 'south-america', namespace = 'kv', arrivals.poisson = '9/s' }
+  |                   ^^^^^^^^^^^^^^^
+  |
+  = help: `edgelag places` shows the region of each city
+
+"#]],
     );
 }
 

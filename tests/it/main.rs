@@ -24,6 +24,9 @@ mod repository;
 /// Builds scenario texts.
 mod scenario_text;
 
+/// Compares whole messages and outputs with snapshots.
+mod snapshot;
+
 /// Agreement of independent measurements.
 mod agreement;
 /// Arrival times of operations.

@@ -14,6 +14,7 @@ use std::time::Duration;
 use edgelag::{Metric, Op, Operation, Options, ReplicationPolicy, Stat, run};
 use edgelag_core::model::replication::CustomPolicies;
 use edgelag_world::{Execution, run_trial};
+use snapbox::str;
 
 use crate::edgelag::Folder;
 
@@ -187,5 +188,12 @@ fn the_command_knows_no_custom_policy() {
         .edgelag("run own.toml")
         .run()
         .exits(2)
-        .says("there is no policy \"own\"");
+        .stderr_eq(str![[r#"
+error: there is no policy "own"; a program adds its own with `Options::policy`
+ --> own.toml:7:1
+  |
+7 | replication.custom = "own"
+  | ^^^^^^^^^^^
+
+"#]]);
 }

@@ -3,9 +3,11 @@
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use sha2::{Digest, Sha256};
+use snapbox::str;
 
 use super::edgelag::{Folder, SMALL};
 use crate::repository::root;
+use crate::snapshot::{Transcript, stored};
 
 fn small() -> Folder {
     let folder = Folder::with_small();
@@ -305,27 +307,27 @@ fn folders_without_results_are_refused() {
         .edgelag("report nowhere")
         .run()
         .exits(2)
-        .says("nowhere is not a results folder");
+        .stderr_eq(str![[r#"
+error: nowhere is not a results folder of edgelag: it is not a folder
+  = help: use a folder written by `edgelag run` or `edgelag compare`, by default in results/
+
+"#]]);
     assert!(!folder.at("nowhere").exists(), "looking makes no folder");
-    for (manifest, words) in [
-        ("[]", "run.json: the version of edgelag is missing"),
-        (
-            r#"{ "name": "x", "files": [] }"#,
-            "run.json: the version of edgelag is missing",
-        ),
-        (
-            r#"{ "edgelag": "0.1.0" }"#,
-            "run.json: the list of files is missing",
-        ),
+
+    let mut messages = Transcript::default();
+    for manifest in [
+        "[]",
+        r#"{ "name": "x", "files": [] }"#,
+        r#"{ "edgelag": "0.1.0" }"#,
     ] {
         std::fs::write(folder.at("out/run.json"), manifest).unwrap();
         folder
             .edgelag("report out")
             .run()
             .exits(2)
-            .says("out is not a results folder")
-            .says(words);
+            .add_stderr_to(&mut messages, manifest);
     }
+    messages.assert_eq(stored("page/folders_without_results_are_refused"));
 }
 
 /// A dark ring marks the replicas, and one such dot is in the legend. An upper cache holds no copy

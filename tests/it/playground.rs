@@ -4,8 +4,10 @@ mod settings;
 mod wasm;
 
 use serde_json::{Value, json};
+use snapbox::str;
 
 use crate::edgelag::SMALL;
+use crate::snapshot::assert_text;
 
 /// The answer of the native engine.
 fn ask(request: &Value) -> Value {
@@ -58,9 +60,11 @@ fn scenarios_can_name_files_of_the_page() {
     }
     let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
     let message = answer["errors"][0]["message"].as_str().unwrap();
-    assert!(
-        message.contains("base.toml") && message.contains("the page does not contain it"),
-        "{message}"
+    assert_text(
+        &message,
+        str![
+            "cannot read `base.toml`: the page does not contain it; run the scenario with `edgelag run`"
+        ],
     );
 }
 

@@ -3,10 +3,12 @@
 use edgelag_measurements::{History, visibility};
 use edgelag_report::{WriteEnd, write_history};
 use edgelag_world::record_trial;
+use snapbox::str;
 
 use crate::edgelag::{Edgelag, Folder, Ran, SMALL, interrupted};
 use crate::histories::checker::{missed, parse};
 use crate::lab::load;
+use crate::snapshot::{Transcript, assert_text_like, stored};
 
 const COLUMNS: &str = "client,op,key,value,start_ns,end_ns,ok,version\n";
 
@@ -178,11 +180,21 @@ fn an_existing_file_is_kept_and_missing_writes_are_reported() {
             .arg("sh get {key}")
             .run()
     };
-    probe("a.toml").exits(2).says("a.toml already exists");
+    probe("a.toml").exits(2).stderr_eq(str![[r#"
+error: a.toml already exists
+  = help: choose another file name
+
+"#]]);
     assert_eq!(folder.text("a.toml"), "precious");
-    probe("b.csv")
-        .exits(0)
-        .says(" of 30 writes sent: --put takes too long");
+    assert_text_like(
+        probe("b.csv").exits(0).stderr(),
+        str![[r#"
+measuring for 300ms; Ctrl-C ends it earlier
+[..] of 30 writes sent: --put takes too long for --write-every
+created b.csv; failed operations: [..]; edgelag-probe-[..] remains in the store
+
+"#]],
+    );
 }
 
 #[test]
@@ -200,49 +212,20 @@ fn an_interrupted_measurement_is_kept() {
 #[test]
 fn commands_that_cannot_work_are_reported() {
     let cases = [
-        (
-            "sh put {key}",
-            "sh get {key}",
-            "its arguments must contain {value}",
-        ),
-        (
-            "sh put {key} {value}",
-            "sh get key",
-            "its arguments must contain {key}",
-        ),
-        (
-            "sh put '{key} {value}",
-            "sh get {key}",
-            "a quotation mark is not closed",
-        ),
-        (
-            "./missing {key} {value}",
-            "sh get {key}",
-            "cannot run `./missing`",
-        ),
-        (
-            "false {key} {value}",
-            "sh get {key}",
-            "the command of --put fails",
-        ),
-        (
-            "echo {key} {value}",
-            "FRA=echo {key}",
-            "the first value is not visible at FRA after 1s",
-        ),
+        ("sh put {key}", "sh get {key}"),
+        ("sh put {key} {value}", "sh get key"),
+        ("sh put '{key} {value}", "sh get {key}"),
+        ("./missing {key} {value}", "sh get {key}"),
+        ("false {key} {value}", "sh get {key}"),
+        ("echo {key} {value}", "FRA=echo {key}"),
         (
             "sh -c 'exec >&-; exec sleep 1000' {key} {value}",
             "sh get {key}",
-            "the command of --put fails or takes too long",
         ),
-        ("=sh put {key} {value}", "sh get {key}", "cannot run `=sh`"),
-        (
-            "true {key} {value}",
-            "sleep 1000 {key}",
-            "the first value is not visible at reader after 1s",
-        ),
+        ("=sh put {key} {value}", "sh get {key}"),
+        ("true {key} {value}", "sh -c 'exec sleep 1000' {key}"),
     ];
-    let started = cases.map(|(put, get, message)| {
+    let started = cases.map(|(put, get)| {
         // A folder for each, because they run at the same time.
         let folder = lagging_store();
         let probe = folder
@@ -251,10 +234,16 @@ fn commands_that_cannot_work_are_reported() {
             .arg("--get")
             .arg(get)
             .start();
-        (folder, probe, message)
+        (folder, probe, format!("--put '{put}' --get '{get}'"))
     });
-    for (folder, probe, message) in started {
-        Ran::of(probe).exits(2).says(message).prints_nothing();
+
+    let mut messages = Transcript::default();
+    for (folder, probe, options) in started {
+        Ran::of(probe)
+            .exits(2)
+            .add_stderr_to(&mut messages, options)
+            .prints_nothing();
         assert!(!folder.at("probe.csv").exists());
     }
+    messages.assert_like(stored("probe/commands_that_cannot_work_are_reported"));
 }

@@ -11,10 +11,12 @@ use edgelag_scenario::{self as scenario, Scenario};
 use edgelag_world::{History, Outcome, record_trial};
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use snapbox::str;
 
 use crate::edgelag::Folder;
 use crate::lab::{load, load_with_file, try_load};
 use crate::repository::root;
+use crate::snapshot::{Transcript, assert_text, stored};
 
 /// Three cities on a deterministic network, without clients. The two uneven delays prevent one from
 /// being a multiple of another.
@@ -130,6 +132,14 @@ fn rows_follow_the_configured_format() {
         "{warnings}"
     );
     assert!(warnings.contains("1 is after the horizon"), "{warnings}");
+    assert_text(
+        &warnings,
+        str![[r#"
+one trial gives no confidence intervals; set `trials` to 2 or more
+clients `users` replay 4 of the 6 rows of `t.csv`: 1 is before the start of a trial, 1 is after the horizon
+the column `rest` of `t.csv` is ignored
+"#]],
+    );
 }
 
 /// Without a location column, locations are random with weights 3 to 1. Without an operation
@@ -173,18 +183,25 @@ fn invalid_rows_are_reported_and_may_be_skipped() {
         .file("case.toml", world("trace.file = \"t.csv\""))
         .file("t.csv", BAD);
     let error = folder.edgelag("check case.toml").run().exits(2).stderr();
-    for words in [
-        "`t.csv` has 6 rows that cannot be replayed",
-        "t.csv:3: `soon` is not a time in s",
-        "t.csv:4: `peek` is not an operation; use read, write, update or delete, or names such as get, set, incr or del",
-        "t.csv:5: `LHR` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`",
-        "t.csv:6: it has no key",
-        "t.csv:8: it has 4 fields, but the first line has 5",
-        "t.csv:9: `big` is not a size in bytes",
-        "--skip-bad-rows",
-    ] {
-        assert!(error.contains(words), "{words} is not in\n{error}");
-    }
+    assert_text(
+        error,
+        str![[r#"
+error: `t.csv` has 6 rows that cannot be replayed
+  --> case.toml:16:1
+   |
+16 | trace.file = "t.csv"
+   | ^^^^^
+   |
+   = help: t.csv:3: `soon` is not a time in s or a date such as 2026-01-31T12:00:00Z
+   = help: t.csv:4: `peek` is not an operation; use read, write, update or delete, or names such as get, set, incr or del
+   = help: t.csv:5: `LHR` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:6: it has no key
+   = help: t.csv:8: it has 4 fields, but the first line has 5
+   = help: t.csv:9: `big` is not a size in bytes
+   = help: correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)
+
+"#]],
+    );
     let ran = folder
         .edgelag("run case.toml --quiet --skip-bad-rows --out out")
         .run()
@@ -193,6 +210,11 @@ fn invalid_rows_are_reported_and_may_be_skipped() {
         ran.stderr()
             .contains("clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed")
     );
+    ran.stderr_eq(str![[r#"
+warning: one trial gives no confidence intervals; set `trials` to 2 or more
+warning: clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed and are skipped; the first: t.csv:3: `soon` is not a time in s or a date such as 2026-01-31T12:00:00Z
+
+"#]]);
     let manifest: serde_json::Value =
         serde_json::from_slice(&folder.bytes("out/run.json")).expect("JSON");
     let trace = &manifest["cases"][0]["traces"][0];
@@ -212,11 +234,33 @@ fn invalid_rows_are_reported_and_may_be_skipped() {
 #[test]
 fn at_most_ten_invalid_rows_are_shown() {
     let mut trace = "time,location,key\n".to_owned();
-    (0..100).for_each(|row| trace += &format!("{row},FRA,a\n{row},X{row},a\n"));
+    for row in 0..100 {
+        trace += &format!("{row},FRA,a\n{row},X{row},a\n");
+    }
     let failure = refused("trace.file = \"t.csv\"", &trace);
-    assert!(
-        failure.contains("t.csv:21: `X9` is not a location of the clients"),
-        "{failure}"
+    assert_text(
+        &failure,
+        str![[r#"
+error: `t.csv` has 100 rows that cannot be replayed
+  --> case.toml:16:1
+   |
+16 | trace.file = "t.csv"
+   | ^^^^^
+   |
+   = help: t.csv:3: `X0` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:5: `X1` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:7: `X2` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:9: `X3` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:11: `X4` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:13: `X5` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:15: `X6` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:17: `X7` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:19: `X8` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:21: `X9` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: and 90 more
+   = help: correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)
+
+"#]],
     );
     assert!(
         !failure.contains("t.csv:23:") && failure.contains("and 90 more"),
@@ -260,27 +304,40 @@ fn ignored_columns_are_reported() {
 fn a_quote_ends_with_its_line() {
     let trace = "time,location,key\n1,FRA,\"a\n2,FRA,b\n3,\"FRA,c\n4,FRA,\"d\"\n5,FRB,e\n6,,f\n7\n";
     let failure = refused("trace.file = \"t.csv\"", trace);
-    for line in [
-        "`t.csv` has 5 rows that cannot be replayed",
-        "t.csv:2: the quote at character 7 is not closed on this line",
-        "t.csv:4: the quote at character 3 is not closed on this line",
-        "t.csv:6: `FRB` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`",
-        "t.csv:7: the location is missing",
-        "t.csv:8: it has 1 field, but the first line has 3",
-    ] {
-        assert!(failure.contains(line), "{line} is not in\n{failure}");
-    }
+    assert_text(
+        failure,
+        str![[r#"
+error: `t.csv` has 5 rows that cannot be replayed
+  --> case.toml:16:1
+   |
+16 | trace.file = "t.csv"
+   | ^^^^^
+   |
+   = help: t.csv:2: the quote at character 7 is not closed on this line
+   = help: t.csv:4: the quote at character 3 is not closed on this line
+   = help: t.csv:6: `FRB` is not a location of the clients; their locations are `FRA`, `SIN`, `SJC`
+   = help: t.csv:7: the location is missing
+   = help: t.csv:8: it has 1 field, but the first line has 3
+   = help: correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)
+
+"#]],
+    );
     let text =
         world("trace.file = \"t.csv\"").replace("trials = 1", "trials = 1\nskip_bad_rows = true");
     assert_eq!(begun(&load_with_file(&text, trace)).len(), 2);
     let failure = try_load(&text, "time,location,key\n1,,a\n2,,b\n").expect_err("no row is left");
-    assert!(
-        failure.contains("all 2 rows of `t.csv` cannot be replayed"),
-        "{failure}"
-    );
-    assert!(
-        failure.contains("t.csv:2: the location is missing (also 1 other row)"),
-        "{failure}"
+    assert_text(
+        &failure,
+        str![[r#"
+error: all 2 rows of `t.csv` cannot be replayed
+  --> case.toml:17:1
+   |
+17 | trace.file = "t.csv"
+   | ^^^^^
+   |
+   = help: t.csv:2: the location is missing (also 1 other row)
+
+"#]],
     );
     assert!(!failure.contains("--skip-bad-rows"), "{failure}");
 }
@@ -294,113 +351,93 @@ fn a_trace_must_be_a_regular_file() {
         .edgelag("check case.toml")
         .run()
         .exits(2)
-        .says("cannot read `/dev/null`: it is not a regular file");
+        .stderr_eq(str![[r#"
+error: cannot read `/dev/null`: it is not a regular file
+  --> case.toml:16:1
+   |
+16 | trace.file = "/dev/null"
+   | ^^^^^
+
+"#]]);
 }
 
 #[test]
 fn invalid_trace_settings_are_reported() {
     let one = "time,location,key\n1,FRA,a\n";
-    for (clients, trace, words) in [
-        ("", one, "neither `arrivals` nor a `trace`"),
-        (
-            "trace.file = \"t.csv\"\narrivals.poisson = \"1/s\"",
-            one,
-            "`arrivals` and `trace` cannot be combined",
-        ),
-        (
-            "trace.file = \"t.csv\"\nmix = { read = 1 }",
-            one,
-            "`mix` and `trace` cannot be combined",
-        ),
+
+    let mut messages = Transcript::default();
+    for (clients, trace) in [
+        ("", one),
+        ("trace.file = \"t.csv\"\narrivals.poisson = \"1/s\"", one),
+        ("trace.file = \"t.csv\"\nmix = { read = 1 }", one),
         (
             "trace.file = \"t.csv\"\nday.sine = { peak = \"9h\", night = 0.1 }",
             one,
-            "`day` and `trace` cannot be combined",
         ),
         (
             "trace.file = \"t.csv\"\nweights.each = { FRA = 1, SIN = 1, SJC = 1 }",
             one,
-            "`weights` has no effect",
         ),
-        ("trace.file = \"t.csv\"", "", "it is empty"),
-        (
-            "trace.file = \"t.csv\"",
-            "time,location,key\n",
-            "no rows between",
-        ),
-        (
-            "trace.file = \"t.csv\"",
-            "ts,location,key\n1,FRA,a\n",
-            "its columns are `ts`, `location`, `key`",
-        ),
-        (
-            "trace.file = \"t.csv\"",
-            "ts,key\n",
-            "help: its columns are `ts`, `key`; select one: columns.time = \"…\"",
-        ),
-        (
-            "trace.file = \"t.csv\"",
-            "time;location;key\n1;FRA;a\n",
-            "help: separate columns by commas; the first line contains semicolons",
-        ),
-        (
-            "trace.file = \"t.csv\"",
-            "time\tkey\n",
-            "the first line contains tabs",
-        ),
-        (
-            "trace.file = \"t.csv\"",
-            "BZh91AY\n",
-            "`t.csv`: it is compressed",
-        ),
-        (
-            "trace.file = \"t.csv\"",
-            "time,\"key\n",
-            "in its first line, the quote at character 6",
-        ),
-        (
-            "trace = { file = \"t.csv\", columns.key = \"id\" }",
-            one,
-            "no column `id`",
-        ),
-        (
-            "trace = { file = \"t.csv\", start = \"noon\" }",
-            one,
-            "not a time in s",
-        ),
-        (
-            "trace = { file = \"t.csv\", time_scale = 0 }",
-            one,
-            "between 1e-9 and 1e9",
-        ),
-        ("arrivals.poisson = \"1/s\"\n[limits]\n", one, ""),
+        ("trace.file = \"t.csv\"", ""),
+        ("trace.file = \"t.csv\"", "time,location,key\n"),
+        ("trace.file = \"t.csv\"", "ts,location,key\n1,FRA,a\n"),
+        ("trace.file = \"t.csv\"", "ts,key\n"),
+        ("trace.file = \"t.csv\"", "time;location;key\n1;FRA;a\n"),
+        ("trace.file = \"t.csv\"", "time\tkey\n"),
+        ("trace.file = \"t.csv\"", "BZh91AY\n"),
+        ("trace.file = \"t.csv\"", "time,\"key\n"),
+        ("trace = { file = \"t.csv\", columns.key = \"id\" }", one),
+        ("trace = { file = \"t.csv\", start = \"noon\" }", one),
+        ("trace = { file = \"t.csv\", time_scale = 0 }", one),
     ] {
-        if words.is_empty() {
-            let text = world(clients).replace("trials = 1", "trials = 1\nskip_bad_rows = true");
-            let failure = try_load(&text, one).expect_err("there is no trace");
-            assert!(
-                failure.contains("`skip_bad_rows` has no effect"),
-                "{failure}"
-            );
-            continue;
-        }
-        let failure = refused(clients, trace);
-        assert!(failure.contains(words), "{words} is not in\n{failure}");
+        messages.add(format!("{clients}, with {trace}"), refused(clients, trace));
     }
+    messages.assert_eq(stored("replay/invalid_trace_settings_are_reported"));
+
+    let without_trace = world("arrivals.poisson = \"1/s\"\n[limits]\n");
+    let text = without_trace.replace("trials = 1", "trials = 1\nskip_bad_rows = true");
+    let failure = try_load(&text, one).expect_err("there is no trace");
+    assert_text(
+        failure,
+        str![[r#"
+error: `skip_bad_rows` has no effect: no client replays a trace
+ --> case.toml:3:17
+  |
+3 | skip_bad_rows = true
+  |                 ^^^^
+
+"#]],
+    );
+
     let many: String = (0..41).map(|key| format!("{key},FRA,k{key}\n")).collect();
     let failure = refused(
         "trace.file = \"t.csv\"",
         &format!("time,location,key\n{many}"),
     );
-    assert!(
-        failure.contains("name 41 keys, but it has only 40"),
-        "{failure}"
+    assert_text(
+        &failure,
+        str![[r#"
+error: the traces of this namespace name 41 keys, but it has only 40
+ --> case.toml:9:8
+  |
+9 | keys = { count = 40, popularity.zipf = 0.9 }
+  |        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+  |
+  = help: set keys.count = 41 or more
+
+"#]],
     );
-    assert!(failure.contains("9 | keys = {"), "{failure}");
     let long = format!("{one}2,FRA,{}\n3,FRA,b\n", "x".repeat(70_000));
-    assert!(
-        refused("trace.file = \"t.csv\"", &long)
-            .contains("`t.csv`: line 3 exceeds the limit of 64 KiB")
+    assert_text(
+        refused("trace.file = \"t.csv\"", &long),
+        str![[r#"
+error: cannot read `t.csv`: line 3 exceeds the limit of 64 KiB
+  --> case.toml:16:1
+   |
+16 | trace.file = "t.csv"
+   | ^^^^^
+
+"#]],
     );
 }
 

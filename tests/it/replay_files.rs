@@ -3,9 +3,11 @@
 
 use edgelag_scenario::Scenario;
 use edgelag_world::record_trial;
+use snapbox::{IntoData, str};
 
 use crate::edgelag::{Folder, SMALL};
 use crate::lab::try_load;
+use crate::snapshot::{Transcript, assert_text, stored};
 
 /// Loads clients that replay `trace` with further settings.
 fn load(more: &str, trace: &str, head: &str) -> Result<Scenario, String> {
@@ -28,12 +30,11 @@ fn begun(scenario: &Scenario) -> Vec<(u64, &'static str, u32)> {
     begun
 }
 
+/// Asserts the whole message for a trace with more settings.
 #[track_caller]
-fn refused(more: &str, trace: &str, words: &[&str]) {
+fn refused(more: &str, trace: &str, expected: impl IntoData) {
     let error = load(more, trace, "").expect_err("it is no trace");
-    for words in words {
-        assert!(error.contains(words), "{words} is not in\n{error}");
-    }
+    assert_text(error, expected);
 }
 
 /// The first lines of a cache trace by Twitter: time, key, sizes, client, operation, TTL.
@@ -46,31 +47,70 @@ fn a_trace_without_a_header() {
     refused(
         "",
         TWITTER,
-        &[
-            "it has no header; its first line is a row",
-            "header = false",
-            help,
-        ],
+        str![[r#"
+error: `t.csv`: it has no header; its first line is a row
+  --> case.toml:12:9
+   |
+12 | trace = { file = "t.csv" }
+   |         ^^^^^^^^^^^^^^^^^^
+   |
+   = help: set header = false and select columns by number: columns = { time = 1, key = 2, size = 4, operation = 6, ttl = 7 }
+
+"#]],
     );
     refused(
         ", columns = { time = \"0\", key = \"a\" }",
         TWITTER,
-        &["it has no header"],
+        str![[r#"
+error: `t.csv`: it has no header; its first line is a row
+  --> case.toml:12:9
+   |
+12 | trace = { file = "t.csv", columns = { time = "0", key = "a" } }
+   |         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+   |
+   = help: set header = false and select columns by number: columns = { time = 1, key = 2, size = 4, operation = 6, ttl = 7 }
+
+"#]],
     );
     refused(
         ", header = false",
         TWITTER,
-        &["it has no header", "columns.time = 1"],
+        str![[r#"
+error: `t.csv`: it has no header
+  --> case.toml:12:9
+   |
+12 | trace = { file = "t.csv", header = false }
+   |         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+   |
+   = help: use the column number: columns.time = 1
+
+"#]],
     );
     refused(
         ", header = false, columns.time = \"0\"",
         TWITTER,
-        &["column `0` cannot be found by name"],
+        str![[r#"
+error: `t.csv`: it has no header, so column `0` cannot be found by name
+  --> case.toml:12:9
+   |
+12 | trace = { file = "t.csv", header = false, columns.time = "0" }
+   |         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+   |
+   = help: use the column number: columns.time = 1
+
+"#]],
     );
     refused(
         ", header = false, columns = { time = 1, key = 9 }",
         TWITTER,
-        &["it has no column 9"],
+        str![[r#"
+error: `t.csv`: it has no column 9; its first line has 7 fields
+  --> case.toml:12:9
+   |
+12 | trace = { file = "t.csv", header = false, columns = { time = 1, key = 9 } }
+   |         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+
+"#]],
     );
     let read = load(&format!(", header = false, {help}"), TWITTER, "").expect("all is given");
     assert_eq!(
@@ -92,7 +132,16 @@ fn duplicate_column_names() {
     refused(
         "",
         trace,
-        &["it has two columns named `key`", "columns.key = 2 or 3"],
+        str![[r#"
+error: `t.csv`: it has two columns named `key`
+  --> case.toml:12:9
+   |
+12 | trace = { file = "t.csv" }
+   |         ^^^^^^^^^^^^^^^^^^
+   |
+   = help: use the column number: columns.key = 2 or 3
+
+"#]],
     );
     let read = load(", columns.key = 3", trace, "").expect("the column is given");
     assert_eq!(begun(&read), [(0, "read", 0)]);
@@ -103,17 +152,42 @@ fn files_that_are_no_tables() {
     refused(
         "",
         "{\"time\":1,\"key\":\"a\"}\n",
-        &["it is JSON or NDJSON, not CSV", "jq -r"],
+        str![[r#"
+error: `t.csv`: it is JSON or NDJSON, not CSV
+  --> case.toml:12:9
+   |
+12 | trace = { file = "t.csv" }
+   |         ^^^^^^^^^^^^^^^^^^
+   |
+   = help: convert it to CSV, for example: jq -r '[.time, .key] | @csv'
+
+"#]],
     );
     refused(
         "",
         "2026-01-01 00:00:10:123 10 sec: 1200 operations; 120 current ops/sec;\n",
-        &["it is a YCSB report, not CSV"],
+        str![[r#"
+error: `t.csv`: it is a YCSB report, not CSV; it contains no individual operations
+  --> case.toml:12:9
+   |
+12 | trace = { file = "t.csv" }
+   |         ^^^^^^^^^^^^^^^^^^
+   |
+   = help: to simulate the same workload, replace `trace` by mix.ycsb = "A"
+
+"#]],
     );
     refused(
         "",
         "\u{7f}ELF\u{2}\u{1}\n",
-        &["it is not CSV; its first line is not text"],
+        str![[r#"
+error: `t.csv`: it is not CSV; its first line is not text
+  --> case.toml:12:9
+   |
+12 | trace = { file = "t.csv" }
+   |         ^^^^^^^^^^^^^^^^^^
+
+"#]],
     );
 }
 
@@ -125,7 +199,17 @@ fn times_in_other_forms() {
     refused(
         "",
         millis,
-        &["`1604038471123` is not a time in s; it may be in ms; set unit = \"ms\""],
+        str![[r#"
+error: all 2 rows of `t.csv` cannot be replayed
+  --> case.toml:12:9
+   |
+12 | trace = { file = "t.csv" }
+   |         ^^^^^^^^^^^^^^^^^^
+   |
+   = help: t.csv:2: `1604038471123` is not a time in s; it may be in ms; set unit = "ms"
+   = help: t.csv:3: `1604038471323` is not a time in s; it may be in ms; set unit = "ms"
+
+"#]],
     );
     let read = load(", unit = \"ms\"", millis, "").expect("the unit is given");
     assert_eq!(begun(&read), [(0, "read", 0), (200, "read", 1)]);
@@ -145,10 +229,17 @@ fn bad_rows_and_unsorted_files() {
     refused(
         "",
         trace,
-        &[
-            "`t.csv` has 1 row that cannot be replayed",
-            "t.csv:4: it has no key",
-        ],
+        str![[r#"
+error: `t.csv` has 1 row that cannot be replayed
+  --> case.toml:12:9
+   |
+12 | trace = { file = "t.csv" }
+   |         ^^^^^^^^^^^^^^^^^^
+   |
+   = help: t.csv:4: it has no key
+   = help: correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)
+
+"#]],
     );
     let read = load("", trace, "skip_bad_rows = true").expect("the other rows are valid");
     assert_eq!(
@@ -161,9 +252,18 @@ fn bad_rows_and_unsorted_files() {
         "skip_bad_rows = true",
     );
     let error = error.expect_err("it is not sorted");
-    assert!(
-        error.contains("`t.csv` is not sorted by time: line 4 is earlier"),
-        "{error}"
+    assert_text(
+        &error,
+        str![[r#"
+error: `t.csv` is not sorted by time: line 4 is earlier than the one before
+  --> case.toml:12:9
+   |
+12 | trace = { file = "t.csv" }
+   |         ^^^^^^^^^^^^^^^^^^
+   |
+   = help: sort it, for example: sort -t, -k1,1 -n t.csv
+
+"#]],
     );
 }
 
@@ -172,10 +272,9 @@ fn bad_rows_and_unsorted_files() {
 fn keys_are_counted_in_the_trace() {
     let read = load("", "time,key\n1,a\n2,b\n3,a\n", "").expect("the trace names its keys");
     assert_eq!(read.cases[0].namespaces[0].catalogue.count(), 2);
-    for (keys, missing) in [
-        ("keys = {}\n", "missing key `count`"),
-        ("", "missing key `keys`"),
-    ] {
+
+    let mut messages = Transcript::default();
+    for keys in ["keys = {}\n", ""] {
         let text = format!(
             "horizon = \"20s\"\n[namespace.kv]\n{keys}replicas = [\"IAD\"]\nreplication.single = {{}}\n\
              [client.users]\nat = \"SJC\"\nnamespace = \"kv\"\n"
@@ -183,11 +282,12 @@ fn keys_are_counted_in_the_trace() {
         let load = |clients: &str| try_load(&format!("{text}{clients}"), "time,key\n1,a\n2,b\n");
         let error =
             load("arrivals.poisson = \"1/s\"\n").expect_err("the number of keys is unknown");
-        assert!(error.contains(missing), "{error}");
+        messages.add(keys, error);
         let read =
             load("trace.file = \"t.csv\"\n").expect("the trace determines the number of keys");
         assert_eq!(read.cases[0].namespaces[0].catalogue.count(), 2);
     }
+    messages.assert_eq(stored("replay_files/keys_are_counted_in_the_trace"));
 }
 
 /// All trials replay the same rows. Other clients would arrive at random times.

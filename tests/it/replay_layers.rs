@@ -8,8 +8,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use edgelag_core::base::SourceFile;
 use edgelag_scenario::{self as scenario, Scenario};
+use snapbox::str;
 
 use crate::edgelag::Folder;
+use crate::snapshot::assert_text;
 
 const TRACE: &str = "time,location,key\n1,FRA,a\n2,SIN,a\n";
 const ARRIVALS: &str = "[client.users]\nat = [\"FRA\", \"SIN\"]\nnamespace = \"kv\"\narrivals.poisson = \"7/s\"\n\
@@ -53,9 +55,18 @@ fn a_trace_replaces_inherited_arrivals() {
         "extends = \"base.toml\"\nclient.users.arrivals.poisson = \"7/s\"\nclient.users.{REPLAYED}"
     );
     let failure = load(&both, &base).expect_err("it is wrong");
-    assert!(
-        failure.contains("`arrivals` and `trace` cannot be combined"),
-        "{failure}"
+    assert_text(
+        &failure,
+        str![[r#"
+error: `arrivals` and `trace` cannot be combined: a trace sets the times of operations
+ --> case:2:14
+  |
+2 | client.users.arrivals.poisson = "7/s"
+  |              ^^^^^^^^
+  |
+  = help: set arrivals.poisson = "10/s", or replay a file: trace.file = "trace.csv"
+
+"#]],
     );
 }
 
@@ -100,9 +111,13 @@ fn large_traces_work_with_shares() {
         .run()
         .exits(2)
         .stderr();
-    assert!(
-        error.contains("t.csv has changed since the shards were run"),
-        "{error}"
+    assert_text(
+        &error,
+        str![[r#"
+error: t.csv has changed since the shards were run
+  = help: the file is too large to be stored with the shards: merge on the machine that ran them, or copy it to this path
+
+"#]],
     );
     std::fs::remove_file(folder.at("t.csv")).expect("it was there");
     let error = folder
@@ -110,9 +125,13 @@ fn large_traces_work_with_shares() {
         .run()
         .exits(2)
         .stderr();
-    assert!(
-        error.contains("merge on the machine that ran them, or copy it to this path"),
-        "{error}"
+    assert_text(
+        &error,
+        str![[r#"
+error: cannot read t.csv: No such file or directory (os error 2)
+  = help: the file is too large to be stored with the shards: merge on the machine that ran them, or copy it to this path
+
+"#]],
     );
 }
 

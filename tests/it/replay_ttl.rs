@@ -3,9 +3,11 @@
 use std::fmt::Write;
 
 use edgelag_world::{Outcome, record_trial};
+use snapbox::str;
 
 use crate::edgelag::Folder;
 use crate::lab::{load_with_file, try_load};
+use crate::snapshot::assert_text;
 
 /// The replica is 50 ms from the caches, each way.
 const WORLD: &str = r#"
@@ -106,31 +108,61 @@ fn invalid_ttls_are_reported() {
     let uncached = WORLD.replace(", cache.edge.ttl = \"10s\"", "");
     let failed = |text: &str, trace: &str| try_load(text, trace).expect_err("it is invalid");
     let failure = failed(WORLD, trace);
-    assert!(
-        failure.contains("t.csv:2: `-5` is not a TTL in seconds"),
-        "{failure}"
+    assert_text(
+        &failure,
+        str![[r#"
+error: `t.csv` has 1 row that cannot be replayed
+ --> case.toml:7:65
+  |
+7 | client.users = { at = ["FRA", "SIN"], namespace = "kv", trace = { file = "t.csv", start = "0" } }
+  |                                                                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+  |
+  = help: t.csv:2: `-5` is not a TTL in seconds
+  = help: correct them, or skip them with --skip-bad-rows (skip_bad_rows = true)
+
+"#]],
     );
     let mapped = uncached.replace("start = \"0\"", "columns.ttl = \"ttl\"");
     let failure = failed(&mapped, trace);
-    assert!(
-        failure.contains("`columns.ttl` needs an edge cache"),
-        "{failure}"
+    assert_text(
+        &failure,
+        str![[r#"
+error: `columns.ttl` needs an edge cache; the namespace has none
+ --> case.toml:7:65
+  |
+7 | client.users = { at = ["FRA", "SIN"], namespace = "kv", trace = { file = "t.csv", columns.ttl = "ttl" } }
+  |                                                                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+  |
+  = help: add one: cache.edge.ttl = "60s" (for rows without a TTL), or remove `columns.ttl`
+
+"#]],
     );
-    assert!(failure.contains("add one: cache.edge.ttl"), "{failure}");
     let warnings = load_with_file(&uncached, trace).warnings().join("\n");
-    assert!(
-        warnings
-            .contains("the column `ttl` of `t.csv` is ignored: the namespace has no edge cache"),
-        "{warnings}"
+
+    assert_text(
+        &warnings,
+        str![[r#"
+one trial gives no confidence intervals; set `trials` to 2 or more
+the column `ttl` of `t.csv` is ignored: the namespace has no edge cache
+"#]],
     );
     let hedged = WORLD.replace(
         "namespace = \"kv\", trace",
         "namespace = \"kv\", hedge.after = \"1s\", trace",
     );
     let failure = failed(&hedged, &trace.replace("-5", "5"));
-    assert!(
-        failure.contains("`hedge` cannot be combined with a trace"),
-        "{failure}"
+    assert_text(
+        &failure,
+        str![[r#"
+error: `hedge` cannot be combined with a trace that has a `ttl` column
+ --> case.toml:7:57
+  |
+7 | client.users = { at = ["FRA", "SIN"], namespace = "kv", hedge.after = "1s", trace = { file = "t.csv", start = "0" } }
+  |                                                         ^^^^^
+  |
+  = help: remove `hedge`, or replay a trace without this column
+
+"#]],
     );
     let folder = Folder::empty()
         .file("case.toml", WORLD)

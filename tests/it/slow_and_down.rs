@@ -4,9 +4,11 @@ use edgelag_core::base::Failure;
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment as experiment;
 use edgelag_world::Execution;
+use snapbox::str;
 
 use crate::lab::{load, trial};
 use crate::scenario_text::{ScenarioText, scenario};
+use crate::snapshot::assert_text;
 
 /// One server gets a request every 10 ms and needs 4 ms for each, or 16 ms during a fault of
 /// 1,004 ms with factor 4. It then starts 63 requests, whatever the phase. Request k, counted from
@@ -49,6 +51,12 @@ fn a_slow_server_delays_requests_started_during_the_fault() {
     assert!(
         warnings.contains("servers of here is 1.60 during `fault.one`"),
         "{warnings}"
+    );
+    assert_text(
+        &warnings,
+        str![
+            "offered load exceeds capacity: the load on the servers of here is 1.60 during `fault.one`; the queue grows until the fault endsone trial gives no confidence intervals; set `trials` to 2 or more"
+        ],
     );
 }
 

@@ -5,6 +5,8 @@ mod looks;
 mod worst_location;
 
 use serde_json::Value;
+use snapbox::data::Inline;
+use snapbox::str;
 
 use crate::edgelag::Folder;
 use crate::sweep::finish_after_kills;
@@ -260,8 +262,15 @@ minimise = 'origin_requests'
 fn an_objective_without_results_is_refused() {
     let text = TTL.replace("origin_requests{op=\"read\"}", "cost");
     let folder = Folder::empty().file("s.toml", text);
-    let words = "objective `cost` in s.toml is not reported for any point: `kv` has no price";
-    folder.edgelag("solve s.toml").run().exits(2).says(words);
+
+    folder
+        .edgelag("solve s.toml")
+        .run()
+        .exits(2)
+        .stderr_eq(str![[r#"
+error: the objective `cost` in s.toml is not reported for any point: `kv` has no price
+
+"#]]);
 }
 
 #[test]
@@ -297,40 +306,84 @@ fn an_interrupted_search_gives_the_same_results() {
 /// Error messages, exact if the wording matters.
 #[test]
 fn invalid_searches_are_reported() {
-    let says = |text: String, words: &str| {
+    let says = |text: String, expected: Inline| {
         Folder::empty()
             .file("s.toml", text)
             .edgelag("solve s.toml")
             .run()
             .exits(2)
-            .says(words);
+            .stderr_eq(expected);
     };
     let wanted = "minimise = 'origin_requests{op=\"read\"}'";
     says(
         TTL.replace(wanted, ""),
-        "expected one of `minimise`, `maximise`",
+        str![[r#"
+error: expected one of `minimise`, `maximise`, found an empty table
+  --> s.toml:23:1
+   |
+23 | [solve]
+   | ^^^^^^^ the value of `solve`
+
+"#]],
     );
     says(
         TTL.replace("[solve]\n", "").replace(wanted, ""),
-        "s.toml has no [solve] table",
+        str![[r#"
+error: s.toml has no [solve] table
+  = help: add an objective, e.g. [solve] minimise = 'latency{op="read"}.p99'
+
+"#]],
     );
     says(
         TTL[..TTL.find("[sweep]").unwrap()].to_owned(),
-        "s.toml has no [sweep]",
+        str![[r#"
+error: s.toml has no [sweep] table
+  = help: add lists or ranges of values: [sweep] "namespace.kv.cache.edge.ttl" = ["10s", "60s"]
+
+"#]],
     );
     says(
         TTL.replace("origin_requests{op=\"read\"}", "latency.p99"),
-        "select one: op=\"read\" or \"write\"",
+        str![[r#"
+error: this metric is reported for more than one operation
+  --> s.toml:24:13
+   |
+24 | minimise = 'latency.p99'
+   |             ^^^^^^^^^^^
+   |
+   = help: select one: op="read" or "write" or "update" or "delete" or "list"
+   = help: this error is at the point ttl=1s of the sweep
+
+"#]],
     );
     says(
         TTL.replace("origin_requests{op=\"read\"}", "latnecy{op=\"read\"}"),
-        "did you mean `latency`?",
+        str![[r#"
+error: unknown metric `latnecy`
+  --> s.toml:24:13
+   |
+24 | minimise = 'latnecy{op="read"}'
+   |             ^^^^^^^
+   |
+   = help: did you mean `latency`?
+   = help: this error is at the point ttl=1s of the sweep
+
+"#]],
     );
     says(
         TTL.replace(
             "origin_requests{op=\"read\"}",
             "stale_rate{op=\"read\"} < 1%",
         ),
-        "unexpected text after the metric",
+        str![[r#"
+error: unexpected text after the metric
+  --> s.toml:24:35
+   |
+24 | minimise = 'stale_rate{op="read"} < 1%'
+   |                                   ^^^^
+   |
+   = help: this error is at the point ttl=1s of the sweep
+
+"#]],
     );
 }

@@ -1,7 +1,10 @@
 //! Caches start in their steady state, so no warm-up is needed.
 
+use snapbox::str;
+
 use crate::lab::{self, Finding, TRIALS, agrees, agrees_within, load, standard_error};
 use crate::scenario_text::{ScenarioText, scenario};
+use crate::snapshot::assert_text;
 
 fn run(text: &ScenarioText) -> Finding {
     lab::run(&text.text())
@@ -197,10 +200,23 @@ fn a_warm_up_that_is_too_short_is_reported() {
     }
     let short = warnings(&cold("10s"));
     assert!(short.contains("set warmup = \"60s\""), "{short}");
+    assert_text(
+        short,
+        str![[
+            r#"caches of `kv` start empty and need 60 s to reach their long-run state; to exclude this phase, set warmup = "60s""#
+        ]],
+    );
+
     let long_ttl = warnings(&one_tier(3_600).times("0s", "60s"));
     assert!(
         long_ttl.contains("need 3600 s") && long_ttl.contains("only 120 s"),
         "{long_ttl}"
+    );
+    assert_text(
+        long_ttl,
+        str![[
+            r#"caches of `kv` need 3600 s to reach their long-run state, but only 120 s are simulated before the measurement; rarely read keys miss too often, and reads are less stale than in a long run; set horizon = "1800s" or longer"#
+        ]],
     );
 }
 
@@ -211,9 +227,11 @@ fn the_recommended_horizon_suffices_for_the_longest_ttl() {
     let sweep = "'namespace.kv.cache.edge.ttl' = ['10s', '600s', '6h']";
     let at = |horizon: &str| warnings(&one_tier(60).times("0s", horizon).table("sweep", sweep));
     let warning = at("60s");
-    assert!(
-        warning.contains("(2 of 3 points, longest: ttl=6h)"),
-        "{warning}"
+    assert_text(
+        &warning,
+        str![[
+            r#"caches of `kv` need 21600 s to reach their long-run state, but only 120 s are simulated before the measurement; rarely read keys miss too often, and reads are less stale than in a long run; set horizon = "10800s" or longer (2 of 3 points, longest: ttl=6h)"#
+        ]],
     );
     let (_, horizon) = warning.split_once("set horizon = \"").unwrap();
     let horizon = horizon.split('"').next().unwrap();

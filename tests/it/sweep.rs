@@ -9,6 +9,7 @@ mod slurm;
 
 use edgelag_core::base::RngStream;
 use rand::RngExt;
+use snapbox::str;
 
 use crate::edgelag::{Edgelag, Folder, Ran, until};
 
@@ -110,14 +111,24 @@ fn scenarios_without_a_sweep_are_refused() {
         .edgelag("sweep small.toml")
         .run()
         .exits(2)
-        .says("small.toml has no [sweep]");
+        .stderr_eq(str![[r#"
+error: small.toml has no [sweep] table
+  = help: to run a single case: edgelag run small.toml
+  = help: or add a list or a range of values: [sweep] "client.users.arrivals.poisson" = { from = "10/s", to = "1000/s", steps = 7, scale = "log" }
+
+"#]]);
     let variants = format!("{}[variant.a]\n[variant.b]\n", crate::edgelag::SMALL);
     let folder = folder.file("arms.toml", variants);
     folder
         .edgelag("sweep arms.toml")
         .run()
         .exits(2)
-        .says("edgelag compare arms.toml");
+        .stderr_eq(str![[r#"
+warning: the variants `a` and `b` are equal
+error: arms.toml has variants; a sweep needs a [sweep] table instead
+  = help: to compare the variants: edgelag compare arms.toml
+
+"#]]);
     assert_eq!(
         folder.names("."),
         ["arms.toml", "small.toml"],

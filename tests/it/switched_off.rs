@@ -4,6 +4,7 @@ use toml::{Table, Value};
 
 use crate::edgelag::Folder;
 use crate::lab::try_load;
+use crate::snapshot::{Transcript, stored};
 
 /// Optional tables of many kinds.
 const TABLES: &str = r#"
@@ -98,16 +99,19 @@ fn off_is_the_same_as_a_missing_key() {
 #[test]
 fn only_what_exists_can_be_switched_off() {
     let folder = Folder::empty().file("s.toml", TABLES);
-    for (setting, error) in [
-        ("fault.ct=off", "the scenario has no fault `ct`"),
-        ("site.stores=off", "the scenario has no site `stores`"),
-        ("namespace.kv.cache.egde=off", "unknown key `egde`"),
-        ("horizon=off", "missing key `horizon`"),
+
+    let mut messages = Transcript::default();
+    for setting in [
+        "fault.ct=off",
+        "site.stores=off",
+        "namespace.kv.cache.egde=off",
+        "horizon=off",
     ] {
         folder
             .edgelag(&format!("check s.toml --set {setting}"))
             .run()
             .exits(2)
-            .says(error);
+            .add_stderr_to(&mut messages, setting);
     }
+    messages.assert_eq(stored("switched_off/only_what_exists_can_be_switched_off"));
 }

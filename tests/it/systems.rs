@@ -4,8 +4,10 @@ use edgelag_core::model::workload::OpKind;
 use edgelag_scenario as scenario;
 use edgelag_scenario::Setting;
 use serde_json::Value;
+use snapbox::str;
 
 use crate::edgelag::{Folder, SMALL};
+use crate::snapshot::{Transcript, assert_text, stored};
 
 /// A workload without a system: the scenario must not need `replicas` and `replication`.
 const WORKLOAD: &str = r#"seed = 7
@@ -274,7 +276,14 @@ fn systems_of_the_same_name_have_different_names() {
         .edgelag("check app.toml --on small.toml,./small.toml")
         .run()
         .exits(2)
-        .says("`small` is listed twice");
+        .stderr_eq(str![[r#"
+error: `small` is listed twice
+ --> --on:1:31
+  |
+1 | compare.systems=["small.toml","./small.toml"]
+  |                               ^^^^^^^^^^^^^^
+
+"#]]);
 }
 
 /// The results contain the files of the workload, so `why` needs no others.
@@ -325,22 +334,32 @@ fn unlike_scenarios_are_not_compared_unawares() {
         .edgelag("compare preset:workers-kv preset:dynamodb-mrec preset:etcd")
         .run()
         .exits(2)
-        .says("`dynamodb-mrec` and `workers-kv` have different workloads")
-        .says("locations.edges")
-        .says("--on")
-        .says("--allow-different-workloads");
+        .stderr_eq(str![[r#"
+error: `dynamodb-mrec` and `workers-kv` have different workloads
+  --> preset:dynamodb-mrec:22:9
+   |
+22 | edges = ["aws:us-east-1", "aws:eu-west-1", "aws:ap-northeast-1"]  # ASSUMPTION
+   |         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+   |
+   = help: locations.edges: `["aws:us-east-1", "aws:eu-west-1", "aws:ap-northeast-1"]` in `dynamodb-mrec`, `["SEA", "SJC", "DFW", "ORD", "IAD", "GRU", "LHR", "FRA", "MAD", "JNB", "DXB", "BOM", "SIN", "HKG", "NRT", "SYD"]` in `workers-kv`
+   = help: namespace.kv.keys: `{ count = 1000, popularity = { zipf = 0.99 } }` in `dynamodb-mrec`, `{ popularity = { hot-spot = { keys = 0.2, operations = 0.92 } }, count = 500, size = { lognormal = { median = "288B", sigma = 1.2 } } }` in `workers-kv`
+   = help: client.users.arrivals: `{ poisson = "100/s" }` in `dynamodb-mrec`, `{ poisson = "20/s" }` in `workers-kv`
+   = help: client.users.mix: `{ read = 0.95, write = 0.05 }` in `dynamodb-mrec`, `{ read = 0.999, update = 0.0009, delete = 0.0001 }` in `workers-kv`
+   = help: client.users.access: not set in `dynamodb-mrec`, `{ lognormal = { median = "0.28ms", sigma = 1.7 } }` in `workers-kv`
+   = help: to compare systems under one workload: edgelag compare SCENARIO --on SYSTEM,SYSTEM
+   = help: to compare them anyway: --allow-different-workloads
+
+"#]]);
     let text = format!(
         "{SMALL}[variant.current]\n[variant.mrec]\nextends = \"preset:dynamodb-mrec\"\n[variant.same]\n"
     );
     let warnings = load(&text, &[]).unwrap().warnings();
-    assert!(
-        warnings[0].contains("`mrec` keeps `namespace.kv.replication` of the scenario"),
-        "{warnings:?}"
-    );
-    assert!(warnings[0].contains("preset:dynamodb-mrec"), "{warnings:?}");
-    assert!(
-        warnings.contains(&"the variants `current` and `same` are equal".to_owned()),
-        "{warnings:?}"
+    assert_text(
+        warnings.join("\n"),
+        str![[r#"
+the variant `mrec` keeps `namespace.kv.replication` of the scenario instead of that of preset:dynamodb-mrec; to compare systems under one workload, use `edgelag compare SCENARIO --on SYSTEM,…`
+the variants `current` and `same` are equal
+"#]],
     );
 }
 
@@ -371,17 +390,16 @@ fn the_merged_scenario_names_its_sources() {
 /// Mistakes in the list of systems.
 #[test]
 fn wrong_systems_are_reported() {
-    for (systems, expected) in [
-        (r#"["etcd"]"#, "a comparison needs at least two systems"),
-        (r#"["etcd", "etcd"]"#, "`etcd` is listed twice"),
-        (
-            r#"["etcd", "dynamodb-mrecc"]"#,
-            "unknown preset `dynamodb-mrecc`",
-        ),
+    let mut messages = Transcript::default();
+    for systems in [
+        r#"["etcd"]"#,
+        r#"["etcd", "etcd"]"#,
+        r#"["etcd", "dynamodb-mrecc"]"#,
     ] {
         let error = load(WORKLOAD, &[&format!("compare.systems={systems}")]).unwrap_err();
-        assert!(error.to_string().contains(expected), "{error}");
+        messages.add(systems, error.to_string());
     }
+    messages.assert_eq(stored("systems/wrong_systems_are_reported"));
 }
 
 /// A law: a variant that extends a preset is the scenario on this system. The presets have clients

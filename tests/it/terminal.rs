@@ -9,6 +9,7 @@ mod width;
 use unicode_width::UnicodeWidthStr;
 
 use crate::edgelag::{Folder, SMALL};
+use crate::snapshot::{assert_text, stored};
 
 /// The number of columns of a line, without codes for colours.
 fn width(line: &str) -> usize {
@@ -71,23 +72,11 @@ fn a_table_of_five_variants_has_all_metrics() {
 fn the_answer_comes_first() {
     let folder = Folder::with_small();
     let text = folder.edgelag("run small.toml").run().exits(0).stdout();
-    let (answer, rest) = text.split_once("\n\n").unwrap();
-    let answer = answer.replace("\n  ", " ");
-    assert!(
-        answer.contains(" of reads are stale, ") && answer.contains(" of them because "),
-        "{answer}"
-    );
+    assert_text(&text, stored("terminal/run"));
+    let answer = text.split("\n\n").next().unwrap().replace("\n  ", " ");
     assert!(
         answer.contains("\nThe median read is answered at the user's location"),
         "{answer}"
-    );
-    let table: Vec<&str> = rest.lines().take(4).collect();
-    assert!(
-        table[0].starts_with("±: 95 % confidence  ")
-            && table[0].ends_with(" kv")
-            && table[1].starts_with('─')
-            && table[2].starts_with("useful operations "),
-        "{text}"
     );
     assert_narrow(&text);
     assert!(
@@ -95,11 +84,7 @@ fn the_answer_comes_first() {
         "{text}"
     );
     let verbose = folder.edgelag("run small.toml -v").run().exits(0).stdout();
-    assert!(
-        verbose.contains("Writes that are visible after a time")
-            && verbose.contains("causes of stale reads in kv: "),
-        "{verbose}"
-    );
+    assert_text(verbose, stored("terminal/run_verbose"));
 }
 
 /// Seventeen systems with long names: the command once printed 353 lines.
@@ -137,6 +122,7 @@ fn a_comparison_of_many_systems_fits_a_screen() {
     assert!(highlighted(0), "{text}");
     let plain = folder.edgelag("compare s.toml").run().exits(0).stdout();
     assert!(!plain.contains('\u{1b}'), "{plain}");
+    assert_text(plain, stored("terminal/many_variants"));
 }
 
 /// Two variants have a column with their differences, if the width permits. With this seed the
@@ -172,6 +158,7 @@ fn two_variants_are_compared_side_by_side() {
         "{text}"
     );
     assert_narrow(&text);
+    assert_text(text, stored("terminal/two_variants"));
 }
 
 /// A primary that is down for half of the time answers few writes, so its few stale reads do not

@@ -1,6 +1,7 @@
 //! TTLs of two cache tiers: set together by a sweep, and checked against each other.
 
 use crate::lab::{load, try_load};
+use crate::snapshot::{Transcript, stored};
 
 const TEXT: &str =
     "extends = \"preset:workers-kv\"\nnamespace.kv.cache.edge.refresh_ahead = '1s'\n";
@@ -76,31 +77,18 @@ fn limits(warnings: &[String]) -> bool {
 
 #[test]
 fn joint_keys_must_be_names() {
-    for (entry, expected) in [
-        (
-            "ttl = { keys = [1], values = [1, 2] }",
-            "`ttl.keys` must be a list of dotted keys",
-        ),
-        (
-            "ttl = { keys = [], values = [1, 2] }",
-            "`ttl.keys` must be a list of dotted keys",
-        ),
-        (
-            "ttl = { keys = ['seed'], values = 1 }",
-            "`ttl` must be a list of values",
-        ),
-        (
-            "ttl = { keys = ['seed'], values = [1, 1] }",
-            "`ttl` has the value 1 twice",
-        ),
-        (
-            "ttl = { keys = ['namespace.vk.cache.edge.ttl'], values = ['5s'] }",
-            "the scenario has no namespace `vk`",
-        ),
+    let mut messages = Transcript::default();
+    for entry in [
+        "ttl = { keys = [1], values = [1, 2] }",
+        "ttl = { keys = [], values = [1, 2] }",
+        "ttl = { keys = ['seed'], values = 1 }",
+        "ttl = { keys = ['seed'], values = [1, 1] }",
+        "ttl = { keys = ['namespace.vk.cache.edge.ttl'], values = ['5s'] }",
     ] {
         let error = try_load(&format!("{TEXT}sweep = {{ {entry} }}\n"), "").unwrap_err();
-        assert!(error.contains(expected), "{error}");
+        messages.add(entry, error);
     }
+    messages.assert_eq(stored("tier_ttls/joint_keys_must_be_names"));
 }
 
 /// The preset refreshes entries 10 s before they expire. The error must point at the TTL that the

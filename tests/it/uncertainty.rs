@@ -3,8 +3,10 @@
 use crate::edgelag::{Folder, SMALL};
 use crate::lab::{count_stale, load, load_with, run, try_load};
 use crate::scenario_text::{ScenarioText, scenario};
+use crate::snapshot::{Transcript, assert_text, stored};
 use edgelag_experiment as experiment;
 use edgelag_world::Execution;
+use snapbox::str;
 
 /// Reads through a cache with a TTL of 1 s, and instant fetches.
 fn with_writes(rate: &str) -> ScenarioText {
@@ -237,41 +239,39 @@ fn setting_one_percentile_keeps_the_others() {
 #[test]
 fn invalid_uncertain_numbers_are_errors() {
     let text = with_writes("'RATE'").text();
-    for (value, problem) in [
-        (
-            "{ low = '1/s', mid = '2/s' }",
-            "`client.writers.arrivals.poisson` has no `high`",
-        ),
-        (
-            "{ low = '3/s', mid = '2/s', high = '4/s' }",
-            "must be in ascending order",
-        ),
-        (
-            "{ low = '1/s', mid = '5/s', high = '4/s' }",
-            "must be in ascending order",
-        ),
-        (
-            "{ low = '1/s', mid = '2s', high = '4/s' }",
-            "units of different quantities",
-        ),
-        (
-            "{ low = '1/s', mid = 'much', high = '4/s' }",
-            "`mid` must be a number, or a quoted number with a unit",
-        ),
-        (
-            "{ low = '-1/s', mid = '1/s', high = '4/s' }",
-            "this error is in a future with client.writers",
-        ),
+
+    let mut messages = Transcript::default();
+    for value in [
+        "{ low = '1/s', mid = '2/s' }",
+        "{ low = '3/s', mid = '2/s', high = '4/s' }",
+        "{ low = '1/s', mid = '5/s', high = '4/s' }",
+        "{ low = '1/s', mid = '2s', high = '4/s' }",
+        "{ low = '1/s', mid = 'much', high = '4/s' }",
+        "{ low = '-1/s', mid = '1/s', high = '4/s' }",
     ] {
         let error = try_load(&text.replace("'RATE'", value), "").unwrap_err();
-        assert!(error.contains(problem), "{error}");
+        messages.add(value, error);
     }
+    messages.assert_eq(stored("futures/invalid_uncertain_numbers_are_errors"));
+
     let error = try_load(
         &text.replace("trials = 100", "trials = { low = 1, mid = 2, high = 3 }"),
         "",
     )
     .unwrap_err();
-    assert!(error.contains("`trials` cannot be uncertain"), "{error}");
+    assert_text(
+        &error,
+        str![[r#"
+error: `trials` cannot be uncertain: it is chosen, not forecast
+ --> case.toml:4:10
+  |
+4 | trials = { low = 1, mid = 2, high = 3 }
+  |          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+  |
+  = help: write an uncertain number as { low = "200/s", mid = "300/s", high = "500/s" }
+
+"#]],
+    );
 }
 
 /// The terminal names the input that matters.
@@ -294,5 +294,8 @@ fn the_answer_names_the_uncertain_input() {
         .edgelag("run s.toml --until 2%")
         .run()
         .exits(2)
-        .says("uncertain numbers");
+        .stderr_eq(str![[r#"
+error: --until cannot add trials to a scenario with uncertain numbers; set --trials
+
+"#]]);
 }

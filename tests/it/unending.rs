@@ -131,7 +131,9 @@ fn many_unknown_locations_are_reported_quickly() {
         .edgelag("check s.toml")
         .cpu_limit(25)
         .run();
-    check.exits(2).says("and 75980 more errors");
+    // Of 40 × 1900 errors, 20 are shown.
+    let errors = check.exits(2).stderr();
+    assert!(errors.ends_with("and 75980 more errors\n"), "{errors}");
 }
 
 /// 66,000 faults in a trial. Each is compared only with faults at similar times; comparing all

@@ -5,8 +5,10 @@ use std::collections::BTreeMap;
 use edgelag_core::stats::Estimate;
 use edgelag_experiment::{GateVerdict, Validated};
 use edgelag_measurements::Observation;
+use snapbox::str;
 
 use crate::edgelag::{Folder, Ran};
+use crate::snapshot::{assert_text, stored};
 
 /// A store in Frankfurt that needs an exponential time of 10 ms on average. Users in Singapore are
 /// 80 ms away.
@@ -84,7 +86,8 @@ fn a_chart_shows_both() {
     folder
         .edgelag("validate s.toml measured.csv --chart new/chart.svg")
         .run()
-        .exits(0);
+        .exits(0)
+        .stdout_eq(stored("validate/agreement"));
     let chart = folder.text("new/chart.svg");
     assert!(
         chart.contains("The simulation fits your measurements") && chart.contains("SIN read"),
@@ -224,7 +227,11 @@ fn the_same_measurements_have_many_forms() {
         .edgelag("validate s.toml all.csv")
         .run()
         .exits(2)
-        .says("no location `east`");
+        .stderr_eq(str![[r#"
+error: the scenario has no location `east`
+  = help: name one of its locations: --place 'east=LOCATION'
+
+"#]]);
 }
 
 /// One key that expires after 1 s and is read 10 times a second: of 11 reads, 10 are hits (Jung et
@@ -279,7 +286,7 @@ fn hit_ratios_and_the_load_of_the_origin_are_compared() {
         bad.contains("does not fit: FRA hit ratio, FRA origin requests."),
         "{bad}"
     );
-    assert!(bad.contains("| FRA stale reads |"), "{bad}");
+    assert_text(bad, stored("validate/markdown"));
 }
 
 /// Writes reach the replica in Singapore after 100 ms. It is read each 50 ms, so a read is stale if
@@ -313,7 +320,11 @@ fn operations_of_a_probe_are_repeated() {
             .edgelag(&format!("validate s.toml probe.csv {options}"))
             .run()
     };
-    run("").exits(2).says("no location `writer`");
+    run("").exits(2).stderr_eq(str![[r#"
+error: the scenario has no location `writer`
+  = help: name one of its locations: --place 'writer=LOCATION'
+
+"#]]);
     let same = run("--place writer=FRA --set network.rtt.constant=200ms")
         .exits(0)
         .stdout();
@@ -352,7 +363,11 @@ fn operations_of_a_probe_are_repeated() {
     // No write arrives, so its delay is unknown, which is no agreement.
     let never = run("--place writer=FRA --set network.rtt.constant=500s").exits(1);
     let never = never
-        .says("note: the simulation does not predict SIN write visible p50")
+        .stderr_eq(str![[r#"
+note: the simulation does not predict SIN write visible p50
+note: the simulation does not predict SIN write visible p90
+
+"#]])
         .stdout();
     assert!(!never.contains('✓'), "{never}");
     let header = "client,op,key,value,start_ns,end_ns,ok,version\n";
@@ -361,7 +376,10 @@ fn operations_of_a_probe_are_repeated() {
         .edgelag("validate s.toml empty.csv")
         .run()
         .exits(2)
-        .says("empty.csv: it has no successful reads");
+        .stderr_eq(str![[r#"
+error: empty.csv: it has no successful reads
+
+"#]]);
 }
 
 /// Reads of 80 ms in Singapore. With a cache, the simulation answers most of them at once; with a
@@ -396,7 +414,11 @@ fn a_simulation_can_be_nearer_than_the_store() {
     }
     let ran = folder.edgelag("validate s.toml hits.csv").run().exits(0);
     let output = ran
-        .says("note: the simulation does not predict SIN hit ratio")
+        .stderr_eq(str![[r#"
+note: hits.csv: edgelag assumes that clients measured these times
+note: the simulation does not predict SIN hit ratio
+
+"#]])
         .stdout();
     assert!(output.contains(": 1 value agrees."), "{output}");
 }

@@ -1,14 +1,23 @@
 //! Warnings about scenarios whose results would mislead. Each has a counterpart without a warning.
 
+use snapbox::str;
+
 use crate::edgelag::{Folder, SMALL};
 use crate::lab::load;
 use crate::scenario_text::{ScenarioText, scenario};
+use crate::snapshot::assert_text;
+
+/// All warnings about a scenario, one in each line.
+fn warnings(text: &ScenarioText) -> String {
+    let warnings = load(&text.text()).warnings();
+    warnings
+        .iter()
+        .map(|warning| format!("{warning}\n"))
+        .collect()
+}
 
 fn warns(text: &ScenarioText, words: &str) -> bool {
-    load(&text.text())
-        .warnings()
-        .iter()
-        .any(|warning| warning.contains(words))
+    warnings(text).contains(words)
 }
 
 /// Each of 100 keys is read twice a second through a TTL of 1 s, so one in three reads misses:
@@ -28,6 +37,13 @@ fn misses_of_caches_can_overload_servers() {
         &text("1s"),
         "the load on the servers of origin is about 2.0, because caches miss too often"
     ));
+    assert_text(
+        warnings(&text("1s")),
+        str![[r#"
+offered load exceeds capacity: the load on the servers of origin is about 2.0, because caches miss too often; the queue grows without bound
+
+"#]],
+    );
     assert!(!warns(&text("10s"), "offered load"));
 }
 
@@ -47,11 +63,21 @@ fn a_site_that_loses_its_servers_is_reported() {
             )
             .table("site.second", &format!("at = 'edge', {more}"))
     };
-    let words = "[site.first] has no effect at edge: the later table [site.second] replaces all of its keys";
-    assert!(
-        warns(&text("bandwidth = '1Gbit/s'"), words) && warns(&text("cache.entries = 10"), words)
+    assert_text(
+        warnings(&text("bandwidth = '1Gbit/s'")),
+        str![[r#"
+[site.first] has no effect at edge: the later table [site.second] replaces all of its keys
+
+"#]],
     );
-    assert!(!warns(&text("service.hit = '2ms'"), words));
+    assert_text(
+        warnings(&text("cache.entries = 10")),
+        str![[r#"
+[site.first] has no effect at edge: the later table [site.second] replaces all of its keys
+
+"#]],
+    );
+    assert!(!warns(&text("service.hit = '2ms'"), "has no effect"));
 }
 
 /// A trial of 10 minutes has 0.07 faults at a rate of ten a day, and four trials have 0.3.
@@ -73,6 +99,13 @@ fn faults_that_hardly_occur_are_reported() {
         &text("10/d"),
         "fault `rare` occurs about 0.3 times in all trials together"
     ));
+    assert_text(
+        warnings(&text("10/d")),
+        str![[r#"
+fault `rare` occurs about 0.3 times in all trials together, so the results hardly show it; set a longer horizon, more trials, or a fixed time with `at`
+
+"#]],
+    );
     assert!(!warns(&text("10/h"), "fault `rare`"));
 }
 
@@ -91,7 +124,13 @@ fn clients_that_give_up_before_caches_do_are_reported() {
                 &format!("arrivals.poisson = '2/s', timeout = '{timeout}'"),
             )
     };
-    assert!(warns(&text("500ms"), "clients `users` give up after 500ms"));
+    assert_text(
+        warnings(&text("500ms")),
+        str![[r#"
+clients `users` give up after 500ms, before caches serve expired entries (`stale_if_error`): until an outage is noticed, these wait 1s for the replicas; make the timeout of namespace `store` shorter
+
+"#]],
+    );
     assert!(!warns(&text("2s"), "give up"));
 }
 
@@ -110,7 +149,13 @@ fn monthly_costs_of_partial_days_are_reported() {
                 "arrivals.poisson = '1/s', day.sine = { peak = '20h', night = 0.1 }",
             )
     };
-    assert!(warns(&text("1h"), "follows the time of day"));
+    assert_text(
+        warnings(&text("1h")),
+        str![[r#"
+monthly costs are calculated from 1h, but the traffic of clients `users` follows the time of day; measure whole days
+
+"#]],
+    );
     assert!(!warns(&text("48h"), "follows the time of day"));
 }
 
@@ -160,6 +205,13 @@ fn an_overloaded_link_is_reported() {
         &text("400kbit/s"),
         "the load on the link of edge is 2.00"
     ));
+    assert_text(
+        warnings(&text("400kbit/s")),
+        str![[r#"
+offered load exceeds capacity: the load on the link of edge is 2.00; its queue grows without bound
+
+"#]],
+    );
     assert!(!warns(&text("1Mbit/s"), "the load on the link"));
 }
 
@@ -183,6 +235,13 @@ fn reads_that_wait_for_unshared_fetches_are_reported() {
         &text("ttl = '0s'"),
         "20 reads a second need 100 ms each"
     ));
+    assert_text(
+        warnings(&text("ttl = '0s'")),
+        str![[r#"
+reads of the same key of `store` wait for one another in edge: the edge cache does not store values, so they cannot share a fetch, and 20 reads a second need 100 ms each; set namespace.store.cache.edge.coalesce = false
+
+"#]],
+    );
     assert!(!warns(
         &text("ttl = '0s', coalesce = false"),
         "wait for one another"
@@ -191,14 +250,20 @@ fn reads_that_wait_for_unshared_fetches_are_reported() {
     // No key exists, and "not found" is not stored.
     let absent =
         |cache: &str| text(&format!("ttl = '1s', {cache}")).keys("count = 1, existing = 0");
-    assert!(warns(
-        &absent("negative = false"),
-        "the edge cache does not store \"not found\""
-    ));
-    assert!(warns(
-        &absent("negative_ttl = '0s'"),
-        "the edge cache does not store \"not found\""
-    ));
+    assert_text(
+        warnings(&absent("negative = false")),
+        str![[r#"
+reads of the same key of `store` wait for one another in edge: the edge cache does not store "not found", so they cannot share a fetch, and 20 reads a second need 100 ms each; set namespace.store.cache.edge.coalesce = false
+
+"#]],
+    );
+    assert_text(
+        warnings(&absent("negative_ttl = '0s'")),
+        str![[r#"
+reads of the same key of `store` wait for one another in edge: the edge cache does not store "not found", so they cannot share a fetch, and 20 reads a second need 100 ms each; set namespace.store.cache.edge.coalesce = false
+
+"#]],
+    );
     assert!(!warns(&absent("negative = true"), "wait for one another"));
     // Without entries of its own, the edge cache passes all reads on.
     let upper = |edge: &str| {
@@ -206,7 +271,13 @@ fn reads_that_wait_for_unshared_fetches_are_reported() {
             "ttl = '{edge}', coalesce = false }}, cache.upper = {{ at = ['edge'], ttl = '0s'"
         ))
     };
-    assert!(warns(&upper("0s"), "the upper cache does not store values"));
+    assert_text(
+        warnings(&upper("0s")),
+        str![[r#"
+reads of the same key of `store` wait for one another in edge: the upper cache does not store values, so they cannot share a fetch, and 20 reads a second need 100 ms each; set namespace.store.cache.upper.coalesce = false
+
+"#]],
+    );
     assert!(!warns(&upper("1s"), "wait for one another"));
 }
 
@@ -225,17 +296,38 @@ fn few_percentiles_say_little_about_the_mean() {
                 &format!("at = 'origin', service.replica_read = {{ {time} }}"),
             )
     };
-    let words = "`site.store.service.replica_read`: these percentiles allow any mean above 6.7ms; edgelag assumes 17ms. \
-                 The mean decides how busy servers are: add `mean`, or else `p90`";
+    let words = "any mean above 6.7ms; edgelag assumes 17ms";
     assert!(warns(&text("p50 = '12ms', p99 = '80ms'"), words));
+    assert_text(
+        warnings(&text("p50 = '12ms', p99 = '80ms'")),
+        str![[r#"
+`site.store.service.replica_read`: these percentiles allow any mean above 6.7ms; edgelag assumes 17ms. The mean decides how busy servers are: add `mean`, or else `p90`
+
+"#]],
+    );
     assert!(warns(
         &text("p50 = '12ms', p90 = '500ms'"),
         "any mean above 55ms; edgelag assumes 830ms"
     ));
+    assert_text(
+        warnings(&text("p50 = '12ms', p90 = '500ms'")),
+        str![[r#"
+`site.store.service.replica_read`: these percentiles allow any mean above 55ms; edgelag assumes 830ms. The mean decides how busy servers are: add `mean`, or else `p75`
+offered load exceeds capacity: the load on the servers of origin is 1.03; the queue grows without bound
+
+"#]],
+    );
     assert!(warns(
         &text("p50 = '12ms', p99 = '80ms', mean = '20ms'"),
         "p90 may be anything from 12ms to 80ms"
     ));
+    assert_text(
+        warnings(&text("p50 = '12ms', p99 = '80ms', mean = '20ms'")),
+        str![[r#"
+`site.store.service.replica_read`: p90 may be anything from 12ms to 80ms; add it if the shape matters
+
+"#]],
+    );
     assert!(!warns(
         &text("p50 = '13ms', p90 = '20ms', p99 = '30ms'"),
         "replica_read"

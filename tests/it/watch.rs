@@ -9,6 +9,7 @@ use edgelag_world::Execution;
 
 use crate::edgelag::{Folder, SMALL};
 use crate::lab;
+use crate::snapshot::{Transcript, stored};
 
 /// Runs a scenario and records the estimates after each trial.
 fn seen<T: Send>(
@@ -131,15 +132,14 @@ fn trials_are_added_to_the_points_of_a_sweep() {
 #[test]
 fn a_wrong_precision_is_an_error() {
     let folder = Folder::with_small();
-    for (until, problem) in [
-        ("0%", "`0%` is not a precision above 0"),
-        ("soon", "`soon` is not a precision above 0"),
-        ("stale+-1%", "unknown metric `stale`"),
-    ] {
+
+    let mut messages = Transcript::default();
+    for until in ["0%", "soon", "stale+-1%"] {
         let output = folder
             .edgelag(&format!("run small.toml -o out --until {until}"))
             .run()
             .exits(2);
-        assert!(output.stderr().contains(problem), "{}", output.stderr());
+        messages.add(until, output.stderr());
     }
+    messages.assert_eq(stored("watch/a_wrong_precision_is_an_error"));
 }

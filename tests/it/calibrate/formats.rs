@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use super::calibrated;
+use crate::snapshot::{Transcript, stored};
 
 /// All times in ms, not sorted: multiples of 37 reach each remainder of 101 once.
 pub(super) fn millis() -> impl Iterator<Item = u64> {
@@ -182,6 +183,7 @@ fn round_trip_samples() -> Vec<(&'static str, String)> {
 
 #[test]
 fn samples_have_their_quantiles() {
+    let mut fragments = Transcript::default();
     for (name, text) in samples() {
         let text = calibrated(name, &text);
         let is_known = |quantile: &str, expected: f64| {
@@ -204,7 +206,9 @@ fn samples_have_their_quantiles() {
             text.contains("100 samples") && text.contains("too few samples for p95"),
             "{name}\n{text}"
         );
+        fragments.add(name, text);
     }
+    fragments.assert_eq(stored("calibrate/formats/samples_have_their_quantiles"));
 }
 
 /// 50 samples up to 10 ms, 40 more up to 100 ms and 10 up to 1 s: p90 is exactly 100 ms, and half
@@ -236,6 +240,8 @@ fn histograms_are_interpolated_in_their_buckets() {
         .fold(prometheus.clone(), |text, (count, rate)| {
             text.replace(&format!("\"{count}\""), &format!("\"{rate}\""))
         });
+
+    let mut fragments = Transcript::default();
     // Cumulative counts are exported again and again.
     for (name, text) in [
         ("prometheus", prometheus),
@@ -249,7 +255,11 @@ fn histograms_are_interpolated_in_their_buckets() {
         ] {
             assert!(text.contains(words), "{name}: no {words}\n{text}");
         }
+        fragments.add(name, text);
     }
+    fragments.assert_eq(stored(
+        "calibrate/formats/histograms_are_interpolated_in_their_buckets",
+    ));
 }
 
 /// Files with percentiles become tables of percentiles. What a file cannot tell is missing, and
@@ -269,6 +279,8 @@ fn summaries_give_what_they_have() {
             1.0
         );
     }
+
+    let mut fragments = Transcript::default();
     for (name, text, words) in [
         (
             "a.txt",
@@ -331,5 +343,7 @@ fn summaries_give_what_they_have() {
     ] {
         let text = calibrated(name, text);
         assert!(text.contains(words), "no {words}\n{text}");
+        fragments.add(name, text);
     }
+    fragments.assert_eq(stored("calibrate/formats/summaries_give_what_they_have"));
 }

@@ -4,10 +4,12 @@ use std::io::Write;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use snapbox::str;
 
 use super::calibrated;
 use super::formats::{lines, millis, samples};
 use crate::edgelag::Folder;
+use crate::snapshot::{Transcript, assert_text, stored};
 
 /// A spreadsheet on Windows, a full disk, an editor that adds a byte order mark.
 #[test]
@@ -53,20 +55,20 @@ fn files_are_unpacked_and_others_refused() {
             .replace("k6.gz", "k6"),
         plain
     );
-    for (name, problem) in [
-        ("empty", "cannot read empty: it is empty"),
-        ("noise", "unknown format"),
-        ("text", "known formats are Prometheus"),
-        ("none", "No such file"),
-        (".", "it is a directory"),
-    ] {
+
+    let mut messages = Transcript::default();
+    for name in ["empty", "noise", "text", "none", "."] {
         folder
             .edgelag(&format!("calibrate {name} -o out.toml"))
             .run()
             .exits(2)
             .prints_nothing()
-            .says(problem);
+            .add_stderr_to(&mut messages, name);
     }
+    messages.assert_eq(stored(
+        "calibrate/variations/files_are_unpacked_and_others_refused",
+    ));
+
     assert!(!folder.at("out.toml").exists());
 }
 
@@ -92,6 +94,7 @@ fn a_warm_up_is_left_out() {
         !text.contains("60ms") && text.contains("arrivals.poisson = \"10.1/s\"    # 200 requests"),
         "{text}"
     );
+    assert_text(text, stored("calibrate/a_warm_up_is_left_out"));
 }
 
 /// Ten workers on a server that needs 10 ms for each request: the first waits for none, the tenth
@@ -109,13 +112,20 @@ fn times_of_a_saturated_server_are_refused() {
             start as f64 * 0.01
         )
     });
-    refused(&text, "the server was saturated");
+    assert_text(
+        refused(&text),
+        str![[r#"
+no usable times or requests (format: hey)
+  = note: the server was saturated: after the first requests, all had to wait. Their times are left out. It serves 103/s; measure again with fewer workers
+  = note: a fixed number of workers sent the requests, so their rate (103/s) is not the users'
+"#]],
+    );
 }
 
+/// Why a file cannot be read.
 #[track_caller]
-fn refused(text: &str, problem: &str) {
-    let error = edgelag_measurements::read(text.as_bytes(), "file").expect_err(text);
-    assert!(error.contains(problem), "{error}");
+fn refused(text: &str) -> String {
+    edgelag_measurements::read(text.as_bytes(), "file").expect_err(text)
 }
 
 /// An answer of Prometheus with these labels and values.
@@ -133,28 +143,21 @@ fn prometheus(series: &[(&str, &str)]) -> String {
 #[test]
 fn files_without_usable_numbers_are_refused() {
     let whole = prometheus(&[(r#""le":"0.1""#, "NaN"), (r#""le":"+Inf""#, "NaN")]);
-    for (text, problem) in [
-        (
-            &prometheus(&[])[..],
-            "no usable times or requests (format: Prometheus query)",
-        ),
-        (&whole, "no usable times or requests"),
-        (&whole[..whole.len() - 9], "its JSON is invalid: EOF"),
-        (
-            "PING b.example (10.0.0.1) 56(84) bytes of data.\n\n3 packets transmitted, 0 received",
-            "(format: ping)\n  = note: no packet was answered",
-        ),
-        (
-            "HOST: vm  Loss%   Snt   Avg  Best\n 1.|-- 10.1.1.1 0.0%  60  9.0 9.0\n 2.|-- ???  100.0  60  0.0 0.0\n",
-            "the destination did not answer",
-        ),
-        (
-            "Running 20s test @ http://h\n  Thread Stats\n     50%   17.08ms\n     99%  709.05ms\n",
-            "p99 (709.05ms) is not a measured one",
-        ),
+
+    let mut messages = Transcript::default();
+    for text in [
+        &prometheus(&[])[..],
+        &whole,
+        &whole[..whole.len() - 9],
+        "PING b.example (10.0.0.1) 56(84) bytes of data.\n\n3 packets transmitted, 0 received",
+        "HOST: vm  Loss%   Snt   Avg  Best\n 1.|-- 10.1.1.1 0.0%  60  9.0 9.0\n 2.|-- ???  100.0  60  0.0 0.0\n",
+        "Running 20s test @ http://h\n  Thread Stats\n     50%   17.08ms\n     99%  709.05ms\n",
     ] {
-        refused(text, problem);
+        messages.add(text, refused(text));
     }
+    messages.assert_eq(stored(
+        "calibrate/variations/files_without_usable_numbers_are_refused",
+    ));
 }
 
 /// Labels, names of locations and names of files are not trusted.
@@ -189,6 +192,10 @@ fn sites_are_unique_and_have_known_locations() {
         text.matches("[site.FRA]").count() == 1 && text.contains("own.dc-one = {}"),
         "{text}"
     );
+    assert_text(
+        text,
+        stored("calibrate/sites_are_unique_and_have_known_locations"),
+    );
 }
 
 /// 20 % are below 100 ms, the highest bound; then 99 %.
@@ -199,7 +206,14 @@ fn times_above_all_buckets_have_no_percentiles() {
         prometheus(&[(&low, "1000"), (&high, below), (&all, "10000")])
     };
     let name = r#""__name__":"http_request_duration_milliseconds_bucket","#;
-    refused(&text(name, ["10", "100"], "2000"), "p50 above 100ms");
+    assert_text(
+        refused(&text(name, ["10", "100"], "2000")),
+        str![[r#"
+no usable times or requests (format: Prometheus query)
+  = note: counters at one instant have no duration, so there is no rate; query increase(…[1h])
+  = note: 10000 samples: p50 above 100ms, p90 above 100ms, p95 above 100ms, p99 above 100ms, p99.9 above 100ms
+"#]],
+    );
     let most_above = calibrated("file", &text("", ["0.01", "0.1"], "2000"));
     assert!(
         most_above.contains("p50 above 100ms") && !most_above.contains("replica_read"),
@@ -222,6 +236,10 @@ fn the_status_tells_which_requests_of_k6_failed() {
         text.contains("2 requests failed") && text.contains("replica_read = \"221.9ms\""),
         "{text}"
     );
+    assert_text(
+        text,
+        stored("calibrate/the_status_tells_which_requests_of_k6_failed"),
+    );
 }
 
 /// The connection takes 4 ms, and failed requests 1 ms.
@@ -241,6 +259,10 @@ fn a_client_time_is_reduced_by_the_round_trip() {
         "{text}"
     );
     assert!(text.contains("100 requests failed"), "{text}");
+    assert_text(
+        text,
+        stored("calibrate/a_client_time_is_reduced_by_the_round_trip"),
+    );
 }
 
 /// Over 100 s: 3 requests a second from one address, of which each third writes, and 1 from
@@ -268,6 +290,10 @@ fn logs_have_traffic_by_place_and_keys() {
     ] {
         assert!(text.contains(words), "no {words}\n{text}");
     }
+    assert_text(
+        text,
+        stored("calibrate/logs_have_traffic_by_place_and_keys"),
+    );
 }
 
 /// A dashboard with 300 reads and a log of 100, in both orders. The folder of the result is

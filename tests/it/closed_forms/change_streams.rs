@@ -3,8 +3,10 @@
 
 use edgelag_core::truth::Cause;
 use edgelag_world::{Outcome, record_trial};
+use snapbox::str;
 
 use crate::lab::{Finding, agrees_within, load, load_with_file, run, try_load};
+use crate::snapshot::{Transcript, assert_text, stored};
 
 /// Ten keys, each written 0.2 times and read 5 times per second. Writes go to `db`, reads to `kv`.
 fn fed(source: &str, more: &str) -> String {
@@ -174,31 +176,34 @@ fn changes_above_the_quota_make_room_for_newer_ones() {
 
 #[test]
 fn sources_must_fit() {
-    for (source, more, expected) in [
-        (
-            "namespace = 'kv'",
-            "",
-            "the writes of `kv` arrive from itself",
-        ),
-        ("namespace = 'dbs'", "", "did you mean `db`?"),
-        (
-            "namespace = 'db'",
-            "mix.write = 1",
-            "clients write to `kv`, but its writes come from `db`",
-        ),
+    let mut messages = Transcript::default();
+    for (source, more) in [
+        ("namespace = 'kv'", ""),
+        ("namespace = 'dbs'", ""),
+        ("namespace = 'db'", "mix.write = 1"),
         (
             "namespace = 'db'",
             "[fault.some]\nwhat.changes-paused.namespaces = ['db']\nat = '1s'\nfor = '1s'",
-            "`db` has no `source` whose changes could be paused",
         ),
     ] {
         let error = try_load(&fed(source, more), "").expect_err("it does not fit");
-        assert!(error.contains(expected), "{error}");
+        messages.add(format!("{source}\n{more}"), error);
     }
+    messages.assert_eq(stored("closed_forms/change_streams/sources_must_fit"));
+
     let other_keys = fed("namespace = 'db'", "").replacen("count = 10", "count = 11", 1);
     let error = try_load(&other_keys, "").expect_err("the keys differ");
-    assert!(
-        error.contains("`kv` has 11 keys, but its source `db` has 10"),
-        "{error}"
+    assert_text(
+        &error,
+        str![[r#"
+error: `kv` has 11 keys, but its source `db` has 10
+ --> case.toml:9:1
+  |
+9 | keys.count = 11
+  | ^^^^
+  |
+  = help: set keys.count = 10
+
+"#]],
     );
 }

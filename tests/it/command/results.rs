@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use snapbox::str;
+
 use super::assert_complete;
 use crate::edgelag::{Edgelag, Folder, interrupted, until};
 use crate::repository::has_extension;
@@ -14,7 +16,10 @@ fn an_invalid_output_folder_is_an_io_error_before_the_run() {
     let run = folder
         .edgelag("run small.toml -o small.toml/out --set horizon=100000s")
         .cpu_limit(5);
-    run.run().exits(4).prints_nothing().says("small.toml/out");
+    run.run().exits(4).prints_nothing().stderr_eq(str![[r#"
+error: opening small.toml/out: Not a directory (os error 20)
+
+"#]]);
 }
 
 #[test]
@@ -70,7 +75,11 @@ fn a_foreign_folder_is_left_alone() {
         .edgelag("run small.toml -o mine")
         .run()
         .exits(2)
-        .says("--force");
+        .stderr_eq(str![[r#"
+error: mine contains files that are not results of edgelag
+  = help: choose another folder with --out, or replace files of the same names there with --force
+
+"#]]);
     assert_eq!(folder.names("mine"), ["summary.csv", "thesis.tex"]);
     assert_eq!(folder.text("mine/summary.csv"), "mine");
     folder
@@ -111,7 +120,10 @@ fn two_runs_do_not_share_a_folder() {
         .edgelag("run small.toml -o out")
         .run()
         .exits(4)
-        .says("another run is writing to this folder");
+        .stderr_eq(str![[r#"
+error: opening out: another run is writing to this folder
+
+"#]]);
     first.kill().unwrap();
     first.wait().unwrap();
     // Files of a killed run do not block the next one.

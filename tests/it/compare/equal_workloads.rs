@@ -1,6 +1,9 @@
 //! Workloads are compared by their meaning, not by their text.
 
 use edgelag_scenario::{self as scenario, SourceText, Workloads};
+use snapbox::str;
+
+use crate::snapshot::assert_text;
 
 const WORKLOAD: &str = r#"horizon = "60s"
 locations.edges = ["FRA", "SIN"]
@@ -106,8 +109,19 @@ fn differences_are_listed_as_written() {
 #[test]
 fn a_group_with_other_locations_is_a_difference() {
     let error = compare_with(&[("[\"FRA\", \"SIN\"]", "[\"SIN\", \"NRT\"]")]).unwrap_err();
-    assert!(
-        error.contains("locations.edges: `[\"SIN\", \"NRT\"]` in `other`"),
-        "{error}"
+    assert_text(
+        &error,
+        str![[r#"
+error: `other` and `first` have different workloads
+ --> other:2:19
+  |
+2 | locations.edges = ["SIN", "NRT"]
+  |                   ^^^^^^^^^^^^^^
+  |
+  = help: locations.edges: `["SIN", "NRT"]` in `other`, `["FRA", "SIN"]` in `first`
+  = help: to compare systems under one workload: edgelag compare SCENARIO --on SYSTEM,SYSTEM
+  = help: to compare them anyway: --allow-different-workloads
+
+"#]],
     );
 }

@@ -1,17 +1,19 @@
 //! Exact error messages for invalid comparisons.
 
 use serde_json::Value;
+use snapbox::{IntoData, str};
 
 use super::with;
 use crate::edgelag::{Folder, SMALL, interrupted};
+use crate::snapshot::{Transcript, assert_text, stored};
 
 /// The output of `edgelag ARGS` for the small scenario with invalid variants, as `s.toml`. Its last
 /// line is the 18th.
 #[track_caller]
-fn says(args: &str, variants: &str, expected: &str) {
+fn says(args: &str, variants: &str, expected: impl IntoData) {
     let folder = Folder::with_small().file("s.toml", with(variants));
     let ran = folder.edgelag(args).run().exits(2).prints_nothing();
-    assert_eq!(ran.stderr(), expected.trim_start_matches('\n'));
+    ran.stderr_eq(expected);
     assert_eq!(
         folder.names("."),
         ["s.toml", "small.toml"],
@@ -24,18 +26,23 @@ fn one_scenario_is_nothing_to_compare() {
     says(
         "compare small.toml",
         "",
-        r#"
+        str![[r#"
 error: small.toml has no variants to compare
   = help: add another scenario or preset: edgelag compare small.toml OTHER.toml
   = help: or run its workload on several systems: edgelag compare small.toml --on workers-kv,etcd
   = help: or define two variants with changes by dotted key: [variant.NAME] "namespace.kv.cache.edge.ttl" = "30s"
-"#,
+
+"#]],
     );
 }
 
 #[test]
 fn no_variants() {
-    let expected = r#"
+    for command in ["check", "run", "compare"] {
+        says(
+            &format!("{command} s.toml"),
+            "[variant]\n",
+            str![[r#"
 error: the table `variant` is empty
   --> s.toml:19:1
    |
@@ -43,9 +50,9 @@ error: the table `variant` is empty
    | ^^^^^^^^^
    |
    = help: write the edits of a variant as dotted keys: [variant.NAME] "namespace.kv.cache.edge.ttl" = "30s"
-"#;
-    for command in ["check", "run", "compare"] {
-        says(&format!("{command} s.toml"), "[variant]\n", expected);
+
+"#]],
+        );
     }
 }
 
@@ -54,7 +61,7 @@ fn one_variant() {
     says(
         "compare s.toml",
         "[variant.fast]\n\"namespace.kv.cache.edge.ttl\" = \"1s\"\n",
-        r"
+        str![[r#"
 error: `fast` is the only variant; a comparison needs at least two
   --> s.toml:19:10
    |
@@ -62,7 +69,8 @@ error: `fast` is the only variant; a comparison needs at least two
    |          ^^^^
    |
    = help: add an empty variant for the unchanged scenario: [variant.baseline]
-",
+
+"#]],
     );
 }
 
@@ -71,7 +79,7 @@ fn an_unknown_key_in_a_variant() {
     says(
         "compare s.toml",
         "[variant.a]\n[variant.b]\n\"namespace.kv.cache.edge.tll\" = \"1s\"\n",
-        r#"
+        str![[r#"
 error: unknown key `tll`
   --> s.toml:21:1
    |
@@ -80,12 +88,13 @@ error: unknown key `tll`
    |
    = help: did you mean `ttl`?
    = help: this error is in the variant `b`
-"#,
+
+"#]],
     );
     says(
         "compare s.toml",
         "[variant.a]\nabout = \"as it is\"\n[variant.b]\n",
-        r#"
+        str![[r#"
 error: unknown key `about`
   --> s.toml:20:1
    |
@@ -94,7 +103,8 @@ error: unknown key `about`
    |
    = help: available keys: title, seed, trials, start, warmup, horizon, locations, network, namespace, client, skip_bad_rows, fault, site, gates, solve, limits
    = help: this error is in the variant `a`
-"#,
+
+"#]],
     );
 }
 
@@ -103,7 +113,7 @@ fn invalid_values_in_one_variant() {
     says(
         "check s.toml",
         "[variant.a]\n[variant.b]\n\"namespace.kv.replication.quorum.w\" = 4\n",
-        r#"
+        str![[r#"
 error: `w` is 4; it must be from 1 to n, the number of replicas (3)
   --> s.toml:21:39
    |
@@ -111,12 +121,13 @@ error: `w` is 4; it must be from 1 to n, the number of replicas (3)
    |                                       ^
    |
    = help: this error is in the variant `b`
-"#,
+
+"#]],
     );
     says(
         "check s.toml",
         "[variant.a]\n[variant.b]\n\"horizon.x\" = 3\n",
-        r#"
+        str![[r#"
 error: cannot set `x` below a string
   --> s.toml:21:1
    |
@@ -127,7 +138,8 @@ error: cannot set `x` below a string
    | ^^^^^^^^^^^
    |
    = help: this error is in the variant `b`
-"#,
+
+"#]],
     );
 }
 
@@ -137,7 +149,7 @@ fn invalid_variants() {
     says(
         "compare s.toml",
         "[variant.a]\nseed = 3\n[variant.A]\n[variant.\"b/../c\"]\n[variant]\nd = 4\n",
-        r#"
+        str![[r#"
 error: `seed` cannot differ between variants
   --> s.toml:20:1
    |
@@ -165,7 +177,8 @@ error: the variant `d` must be a table of edits
    |     ^
    |
    = help: write the edits of a variant as dotted keys: [variant.NAME] "namespace.kv.cache.edge.ttl" = "30s"
-"#,
+
+"#]],
     );
 }
 
@@ -174,7 +187,7 @@ fn a_sweep_within_a_comparison() {
     says(
         "compare s.toml small.toml",
         "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"3s\"]\n",
-        r"
+        str![[r#"
 error: `s` cannot be one side of a comparison: it has a `sweep` table
   --> s.toml:19:1
    |
@@ -182,7 +195,8 @@ error: `s` cannot be one side of a comparison: it has a `sweep` table
    | ^^^^^^^
    |
    = help: set the key in each [variant.NAME] instead, or remove the sweep: --set sweep={}
-",
+
+"#]],
     );
 }
 
@@ -191,7 +205,7 @@ fn several_files_one_of_which_has_variants() {
     says(
         "compare small.toml s.toml",
         "[variant.a]\n[variant.b]\n",
-        r"
+        str![[r#"
 error: `s` cannot be one side of a comparison: it has a `variant` table
   --> s.toml:19:2
    |
@@ -199,7 +213,8 @@ error: `s` cannot be one side of a comparison: it has a `variant` table
    |  ^^^^^^^
    |
    = help: compare the variants of one scenario, or several scenarios without variants
-",
+
+"#]],
     );
 }
 
@@ -208,7 +223,7 @@ fn a_variant_that_extends_a_missing_file() {
     says(
         "compare s.toml",
         "[variant.a]\n[variant.b]\nextends = \"preset:worker-kv\"\n",
-        r#"
+        str![[r#"
 error: unknown preset `worker-kv`
   --> s.toml:21:11
    |
@@ -216,7 +231,8 @@ error: unknown preset `worker-kv`
    |           ^^^^^^^^^^^^^^^^^^
    |
    = help: did you mean `preset:workers-kv`?
-"#,
+
+"#]],
     );
 }
 
@@ -231,7 +247,10 @@ fn no_namespace_in_common() {
         .run()
         .exits(2)
         .prints_nothing();
-    let expected = r"error: `small` and `log` have no namespace name in common
+    assert_text(
+        ran.stderr(),
+        str![[r#"
+error: `small` and `log` have no namespace name in common
  --> log.toml:9:2
   |
 9 | [namespace.log]
@@ -239,44 +258,32 @@ fn no_namespace_in_common() {
   |
   = help: only namespaces with the same name are compared: `small` has kv, `log` has log
   = help: to compare systems under one workload: edgelag compare SCENARIO --on SYSTEM,SYSTEM
-";
-    assert_eq!(ran.stderr(), expected);
+
+"#]],
+    );
 }
 
 #[test]
 fn invalid_arguments_of_compare() {
     let folder = Folder::with_small();
-    for (args, code, words) in [
-        ("compare", 2, "required arguments"),
-        (
-            "compare small.toml preset:worker-kv",
-            2,
-            "did you mean `workers-kv`?",
-        ),
-        (
-            "compare small.toml nowhere.toml",
-            2,
-            "cannot read the scenario nowhere.toml",
-        ),
-        ("compare small.toml etcd", 2, "write preset:etcd"),
-        (
-            "compare small.toml small.toml -o small.toml/out",
-            4,
-            "small.toml/out",
-        ),
-        (
-            "compare small.toml small.toml --execution aggregate",
-            2,
-            "[possible values: direct, general]",
-        ),
+
+    let mut messages = Transcript::default();
+    for (args, code) in [
+        ("compare", 2),
+        ("compare small.toml preset:worker-kv", 2),
+        ("compare small.toml nowhere.toml", 2),
+        ("compare small.toml etcd", 2),
+        ("compare small.toml small.toml -o small.toml/out", 4),
+        ("compare small.toml small.toml --execution aggregate", 2),
     ] {
         folder
             .edgelag(args)
             .run()
             .exits(code)
             .prints_nothing()
-            .says(words);
+            .add_stderr_to(&mut messages, args);
     }
+    messages.assert_eq(stored("compare/mistakes/invalid_arguments_of_compare"));
 }
 
 /// Only trials that all variants have finished are paired. Variants run alternately, so there are

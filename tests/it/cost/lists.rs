@@ -1,8 +1,10 @@
 //! Public price lists, compared with their sources.
 
 use edgelag_core::model::price::{CostItem, price_lists};
+use snapbox::str;
 
 use crate::edgelag::Folder;
+use crate::snapshot::assert_text;
 
 /// The monthly cost of a usage by a price list.
 fn cost(list: &str, part: CostItem, quantity: f64) -> f64 {
@@ -130,9 +132,12 @@ fn each_is_listed_and_shown_with_its_source() {
         .run()
         .exits(2)
         .stderr();
-    assert!(
-        error.contains("unknown price list `worker-kv-paid`"),
-        "{error}"
+    assert_text(
+        &error,
+        str![[r#"
+error: unknown price list `worker-kv-paid`
+  = help: did you mean `workers-kv-paid`?
+
+"#]],
     );
-    assert!(error.contains("did you mean `workers-kv-paid`?"), "{error}");
 }

@@ -1,6 +1,9 @@
 //! Error messages for the capacity of caches.
 
+use snapbox::str;
+
 use crate::lab::try_load;
+use crate::snapshot::{Transcript, assert_text, stored};
 
 const BASE: &str = r#"horizon = "100s"
 locations.edges = ["SIN", "FRA"]
@@ -27,55 +30,59 @@ arrivals.poisson = "20/s"
 
 /// The error messages for a site, and for the cache of the other namespace.
 #[track_caller]
-fn refused(site: &str, other: &str, expected: &[&str]) {
+fn errors(site: &str, other: &str) -> String {
     let text = format!("{}{site}\n", BASE.replace("OTHER", other));
-    let error = try_load(&text, "").expect_err("it is invalid");
-    assert!(
-        expected.iter().all(|expected| error.contains(expected)),
-        "{error}"
-    );
+    try_load(&text, "").expect_err("it is invalid")
 }
 
 #[test]
 fn invalid_capacities_are_refused_with_a_valid_alternative() {
     let at = |cache: &str| format!("at = \"SIN\"\ncache = {cache}");
-    for (cache, expected) in [
-        ("{}", "`cache` sets no capacity"),
-        (
-            "{ bytes = \"1MB\", entries = 5 }",
-            "`bytes` and `entries` cannot be combined",
-        ),
-        ("{ entries = 0 }", "the capacity must be greater than 0"),
-        (
-            "{ entries = 1 }",
-            "the capacity is too small for 2 sub-caches: no value fits into one of them",
-        ),
-        ("{ entries = 5, eviction = \"lri\" }", "`lru`"),
-        (
-            "{ entries = 5, eviction = \"arc\" }",
-            "available choices: fifo, lru, lfu, sieve, s3-fifo",
-        ),
-        (
-            "{ entries = 5, admission.probability = \"100%\" }",
-            "the probability is 100%",
-        ),
-        (
-            "{ bytes = \"5kB\", admission.size-limit = \"5kB\" }",
-            "has no effect",
-        ),
-        ("{ bytes = 5 }", "5B"),
+
+    let mut messages = Transcript::default();
+    for cache in [
+        "{}",
+        "{ bytes = \"1MB\", entries = 5 }",
+        "{ entries = 0 }",
+        "{ entries = 1 }",
+        "{ entries = 5, eviction = \"lri\" }",
+        "{ entries = 5, eviction = \"arc\" }",
+        "{ entries = 5, admission.probability = \"100%\" }",
+        "{ bytes = \"5kB\", admission.size-limit = \"5kB\" }",
+        "{ bytes = 5 }",
     ] {
-        refused(&at(cache), "", &["case.toml:", expected]);
+        messages.add(cache, errors(&at(cache), ""));
     }
-    refused(
-        "at = \"GRU\"\ncache.entries = 5",
-        "",
-        &["no namespace is cached at these locations"],
+    messages.assert_eq(stored(
+        "diagnostics/capacity/invalid_capacities_are_refused_with_a_valid_alternative",
+    ));
+
+    assert_text(
+        errors("at = \"GRU\"\ncache.entries = 5", ""),
+        str![[r#"
+error: the capacity has no effect: no namespace is cached at these locations
+  --> case.toml:23:1
+   |
+23 | cache.entries = 5
+   | ^^^^^
+   |
+   = help: add a cache to a namespace that is read there: cache.edge = { ttl = "60s" }
+
+"#]],
     );
+
     let other = "cache.edge = { ttl = \"1s\" }";
-    refused(
-        &at("{ entries = 5 }"),
-        other,
-        &["`kv` and `other` share this cache, but have 2 and 1 sub-caches"],
+    assert_text(
+        errors(&at("{ entries = 5 }"), other),
+        str![[r#"
+error: `kv` and `other` share this cache, but have 2 and 1 sub-caches
+  --> case.toml:23:9
+   |
+23 | cache = { entries = 5 }
+   |         ^^^^^^^^^^^^^^^
+   |
+   = help: set the same `sub_caches` for both; a sub-cache is one machine, used by all namespaces
+
+"#]],
     );
 }

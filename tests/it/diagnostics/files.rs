@@ -1,8 +1,11 @@
 //! Errors in files that a scenario names, and escaping of names in result files.
 
+use snapbox::str;
+
 use super::{refused, small};
 use crate::edgelag::Folder;
 use crate::repository::has_extension;
+use crate::snapshot::{Transcript, stored};
 
 #[test]
 fn files_that_extend_one_another_in_a_cycle() {
@@ -13,29 +16,29 @@ fn files_that_extend_one_another_in_a_cycle() {
         .file("lost.toml", "extends = \"c.toml\"\nseed = 2\n")
         .file("list.toml", "extends = [\"c.toml\"]\nseed = 2\n")
         .file("preset.toml", "extends = \"preset:worker-kv\"\nseed = 2\n");
-    for (name, words) in [
-        ("a", "in a cycle: a.toml -> b.toml -> a.toml"),
-        ("self", "in a cycle: self.toml -> ./self.toml"),
-        ("lost", "cannot read `c.toml`: No such file"),
-        ("list", "expected \"preset:NAME\" or the path of a scenario"),
-        ("preset", "did you mean `preset:workers-kv`?"),
-    ] {
+
+    let mut messages = Transcript::default();
+    for name in ["a", "self", "lost", "list", "preset"] {
         folder
             .edgelag(&format!("check {name}.toml"))
             .run()
             .exits(2)
-            .says(words);
+            .add_stderr_to(&mut messages, name);
     }
+    messages.assert_eq(stored(
+        "diagnostics/files/files_that_extend_one_another_in_a_cycle",
+    ));
 }
 
 /// A scenario from somebody else can name any file of the user, so messages give only the position
 /// in it.
 #[test]
 fn extended_files_are_not_quoted() {
-    for (text, place) in [
-        ("\ntoken = \"secret\"\n", "login.toml:2:1"),
-        ("seed = 1\npassword = secret\n", "login.toml:2:12"),
-        ("[network]\nsecret = 1\n", "login.toml:2:1"),
+    let mut messages = Transcript::default();
+    for text in [
+        "\ntoken = \"secret\"\n",
+        "seed = 1\npassword = secret\n",
+        "[network]\nsecret = 1\n",
     ] {
         let folder = Folder::empty()
             .file("login.toml", text)
@@ -44,7 +47,7 @@ fn extended_files_are_not_quoted() {
             .edgelag("check s.toml")
             .run()
             .exits(2)
-            .says(place)
+            .add_stderr_to(&mut messages, text)
             .stderr();
         assert!(
             !said.contains("= \"secret")
@@ -56,6 +59,7 @@ fn extended_files_are_not_quoted() {
         let said = folder.edgelag("check login.toml").run().exits(2).stderr();
         assert!(said.contains("secret"), "{said}");
     }
+    messages.assert_eq(stored("diagnostics/files/extended_files_are_not_quoted"));
 }
 
 /// Tables of round trips exported from a spreadsheet.
@@ -69,47 +73,53 @@ fn mistakes_in_a_matrix() {
         .run()
         .exits(0)
         .says_nothing();
-    for (matrix, words) in [
-        (&b"from,to,rtt_ms\n"[..], "`m.csv`: no rows"),
-        (b"", "no column `from`"),
-        (b"from,to,distance\nFRA,SIN,160\n", "no column `rtt_ms`"),
-        (
-            b"from,to,rtt_ms\nFRA,SIN,160\n",
-            "no round-trip time between `FRA` and `IAD`",
-        ),
-        (
-            b"from,to,rtt_ms\nFRA,SIN,160km\n",
-            "line 2: `160km` is not a round-trip time",
-        ),
-        (b"from,to,rtt_ms\nFRA,SIN,-1\n", "line 2: `-1` is not"),
-        (b"from,to,rtt_ms\nFRA,SIN,nan\n", "line 2: `nan` is not"),
-        (b"from,to,rtt_ms\nFRA,SIN,\"0,5\"\n", "line 2: `0,5` is not"),
-        (
-            b"from,to,rtt_ms\nFRA,SIN,1\nFRA,SIN,2\n",
-            "line 3: duplicate pair: FRA to SIN",
-        ),
-        (b"from,to,rtt_ms\nFRA,SIN,1,9\n", "line"),
-        (b"from,to,rtt_ms\nFRA,S\xffN,1\n", "UTF-8"),
-        (
-            b"from,to,rtt_ms\nFRA,SIN,\x1b]0;pwn\x07\n",
-            "is not a round-trip time",
-        ),
+
+    let mut messages = Transcript::default();
+    for matrix in [
+        &b"from,to,rtt_ms\n"[..],
+        b"",
+        b"from,to,distance\nFRA,SIN,160\n",
+        b"from,to,rtt_ms\nFRA,SIN,160\n",
+        b"from,to,rtt_ms\nFRA,SIN,160km\n",
+        b"from,to,rtt_ms\nFRA,SIN,-1\n",
+        b"from,to,rtt_ms\nFRA,SIN,nan\n",
+        b"from,to,rtt_ms\nFRA,SIN,\"0,5\"\n",
+        b"from,to,rtt_ms\nFRA,SIN,1\nFRA,SIN,2\n",
+        b"from,to,rtt_ms\nFRA,SIN,1,9\n",
+        b"from,to,rtt_ms\nFRA,S\xffN,1\n",
+        b"from,to,rtt_ms\nFRA,SIN,\x1b]0;pwn\x07\n",
     ] {
-        let ran = folder(matrix)
-            .edgelag("check s.toml --color always")
-            .run()
-            .exits(2)
-            .says(words);
-        assert!(!ran.stderr().contains('\u{7}'), "{:?}", ran.stderr());
+        let folder = folder(matrix);
+        let ran = folder.edgelag("check s.toml").run().exits(2);
+        messages.add(matrix.escape_ascii(), ran.stderr());
+
+        let coloured = folder.edgelag("check s.toml --color always").run().exits(2);
+        assert!(!coloured.stderr().contains('\u{7}'), "{coloured:?}");
     }
+    messages.assert_eq(stored("diagnostics/files/mistakes_in_a_matrix"));
+
     let missing = Folder::empty().file("s.toml", &text);
     missing
         .edgelag("check s.toml")
         .run()
         .exits(2)
-        .says("cannot read `m.csv`: No such file");
+        .stderr_eq(str![[r#"
+error: cannot read `m.csv`: No such file or directory (os error 2)
+ --> s.toml:8:1
+  |
+8 | rtt.matrix = "m.csv"
+  | ^^^
+
+"#]]);
     let endless = small(&[("rtt.constant = \"80ms\"", "rtt.matrix = \"/dev/zero\"")]);
-    refused(endless).says("cannot read `/dev/zero`: it is not a regular file");
+    refused(endless).stderr_eq(str![[r#"
+error: cannot read `/dev/zero`: it is not a regular file
+ --> s.toml:8:1
+  |
+8 | rtt.matrix = "/dev/zero"
+  | ^^^
+
+"#]]);
 }
 
 /// BI115, BI117: names that a spreadsheet or a browser could execute are escaped.

@@ -1,99 +1,43 @@
 //! The hostile inputs of `reference/bad_inputs.csv`, with their BI numbers. Each must be refused
 //! quickly, with exit code 2 and a helpful message.
 
+use snapbox::str;
+
 use super::{refused, small};
 use crate::edgelag::{Folder, SMALL};
+use crate::snapshot::{Transcript, stored};
 
-/// An edit of the small scenario that must be refused, and a word of the error message.
-type Bad = (
-    &'static str,
-    &'static [(&'static str, &'static str)],
-    &'static str,
-);
+/// An edit of the small scenario that must be refused: its name, and the texts to replace.
+type Bad = (&'static str, &'static [(&'static str, &'static str)]);
 
 const BAD: &[Bad] = &[
     // Syntax
-    (
-        "BI003 truncated",
-        &[("[client.users]", "[client.\"use")],
-        "line 14",
-    ),
-    (
-        "BI005 key twice",
-        &[("seed = 7", "seed = 7\nseed = 8")],
-        "duplicate key `seed`",
-    ),
-    (
-        "BI005 table twice",
-        &[("mix =", "[network]\n#")],
-        "duplicate key `network`",
-    ),
-    (
-        "BI007 unknown key",
-        &[("seed = 7", "duration = \"60s\"")],
-        "unknown key `duration`",
-    ),
-    (
-        "BI009 wrong type",
-        &[("seed = 7", "seed = [1]")],
-        "expected an integer, found an array",
-    ),
-    (
-        "BI013 lone CR",
-        &[("seed = 7\n", "seed = 7\r")],
-        "carriage return",
-    ),
-    (
-        "BI017 NUL",
-        &[("namespace.kv", "namespace.\"k\\u0000v\"")],
-        "U+0000",
-    ),
-    (
-        "wrong type of table",
-        &[("keys.count = 5", "keys = 5")],
-        "keys",
-    ),
+    ("BI003 truncated", &[("[client.users]", "[client.\"use")]),
+    ("BI005 key twice", &[("seed = 7", "seed = 7\nseed = 8")]),
+    ("BI005 table twice", &[("mix =", "[network]\n#")]),
+    ("BI007 unknown key", &[("seed = 7", "duration = \"60s\"")]),
+    ("BI009 wrong type", &[("seed = 7", "seed = [1]")]),
+    ("BI013 lone CR", &[("seed = 7\n", "seed = 7\r")]),
+    ("BI017 NUL", &[("namespace.kv", "namespace.\"k\\u0000v\"")]),
+    ("wrong type of table", &[("keys.count = 5", "keys = 5")]),
     // Units and numbers
-    ("BI028 ambiguous M", &[("\"80ms\"", "\"5M\"")], "ambiguous"),
+    ("BI028 ambiguous M", &[("\"80ms\"", "\"5M\"")]),
     (
         "BI028 bits for bytes",
         &[("keys.count = 5", "keys = { count = 5, size = \"3Mb\" }")],
-        "not a size unit",
     ),
     (
         "BI030 nothing to simulate",
         &[("warmup = \"2s\"", ""), ("\"22s\"", "\"0s\"")],
-        "nothing is measured",
     ),
-    (
-        "BI032 infinity",
-        &[("\"20/s\"", "\"inf/s\"")],
-        "not a finite number",
-    ),
-    (
-        "BI032 NaN",
-        &[("\"20/s\"", "\"nan/s\"")],
-        "not a finite number",
-    ),
-    (
-        "BI036 overflow",
-        &[("\"22s\"", "\"1000000y\"")],
-        "exceeds the maximum simulated time",
-    ),
-    (
-        "BI038 negative rate",
-        &[("\"20/s\"", "\"-1/s\"")],
-        "not negative",
-    ),
-    (
-        "BI038 negative time",
-        &[("\"80ms\"", "\"-80ms\"")],
-        "is negative",
-    ),
+    ("BI032 infinity", &[("\"20/s\"", "\"inf/s\"")]),
+    ("BI032 NaN", &[("\"20/s\"", "\"nan/s\"")]),
+    ("BI036 overflow", &[("\"22s\"", "\"1000000y\"")]),
+    ("BI038 negative rate", &[("\"20/s\"", "\"-1/s\"")]),
+    ("BI038 negative time", &[("\"80ms\"", "\"-80ms\"")]),
     (
         "BI042 share beyond 1",
         &[("keys.count = 5", "keys = { count = 5, existing = 5 }")],
-        "between 0 and 1",
     ),
     (
         "BI042 percent",
@@ -101,7 +45,6 @@ const BAD: &[Bad] = &[
             "keys.count = 5",
             "keys = { count = 5, existing = \"101%\" }",
         )],
-        "between 0 and 1",
     ),
     (
         "BI044 zipf 1e6",
@@ -109,7 +52,6 @@ const BAD: &[Bad] = &[
             "keys.count = 5",
             "keys = { count = 5, popularity.zipf = 1e6 }",
         )],
-        "zipf",
     ),
     (
         "BI044 zipf < 0",
@@ -117,7 +59,6 @@ const BAD: &[Bad] = &[
             "keys.count = 5",
             "keys = { count = 5, popularity.zipf = -1.0 }",
         )],
-        "zipf",
     ),
     (
         "BI044 zipf nan",
@@ -125,61 +66,35 @@ const BAD: &[Bad] = &[
             "keys.count = 5",
             "keys = { count = 5, popularity.zipf = nan }",
         )],
-        "zipf",
     ),
-    (
-        "BI046 comma",
-        &[("\"20/s\"", "\"0,5/s\"")],
-        "use a point as the decimal separator",
-    ),
+    ("BI046 comma", &[("\"20/s\"", "\"0,5/s\"")]),
     (
         "seed above i64",
         &[("seed = 7", "seed = 9223372036854775808")],
-        "the integer is too large",
     ),
-    ("seed below 0", &[("seed = 7", "seed = -1")], "seed"),
-    (
-        "no trials",
-        &[("trials = 4", "trials = 0")],
-        "`trials` is 0",
-    ),
-    (
-        "trials above u32",
-        &[("trials = 4", "trials = 4294967296")],
-        "trials",
-    ),
-    (
-        "no keys",
-        &[("keys.count = 5", "keys.count = 0")],
-        "`count` is 0",
-    ),
+    ("seed below 0", &[("seed = 7", "seed = -1")]),
+    ("no trials", &[("trials = 4", "trials = 0")]),
+    ("trials above u32", &[("trials = 4", "trials = 4294967296")]),
+    ("no keys", &[("keys.count = 5", "keys.count = 0")]),
     (
         "too many keys",
         &[("keys.count = 5", "keys.count = 100000001")],
-        "`count` is 100000001",
     ),
     (
         "no sub-caches",
         &[("ttl = \"2s\"", "ttl = \"2s\", sub_caches = 0")],
-        "`sub_caches` is 0",
     ),
     (
         "many sub-caches",
         &[("ttl = \"2s\"", "ttl = \"2s\", sub_caches = 1001")],
-        "`sub_caches` is 1001",
     ),
-    (
-        "local caches alone",
-        &[("cache.edge", "cache.local")],
-        "local caches need an edge tier",
-    ),
+    ("local caches alone", &[("cache.edge", "cache.local")]),
     (
         "no processes",
         &[(
             "cache.edge",
             "cache.local = { ttl = \"1s\", sub_caches = 0 }\ncache.edge",
         )],
-        "from 1 to",
     ),
     (
         "no entries",
@@ -187,37 +102,30 @@ const BAD: &[Bad] = &[
             "cache.edge",
             "cache.local = { ttl = \"1s\", entries = 0 }\ncache.edge",
         )],
-        "0 entries",
     ),
     (
         "refresh beyond TTL",
         &[("ttl = \"2s\"", "ttl = \"2s\", refresh_ahead = \"3s\"")],
-        "`refresh_ahead`",
     ),
     (
         "no tags",
         &[("ttl = \"2s\"", "ttl = \"2s\", purge.by.tags = 0")],
-        "distributes keys over 0 tags",
     ),
     (
         "purges lost",
         &[("ttl = \"2s\"", "ttl = \"2s\", purge.loss = \"101%\"")],
-        "between 0 and 1",
     ),
     (
         "purge by what",
         &[("ttl = \"2s\"", "ttl = \"2s\", purge.by = \"tag\"")],
-        "`tags`",
     ),
     (
         "purge of what",
         &[("ttl = \"2s\"", "ttl = \"2s\", purge = { key = 1 }")],
-        "unknown key `key`",
     ),
     (
         "purge without cache",
         &[("ttl = \"2s\"", "purge = { by = \"key\" }")],
-        "`ttl`",
     ),
     (
         "lease for several",
@@ -225,35 +133,23 @@ const BAD: &[Bad] = &[
             "ttl = \"2s\"",
             "ttl = \"2s\", coalesce = false, purge.lease = true",
         )],
-        "`purge.lease` needs `coalesce`",
     ),
     (
         "period of 0 s",
         &[("arrivals.poisson = \"20/s\"", "arrivals.every = \"0s\"")],
-        "longer than 0s",
     ),
     (
         "empty mix",
         &[("{ read = 0.9, write = 0.1 }", "{ read = 0 }")],
-        "the mix is empty",
     ),
-    (
-        "negative weight",
-        &[("read = 0.9", "read = -0.9")],
-        "`read` is -0.9",
-    ),
-    (
-        "infinite weight",
-        &[("read = 0.9", "read = inf")],
-        "`read` is inf",
-    ),
+    ("negative weight", &[("read = 0.9", "read = -0.9")]),
+    ("infinite weight", &[("read = 0.9", "read = inf")]),
     (
         "latitude",
         &[(
             "[network]",
             "[locations.own]\nx = { latitude = 91, longitude = 0 }\n[network]",
         )],
-        "91",
     ),
     (
         "longitude",
@@ -261,7 +157,6 @@ const BAD: &[Bad] = &[
             "[network]",
             "[locations.own]\nx = { latitude = 0, longitude = nan }\n[network]",
         )],
-        "NaN",
     ),
     (
         "one coordinate",
@@ -269,22 +164,16 @@ const BAD: &[Bad] = &[
             "[network]",
             "[locations.own]\nx = { latitude = 0 }\n[network]",
         )],
-        "needs both `latitude` and `longitude`",
     ),
     // Consistency
-    ("BI049 R = 0", &[("r = 1", "r = 0")], "`r` is 0"),
-    (
-        "BI051 N as stated",
-        &[("r = 1", "n = 5, r = 1")],
-        "`n` is 5, but the namespace has 3",
-    ),
+    ("BI049 R = 0", &[("r = 1", "r = 0")]),
+    ("BI051 N as stated", &[("r = 1", "n = 5, r = 1")]),
     (
         "BI065 case",
         &[(
             "mix =",
             "[client.Users]\nat = \"FRA\"\nnamespace = \"kv\"\narrivals.poisson = \"1/s\"\n#",
         )],
-        "upper and lower case",
     ),
     (
         "BI065 case beyond ASCII",
@@ -292,47 +181,29 @@ const BAD: &[Bad] = &[
             "[network]",
             "[locations.own]\n\"é\" = {}\n\"É\" = {}\n[network]",
         )],
-        "upper and lower case",
     ),
     (
         "BI065 decomposed",
         &[("[network]", "[locations.own]\n\"e\u{301}\" = {}\n[network]")],
-        "U+0301",
     ),
     (
         "name of a city",
         &[("[network]", "[locations.own]\nFRA = {}\n[network]")],
-        "is the name of a built-in location or group",
     ),
     (
         "name of the group",
         &[("[network]", "[locations.own]\nedges = {}\n[network]")],
-        "is the name of a built-in location or group",
     ),
-    (
-        "replica twice",
-        &[("\"IAD\"", "\"FRA\"")],
-        "`FRA` is listed twice",
-    ),
-    (
-        "no replicas",
-        &[("[\"FRA\", \"IAD\", \"SIN\"]", "[]")],
-        "the list is empty",
-    ),
+    ("replica twice", &[("\"IAD\"", "\"FRA\"")]),
+    ("no replicas", &[("[\"FRA\", \"IAD\", \"SIN\"]", "[]")]),
     (
         "empty edges",
         &[("edges = [\"FRA\", \"SIN\"]", "edges = []")],
-        "the list is empty",
     ),
-    (
-        "no edges",
-        &[("edges = [\"FRA\", \"SIN\"]", "")],
-        "the group `edges` is not defined",
-    ),
+    ("no edges", &[("edges = [\"FRA\", \"SIN\"]", "")]),
     (
         "edges of edges",
         &[("edges = [\"FRA\", \"SIN\"]", "edges = \"edges\"")],
-        "cannot contain itself",
     ),
     (
         "two policies",
@@ -340,7 +211,6 @@ const BAD: &[Bad] = &[
             "quorum = { r = 1, w = 2 }",
             "quorum = { r = 1, w = 2 }\nreplication.stores.ack = \"all\"",
         )],
-        "stores",
     ),
     (
         "foreign primary",
@@ -348,7 +218,6 @@ const BAD: &[Bad] = &[
             "quorum = { r = 1, w = 2 }",
             "primary-backup = { primary = \"GRU\" }",
         )],
-        "`GRU` is not one of",
     ),
     (
         "too many backups",
@@ -356,22 +225,15 @@ const BAD: &[Bad] = &[
             "quorum = { r = 1, w = 2 }",
             "primary-backup = { primary = \"FRA\", mode.semi-synchronous = 3 }",
         )],
-        "requires 3 backups",
     ),
     (
         "too many stores",
         &[("quorum = { r = 1, w = 2 }", "stores = { ack.k = 4 }")],
-        "`ack` is 4; it must be from 1 to the number of stores (3)",
     ),
-    (
-        "upper tier nowhere",
-        &[("cache.edge", "cache.upper")],
-        "the upper tier has no locations",
-    ),
+    ("upper tier nowhere", &[("cache.edge", "cache.upper")]),
     (
         "edge cache somewhere",
         &[("ttl = \"2s\"", "ttl = \"2s\", at = [\"FRA\"]")],
-        "applies only to the upper tier",
     ),
     (
         "no place on earth",
@@ -383,18 +245,15 @@ const BAD: &[Bad] = &[
             ("[network]", "[locations.own]\nx = {}\n[network]"),
             ("at = \"edges\"", "at = \"x\""),
         ],
-        "coordinates of `x`",
     ),
     // Hostile size
     (
         "BI075 1e15 events",
         &[("\"20/s\"", "\"1e9/s\""), ("\"22s\"", "\"30d\"")],
-        "operations; the limit is",
     ),
     (
         "BI075 period of 1 ns",
         &[("arrivals.poisson = \"20/s\"", "arrivals.every = \"1ns\"")],
-        "operations; the limit is",
     ),
     (
         "BI075 1e18 apart",
@@ -405,7 +264,6 @@ const BAD: &[Bad] = &[
             ),
             ("\"20/s\"", "\"1e-9/s\""),
         ],
-        "operations",
     ),
     (
         "isolated writes of a year",
@@ -416,7 +274,6 @@ const BAD: &[Bad] = &[
                 "visibility.isolated_writes = 9_999_999_999",
             ),
         ],
-        "operations; the limit is",
     ),
     // Names and paths
     (
@@ -425,65 +282,36 @@ const BAD: &[Bad] = &[
             "users",
             "uuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuuu",
         )],
-        "at most 64",
     ),
     (
         "BI082 traversal",
         &[("client.users", "client.\"../../etc/cron.d/x\"")],
-        "is a path and cannot be used as a name",
     ),
-    (
-        "BI082 parent",
-        &[("client.users", "client.\"..\"")],
-        "is a path and cannot be used as a name",
-    ),
+    ("BI082 parent", &[("client.users", "client.\"..\"")]),
     (
         "BI117 escape",
         &[("client.users", "client.\"\\u001b]0;pwn\\u0007\"")],
-        "U+001B",
     ),
-    (
-        "BI119 bidi",
-        &[("client.users", "client.\"fra\u{202e}\"")],
-        "invisible character U+202E",
-    ),
+    ("BI119 bidi", &[("client.users", "client.\"fra\u{202e}\"")]),
     (
         "BI119 zero width",
         &[("client.users", "client.\"fra\u{200b}\"")],
-        "invisible character U+200B",
     ),
-    (
-        "BI115 tab",
-        &[("client.users", "client.\"\\t=1\"")],
-        "starts or ends with a space",
-    ),
-    (
-        "blank name",
-        &[("client.users", "client.\" \"")],
-        "starts or ends with a space",
-    ),
+    ("BI115 tab", &[("client.users", "client.\"\\t=1\"")]),
+    ("blank name", &[("client.users", "client.\" \"")]),
     (
         "BI121 not expanded",
         &[("rtt.constant = \"80ms\"", "rtt.matrix = \"$HOME/x\"")],
-        "cannot read `$HOME/x`",
     ),
 ];
 
 #[test]
 fn hostile_scenarios_are_refused() {
-    for (case, edits, words) in BAD {
-        let ran = refused(small(edits));
-        assert!(
-            ran.stderr().contains(words),
-            "{case}: `{words}` is not in: {}",
-            ran.stderr()
-        );
-        assert!(
-            !ran.stderr().contains("panicked"),
-            "{case}: {}",
-            ran.stderr()
-        );
+    let mut messages = Transcript::default();
+    for (case, edits) in BAD {
+        messages.add(case, refused(small(edits)).stderr());
     }
+    messages.assert_eq(stored("diagnostics/hostile/hostile_scenarios_are_refused"));
 }
 
 /// Unusual but valid scenarios.
@@ -546,7 +374,10 @@ fn one_trial_has_no_interval() {
         .edgelag("run small.toml --trials 1 -o out")
         .run()
         .exits(0)
-        .says("one trial gives no confidence intervals");
+        .stderr_eq(str![[r#"
+warning: one trial gives no confidence intervals; set `trials` to 2 or more
+
+"#]]);
     for row in folder.text("out/summary.csv").lines().skip(1) {
         let cells: Vec<&str> = row.split(',').collect();
         // Events that never occurred have an upper bound even with one trial.
@@ -561,7 +392,18 @@ fn one_trial_has_no_interval() {
 fn bytes_that_are_not_utf8() {
     let mut bytes = SMALL.as_bytes().to_vec();
     bytes.splice(0..0, *b"title = \"a\xffb\"\n");
-    refused(&bytes).says("byte 0xFF at offset 10 is not valid UTF-8");
+    let ran = refused(&bytes);
+    assert!(ran.stderr().contains("0xFF at offset 10"), "{ran:?}");
+    ran.stderr_eq(str![[r#"
+error: byte 0xFF at offset 10 is not valid UTF-8
+ --> s.toml:1:11
+  |
+1 | title = "a�b"
+  |           ^ invalid UTF-8
+  |
+  = help: save the file as UTF-8
+
+"#]]);
 }
 
 /// BI019 and other inputs that aim to exhaust time or memory are refused within seconds.
@@ -571,16 +413,25 @@ fn hostile_sizes_are_refused_quickly() {
         let folder = Folder::empty().file("s.toml", text);
         folder.edgelag("check s.toml").cpu_limit(20).run().exits(2)
     };
-    refused(format!("title = \"{}\"\n", "x".repeat(50_000_000)))
-        .says("larger than the limit of 1 MiB");
+    refused(format!("title = \"{}\"\n", "x".repeat(50_000_000))).stderr_eq(str![[r#"
+error: cannot read the scenario s.toml: it is larger than the limit of 1 MiB
+
+"#]]);
+
+    let mut messages = Transcript::default();
     for deep in [
         format!("{}b = 1\n", "a.".repeat(200_000)),
         format!("a = {}\n", "[".repeat(300_000)),
         format!("[{}b]\n", "a.".repeat(200_000)),
         format!("a = {}\n", "{b=".repeat(200_000)),
     ] {
-        refused(deep).says("nested too deeply");
+        let start = format!("{}…", &deep[..10]);
+        refused(deep).add_stderr_to(&mut messages, start);
     }
+    messages.assert_eq(stored(
+        "diagnostics/hostile/hostile_sizes_are_refused_quickly",
+    ));
+
     let many: String = (0..20_000).map(|i| format!("bad{i} = 1\n")).collect();
     let ran = refused(many + SMALL);
     assert!(
@@ -598,7 +449,16 @@ fn a_sweep_of_a_million_points_is_refused() {
     let sweep = format!(
         "[sweep]\nseed = [{list}]\ntrials = [{list}]\n\"namespace.kv.keys.count\" = [{list}]\n"
     );
-    refused(format!("{SMALL}{sweep}")).says("the sweep has 1000000 points; the limit is 1000");
+    refused(format!("{SMALL}{sweep}")).stderr_eq(str![[r#"
+error: the sweep has 1000000 points; the limit is 1000
+  --> s.toml:19:1
+   |
+19 | [sweep]
+   | ^^^^^^^
+   |
+   = help: use fewer values, or raise the limit: [limits] cases = …
+
+"#]]);
 }
 
 /// BI073: more location names than the limit are refused.
@@ -613,7 +473,20 @@ fn too_many_locations_are_refused() {
         ),
         ("[network]", &format!("[locations.own]\n{own}[network]")),
     ]);
-    refused(text).says("5001 locations exceed the limit of 2000");
+    refused(text).stderr_eq(str![[r#"
+error: 5001 locations exceed the limit of 2000
+ --> s.toml:6:9
+  |
+6 | ... = ["l0","l1","l2","l3","l4","l5","l6","l7","l8"...995","l4996","l4997","l4998","l4999","l5000"]
+  |       ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^...^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+
+error: 5001 locations exceed the limit of 2000
+ --> s.toml:7:1
+  |
+7 | [locations.own]
+  | ^^^^^^^^^^^^^^^
+
+"#]]);
 }
 
 /// Probes and legs are numbered with sixteen bits, so more are refused.
@@ -621,9 +494,23 @@ fn too_many_locations_are_refused() {
 fn too_many_delays_and_links_are_refused() {
     let delays: Vec<String> = (1..=1_001).map(|i| format!("\"{i}ms\"")).collect();
     let delays = format!("visibility.delays = [{}]\n[client", delays.join(","));
-    refused(small(&[("[client", &delays)])).says("1001 delays exceed the limit of 1000");
+    refused(small(&[("[client", &delays)])).stderr_eq(str![[r#"
+error: 1001 delays exceed the limit of 1000
+  --> s.toml:14:21
+   |
+14 | ... = ["1ms","2ms","3ms","4ms","5ms","6ms","7ms","8...s","997ms","998ms","999ms","1000ms","1001ms"]
+   |       ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^...^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+
+"#]]);
     let links = "[[network.link]]\nlegs.request = \"1s\"\n".repeat(10_000);
-    refused(format!("{SMALL}{links}")).says("10000 links exceed the limit of 1000");
+    refused(format!("{SMALL}{links}")).stderr_eq(str![[r#"
+error: 10000 links exceed the limit of 1000
+  --> s.toml:19:1
+   |
+19 | [[network.link]]
+   | ^^^^^^^^^^^^^^^^
+
+"#]]);
 }
 
 /// Links between all pairs of a long list are processed in one pass.

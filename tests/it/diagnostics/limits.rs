@@ -6,10 +6,12 @@ use std::process::Command;
 
 use edgelag_core::base::SourceFile;
 use edgelag_scenario as scenario;
+use snapbox::str;
 
 use super::small;
 use crate::edgelag::{Folder, SMALL};
 use crate::lab::try_load;
+use crate::snapshot::{Transcript, assert_text, stored};
 
 /// A list, or a table for each number.
 fn each(count: usize, entry: impl Fn(usize) -> String) -> String {
@@ -34,37 +36,30 @@ fn counts_beyond_their_limits_are_refused_at_once() {
         })
     };
     let seeds = each(1_000, |i| format!("{i},"));
-    for (text, words) in [
+
+    let mut messages = Transcript::default();
+    for (case, text) in [
+        ("gates", format!("gates = [{gates}]\n{SMALL}")),
+        ("invalid gates", format!("gates = [{bad_gates}]\n{SMALL}")),
         (
-            format!("gates = [{gates}]\n{SMALL}"),
-            "4000 gates exceed the limit of 1000",
-        ),
-        (
-            format!("gates = [{bad_gates}]\n{SMALL}"),
-            "30000 gates exceed the limit of 1000",
-        ),
-        (
+            "locations of clients",
             small(&[("at = \"edges\"", &format!("at = [{names}]"))]),
-            "16000 locations exceed the limit of 2000",
         ),
+        ("outages", SMALL.to_owned() + &each(4_000, outage)),
         (
-            SMALL.to_owned() + &each(4_000, outage),
-            "4000 outages exceed the limit of 1000",
-        ),
-        (
+            "variants",
             SMALL.to_owned() + &each(20_000, |i| format!("[variant.v{i}]\n")),
-            "the scenario has 20000 variants; the limit is 1000 cases",
         ),
         (
+            "own locations",
             format!("{SMALL}[locations.own]\n{}", own(14_000)),
-            "14000 locations exceed the limit of 2000",
         ),
         (
+            "values of a sweep",
             format!(
                 "{SMALL}[locations.own]\n{}[sweep]\nseed = [{seeds}]\n",
                 own(1_900)
             ),
-            "values exceed the limit of 1000000 values",
         ),
     ] {
         let folder = Folder::empty().file("s.toml", text);
@@ -73,10 +68,13 @@ fn counts_beyond_their_limits_are_refused_at_once() {
             .cpu_limit(15)
             .run()
             .exits(2)
-            .says(words)
+            .add_stderr_to(&mut messages, case)
             .stderr();
         assert!(errors.len() < 100_000, "{} bytes of messages", errors.len());
     }
+    messages.assert_eq(stored(
+        "diagnostics/limits/counts_beyond_their_limits_are_refused_at_once",
+    ));
 }
 
 /// Shows the first twenty errors and counts the others.
@@ -108,9 +106,16 @@ fn a_long_line_of_a_trace_is_refused() {
     let refused =
         scenario::load("s.toml", text.as_bytes(), &[], &files).expect_err("it is too long");
     let error = refused.to_string();
-    assert!(
-        error.contains("cannot read `t.csv`: line 3 exceeds the limit of 64 KiB"),
-        "{error}"
+    assert_text(
+        &error,
+        str![[r#"
+error: cannot read `t.csv`: line 3 exceeds the limit of 64 KiB
+  --> s.toml:17:1
+   |
+17 | trace.file = "t.csv"
+   | ^^^^^
+
+"#]],
     );
 }
 
@@ -133,27 +138,17 @@ fn a_pipe_is_refused() {
         .status()
         .expect("mkfifo is there");
     assert!(made.success());
-    for (scenario, words) in [
-        (
-            "pipe",
-            "cannot read the scenario pipe: it is not a regular file",
-        ),
-        (
-            "matrix.toml",
-            "cannot read `pipe`: it is not a regular file",
-        ),
-        (
-            "extends.toml",
-            "cannot read `pipe.toml`: it is not a regular file",
-        ),
-        ("trace.toml", "cannot read `pipe`: it is not a regular file"),
-    ] {
+
+    let mut messages = Transcript::default();
+    for scenario in ["pipe", "matrix.toml", "extends.toml", "trace.toml"] {
         folder
             .edgelag(&format!("check {scenario}"))
             .run()
             .exits(2)
-            .says(words);
+            .add_stderr_to(&mut messages, scenario);
     }
+    messages.assert_eq(stored("diagnostics/limits/a_pipe_is_refused"));
+
     folder
         .edgelag("check -")
         .stdin(SMALL.as_bytes())

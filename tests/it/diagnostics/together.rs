@@ -1,7 +1,10 @@
 //! All errors are reported at once, and misspelt names get the nearest one.
 
+use snapbox::str;
+
 use super::small;
 use crate::edgelag::Folder;
+use crate::snapshot::{Transcript, assert_text, stored};
 
 /// A misspelt key, an unknown location, an unknown namespace, a missing unit and an unknown metric.
 #[test]
@@ -25,20 +28,7 @@ fn errors_of_all_kinds_are_reported_at_once() {
         .run()
         .exits(2)
         .stderr();
-    for expected in [
-        "unknown metric `stale_rat`",
-        "`22` has no unit",
-        "unknown location `IDA`",
-        "unknown key `tlt`",
-        "unknown namespace `vk`",
-    ] {
-        assert_eq!(
-            errors.matches(expected).count(),
-            1,
-            "{expected} in\n{errors}"
-        );
-    }
-    assert_eq!(errors.matches("error: ").count(), 5, "{errors}");
+    assert_text(errors, stored("diagnostics/together/errors_of_all_kinds"));
 }
 
 /// Two choices at once, a choice without its value, and values of the wrong type.
@@ -57,20 +47,7 @@ fn invalid_choices_are_reported_together() {
         .run()
         .exits(2)
         .stderr();
-    for expected in [
-        "error: more than one choice",
-        "already chosen for `namespace.c.replication`",
-        "error: expected a number, found a string",
-        "error: the choice `quorum` needs a value",
-        "help: write { quorum = … }",
-        "found an integer",
-    ] {
-        assert_eq!(
-            errors.matches(expected).count(),
-            1,
-            "{expected} in\n{errors}"
-        );
-    }
+    assert_text(errors, stored("diagnostics/together/invalid_choices"));
 }
 
 /// `--set`, a sweep and a variant may all name a namespace or a client that does not exist.
@@ -80,7 +57,7 @@ fn a_misspelt_namespace_in_a_path() {
     let ran = folder
         .edgelag("check small.toml --set namespace.vk.cache.edge.ttl=30s --set client.user.at=FRA")
         .run();
-    let expected = r"
+    ran.exits(2).stderr_eq(str![[r#"
 error: the scenario has no namespace `vk`
  --> --set:1:11
   |
@@ -88,13 +65,18 @@ error: the scenario has no namespace `vk`
   |           ^^
   |
   = help: did you mean `kv`?
-";
-    let errors = ran.exits(2).stderr();
-    assert!(errors.contains(expected.trim_start()), "{errors}");
-    assert!(
-        errors.contains("error: the scenario has no client `user`"),
-        "{errors}"
-    );
+
+error: the scenario has no client `user`
+ --> --set:1:8
+  |
+1 | client.user.at=FRA
+  |        ^^^^
+  |
+  = help: did you mean `users`?
+
+"#]]);
+
+    let mut messages = Transcript::default();
     for table in [
         "[sweep]\n\"namespace.vk.keys.count\" = [1, 2]\n",
         "[variant.a]\n\"namespace.vk.keys.count\" = 1\n[variant.b]\n",
@@ -104,8 +86,12 @@ error: the scenario has no namespace `vk`
             .edgelag("check s.toml")
             .run()
             .exits(2)
-            .says("the scenario has no namespace `vk`");
+            .add_stderr_to(&mut messages, table);
     }
+    messages.assert_eq(stored(
+        "diagnostics/together/a_misspelt_namespace_in_a_path",
+    ));
+
     // Several settings may add a complete client.
     let added =
         "--set client.b.at=FRA --set client.b.namespace=kv --set client.b.arrivals.poisson=1/s";
@@ -122,32 +108,41 @@ fn errors_in_several_settings() {
         .edgelag("check small.toml --set seed=[1 --set trials=")
         .run()
         .exits(2);
-    assert_eq!(
-        ran.stderr().matches("error: ").count(),
-        2,
-        "{}",
-        ran.stderr()
-    );
+    ran.stderr_eq(str![[r#"
+error: unclosed array
+ --> --set:1:8
+  |
+1 | seed=[1
+  |        ^ expected `]`
+
+error: the value is missing
+ --> --set:1:8
+  |
+1 | trials=
+  |        ^
+  |
+  = help: for an empty string, write ""
+
+"#]]);
 }
 
 /// The nearest metric, by letters or by a common part; never the list of all metrics.
 #[test]
 fn unknown_metrics_get_the_nearest_name() {
-    for (metric, help) in [
-        ("latnecy", "did you mean `latency`?"),
-        ("staleness", "did you mean `stale_rate`?"),
-        ("read_latency", "did you mean `latency`?"),
-        ("xyz", "`edgelag metrics` lists all metrics"),
-    ] {
+    let mut messages = Transcript::default();
+    for metric in ["latnecy", "staleness", "read_latency", "xyz"] {
         let text = format!("gates = ['{metric} < 1s']\n{}", small(&[]));
         let ran = Folder::empty()
             .file("s.toml", text)
             .edgelag("check s.toml")
             .run()
             .exits(2)
-            .says(help);
+            .add_stderr_to(&mut messages, metric);
         assert!(ran.stderr().lines().count() < 10, "{}", ran.stderr());
     }
+    messages.assert_eq(stored(
+        "diagnostics/together/unknown_metrics_get_the_nearest_name",
+    ));
 }
 
 /// The error once said that the key needs quotes.
@@ -159,7 +154,9 @@ fn wildcards_in_keys_are_not_supported() {
         .run()
         .exits(2)
         .stderr();
-    let expected = r"
+    assert_text(
+        errors,
+        str![[r#"
 error: wildcards are not supported in keys
  --> --set:1:20
   |
@@ -167,6 +164,7 @@ error: wildcards are not supported in keys
   |                    ^
   |
   = help: write each key; to change several keys together, set them in a variant: [variant.NAME]
-";
-    assert_eq!(errors, expected.trim_start());
+
+"#]],
+    );
 }

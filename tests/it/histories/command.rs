@@ -1,6 +1,9 @@
 //! The command `edgelag export history`, and errors in session settings.
 
+use snapbox::str;
+
 use crate::edgelag::{Folder, SMALL};
+use crate::snapshot::{Transcript, assert_text_like, stored};
 
 /// The small scenario with `more` in its table of clients.
 fn small(more: &str) -> Folder {
@@ -74,28 +77,23 @@ fn without_sessions_each_operation_is_a_client() {
 #[test]
 fn invalid_exports_are_refused() {
     let folder = small("[sweep]\n\"namespace.kv.replication.quorum.r\" = [1, 2]");
-    for (args, words) in [
-        (
-            "export history small.toml",
-            "error: the scenario has 2 cases\n  = help: select one with --case, e.g. --case 'r=1'",
-        ),
-        (
-            "export history small.toml --case r=3",
-            "error: case 'r=3' does not exist\n  = help: did you mean",
-        ),
-        (
-            "export history small.toml --case r=2 --trial 4",
-            "error: trial 4 does not exist: the scenario has 4 trials, numbered from 0",
-        ),
-        ("export", "Usage: edgelag export"),
+
+    let mut messages = Transcript::default();
+    for args in [
+        "export history small.toml",
+        "export history small.toml --case r=3",
+        "export history small.toml --case r=2 --trial 4",
+        "export",
     ] {
         folder
             .edgelag(args)
             .run()
             .exits(2)
             .prints_nothing()
-            .says(words);
+            .add_stderr_to(&mut messages, args);
     }
+    messages.assert_eq(stored("histories/command/invalid_exports_are_refused"));
+
     folder
         .edgelag("export history small.toml --case r=2")
         .run()
@@ -108,28 +106,25 @@ fn invalid_exports_are_refused() {
         folder.edgelag("export history small.toml --case r=1"),
         |run, set| run.set(set),
     );
-    run.run()
-        .exits(2)
-        .prints_nothing()
-        .says("error: the history would have about 1.0e6 operations and need");
+    let refused = run.run().exits(2).prints_nothing();
+    assert_text_like(
+        refused.stderr(),
+        str![[r#"
+error: the history would have about 1.0e6 operations and need [..] of memory; the limit is 200 MiB
+  = help: reduce the horizon or the rates, or raise the limit: [limits] memory = "…GiB"
+
+"#]],
+    );
 }
 
 #[test]
 fn invalid_sessions_are_reported() {
-    for (sessions, words) in [
-        (
-            "{ users = 0 }",
-            "`users` is 0; it must be from 1 to 10000000 at each location",
-        ),
-        (
-            "{ route_change = 0.1 }",
-            "`users` is required in `client.users.sessions`",
-        ),
-        ("{ users = 5, route_change = 1.5 }", "small.toml:19"),
-        (
-            "{ users = 5, read_back = { at = \"NOWHERE\", after.constant = \"1s\" } }",
-            "unknown location `NOWHERE`",
-        ),
+    let mut messages = Transcript::default();
+    for sessions in [
+        "{ users = 0 }",
+        "{ route_change = 0.1 }",
+        "{ users = 5, route_change = 1.5 }",
+        "{ users = 5, read_back = { at = \"NOWHERE\", after.constant = \"1s\" } }",
     ] {
         let folder = small(&format!("sessions = {sessions}"));
         folder
@@ -137,15 +132,26 @@ fn invalid_sessions_are_reported() {
             .run()
             .exits(2)
             .prints_nothing()
-            .says(words);
+            .add_stderr_to(&mut messages, sessions);
     }
+    messages.assert_eq(stored("histories/command/invalid_sessions_are_reported"));
+
     let folder = small("sessions = { users = 5, route_change = 0.1 }");
     let alone = folder
         .edgelag("check small.toml")
         .set("client.users.at=\"FRA\"")
         .run()
         .exits(2);
-    alone.says("`route_change` has no effect: these clients have only one location");
+    alone.stderr_eq(str![[r#"
+error: `route_change` has no effect: these clients have only one location
+  --> small.toml:19:40
+   |
+19 | sessions = { users = 5, route_change = 0.1 }
+   |                                        ^^^
+   |
+   = help: add locations to `at`, or remove `route_change`
+
+"#]]);
     let folder =
         small("sessions = { users = 5, read_back = { at = \"FRA\", after.constant = \"1s\" } }");
     let idle = folder
@@ -153,5 +159,14 @@ fn invalid_sessions_are_reported() {
         .set("client.users.mix={ read = 1 }")
         .run()
         .exits(2);
-    idle.says("`read_back` has no effect: these clients have no writes in their mix");
+    idle.stderr_eq(str![[r#"
+error: `read_back` has no effect: these clients have no writes in their mix
+  --> small.toml:19:37
+   |
+19 | sessions = { users = 5, read_back = { at = "FRA", after.constant = "1s" } }
+   |                                     ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+   |
+   = help: add writes to the mix, such as { read = 0.9, write = 0.1 }
+
+"#]]);
 }

@@ -5,8 +5,10 @@ use std::fs;
 use edgelag_core::observe::{Observations, SpreadSample};
 use edgelag_experiment::{CaseId, JournalHeader, decode, encode};
 use sha2::{Digest, Sha256};
+use snapbox::str;
 
 use crate::edgelag::Folder;
+use crate::snapshot::assert_text;
 
 const JOURNAL: &str = "results/s-shards/1-of-1/trials.edgelag";
 
@@ -71,10 +73,16 @@ fn a_share_cannot_choose_the_results_folder() {
             ..header.clone()
         };
         let ran = merge_with(&shard, 0, postcard::to_stdvec(&forged).unwrap());
-        ran.exits(2)
-            .prints_nothing()
-            .says("is not a valid folder name")
-            .says("choose a results folder with --out");
+        let errors = ran.exits(2).prints_nothing().stderr();
+        let name = format!("`{scenario}`");
+        assert_text(
+            errors.replace(&name, "`[NAME]`"),
+            str![[r#"
+error: `[NAME]` is not a valid folder name
+  = help: choose a results folder with --out
+
+"#]],
+        );
         assert_eq!(shard.0.names("."), ["results", "s.toml"], "{scenario}");
         assert_eq!(shard.0.names("results"), ["s-shards"], "{scenario}");
     }
@@ -90,8 +98,11 @@ fn invalid_shares_are_refused() {
             ..header.clone()
         };
         let ran = merge_with(&shard, 0, postcard::to_stdvec(&forged).unwrap());
-        ran.exits(2)
-            .says("is damaged, or is not a file of saved trials");
+        ran.exits(2).stderr_eq(str![[r#"
+error: results/s-shards/1-of-1/trials.edgelag is damaged, or is not a file of saved trials
+  = help: move or delete it, and run this shard again
+
+"#]]);
     }
 }
 

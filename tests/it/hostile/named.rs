@@ -4,7 +4,10 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::process::Command;
 
+use snapbox::str;
+
 use crate::edgelag::{Folder, SMALL};
+use crate::snapshot::{Transcript, stored};
 
 const EXPORT: &str = "export history small.toml --out";
 
@@ -46,7 +49,10 @@ fn an_export_replaces_regular_files_only() {
         .arg("/dev/full")
         .run()
         .exits(4)
-        .says("No space left");
+        .stderr_eq(str![[r#"
+error: writing /dev/full: No space left on device (os error 28)
+
+"#]]);
     folder.edgelag(EXPORT).arg(".").run().exits(4);
     assert_eq!(
         folder.names("."),
@@ -58,13 +64,19 @@ fn an_export_replaces_regular_files_only() {
 #[test]
 fn a_scenario_of_dots_does_not_name_a_folder() {
     let folder = Folder::empty().file("...toml", SMALL);
+
+    let mut messages = Transcript::default();
     for command in ["run ...toml --force", "why ...toml --force"] {
         folder
             .edgelag(command)
             .run()
             .exits(2)
-            .says("`..` is not a valid folder name");
+            .add_stderr_to(&mut messages, command);
     }
+    messages.assert_eq(stored(
+        "hostile/named/a_scenario_of_dots_does_not_name_a_folder",
+    ));
+
     assert_eq!(folder.names("."), ["...toml"]);
 }
 
@@ -96,26 +108,47 @@ fn the_command_for_another_run_works_for_odd_names() {
 fn read_errors_are_io_failures() {
     let folder = Folder::with_small();
     fs::create_dir_all(folder.at("out/run.json")).unwrap();
+
+    let mut messages = Transcript::default();
     for command in ["report out", "why out"] {
         folder
             .edgelag(command)
             .run()
             .exits(4)
-            .says("run.json: it is a directory");
+            .add_stderr_to(&mut messages, command);
     }
+    messages.assert_eq(stored("hostile/named/read_errors_are_io_failures"));
+
     // A regular file that cannot be read, as the scenario and as a file that it names.
     folder
         .edgelag("check /proc/self/mem")
         .run()
         .exits(4)
-        .says("cannot read the scenario");
+        .stderr_eq(str![[r#"
+error: cannot read the scenario /proc/self/mem: Input/output error (os error 5)
+
+"#]]);
     let beside = |setting: &str| folder.edgelag("check small.toml").set(setting).run();
     beside("network.rtt={ matrix = \"/proc/self/mem\" }")
         .exits(4)
-        .says("/proc/self/mem");
+        .stderr_eq(str![[r#"
+error: cannot read `/proc/self/mem`: Input/output error (os error 5)
+ --> --set:1:13
+  |
+1 | network.rtt={ matrix = "/proc/self/mem" }
+  |             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+
+"#]]);
     beside("network.rtt={ matrix = \"nowhere.csv\" }")
         .exits(2)
-        .says("nowhere.csv");
+        .stderr_eq(str![[r#"
+error: cannot read `nowhere.csv`: No such file or directory (os error 2)
+ --> --set:1:13
+  |
+1 | network.rtt={ matrix = "nowhere.csv" }
+  |             ^^^^^^^^^^^^^^^^^^^^^^^^^^
+
+"#]]);
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
     folder

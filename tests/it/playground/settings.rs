@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use super::{QUICKSTART, ask};
 use crate::lab;
+use crate::snapshot::{Transcript, stored};
 
 const PREFERENCES: &str = include_str!("../../../scenarios/user-preferences.toml");
 const PARTITION: &str = include_str!("../../../scenarios/partition.toml");
@@ -193,27 +194,24 @@ fn named_settings_do_not_change_the_run() {
 /// Errors are at the key or at the value, as in a sweep.
 #[test]
 fn impossible_settings_are_errors() {
-    for (line, marked, message) in [
+    let mut messages = Transcript::default();
+    for (line, marked) in [
         (
             "\"namespace.preferences.cache.edge.tttl\" = [\"5s\"]",
             "\"namespace.preferences.cache.edge.tttl\"",
-            "tttl",
         ),
         (
             "\"namespace.preference.cache.edge.ttl\" = [\"5s\"]",
             "\"namespace.preference.cache.edge.ttl\"",
-            "no namespace",
         ),
         (
             "\"namespace.preferences.cache.edge.ttl\" = [\"5s\", \"5 apples\"]",
             "\"5 apples\"",
-            "apples",
         ),
-        ("\"trials\" = 5", "5", "must be a list"),
+        ("\"trials\" = 5", "5"),
         (
             "ttl = { keys = [\"seed\", \"trials\"], values = [3] }",
             "\"seed\"",
-            "several keys",
         ),
     ] {
         let text = format!("{QUICKSTART}\n[play]\n{line}\n");
@@ -230,14 +228,10 @@ fn impossible_settings_are_errors() {
             marked,
             "{line}"
         );
-        assert!(
-            errors[0]["message"]
-                .as_str()
-                .expect("it is text")
-                .contains(message),
-            "{line}: {answer}"
-        );
+        let message = errors[0]["message"].as_str().expect("it is text");
+        messages.add(line, message);
     }
+    messages.assert_eq(stored("playground/settings/impossible_settings_are_errors"));
 }
 
 /// The TTL of this scenario comes from a preset, so the text gets a line for it. All other lines

@@ -4,6 +4,8 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::thread;
 
+use snapbox::str;
+
 use super::server::{Server, json};
 
 fn connect(server: &Server) -> TcpStream {
@@ -101,13 +103,22 @@ fn what_cannot_be_served_is_explained() {
         .edgelag("serve small.toml --clock fast")
         .run()
         .exits(2)
-        .says("use `manual`, `real`, or a factor");
+        .stderr_eq(str![[r#"
+error: invalid value 'fast' for '--clock <PACE>': use `manual`, `real`, or a factor from 0.001x to 10000x
+
+For more information, try '--help'.
+
+"#]]);
     let sweep = folder
         .edgelag("serve small.toml")
         .set("sweep.seed=[1,2]")
         .run()
         .exits(2);
-    sweep.says("`serve` needs a single system, but the scenario has 2 cases");
+    sweep.stderr_eq(str![[r#"
+error: `serve` needs a single system, but the scenario has 2 cases
+  = help: use a scenario without `sweep`, `variant` and `compare`
+
+"#]]);
 }
 
 /// The put needs 100 ms, and the session ends after 10 ms.

@@ -1,6 +1,7 @@
 //! How swept keys move gates and objective.
 
 use super::{TTL, solve};
+use crate::snapshot::{assert_text, stored};
 
 /// By the closed form of [`TTL`], 3.225 % and 7.492 % of reads are stale at TTLs of 1 s and 2 s.
 /// The line through both reaches 1 % at 1 − 2.225 / 4.267 = 0.479 s.
@@ -88,4 +89,5 @@ fn the_table_shows_what_was_found_for_each_gate() {
         line("ttl=16s ").contains(" fails ") && line("ttl=16s ").contains("✗ "),
         "{text}"
     );
+    assert_text(text, stored("solve/table_of_gates"));
 }

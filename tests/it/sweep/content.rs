@@ -4,6 +4,7 @@ use std::fs;
 
 use edgelag_core::base::SourceFile;
 use edgelag_scenario::{Scenario, Setting, load, presets};
+use snapbox::str;
 
 use super::undisturbed;
 use crate::edgelag::Folder;
@@ -145,7 +146,14 @@ fn trials_with_another_matrix_are_not_reused() {
         .edgelag("sweep s.toml --shard 1/2 -o shard")
         .run()
         .exits(2)
-        .says("of another scenario");
+        .stderr_eq(str![[r#"
+error: shard/trials.edgelag contains 2 trials of another scenario, seed or settings
+  = note: they were written by `edgelag sweep s.toml --trials 2`
+  = note: this command is `edgelag sweep s.toml --trials 2`
+  = help: rerun the first command to resume it
+  = help: or choose another folder with --out, or delete the file to start again
+
+"#]]);
 }
 
 /// With 99 comparisons and 3 trials, a difference needs 44 standard errors (Student's t), although

@@ -2,8 +2,11 @@
 
 use std::fs;
 
+use snapbox::str;
+
 use super::{FOUR, undisturbed};
 use crate::edgelag::{Folder, until};
+use crate::snapshot::{Transcript, assert_text_like, stored};
 
 const JOURNAL: &str = "results/s/trials.edgelag";
 
@@ -59,11 +62,15 @@ fn damaged_trials_are_run_again() {
         let folder = Folder::empty().file("s.toml", FOUR);
         fs::create_dir_all(folder.at("results/s")).unwrap();
         fs::write(folder.at(JOURNAL), damaged).unwrap();
-        folder
-            .edgelag("sweep s.toml")
-            .run()
-            .exits(0)
-            .says("resuming: ");
+        let resumed = folder.edgelag("sweep s.toml").run().exits(0);
+        // The number of usable trials depends on the damage.
+        assert_text_like(
+            resumed.stderr(),
+            str![[r#"
+resuming: [..] of 12 trials already finished
+
+"#]],
+        );
         assert!(folder.results("results/s") == expected, "the bytes differ");
     }
 }
@@ -82,13 +89,20 @@ fn a_file_without_a_header_is_not_overwritten() {
         fs::create_dir_all(folder.at("results/s")).unwrap();
         fs::write(folder.at(JOURNAL), bytes).unwrap();
         let ran = folder.edgelag("sweep s.toml").run().exits(2);
-        ran.says("trials.edgelag is damaged, or is not a file of saved trials")
-            .says("move or delete it");
+        ran.stderr_eq(str![[r#"
+error: results/s/trials.edgelag is damaged, or is not a file of saved trials
+  = help: move or delete it, or replace it with --force
+
+"#]]);
         folder
             .edgelag("merge results/s -o m")
             .run()
             .exits(2)
-            .says("is damaged, or");
+            .stderr_eq(str![[r#"
+error: results/s/trials.edgelag is damaged, or is not a file of saved trials
+  = help: move or delete it, and run this shard again
+
+"#]]);
         assert!(folder.bytes(JOURNAL) == bytes, "it is lost");
         folder
             .edgelag("sweep s.toml --force")
@@ -111,21 +125,31 @@ fn an_empty_file_counts_as_missing() {
 fn trials_of_another_scenario_are_refused() {
     let folder = killed();
     let before = folder.bytes(JOURNAL);
+
+    let mut messages = Transcript::default();
     for args in ["--seed 9", "--trials 4", "--set namespace.kv.keys.count=6"] {
         let ran = folder
             .edgelag(&format!("sweep s.toml {args}"))
             .run()
             .exits(2);
-        ran.says("of another scenario, seed or settings")
-            .says("they were written by `edgelag sweep s.toml")
-            .says("this command is `edgelag sweep s.toml")
-            .says("or delete the file to start again");
+        ran.add_stderr_to(&mut messages, args);
     }
+    messages.assert_like(stored(
+        "sweep/damage/trials_of_another_scenario_are_refused",
+    ));
+
     folder
         .edgelag("sweep s.toml --shard 1/2 -o results/s")
         .run()
         .exits(2)
-        .says("of shard 1 of 1");
+        .stderr_like(str![[r#"
+error: results/s/trials.edgelag contains [..] trials of shard 1 of 1
+  = note: they were written by `edgelag sweep s.toml --seed 3 --trials 3`
+  = note: this command is `edgelag sweep s.toml --seed 3 --trials 3`
+  = help: rerun the first command to resume it
+  = help: or choose another folder with --out, or delete the file to start again
+
+"#]]);
     assert!(folder.bytes(JOURNAL) == before);
 }
 
@@ -139,7 +163,10 @@ fn a_second_process_is_refused() {
         .edgelag("sweep s.toml")
         .run()
         .exits(4)
-        .says("another run is writing to this folder");
+        .stderr_eq(str![[r#"
+error: opening results/s: another run is writing to this folder
+
+"#]]);
     first.kill().unwrap();
     first.wait().unwrap();
 }

@@ -2,8 +2,11 @@
 
 use std::fs;
 
+use snapbox::str;
+
 use super::{FOUR, undisturbed};
 use crate::edgelag::Folder;
+use crate::snapshot::{Transcript, stored};
 
 fn shared(of: u32) -> Folder {
     let folder = Folder::empty().file("s.toml", FOUR);
@@ -36,6 +39,10 @@ fn three_shards_give_the_results_of_the_whole_sweep() {
         "{}",
         again.stdout()
     );
+    again.stdout_eq(str![[r#"
+shard 2 of 3 is complete: 4 trials in results/s-shards/2-of-3
+
+"#]]);
     folder
         .edgelag(
             "merge results/s-shards/1-of-3 results/s-shards/3-of-3 results/s-shards/2-of-3 -o m",
@@ -85,8 +92,14 @@ fn missing_incomplete_or_unrelated_shards_are_reported() {
     let folder = shared(3);
     fs::rename(folder.at("results/s-shards/2-of-3"), folder.at("away")).unwrap();
     let said = folder.edgelag("merge results/s-shards").run().exits(5);
-    said.says("the results are partial: 8 of 12 trials")
-        .says("1 shard missing or incomplete: 2 of 3");
+    assert!(said.stderr().contains("8 of 12 trials"), "{said:?}");
+    said.stderr_eq(str![[r#"
+warning: the results are partial: 8 of 12 trials
+  = note: 1 shard missing or incomplete: 2 of 3
+  = help: run these shards again with --shard I/3, or in a job array with --shard auto/3
+  = help: or add their folders to the command
+
+"#]]);
     assert!(
         folder
             .text("results/s/run.json")
@@ -99,11 +112,15 @@ fn missing_incomplete_or_unrelated_shards_are_reported() {
         &journal[..journal.len() - 1],
     )
     .unwrap();
-    folder
-        .edgelag("merge results/s-shards")
-        .run()
-        .exits(5)
-        .says("partial: 11 of 12 trials");
+    let said = folder.edgelag("merge results/s-shards").run().exits(5);
+    assert!(said.stderr().contains("11 of 12 trials"), "{said:?}");
+    said.stderr_eq(str![[r#"
+warning: the results are partial: 11 of 12 trials
+  = note: 1 shard missing or incomplete: 2 of 3
+  = help: run these shards again with --shard I/3, or in a job array with --shard auto/3
+  = help: or add their folders to the command
+
+"#]]);
     // A complete copy supplies what the other copy lacks.
     folder.edgelag("merge results/s-shards away").run().exits(0);
     assert!(
@@ -116,21 +133,33 @@ fn missing_incomplete_or_unrelated_shards_are_reported() {
         .run()
         .exits(0);
     let said = folder.edgelag("merge results/s-shards").run().exits(2);
-    said.says("are not shards of the same sweep: their scenarios, seeds or settings differ");
+    said.stderr_eq(str![[r#"
+error: results/s-shards/1-of-3/trials.edgelag and results/s-shards/other/trials.edgelag are not shards of the same sweep: their scenarios, seeds or settings differ
+
+"#]]);
     folder
         .edgelag("merge results")
         .run()
         .exits(2)
-        .says("contains no shard of a sweep");
+        .stderr_eq(str![[r#"
+error: results contains no shard of a sweep: trials.edgelag is missing there and in its subfolders
+  = help: run a shard: edgelag sweep FILE --shard I/N
+
+"#]]);
     folder.edgelag("merge nowhere").run().exits(4);
+
+    let mut messages = Transcript::default();
     for shard in ["0/3", "4/3", "1", "a/b", "1/0"] {
         folder
             .edgelag("sweep s.toml --shard")
             .arg(shard)
             .run()
             .exits(2)
-            .says("expected I/N with I from 1 to N");
+            .add_stderr_to(&mut messages, shard);
     }
+    messages.assert_eq(stored(
+        "sweep/shards/missing_incomplete_or_unrelated_shards_are_reported",
+    ));
 }
 
 /// Shards 4 to 6 of 12 are the three trials of the second point. Its rows must be those of the
@@ -149,7 +178,13 @@ fn partial_results_have_the_rows_of_their_points() {
         .edgelag("merge results/s-shards")
         .run()
         .exits(5)
-        .says("1,2,3,7,8,9,10,11,12 of 12");
+        .stderr_eq(str![[r#"
+warning: the results are partial: 3 of 12 trials
+  = note: 9 shards missing or incomplete: 1,2,3,7,8,9,10,11,12 of 12
+  = help: run these shards again with --shard I/12, or in a job array with --shard auto/12
+  = help: or add their folders to the command
+
+"#]]);
     let rows = |name: &str| {
         let is_wanted =
             |line: &&str| line.starts_with("s,w=1 poisson=20/s,") && line.contains(",latency,");
@@ -194,15 +229,22 @@ fn schedulers_number_the_shards() {
     }
     let folder = Folder::empty().file("s.toml", FOUR);
     let task = |shard: &str| folder.edgelag(&format!("sweep s.toml --shard {shard}"));
-    task("auto/2")
-        .run()
-        .exits(2)
-        .says("this is no task of a job array");
+    task("auto/2").run().exits(2).stderr_eq(str![[r#"
+error: invalid value 'auto/2' for '--shard <I/N>': this is no task of a job array: none of HQ_TASK_ID, SLURM_ARRAY_TASK_ID, AWS_BATCH_JOB_ARRAY_INDEX, JOB_COMPLETION_INDEX is set
+
+For more information, try '--help'.
+
+"#]]);
     task("auto/2")
         .env("HQ_TASK_ID", "3")
         .run()
         .exits(2)
-        .says("HQ_TASK_ID is \"3\"");
+        .stderr_eq(str![[r#"
+error: invalid value 'auto/2' for '--shard <I/N>': HQ_TASK_ID is "3"; expected a number from 0 to the number of shards, "2"
+
+For more information, try '--help'.
+
+"#]]);
     // The count of the Slurm job in which HyperQueue runs is not that of its tasks.
     let nested = task("auto")
         .env("SLURM_ARRAY_TASK_ID", "1")
@@ -211,7 +253,12 @@ fn schedulers_number_the_shards() {
         .env("HQ_TASK_ID", "1")
         .run()
         .exits(2)
-        .says("does not give the number of tasks");
+        .stderr_eq(str![[r#"
+error: invalid value 'auto' for '--shard <I/N>': the scheduler does not give the number of tasks; add it, e.g. auto/20
+
+For more information, try '--help'.
+
+"#]]);
 }
 
 /// One of two shards has half of the twelve trials.
@@ -223,7 +270,15 @@ fn each_format_says_that_results_are_partial() {
         let ran = folder
             .edgelag(&format!("merge results/s-shards --format {format}"))
             .run();
-        ran.exits(5).says("--shard auto/2").stdout()
+        ran.exits(5)
+            .stderr_eq(str![[r#"
+warning: the results are partial: 6 of 12 trials
+  = note: 1 shard missing or incomplete: 2 of 2
+  = help: run these shards again with --shard I/2, or in a job array with --shard auto/2
+  = help: or add their folders to the command
+
+"#]])
+            .stdout()
     };
     let notice = "Partial results: only 6 of 12 trials have finished";
     assert!(merged("human").starts_with(notice));
@@ -253,5 +308,9 @@ fn an_interrupted_sweep_with_a_precision_is_not_merged() {
         .edgelag("merge results/s -o merged")
         .run()
         .exits(2)
-        .says("resume it: edgelag sweep s.toml");
+        .stderr_eq(str![[r#"
+error: these trials are of an interrupted sweep with --until, so trials may be missing
+  = help: resume it: edgelag sweep s.toml --seed 3 --trials 3 --until 2%
+
+"#]]);
 }

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::edgelag::{Folder, SMALL};
+use crate::snapshot::{assert_text, stored};
 
 /// Gates that pass, fail, and cannot be decided by a single interval.
 const GATES: &str = "gates = ['stale_rate < 90%', 'latency{op=\"read\"}.p50 > 1h', 'stale_rate{op=\"read\"} < BOUND']\n";
@@ -30,36 +31,12 @@ fn junit_has_a_test_for_each_gate() {
         .exits(1)
         .says_nothing()
         .stdout();
-    assert!(
-        xml.starts_with(
-            "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"gates\" tests=\"3\""
-        ),
-        "{xml}"
-    );
+    assert_text(&xml, stored("terminal/junit_of_gates"));
     assert!(
         xml.contains("<testsuite name=\"gates\" tests=\"3\" failures=\"1\" errors=\"1\">"),
         "{xml}"
     );
-    // A gate that passes shows its value, too.
-    let passed = "name=\"stale_rate &lt; 90% (kv · read)\"><system-out>kv · read: ";
-    let (_, measured) = xml.split_once(passed).unwrap_or_else(|| panic!("{xml}"));
-    assert!(
-        measured
-            .split_once("</system-out></testcase>")
-            .unwrap()
-            .0
-            .ends_with(" %"),
-        "{xml}"
-    );
-    assert!(
-        xml.contains("<failure type=\"fail\" message=\"kv · read: "),
-        "{xml}"
-    );
-    assert!(
-        xml.contains("<error type=\"inconclusive\" message=\"")
-            && xml.contains("too close to the bound to decide\""),
-        "{xml}"
-    );
+
     // Differences never fail a build, as they do not change the exit code.
     let xml = folder
         .edgelag("compare small.toml small.toml --format junit")
@@ -70,10 +47,7 @@ fn junit_has_a_test_for_each_gate() {
         xml.contains("<testsuite name=\"comparison\" tests=\"1\" failures=\"0\" errors=\"0\">"),
         "{xml}"
     );
-    assert!(
-        xml.contains("<system-out>\n  useful operations, stale reads, "),
-        "{xml}"
-    );
+    assert_text(xml, stored("terminal/junit_of_a_comparison"));
 }
 
 #[test]
@@ -83,22 +57,10 @@ fn markdown_has_the_answer_and_tables() {
         .run()
         .exits(1)
         .stdout();
-    assert!(
-        text.starts_with("## gates\n\n- ") && text.contains(" of reads are stale, "),
-        "{text}"
-    );
-    assert!(
-        text.contains("\n| ±: 95 % confidence | kv |\n|---|---:|\n| useful operations | "),
-        "{text}"
-    );
-    assert!(
-        text.contains("\n- ✓ pass: \\`stale\\_rate \\< 90%\\` (kv · read: "),
-        "{text}"
-    );
-    assert!(
-        text.contains("\n- ✗ fail: ") && text.contains("\n- ? inconclusive: "),
-        "{text}"
-    );
+    for verdict in ["✓ pass", "✗ fail", "? inconclusive"] {
+        assert!(text.contains(&format!("\n- {verdict}: ")), "{text}");
+    }
+    assert_text(text, stored("terminal/markdown"));
 }
 
 /// Lists the places where a value does not match its schema. Covers what the schema of results

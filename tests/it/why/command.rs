@@ -3,9 +3,11 @@
 use std::fs;
 
 use serde_json::Value;
+use snapbox::str;
 
 use crate::edgelag::{Folder, SMALL};
 use crate::repository::has_extension;
+use crate::snapshot::{Transcript, assert_text, assert_text_like, stored};
 
 fn manifest(folder: &Folder, name: &str) -> Value {
     serde_json::from_str(&folder.text(&format!("{name}/run.json"))).unwrap()
@@ -75,6 +77,7 @@ fn explanations_are_part_of_the_results() {
 fn a_scenario_is_explained_without_a_run() {
     let folder = Folder::with_small();
     let output = folder.edgelag("why small.toml").run().exits(0).stdout();
+    assert_text(&output, stored("why/small_scenario"));
     let names = folder.names("results/small");
     assert_eq!(listed(&folder, "results/small"), names);
     let table = folder.text("results/small/why.csv");
@@ -100,7 +103,11 @@ fn a_scenario_is_explained_without_a_run() {
         .edgelag("why small.toml --seed 8")
         .run()
         .exits(2)
-        .says("contains results of another scenario");
+        .stderr_eq(str![[r#"
+error: results/small contains results of another scenario or of other settings
+  = help: choose another folder with --out, or replace run.json and the report there with --force
+
+"#]]);
     folder
         .edgelag("why small.toml --seed 8 -o other -q")
         .run()
@@ -199,9 +206,13 @@ fn keys_of_a_trace_are_named() {
         .run()
         .exits(0)
         .stdout();
-    assert!(
-        fresh.starts_with("No stale reads: all 1 measured reads of key 8"),
-        "{fresh}"
+    assert_text(
+        fresh,
+        str![[r#"
+No stale reads: all 1 measured reads of key 8 in trial 0 returned the newest
+  version that was committed when they started, or a newer one.
+
+"#]],
     );
 }
 
@@ -234,11 +245,18 @@ fn a_read_of_a_trace_is_selected_by_its_time_there() {
         explained.contains("0 s is 1772438401 s (2026-03-02T08:00:01Z) in t.csv\n"),
         "{explained}"
     );
+    assert_text(&explained, stored("why/read_of_a_trace"));
+
     let early = folder
         .edgelag(&format!("why case.toml --at {}", time(0)))
         .run()
         .exits(2);
-    early.says("the trial covers only 9 s of t.csv, from 1772438401 s (2026-03-02T08:00:01Z)");
+    early.stderr_eq(str![[r#"
+warning: caches of `kv` start empty and need 5 s to reach their long-run state; to exclude this phase, set warmup = "5s" (2 of 2 points, longest: ttl=5s)
+warning: one trial gives no confidence intervals; set `trials` to 2 or more (2 of 2 points, first: ttl=500ms)
+error: --at 2026-03-02T08:00:00Z: the trial covers only 9 s of t.csv, from 1772438401 s (2026-03-02T08:00:01Z)
+
+"#]]);
     let unmeasured = folder.edgelag(&format!(
         "why case.toml --at {} --set warmup=3500ms -o near",
         time(4)
@@ -319,54 +337,45 @@ fn the_name_of_a_key_selects_its_namespace() {
             .exits(0);
         assert!(run.stdout().contains(of), "{}", run.stdout());
     }
-    for (key, words) in [
-        ("both", "several namespaces have a key both"),
-        ("1", "key 1 does not exist"),
-    ] {
+
+    let mut messages = Transcript::default();
+    for key in ["both", "1"] {
         folder
             .edgelag(&format!("why case.toml --key {key}"))
             .run()
             .exits(2)
-            .says(words);
+            .add_stderr_to(&mut messages, key);
     }
+    messages.assert_eq(stored(
+        "why/command/the_name_of_a_key_selects_its_namespace",
+    ));
 }
 
 #[test]
 fn invalid_requests_are_reported() {
     let folder = Folder::with_small();
-    for (args, words) in [
-        (
-            "why small.toml --location FRB",
-            "error: unknown location `FRB`\n  = help: did you mean `FRA`?",
-        ),
-        ("why small.toml --namespace k", "unknown namespace `k`"),
-        (
-            "why small.toml --key 5",
-            "error: key 5 does not exist: there are 5 keys, numbered from 0",
-        ),
-        ("why small.toml --at 5", "no unit"),
-        ("why small.toml --at 5s --each-cause", "cannot be used with"),
-        (
-            "why small.toml --trial 4",
-            "error: trial 4 does not exist: the scenario has 4 trials, numbered from 0",
-        ),
-        (
-            "why small.toml --location IAD",
-            "error: no measured read in IAD was answered in trial 0",
-        ),
-        ("why nothing.toml", "cannot read the scenario nothing.toml"),
-        (
-            "why .",
-            "is not a results folder of edgelag: run.json is missing",
-        ),
+
+    let mut messages = Transcript::default();
+    for args in [
+        "why small.toml --location FRB",
+        "why small.toml --namespace k",
+        "why small.toml --key 5",
+        "why small.toml --at 5",
+        "why small.toml --at 5s --each-cause",
+        "why small.toml --trial 4",
+        "why small.toml --location IAD",
+        "why nothing.toml",
+        "why .",
     ] {
         folder
             .edgelag(args)
             .run()
             .exits(2)
             .prints_nothing()
-            .says(words);
+            .add_stderr_to(&mut messages, args);
     }
+    messages.assert_eq(stored("why/command/invalid_requests_are_reported"));
+
     let merging = folder
         .edgelag("why small.toml")
         .set("namespace.kv.conflicts=\"counter\"");
@@ -374,7 +383,11 @@ fn invalid_requests_are_reported() {
         .set("namespace.kv.cache={}")
         .run()
         .exits(2)
-        .says("merge concurrent versions");
+        .stderr_eq(str![[r#"
+error: a history needs a total order of the versions of a key, but the replicas of namespace `kv` merge concurrent versions
+  = help: set `conflicts = "arrival"` or a clock for this namespace
+
+"#]]);
     assert_eq!(folder.names("."), ["small.toml"]);
 }
 
@@ -390,9 +403,13 @@ fn no_stale_reads_are_not_an_error() {
         .run()
         .exits(0)
         .stdout();
-    assert!(
-        output.starts_with("No stale reads: all ") && output.contains(" measured reads in trial 0"),
-        "{output}"
+    assert_text_like(
+        output,
+        str![[r#"
+No stale reads: all [..] measured reads in trial 0 returned the newest version
+  that was committed when they started, or a newer one.
+
+"#]],
     );
     assert_eq!(folder.names("."), ["small.toml"]);
 }
@@ -406,11 +423,10 @@ fn trials_without_reads_are_reported() {
         .set("client.users.mix={ write = 1 }")
         .run()
         .exits(0);
-    let output = writes.stdout();
-    assert!(
-        output.contains("no measured read in trial 0 was answered"),
-        "{output}"
-    );
+    writes.stdout_eq(str![[r#"
+No reads to explain: no measured read in trial 0 was answered.
+
+"#]]);
 }
 
 /// An unsuitable folder is refused with a solution.
@@ -418,7 +434,7 @@ fn trials_without_reads_are_reported() {
 fn an_unsuitable_folder_is_refused() {
     let folder = Folder::with_small();
     folder.edgelag("run small.toml -q").run().exits(0);
-    let help = "help: run the scenario again, or choose another folder with --out";
+
     let mut older: Value = serde_json::from_str(&folder.text("results/small/run.json")).unwrap();
     older.as_object_mut().unwrap().remove("cases");
     fs::write(folder.at("results/small/run.json"), older.to_string()).unwrap();
@@ -427,7 +443,11 @@ fn an_unsuitable_folder_is_refused() {
         .run()
         .exits(2)
         .prints_nothing()
-        .says(help);
+        .stderr_like(str![[r#"
+error: in results/small: run.json: invalid, or written by another version of edgelag: missing field `cases` at line 1 column [..]
+  = help: run the scenario again, or choose another folder with --out
+
+"#]]);
     assert!(
         !folder
             .names("results/small")
@@ -442,12 +462,20 @@ fn an_unsuitable_folder_is_refused() {
         .edgelag("why small.toml -o small.toml/x")
         .run()
         .exits(4)
-        .says("another folder with --out");
+        .stderr_eq(str![[r#"
+error: opening small.toml/x: Not a directory (os error 20)
+  = help: choose another folder with --out
+
+"#]]);
     folder
         .edgelag("why small.toml -q --seed 8 -o other")
         .run()
         .exits(2)
-        .says("--force");
+        .stderr_eq(str![[r#"
+error: other contains results of another scenario or of other settings
+  = help: choose another folder with --out, or replace run.json and the report there with --force
+
+"#]]);
     folder
         .edgelag("why small.toml -q --seed 8 -o other --force")
         .run()
@@ -470,19 +498,20 @@ fn results_of_another_version_cause_a_warning() {
         manifest_text.replacen(version, "0.0.1", 1),
     )
     .unwrap();
-    folder
-        .edgelag("why out")
-        .run()
-        .exits(0)
-        .says("written by edgelag 0.0.1");
+    folder.edgelag("why out").run().exits(0).stderr_eq(str![[r#"
+warning: the results were written by edgelag 0.0.1, this is [VERSION]; trials may differ
+warning: one trial gives no confidence intervals; set `trials` to 2 or more
+
+"#]]);
     let mut other: Value = serde_json::from_str(&manifest_text).unwrap();
     other["cases"][0]["fingerprint"] = "0000000000000000".into();
     fs::write(folder.at("out/run.json"), other.to_string()).unwrap();
-    folder
-        .edgelag("why out")
-        .run()
-        .exits(0)
-        .says("the repeated trial differs from the one in the results folder");
+    folder.edgelag("why out").run().exits(0).stderr_eq(str![[r#"
+warning: one trial gives no confidence intervals; set `trials` to 2 or more
+warning: the repeated trial differs from the one in the results folder; the explanation refers to the repeated trial
+  = help: run the scenario again
+
+"#]]);
 }
 
 /// Names are escaped in the text, the table and the diagrams.
@@ -598,5 +627,10 @@ fn the_number_of_explained_reads_is_limited() {
         .edgelag("why small.toml --count 0")
         .run()
         .exits(2)
-        .says("0 is not in 1..");
+        .stderr_eq(str![[r#"
+error: invalid value '0' for '--count <N>': 0 is not in 1..=4294967295
+
+For more information, try '--help'.
+
+"#]]);
 }

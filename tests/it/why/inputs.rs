@@ -3,6 +3,7 @@
 use std::fs;
 
 use serde_json::Value;
+use snapbox::str;
 
 use crate::edgelag::{Folder, SMALL};
 
@@ -100,5 +101,12 @@ fn large_files_are_found_again() {
         .edgelag("why results/s -q")
         .run()
         .exits(2)
-        .says("t.csv has changed since the run");
+        .stderr_eq(str![[r#"
+error: cannot read `t.csv`: t.csv has changed since the run
+  --> s:29:1
+   |
+29 | [client.users.trace]
+   | ^^^^^^^^^^^^^^^^^^^^
+
+"#]]);
 }

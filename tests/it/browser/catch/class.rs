@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use snapbox::str;
+
 use super::{DESK, Page};
 use crate::browser::playground::{FINISHED, Served};
 use crate::edgelag::Folder;
@@ -96,5 +98,8 @@ fn a_file_links_to_the_playground_that_it_is_given() {
         .edgelag("play preset:etcd -o other.html")
         .run()
         .exits(2)
-        .says("needs --engine");
+        .stderr_eq(str![[r#"
+error: the playground as a file needs --engine
+
+"#]]);
 }

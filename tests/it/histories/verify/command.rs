@@ -1,9 +1,11 @@
 //! The command `edgelag verify`. Expected texts are written by hand.
 
 use serde_json::{Value, json};
+use snapbox::str;
 
 use super::csv;
 use crate::edgelag::Folder;
+use crate::snapshot::{Transcript, assert_text, stored};
 
 const STALE: &str = "A w x a 0 1000000; A w x b 2000000 3000000; B r x a 4000000 5000000";
 
@@ -28,6 +30,25 @@ fn the_answer_comes_first_and_the_witness_is_drawn() {
         text.ends_with("  3. 0.004000 s to 0.005000 s: B reads \"a\" (key x, line 4)\n"),
         "{text}"
     );
+    assert_text(
+        text,
+        str![[r#"
+The history violates: linearizability.
+Checked 3 operations.
+
+  linearizability      violated by 1 key
+  read your writes     holds
+  monotonic reads      holds
+  monotonic writes     holds
+  writes follow reads  holds
+
+Violation of linearizability: The last read returns a value that had been replaced before the read began.
+  1. 0.000000 s to 0.001000 s: A writes "a" (key x, line 2)
+  2. 0.002000 s to 0.003000 s: A writes "b" (key x, line 3)
+  3. 0.004000 s to 0.005000 s: B reads "a" (key x, line 4)
+
+"#]],
+    );
     assert!(folder.text("w.svg").contains("(key x, line 4)"));
     let json = folder
         .edgelag("verify --history h.csv --format json")
@@ -49,7 +70,10 @@ fn only_required_guarantees_decide_the_exit_code() {
         .edgelag("verify --history h.csv --require sessions --chart w.svg")
         .run()
         .exits(0)
-        .says("no witness");
+        .stderr_eq(str![[r#"
+note: no witness to draw in w.svg
+
+"#]]);
     folder
         .edgelag("verify --history h.csv --require monotonic_reads,linearizability")
         .run()
@@ -72,7 +96,10 @@ fn a_trial_and_its_export_have_the_same_result() {
         .edgelag("verify small.toml --trial 2")
         .run()
         .exits(1)
-        .says("no `sessions`")
+        .stderr_eq(str![[r#"
+note: the clients have no `sessions`, so session guarantees show little
+
+"#]])
         .stdout();
     assert_eq!(
         folder
@@ -106,25 +133,15 @@ fn a_search_ends_at_its_limit() {
 #[test]
 fn invalid_input_is_refused() {
     let head = "client,op,key,value,start_ns,end_ns,ok\r\nA,write,x,1,0,1,fail\r\n";
-    for (row, words) in [
-        ("", "the history has no successful operation"),
-        (
-            "A,cas,x,1,0,1,ok",
-            "h.csv: line 3: `op` must be read, write or delete",
-        ),
-        (
-            "A,read,x,1,0.5,1,ok",
-            "line 3: `start_ns` must be a whole number",
-        ),
-        (
-            "A,read,x,1,9223372036854775807,,info",
-            "line 3: `start_ns` must be a whole number",
-        ),
-        (
-            "A,read,x,1,2,1,ok",
-            "line 3: `end_ns` must be a whole number, at least `start_ns`",
-        ),
-        ("A,read,x,1,0", "line 3: `ok` must be ok, fail or info"),
+
+    let mut messages = Transcript::default();
+    for row in [
+        "",
+        "A,cas,x,1,0,1,ok",
+        "A,read,x,1,0.5,1,ok",
+        "A,read,x,1,9223372036854775807,,info",
+        "A,read,x,1,2,1,ok",
+        "A,read,x,1,0",
     ] {
         let folder = Folder::empty().file("h.csv", format!("{head}{row}"));
         folder
@@ -132,14 +149,21 @@ fn invalid_input_is_refused() {
             .run()
             .exits(2)
             .prints_nothing()
-            .says(words);
+            .add_stderr_to(&mut messages, row);
     }
+    messages.assert_eq(stored("histories/verify/command/invalid_input_is_refused"));
+
     let folder = Folder::with_small().file("h.csv", "client,op\n");
     folder
         .edgelag("verify --history h.csv")
         .run()
         .exits(2)
-        .says("the column `key` is missing");
+        .stderr_eq(str![[r#"
+error: cannot read h.csv: the column `key` is missing
+
+"#]]);
+
+    let mut usages = Transcript::default();
     for args in [
         "",
         "small.toml --history h.csv",
@@ -150,8 +174,12 @@ fn invalid_input_is_refused() {
             .edgelag(format!("verify {args}").trim())
             .run()
             .exits(2)
-            .says("Usage");
+            .add_stderr_to(&mut usages, format!("verify {args}"));
     }
+    usages.assert_eq(stored(
+        "histories/verify/command/invalid_input_is_refused_usage",
+    ));
+
     let extreme =
         "A w x \u{1b}[2J -9223372036854775807 0; B r x - 9223372036854775806 9223372036854775806";
     let ran = with_history(extreme)
@@ -188,7 +216,10 @@ fn line_ends_and_quotes_hide_no_operation() {
     let unclosed = stale.replacen("ok", "ok,,\"cut", 1);
     verify_rows(&unclosed, "\n", "")
         .exits(2)
-        .says("line 2: a quote is not closed");
+        .stderr_eq(str![[r#"
+error: cannot read h.csv: line 2: a quote is not closed in this line
+
+"#]]);
     verify_rows(
         &stale.replace(",1,", ",\"x \",").replace(",2,", ",\"x\","),
         "\n",
@@ -199,14 +230,16 @@ fn line_ends_and_quotes_hide_no_operation() {
 
 #[test]
 fn a_version_has_one_value() {
+    let mut messages = Transcript::default();
     for rows in [
         "a,read,k,x,0,10,ok,0 / a,read,k,y,20,30,ok,0",
         "a,write,k,1,0,10,ok,1 / a,read,k,zz,20,30,ok,1",
     ] {
         verify_rows(rows, "\n", "--require sessions")
             .exits(2)
-            .says("has another value in line 2");
+            .add_stderr_to(&mut messages, rows);
     }
+    messages.assert_eq(stored("histories/verify/command/a_version_has_one_value"));
 }
 
 /// b sees the second write of a, and then misses the first. If c has written the same value, b may
@@ -230,9 +263,10 @@ fn a_write_without_an_answer_gets_the_version_of_its_reads() {
 #[test]
 fn a_version_has_one_write() {
     let rows = "a,write,x,1,15,35,ok,1 / b,write,x,1,0,30,ok,1";
-    verify_rows(rows, "\n", "")
-        .exits(2)
-        .says("line 2: line 3 writes version 1 too");
+    verify_rows(rows, "\n", "").exits(2).stderr_eq(str![[r#"
+error: cannot read h.csv: line 2: line 3 writes version 1 too; keep only one row
+
+"#]]);
 }
 
 #[test]
@@ -240,7 +274,26 @@ fn both_rules_for_operations_that_touch_are_named() {
     let text = verify_rows("a,write,k,1,0,10,ok / a,read,k,,10,20,ok", "\n", "")
         .exits(1)
         .stdout();
-    assert!(text.contains("operations that touch overlap"), "{text}");
+    assert_text(
+        text,
+        str![[r#"
+The history violates: read your writes.
+Checked 2 operations.
+
+  linearizability      holds
+  read your writes     violated by 1 operation
+  monotonic reads      holds
+  monotonic writes     holds
+  writes follow reads  holds
+
+Linearizability ignores versions, and operations that touch overlap. Session guarantees use versions, and an operation follows one that ends when it starts.
+
+Violation of read your writes: A client writes a key, and then reads an older version.
+  1. 0.000000000 s to 0.000000010 s: a writes "1" (key k, line 2)
+  2. 0.000000010 s to 0.000000020 s: a finds no value (key k, line 3)
+
+"#]],
+    );
 }
 
 /// The history of the guide. A cut in the first bar would leave no room for its label.
