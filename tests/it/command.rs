@@ -588,3 +588,12 @@ fn the_quickstart_is_quick() {
         .run()
         .exits(0);
 }
+
+/// `check` estimates the needs of a run from short trials, which end before a late fault begins.
+#[test]
+fn a_scenario_with_a_late_fault_can_be_checked() {
+    let fault = "[fault.late]\nwhat.site-down.at = 'SIN'\nat = '900s'\nfor = '10s'\n";
+    let folder = Folder::empty().file("s.toml", format!("{SMALL}{fault}"));
+    let check = folder.edgelag("check s.toml --set horizon=1000s");
+    check.run().exits(0);
+}

@@ -68,6 +68,8 @@ impl Fault {
     /// list of the case.
     pub fn occurrences(&self, index: u16, rng_stream: RngStream, horizon: Time) -> Vec<Occurrence> {
         let periods = match &self.schedule {
+            // `check` tries a case with a shorter horizon. Such a fault would end before it begins.
+            Schedule::At { from, .. } if *from > horizon => Vec::new(),
             Schedule::At { from, until } => vec![Range {
                 start: *from,
                 end: *until,

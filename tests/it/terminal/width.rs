@@ -9,6 +9,9 @@ use super::width;
 use crate::edgelag::{Folder, Ran, SMALL};
 use crate::repository::root;
 
+/// The exit code of a Rust program that panics.
+const PANIC: i32 = 101;
+
 /// Lists, errors, and results of the included scenarios. Runs are short: only their texts matter.
 const COMMANDS: [&str; 26] = [
     "metrics",
@@ -74,6 +77,7 @@ fn every_command_fits_80_columns() {
     for command in COMMANDS {
         let ran = run(&Folder::empty(), command);
         let (output, messages) = (ran.stdout(), ran.stderr());
+        assert_ne!(ran.code(), PANIC, "{command}: {messages}");
         assert!(!output.is_empty() || !messages.is_empty(), "{command}");
         let wide: Vec<&str> = output
             .lines()
