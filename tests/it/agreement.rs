@@ -35,7 +35,8 @@ fn thresholds_agree_with_probes() {
         "quorum = { r = 2, w = 1, coordinator = \"local\", reads_to = \"random\" }",
         "quorum = { r = 1, w = 2, coordinator = { at = \"b\" } }",
         "primary-backup = { primary = \"b\", mode = \"asynchronous\" }",
-        "primary-backup = { primary = \"b\", mode = { semi-synchronous = 1 }, read_from = \"primary\" }",
+        "primary-backup = { primary = \"b\", mode = { semi-synchronous = 1 }, read_from = \
+         \"primary\" }",
         "stores = { ack = \"first\", read = \"race\" }",
         "stores = { ack = \"first\", read = \"nearest\" }",
     ] {

@@ -22,11 +22,11 @@ fn seconds(seconds: u64) -> Time {
 /// Three cities at longitudes 8.5, 104 and -122 degrees.
 fn three(clients: &str) -> String {
     format!(
-        "seed = 11\ntrials = 1\nstart = \"cold\"\nhorizon = \"48h\"\nlocations.edges = [\"FRA\", \"SIN\", \"SJC\"]\n\
-         network.rtt.constant = \"20ms\"\n\
+        "seed = 11\ntrials = 1\nstart = \"cold\"\nhorizon = \"48h\"\n\
+         locations.edges = [\"FRA\", \"SIN\", \"SJC\"]\nnetwork.rtt.constant = \"20ms\"\n\
          [namespace.kv]\nkeys = {{ count = 50, popularity.zipf = 0.9 }}\nreplicas = [\"FRA\"]\n\
-         replication.quorum = {{ r = 1, w = 1 }}\ncache.edge.ttl = \"60s\"\nvisibility.writes = 0\n\
-         [client.users]\nat = \"edges\"\nnamespace = \"kv\"\n{clients}\n"
+         replication.quorum = {{ r = 1, w = 1 }}\ncache.edge.ttl = \"60s\"\n\
+         visibility.writes = 0\n[client.users]\nat = \"edges\"\nnamespace = \"kv\"\n{clients}\n"
     )
 }
 
@@ -139,7 +139,8 @@ fn reads(scenario: &Scenario) -> Vec<(String, u32, f64)> {
 #[test]
 fn a_flash_crowd_reads_only_its_key_during_its_time() {
     let clients = "arrivals.poisson = \"2/s\"\n\
-                   flash.goal = { key = 49, at = \"100s\", for = \"400s\", ramp = \"100s\", factor = 21 }";
+                   flash.goal = { key = 49, at = \"100s\", for = \"400s\", ramp = \"100s\", \
+                   factor = 21 }";
     let text = three(clients).replace("48h", "600s");
     let all = reads(&load(&text));
     let count = |name: &str, from: f64, to: f64| {
@@ -186,15 +187,18 @@ fn settings_without_effect_on_rates_do_not_change_results() {
     let plain = files("arrivals.poisson = \"3/s\"");
     for same in [
         "arrivals.poisson = \"3/s\"\nday.sine = { peak = \"20h\", night = 1 }",
-        "arrivals.poisson = \"3/s\"\nday.hourly.weights = [2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2]",
-        "arrivals.poisson = \"3/s\"\nflash.none = { key = 1, at = \"5s\", for = \"90s\", factor = 1 }",
+        "arrivals.poisson = \"3/s\"\nday.hourly.weights = \
+         [2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2,2]",
+        "arrivals.poisson = \"3/s\"\nflash.none = { key = 1, at = \"5s\", for = \"90s\", factor \
+         = 1 }",
         "arrivals.poisson = \"6/s\"\nweights.each = { SIN = 5, FRA = 5 }",
     ] {
         assert!(files(same) == plain, "{same}");
     }
     assert!(
         files(
-            "arrivals.poisson = \"3/s\"\nflash.some = { key = 1, at = \"5s\", for = \"90s\", factor = 2 }"
+            "arrivals.poisson = \"3/s\"\n\
+             flash.some = { key = 1, at = \"5s\", for = \"90s\", factor = 2 }"
         ) != plain
     );
 }
@@ -230,7 +234,8 @@ fn weights_divide_the_rate() {
 /// Two bursts of ten seconds in each 100 s contain all operations, at the configured rate.
 #[test]
 fn operations_lie_within_bursts() {
-    let clients = "arrivals.bursts = { at = [\"5s\", \"40s\"], for = \"10s\", rate = \"30/s\", every = \"100s\" }";
+    let clients = "arrivals.bursts = { at = [\"5s\", \"40s\"], for = \"10s\", rate = \"30/s\", \
+                   every = \"100s\" }";
     let scenario = load(&three(clients).replace("48h", "945s"));
     let case = &scenario.cases[0];
     // By hand: nine full rounds of twenty seconds, ten seconds of the first burst of the tenth

@@ -219,12 +219,13 @@ fn hostile_names_do_no_harm() {
         HOSTILE.map(|name| serde_json::to_string(name).expect("text is JSON"));
     let scenario = format!(
         "title = {script}\nseed = 1\ntrials = 2\nwarmup = \"5s\"\nhorizon = \"40s\"\n\
-         [locations]\nedges = [{script}, {formula}, {hebrew}]\n\
-         [locations.own.{script}]\n[locations.own.{formula}]\n[locations.own.{hebrew}]\n[network]\nrtt.constant = \"80ms\"\n\
-         [namespace.{fox}]\nkeys.count = 5\nreplicas = [{script}, {hebrew}]\nreplication.quorum = {{ r = 1, w = 2 }}\n\
+         [locations]\nedges = [{script}, {formula}, {hebrew}]\n[locations.own.{script}]\n\
+         [locations.own.{formula}]\n[locations.own.{hebrew}]\n[network]\n\
+         rtt.constant = \"80ms\"\n[namespace.{fox}]\nkeys.count = 5\n\
+         replicas = [{script}, {hebrew}]\nreplication.quorum = {{ r = 1, w = 2 }}\n\
          cache.edge = {{ ttl = \"2s\" }}\n[client.{formula}]\nat = \"edges\"\nnamespace = {fox}\n\
-         arrivals.poisson = \"20/s\"\nmix = {{ read = 0.9, write = 0.1 }}\n\
-         [variant.{image}]\n[variant.{hebrew}.network]\nrtt.constant = \"90ms\"\n"
+         arrivals.poisson = \"20/s\"\nmix = {{ read = 0.9, write = 0.1 }}\n[variant.{image}]\n\
+         [variant.{hebrew}.network]\nrtt.constant = \"90ms\"\n"
     );
     let scenario = format!("# Question: is {} harmless?\n{scenario}", HOSTILE[0]);
     let page = Opened::new(&scenario, "compare");

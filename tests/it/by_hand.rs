@@ -12,8 +12,8 @@ fn world(rtt: &str, replicas: &str, more: &str) -> String {
     format!(
         "trials = 1\nhorizon = '400s'\nlocations.own = {{ a = {{}}, b = {{}}, c = {{}} }}\n\
          network.rtt.constant = '{rtt}'\n[namespace.kv]\nkeys.count = 3\nreplicas = {replicas}\n\
-         visibility = {{ delays = [], writes = 0 }}\n{more}\n\
-         [client.users]\nat = ['a', 'b']\nnamespace = 'kv'\ntrace = {{ file = 't.csv', start = '0' }}\n"
+         visibility = {{ delays = [], writes = 0 }}\n{more}\n[client.users]\nat = ['a', 'b']\n\
+         namespace = 'kv'\ntrace = {{ file = 't.csv', start = '0' }}\n"
     )
 }
 
@@ -43,8 +43,9 @@ fn behind(records: &[Record]) -> Vec<u32> {
 /// retries every 4 s: at 15 s and 19 s for the write at 10 s, and at 18 s for the write at 13 s.
 #[test]
 fn a_hint_is_delivered_at_the_first_retry_after_recovery() {
-    let hints = "replication.quorum = { r = 1, w = 1, reads_to = 'nearest', hints = { after = '1s', retry = '4s' } }\n\
-                 outages = [{ replicas = ['b'], at = '5s', for = '12500ms' }]";
+    let hints = "replication.quorum = { r = 1, w = 1, reads_to = 'nearest', hints = { after = \
+                 '1s', retry = '4s' } }\noutages = [{ replicas = ['b'], at = '5s', for = \
+                 '12500ms' }]";
     let (_, records) = replay(
         &world("0s", "['a', 'b']", hints),
         &[
@@ -83,7 +84,8 @@ fn a_late_outdated_answer_triggers_read_repair() {
 /// waits for the one sent at 10.5 s, until 15.5 s. Without a log it arrives immediately.
 #[test]
 fn an_entry_of_a_log_waits_for_those_before_it() {
-    let slow = "[fault.slow]\nwhat.link-slow = { from = 'a', to = 'b', added = '5s' }\nat = '10s'\nfor = '1s'";
+    let slow = "[fault.slow]\nwhat.link-slow = { from = 'a', to = 'b', added = '5s' }\n\
+                at = '10s'\nfor = '1s'";
     let operations = [
         (10.5, "a", "set", "x"),
         (12.0, "a", "set", "y"),
@@ -106,8 +108,8 @@ fn an_entry_of_a_log_waits_for_those_before_it() {
 fn connections_resume_at_their_first_retry_after_a_link_failure() {
     for (seconds, resume) in [(10.0, 22.6), (14.0, 35.4), (55.0, 70.0)] {
         let policy = format!(
-            "replication.primary-backup = {{ primary = 'a', fan_out = 'log' }}\n\
-             [fault.cut]\nwhat.link-down = {{ from = 'a', to = 'b' }}\nat = '10s'\nfor = '{seconds}s'"
+            "replication.primary-backup = {{ primary = 'a', fan_out = 'log' }}\n[fault.cut]\n\
+             what.link-down = {{ from = 'a', to = 'b' }}\nat = '10s'\nfor = '{seconds}s'"
         );
         let operations = [
             (11.0, "a", "set", "x"),
@@ -181,7 +183,8 @@ fn writes_during_a_short_link_failure_are_acknowledged_late() {
 fn a_restarted_replica_catches_up_over_a_new_connection() {
     for (serves, expected, latency) in [(true, 1, 0), (false, 0, 100_000_000)] {
         let policy = format!(
-            "replication.primary-backup = {{ primary = 'a', fan_out = 'log' }}\ncatch_up.serves = {serves}\n\
+            "replication.primary-backup = {{ primary = 'a', fan_out = 'log' }}\n\
+             catch_up.serves = {serves}\n\
              outages = [{{ replicas = ['b'], at = '10s', for = '10s' }}]"
         );
         let operations = [
@@ -218,8 +221,8 @@ fn members_of_a_consensus_group_catch_up_at_once() {
 /// 10.5 s, until 15.5 s.
 #[test]
 fn a_write_in_a_chain_of_replicas_waits_for_those_before_it() {
-    let chain = "replication.primary-backup = { primary = 'a', fan_out.tree = 1 }\n\
-                 [fault.slow]\nwhat.link-slow = { from = 'b', to = 'c', added = '5s' }\nat = '10s'\nfor = '1s'";
+    let chain = "replication.primary-backup = { primary = 'a', fan_out.tree = 1 }\n[fault.slow]\n\
+                 what.link-slow = { from = 'b', to = 'c', added = '5s' }\nat = '10s'\nfor = '1s'";
     let text =
         world("0s", "['a', 'b', 'c']", chain).replace("at = ['a', 'b']", "at = ['a', 'b', 'c']");
     let operations = [
@@ -239,7 +242,8 @@ fn a_write_in_a_chain_of_replicas_waits_for_those_before_it() {
 /// served for 20 s more after a timeout of 100 ms, until 130 s.
 #[test]
 fn stale_if_error_counts_from_the_expiry() {
-    let cache = "replication.single = {}\ntimeout = '100ms'\ncache.edge = { ttl = '10s', stale_if_error = '20s' }\n\
+    let cache = "replication.single = {}\ntimeout = '100ms'\n\
+                 cache.edge = { ttl = '10s', stale_if_error = '20s' }\n\
                  outages = [{ replicas = ['c'], at = '105s', for = '1h' }]";
     let reads = [100.0, 109.0, 111.0, 121.0, 129.0, 131.0].map(|at| (at, "a", "get", "x"));
     let (_, records) = replay(&world("0s", "['c']", cache), &reads);
@@ -256,7 +260,8 @@ fn stale_if_error_counts_from_the_expiry() {
 #[test]
 fn a_fast_clock_gives_newer_timestamps() {
     let clock = "replication.multi-primary = {}\nconflicts.clock.skew.uniform = '0s'\n\
-                 [fault.fast]\nwhat.clock = { at = 'a', drift_ppm = 100_000 }\nat = '10s'\nfor = '100s'";
+                 [fault.fast]\nwhat.clock = { at = 'a', drift_ppm = 100_000 }\nat = '10s'\n\
+                 for = '100s'";
     let (trial, records) = replay(
         &world("0s", "['a', 'b']", clock),
         &[
@@ -355,8 +360,8 @@ fn a_retry_budget_saves_ten() {
 /// its read to b, whose cache asks c. Both round trips take 100 ms each, so the read takes 400 ms.
 #[test]
 fn a_hedge_goes_to_another_location() {
-    let slow = "replication.single = {}\ncache.edge.ttl = '1s'\n\
-                [fault.slow]\nwhat.link-slow = { from = 'a', to = 'c', added = '1s' }\nat = '5s'\nfor = '100s'";
+    let slow = "replication.single = {}\ncache.edge.ttl = '1s'\n[fault.slow]\n\
+                what.link-slow = { from = 'a', to = 'c', added = '1s' }\nat = '5s'\nfor = '100s'";
     let text = world("100ms", "['c']", slow) + "hedge.after = '200ms'\n";
     let (_, records) = replay(&text, &[(50.0, "a", "get", "x")]);
     assert_eq!(
@@ -416,8 +421,9 @@ fn a_ttl_from_the_origin_includes_the_time_in_the_upper_cache() {
 fn a_deleted_value_returns_if_its_tombstone_expires_before_the_repair() {
     for (tombstones, expected) in [("150s", [0, 0, 0]), ("120s", [0, 1, 1])] {
         let policy = format!(
-            "replication.quorum = {{ r = 3, w = 1, anti_entropy = {{ every = '100s', fan_out = 2, timing = 'in-step', \
-             tombstones = '{tombstones}' }} }}\noutages = [{{ replicas = ['c'], at = '50s', for = '60s' }}]"
+            "replication.quorum = {{ r = 3, w = 1, anti_entropy = {{ every = '100s', fan_out = \
+             2, timing = 'in-step', tombstones = '{tombstones}' }} }}\n\
+             outages = [{{ replicas = ['c'], at = '50s', for = '60s' }}]"
         );
         let operations = [
             (10.0, "a", "set", "x"),

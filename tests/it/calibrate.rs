@@ -267,9 +267,10 @@ fn calibrated(name: &str, text: &str) -> String {
     replicas.sort_unstable();
     replicas.dedup();
     let scenario = format!(
-        "extends = 'measured.toml'\nhorizon = '20s'\nlocations.edges = ['FRA']\nnetwork.rtt.constant = '10ms'\n\
-         [namespace.store]\nkeys.count = 10\nreplicas = {replicas:?}\nreplication.quorum = {{ r = 1, w = 1 }}\n\
-         [client.more]\nat = 'FRA'\nnamespace = 'store'\narrivals.poisson = '1/s'\n"
+        "extends = 'measured.toml'\nhorizon = '20s'\nlocations.edges = ['FRA']\n\
+         network.rtt.constant = '10ms'\n[namespace.store]\nkeys.count = 10\n\
+         replicas = {replicas:?}\nreplication.quorum = {{ r = 1, w = 1 }}\n[client.more]\n\
+         at = 'FRA'\nnamespace = 'store'\narrivals.poisson = '1/s'\n"
     );
     let folder = Folder::empty()
         .file("measured.toml", &text)

@@ -72,9 +72,11 @@ fn a_store_that_returns_catches_up() {
 fn quorums_without_repair_are_warned_of() {
     let warns = |quorum: &str, fault: &str| {
         let text = format!(
-            "trials = 2\nhorizon = '9s'\n[namespace.kv]\nkeys.count = 1\nreplicas = ['FRA', 'IAD', 'SIN']\n\
-             replication.quorum = {{ {quorum} }}\ncache.edge.ttl = '1s'\n[client.c]\nat = 'FRA'\nnamespace = 'kv'\n\
-             arrivals.poisson = '9/s'\n[fault.f]\nat = '1s'\nfor = '1s'\nwhat.site-down = {{ {fault} }}\n"
+            "trials = 2\nhorizon = '9s'\n[namespace.kv]\nkeys.count = 1\n\
+             replicas = ['FRA', 'IAD', 'SIN']\nreplication.quorum = {{ {quorum} }}\n\
+             cache.edge.ttl = '1s'\n[client.c]\nat = 'FRA'\nnamespace = 'kv'\n\
+             arrivals.poisson = '9/s'\n[fault.f]\nat = '1s'\nfor = '1s'\n\
+             what.site-down = {{ {fault} }}\n"
         );
         load(&text)
             .warnings()
@@ -108,8 +110,13 @@ fn a_follower_that_returns_serves_old_data_until_it_has_caught_up() {
                 .times("0s", "25s")
                 .network("rtt.constant = '200ms'")
                 .replicas("a b c", policy)
-                .with("outages = [{ replicas = ['c'], at = '10s', for = '10s', noticed_after = '0s' }]")
-                .with(&format!("catch_up = {{ rate = '1000/s', serves = {serves} }}"))
+                .with(
+                    "outages = [{ replicas = ['c'], at = '10s', for = '10s', noticed_after = \
+                     '0s' }]",
+                )
+                .with(&format!(
+                    "catch_up = {{ rate = '1000/s', serves = {serves} }}"
+                ))
                 .clients("writer", "a", "arrivals.every = '10ms', mix.write = 1")
                 .clients("reader", "c", "arrivals.every = '9ms'");
             let (_, history) = record_trial(&load(&text.text()).cases[0], 0).expect("it runs");

@@ -19,8 +19,8 @@ use crate::edgelag::{Folder, Ran, SMALL};
 use crate::lab;
 use crate::snapshot::assert_text;
 
-const HEADER: &str = "namespace,location,op,metric,stat,unit,a,b,value_a,value_b,difference,ci_lo,ci_hi,verdict,\
-                      trials_needed";
+const HEADER: &str = "namespace,location,op,metric,stat,unit,a,b,value_a,value_b,difference,\
+                      ci_lo,ci_hi,verdict,trials_needed";
 
 /// The small scenario with variants.
 fn with(variants: &str) -> String {
@@ -272,7 +272,8 @@ fn some_metrics_have_no_better_direction() {
         "{}",
         ran.stdout()
     );
-    let few = "write p99, visible everywhere p99: inconclusive; too few values above this percentile in each trial\n";
+    let few = "write p99, visible everywhere p99: inconclusive; too few values above this \
+               percentile in each trial\n";
     assert!(
         ran.stdout().replace("\n    ", " ").contains(few),
         "{}",
@@ -407,7 +408,8 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
     assert_eq!(
         ran.stderr(),
         "note: all variants run with `seed` = 1, the value of `dynamo-quorum`; `small` has 7\n\
-         note: the variants are measured over different times: `dynamo-quorum` from 10 s to 130 s, `small` from 2 s to 22 s\n"
+         note: the variants are measured over different times: `dynamo-quorum` from 10 s to 130 \
+         s, `small` from 2 s to 22 s\n"
     );
     // Compares only common locations: FRA and SIN.
     let rows = cells(
@@ -424,10 +426,11 @@ note: all variants run with `trials` = 4, the value of `small`; `other` has 9
 /// three digits. 100.7 ms is within 1 % of 100 ms, and 101.2 ms is not.
 #[test]
 fn differences_too_small_to_show_are_not_relevant() {
-    let text = "trials = 2\nhorizon = \"20s\"\n[namespace.kv]\nkeys.count = 5\nreplicas = [\"IAD\"]\n\
-                replication.single = {}\n[client.users]\nat = \"FRA\"\nnamespace = \"kv\"\n\
-                arrivals.poisson = \"50/s\"\n[variant.near]\n\"network.rtt\" = { constant = \"100ms\" }\n\
-                [variant.far]\n\"network.rtt\" = { constant = \"FAR\" }\n";
+    let text = "trials = 2\nhorizon = \"20s\"\n[namespace.kv]\nkeys.count = 5\n\
+                replicas = [\"IAD\"]\nreplication.single = {}\n[client.users]\nat = \"FRA\"\n\
+                namespace = \"kv\"\narrivals.poisson = \"50/s\"\n[variant.near]\n\
+                \"network.rtt\" = { constant = \"100ms\" }\n[variant.far]\n\
+                \"network.rtt\" = { constant = \"FAR\" }\n";
     for (far, answer) in [
         (
             "100.04ms",
@@ -499,7 +502,8 @@ error: `swept` cannot be one side of a comparison: it has a `sweep` table
 /// Compares namespaces of the same name and lists the others as not compared.
 #[test]
 fn namespaces_of_a_single_variant_are_listed() {
-    let second = "[namespace.log]\nkeys.count = 5\nreplicas = [\"IAD\"]\nreplication.quorum = { r = 1, w = 1 }\n";
+    let second = "[namespace.log]\nkeys.count = 5\nreplicas = [\"IAD\"]\n\
+                  replication.quorum = { r = 1, w = 1 }\n";
     let folder = Folder::with_small().file("two.toml", with(second));
     let ran = folder.edgelag("compare small.toml two.toml").run().exits(0);
     assert_text(
@@ -541,7 +545,10 @@ fn variants_are_cases_of_a_run() {
     );
     // A setting may apply to a single variant.
     folder
-        .edgelag("compare q.toml -o out --set variant.weak.\"namespace.kv.replication\"={quorum={r=2,w=2}}")
+        .edgelag(
+            "compare q.toml -o out --set \
+             variant.weak.\"namespace.kv.replication\"={quorum={r=2,w=2}}",
+        )
         .run()
         .exits(0);
     let rows = cells(&folder.text("out/comparison.csv"), HEADER);

@@ -275,8 +275,10 @@ error: `secret` is not a scenario file
 
 "#]]);
     assert!(!ran.stderr().contains("token"), "{}", ran.stderr());
-    let replays = "horizon = \"1s\"\nlocations.edges = [\"FRA\"]\n[namespace.kv]\nkeys.count = 1\nreplicas = [\"FRA\"]\n\
-                   replication.single = {}\n[client.users]\nat = \"FRA\"\nnamespace = \"kv\"\ntrace.file = \"secret.csv\"\n";
+    let replays = "horizon = \"1s\"\nlocations.edges = [\"FRA\"]\n[namespace.kv]\n\
+                   keys.count = 1\nreplicas = [\"FRA\"]\nreplication.single = {}\n\
+                   [client.users]\nat = \"FRA\"\nnamespace = \"kv\"\n\
+                   trace.file = \"secret.csv\"\n";
     let folder = folder
         .file("secret.csv", "token,secret\nmine,hidden\n2,hidden\n")
         .file("replays.toml", replays);

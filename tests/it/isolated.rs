@@ -60,7 +60,8 @@ const POLICIES: [&str; 13] = [
     "primary-backup = { primary = \"SIN\", read_from = \"primary\" }",
     "stores = { ack = \"first\", read = \"race\" }",
     "stores = { ack = { k = 2 }, read = \"nearest\" }",
-    "stores = { ack = \"first\", read = \"nearest\", repair = { missed = 0.2, after.exponential.mean = \"200ms\" } }",
+    "stores = { ack = \"first\", read = \"nearest\", repair = { missed = 0.2, \
+     after.exponential.mean = \"200ms\" } }",
 ];
 
 /// The number of sampled reads.
@@ -189,11 +190,14 @@ fn counts_are_exact_at_the_configured_delays() {
 fn isolated_writes_take_measured_round_trips() {
     let round_trip = "{ exponential.mean = '80ms' }";
     let found = run(&format!(
-        "seed = 3\ntrials = {TRIALS}\nhorizon = '1s'\nlocations.own = {{ hub = {{}}, a = {{}}, b = {{}} }}\n\
-         network.rtt.between = {{ hub = {{ a = {round_trip}, b = {round_trip} }}, a.b = '1ms' }}\n[namespace.kv]\n\
-         keys.count = 1\nreplicas = ['a', 'b']\nreplication.quorum = {{ r = 1, w = 1, coordinator = 'local' }}\n\
-         visibility = {{ delays = ['0s'], writes = 0, isolated_writes = 5_000 }}\n[client.users]\nat = 'hub'\n\
-         namespace = 'kv'\narrivals.every = '1s'\nmix = {{ read = 1, write = 1 }}\n"
+        "seed = 3\ntrials = {TRIALS}\nhorizon = '1s'\n\
+         locations.own = {{ hub = {{}}, a = {{}}, b = {{}} }}\n\
+         network.rtt.between = {{ hub = {{ a = {round_trip}, b = {round_trip} }}, a.b = '1ms' \
+         }}\n[namespace.kv]\nkeys.count = 1\nreplicas = ['a', 'b']\n\
+         replication.quorum = {{ r = 1, w = 1, coordinator = 'local' }}\n\
+         visibility = {{ delays = ['0s'], writes = 0, isolated_writes = 5_000 }}\n\
+         [client.users]\nat = 'hub'\nnamespace = 'kv'\narrivals.every = '1s'\n\
+         mix = {{ read = 1, write = 1 }}\n"
     ));
     crate::lab::agrees(
         "fresh at the commit",

@@ -367,7 +367,8 @@ fn explained_reads_are_as_described() {
     let described = [
         (
             1,
-            "committed at @|acknowledgement from copy-1|from the replica in copy-2 at @|and copy-2 at @",
+            "committed at @|acknowledgement from copy-1|from the replica in copy-2 at @|and \
+             copy-2 at @",
         ),
         (
             2,
@@ -375,7 +376,8 @@ fn explained_reads_are_as_described() {
         ),
         (
             3,
-            "returned version 97 at @|wrote version 98|committed at @|began at @|28 versions behind|by 60 s",
+            "returned version 97 at @|wrote version 98|committed at @|began at @|28 versions \
+             behind|by 60 s",
         ),
         (
             5,
@@ -387,15 +389,18 @@ fn explained_reads_are_as_described() {
         ),
         (
             7,
-            "committed at @|2.15 s before the write|in MAD stored|MRS stored version 7 at @|MRS began at @|by 114 s",
+            "committed at @|2.15 s before the write|in MAD stored|MRS stored version 7 at @|MRS \
+             began at @|by 114 s",
         ),
         (
             8,
-            "SIN stored version 2 at @|User 4 of TXL wrote|committed at @|SIN began at @|overdue by 10 s",
+            "SIN stored version 2 at @|User 4 of TXL wrote|committed at @|SIN began at @|overdue \
+             by 10 s",
         ),
         (
             10,
-            "YYC stored version 4 at @|committed at @|purge to YYC was dropped|YYC began at @|by 15.2 min",
+            "YYC stored version 4 at @|committed at @|purge to YYC was dropped|YYC began at @|by \
+             15.2 min",
         ),
         (
             11,

@@ -35,7 +35,8 @@ fn results(options: &Options) -> Results {
 fn same_as_command(command: &str, text: &str) {
     let folder = Folder::empty().file("small.toml", text);
     let args = format!(
-        "{command} small.toml --seed 3 --set namespace.settings.cache.edge.ttl=2s --format json --out out"
+        "{command} small.toml --seed 3 --set namespace.settings.cache.edge.ttl=2s --format json \
+         --out out"
     );
     let printed = folder.edgelag(&args).run().exits(0).stdout();
     let options = Options::new()

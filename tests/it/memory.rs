@@ -219,7 +219,8 @@ fn the_estimated_memory_is_within_a_factor_of_two() {
 /// of all.
 #[test]
 fn a_sweep_has_an_estimate_of_its_own() {
-    let sweep = "\n[sweep]\n\"client.users.arrivals.poisson\" = { from = \"1/s\", to = \"2/s\", steps = 100 }\n";
+    let sweep = "\n[sweep]\n\"client.users.arrivals.poisson\" = { from = \"1/s\", to = \"2/s\", \
+                 steps = 100 }\n";
     let folder =
         Folder::with_small().file("sweep.toml", format!("{}{sweep}", crate::edgelag::SMALL));
     assert!(

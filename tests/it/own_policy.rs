@@ -70,8 +70,9 @@ impl ReplicationPolicy for AnyLiving {
 
 fn scenario(network: &str, namespace: &str) -> String {
     format!(
-        "horizon = \"20s\"\ntrials = 2\n{network}\n[namespace.kv]\nkeys.count = 3\nreplicas = [\"FRA\", \"IAD\", \"SIN\"]\n\
-         {namespace}\n[client.users]\nat = [\"CDG\", \"NRT\"]\nnamespace = \"kv\"\narrivals.poisson = \"50/s\"\n\
+        "horizon = \"20s\"\ntrials = 2\n{network}\n[namespace.kv]\nkeys.count = 3\n\
+         replicas = [\"FRA\", \"IAD\", \"SIN\"]\n{namespace}\n[client.users]\n\
+         at = [\"CDG\", \"NRT\"]\nnamespace = \"kv\"\narrivals.poisson = \"50/s\"\n\
          mix = {{ read = 0.8, write = 0.2 }}\n"
     )
 }

@@ -221,7 +221,8 @@ fn the_page_allows_no_external_content() {
         panic!("there is one style")
     };
     let policy = format!(
-        "default-src 'none'; style-src {}; script-src {}; img-src data:; base-uri 'none'; form-action 'none'",
+        "default-src 'none'; style-src {}; script-src {}; img-src data:; base-uri 'none'; \
+         form-action 'none'",
         hash(style),
         hash(script)
     );
@@ -256,7 +257,8 @@ fn names_on_the_page_are_escaped() {
     );
     let hostile = hostile.replace(
         "[network]",
-        "[locations.own]\n\"<img src=x onerror=alert(1)>\" = { latitude = 1, longitude = 2 }\n[network]",
+        "[locations.own]\n\"<img src=x onerror=alert(1)>\" = { latitude = 1, longitude = 2 }\n\
+         [network]",
     );
     let hostile = hostile.replace("namespace.kv", "namespace.\"=HYPERLINK('<b>')\"");
     let hostile = hostile.replace("namespace = \"kv\"", "namespace = \"=HYPERLINK('<b>')\"");

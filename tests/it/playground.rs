@@ -63,7 +63,8 @@ fn scenarios_can_name_files_of_the_page() {
     assert_text(
         &message,
         str![
-            "cannot read `base.toml`: the page does not contain it; run the scenario with `edgelag run`"
+            "cannot read `base.toml`: the page does not contain it; run the scenario with \
+             `edgelag run`"
         ],
     );
 }

@@ -22,11 +22,12 @@ use crate::snapshot::{Transcript, assert_text, stored};
 /// being a multiple of another.
 fn world(clients: &str) -> String {
     format!(
-        "seed = 5\ntrials = 1\nstart = \"cold\"\nwarmup = \"10s\"\nhorizon = \"100s\"\nlocations.edges = [\"FRA\", \"SIN\", \"SJC\"]\n\
-         network.rtt.constant = \"43ms\"\n\
-         [namespace.kv]\nkeys = {{ count = 40, popularity.zipf = 0.9 }}\nreplicas = [\"FRA\", \"IAD\"]\n\
-         replication.quorum = {{ r = 1, w = 1 }}\ncache.edge.ttl = \"7s\"\n\
-         [client.users]\nat = \"edges\"\nnamespace = \"kv\"\n{clients}\n"
+        "seed = 5\ntrials = 1\nstart = \"cold\"\nwarmup = \"10s\"\nhorizon = \"100s\"\n\
+         locations.edges = [\"FRA\", \"SIN\", \"SJC\"]\nnetwork.rtt.constant = \"43ms\"\n\
+         [namespace.kv]\nkeys = {{ count = 40, popularity.zipf = 0.9 }}\n\
+         replicas = [\"FRA\", \"IAD\"]\nreplication.quorum = {{ r = 1, w = 1 }}\n\
+         cache.edge.ttl = \"7s\"\n[client.users]\nat = \"edges\"\nnamespace = \"kv\"\n\
+         {clients}\n"
     )
 }
 
@@ -107,9 +108,11 @@ fn begun(scenario: &Scenario) -> Vec<(u64, String, &'static str, u32)> {
 /// after the start, and equal times keep their order.
 #[test]
 fn rows_follow_the_configured_format() {
-    let trace = "\u{feff}op, when ,where,\"the key\",rest\r\nget,900,FRA,early,\r\nGET,1000,FRA,\"a, b\",x\r\n\
-                 set,1000.5,SIN,b,\r\n\r\ndel,1000.5,SIN,\"a, b\",\"y\"\r\nget,1000.5,SJC,c,\r\nget,60000,FRA,late,";
-    let columns = "columns = { time = \"when\", location = \"where\", operation = \"op\", key = \"the key\" }";
+    let trace = "\u{feff}op, when ,where,\"the key\",rest\r\nget,900,FRA,early,\r\n\
+                 GET,1000,FRA,\"a, b\",x\r\nset,1000.5,SIN,b,\r\n\r\n\
+                 del,1000.5,SIN,\"a, b\",\"y\"\r\nget,1000.5,SJC,c,\r\nget,60000,FRA,late,";
+    let columns = "columns = { time = \"when\", location = \"where\", operation = \"op\", key = \
+                   \"the key\" }";
     let text = world(&format!(
         "trace = {{ file = \"t.csv\", unit = \"ms\", start = \"1000\", time_scale = 2, {columns} }}"
     ));
@@ -173,8 +176,9 @@ fn keys_have_the_sizes_in_the_trace() {
     assert_eq!(observations.namespaces[0].all.origin_bytes, 44);
 }
 
-const BAD: &str = "time,location,operation,key,size\n1,FRA,get,a,1\nsoon,FRA,get,a,1\n3,FRA,peek,a,1\n4,LHR,get,a,1\n\
-                   5,FRA,get,,1\n2,FRA,get,a,1\n6,FRA,get,a\n7,FRA,set,a,big\n8,FRA,set,a,8\n";
+const BAD: &str = "time,location,operation,key,size\n1,FRA,get,a,1\nsoon,FRA,get,a,1\n\
+                   3,FRA,peek,a,1\n4,LHR,get,a,1\n5,FRA,get,,1\n2,FRA,get,a,1\n6,FRA,get,a\n\
+                   7,FRA,set,a,big\n8,FRA,set,a,8\n";
 
 /// Invalid rows are reported together with their line numbers. If skipped, they are counted.
 #[test]
@@ -553,7 +557,8 @@ fn a_trace_can_be_compressed() {
 #[test]
 fn traces_of_a_namespace_share_its_keys() {
     let text = world("trace = { file = \"a.csv\", start = \"0\" }")
-        + "[client.others]\nat = \"IAD\"\nnamespace = \"kv\"\ntrace = { file = \"b.csv\", start = \"0\" }\n";
+        + "[client.others]\nat = \"IAD\"\nnamespace = \"kv\"\n\
+           trace = { file = \"b.csv\", start = \"0\" }\n";
     let files = |name: &str| match name {
         "a.csv" => Ok("time,location,key\n20,FRA,x\n40,FRA,y\n".into()),
         _ => Ok("time,location,key,operation\n30,IAD,y,put\n".into()),

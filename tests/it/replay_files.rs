@@ -12,8 +12,9 @@ use crate::snapshot::{Transcript, assert_text, stored};
 /// Loads clients that replay `trace` with further settings.
 fn load(more: &str, trace: &str, head: &str) -> Result<Scenario, String> {
     let text = format!(
-        "{head}\ntrials = 1\nhorizon = \"20s\"\n[namespace.kv]\nkeys = {{}}\nreplicas = [\"IAD\"]\n\
-         replication.single = {{}}\ncache.edge.ttl = \"60s\"\n[client.users]\nat = \"SJC\"\nnamespace = \"kv\"\n\
+        "{head}\ntrials = 1\nhorizon = \"20s\"\n[namespace.kv]\nkeys = {{}}\n\
+         replicas = [\"IAD\"]\nreplication.single = {{}}\ncache.edge.ttl = \"60s\"\n\
+         [client.users]\nat = \"SJC\"\nnamespace = \"kv\"\n\
          trace = {{ file = \"t.csv\"{more} }}\n"
     );
     try_load(&text, trace)
@@ -213,7 +214,8 @@ error: all 2 rows of `t.csv` cannot be replayed
     );
     let read = load(", unit = \"ms\"", millis, "").expect("the unit is given");
     assert_eq!(begun(&read), [(0, "read", 0), (200, "read", 1)]);
-    let dates = "time,key,op\n2024-05-01T00:00:00Z,a,get\n2024-05-01T00:00:01.250Z,b,get\n2024-05-01T02:00:02+02:00,a,put\n";
+    let dates = "time,key,op\n2024-05-01T00:00:00Z,a,get\n2024-05-01T00:00:01.250Z,b,get\n\
+                 2024-05-01T02:00:02+02:00,a,put\n";
     let read = load("", dates, "").expect("dates are times");
     assert_eq!(
         begun(&read),
@@ -276,8 +278,8 @@ fn keys_are_counted_in_the_trace() {
     let mut messages = Transcript::default();
     for keys in ["keys = {}\n", ""] {
         let text = format!(
-            "horizon = \"20s\"\n[namespace.kv]\n{keys}replicas = [\"IAD\"]\nreplication.single = {{}}\n\
-             [client.users]\nat = \"SJC\"\nnamespace = \"kv\"\n"
+            "horizon = \"20s\"\n[namespace.kv]\n{keys}replicas = [\"IAD\"]\n\
+             replication.single = {{}}\n[client.users]\nat = \"SJC\"\nnamespace = \"kv\"\n"
         );
         let load = |clients: &str| try_load(&format!("{text}{clients}"), "time,key\n1,a\n2,b\n");
         let error =

@@ -14,10 +14,13 @@ use crate::edgelag::Folder;
 use crate::snapshot::assert_text;
 
 const TRACE: &str = "time,location,key\n1,FRA,a\n2,SIN,a\n";
-const ARRIVALS: &str = "[client.users]\nat = [\"FRA\", \"SIN\"]\nnamespace = \"kv\"\narrivals.poisson = \"7/s\"\n\
-                        mix = { read = 0.9, write = 0.1 }\nday.sine = { peak = \"20h\", night = 0.2 }\n";
-const NAMESPACE: &str = "seed = 5\ntrials = 1\nhorizon = \"100s\"\nnetwork.rtt.constant = \"100ms\"\n\
-                         namespace.kv = { keys.count = 4, replicas = [\"IAD\"], replication.quorum = { r = 1, w = 1 } }\n";
+const ARRIVALS: &str = "[client.users]\nat = [\"FRA\", \"SIN\"]\nnamespace = \"kv\"\n\
+                        arrivals.poisson = \"7/s\"\nmix = { read = 0.9, write = 0.1 }\n\
+                        day.sine = { peak = \"20h\", night = 0.2 }\n";
+const NAMESPACE: &str = "seed = 5\ntrials = 1\nhorizon = \"100s\"\n\
+                         network.rtt.constant = \"100ms\"\n\
+                         namespace.kv = { keys.count = 4, replicas = [\"IAD\"], \
+                         replication.quorum = { r = 1, w = 1 } }\n";
 const REPLAYED: &str = "trace = { file = \"t.csv\", start = \"0\" }\n";
 
 fn load(text: &str, base: &str) -> Result<Scenario, String> {

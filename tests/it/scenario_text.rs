@@ -152,8 +152,9 @@ impl ScenarioText {
             .collect();
         let replicas = list(&self.replicas);
         let mut text = format!(
-            "{head}trials = {trials}\n{own}network = {{ {network} }}\nnamespace.{namespace} = {{ keys = {{ {keys} }}, \
-             replicas = {replicas}, visibility = {{ {visibility} }}{more} }}\n"
+            "{head}trials = {trials}\n{own}network = {{ {network} }}\n\
+             namespace.{namespace} = {{ keys = {{ {keys} }}, replicas = {replicas}, visibility = \
+             {{ {visibility} }}{more} }}\n"
         );
         for [name, locations, fields] in &self.clients {
             let at = list(locations);

@@ -55,7 +55,9 @@ fn a_slow_server_delays_requests_started_during_the_fault() {
     assert_text(
         &warnings,
         str![
-            "offered load exceeds capacity: the load on the servers of here is 1.60 during `fault.one`; the queue grows until the fault endsone trial gives no confidence intervals; set `trials` to 2 or more"
+            "offered load exceeds capacity: the load on the servers of here is 1.60 during \
+             `fault.one`; the queue grows until the fault endsone trial gives no confidence \
+             intervals; set `trials` to 2 or more"
         ],
     );
 }

@@ -208,7 +208,8 @@ fn the_longest_ttl_that_meets_a_bound() {
 fn a_gate_that_no_point_passes_is_infeasible() {
     let (_, ran) = solve(TTL, "stale_rate < 1%", "");
     let output = ran.exits(1).stdout().replace("\n  ", " ");
-    let words = "infeasible: no point meets all gates; the closest, ttl=1s, fails `stale_rate < 1%` with 3.";
+    let words = "infeasible: no point meets all gates; the closest, ttl=1s, fails `stale_rate < \
+                 1%` with 3.";
     assert!(output.contains(words), "{output}");
 }
 

@@ -248,8 +248,9 @@ fn only_plain_reads_through_lru_caches_start_later() {
     let lead = |clients: &str, cache: &str, more: &str| {
         let text = format!(
             "horizon = '100s'\nlocations.edges = ['FRA', 'SIN']\nnetwork.rtt.constant = '20ms'\n\
-             site.edge = {{ at = 'edges', cache = {{ {cache} }} }}\n[namespace.kv]\nkeys = {{ count = 5_000, size = '100B' }}\n\
-             replicas = ['IAD']\nreplication.single = {{}}\ncache.edge.ttl = '60s'\n[client.users]\nat = 'edges'\n\
+             site.edge = {{ at = 'edges', cache = {{ {cache} }} }}\n[namespace.kv]\n\
+             keys = {{ count = 5_000, size = '100B' }}\nreplicas = ['IAD']\n\
+             replication.single = {{}}\ncache.edge.ttl = '60s'\n[client.users]\nat = 'edges'\n\
              namespace = 'kv'\n{clients}\n{more}"
         );
         edgelag_core::base::Time::ZERO
@@ -257,8 +258,9 @@ fn only_plain_reads_through_lru_caches_start_later() {
             .as_secs_f64()
     };
     let (poisson, small) = ("arrivals.poisson = '200/s'", "entries = 100");
-    let large = "[namespace.large]\nkeys = { count = 5_000, size = '100kB' }\nreplicas = ['IAD']\nreplication.single = {}\n\
-        cache.edge.ttl = '60s'\n[client.few]\nat = 'edges'\nnamespace = 'large'\narrivals.poisson = '0.05/s'";
+    let large = "[namespace.large]\nkeys = { count = 5_000, size = '100kB' }\n\
+                 replicas = ['IAD']\nreplication.single = {}\ncache.edge.ttl = '60s'\n\
+                 [client.few]\nat = 'edges'\nnamespace = 'large'\narrivals.poisson = '0.05/s'";
     assert!(lead(poisson, small, "") < 5.0);
     for (clients, cache, more) in [
         (poisson, "bytes = '2MB'", large),

@@ -96,7 +96,8 @@ fn a_sweep_gives_the_results_of_a_run() {
         names.contains(&"sweep.svg".to_owned()) && !names.contains(&"trials.edgelag".to_owned())
     );
     let table = folder.text("sweep/sweep.csv");
-    let header = "scenario,case,namespace.kv.replication.quorum.w,client.users.arrivals.poisson,namespace,location,op,";
+    let header = "scenario,case,namespace.kv.replication.quorum.w,client.users.arrivals.poisson,\
+                  namespace,location,op,";
     assert!(table.starts_with(header), "{table}");
     assert!(
         table.contains("s,w=2 poisson=10/s,2,10,kv,*,read,stale_rate,rate,"),

@@ -32,8 +32,8 @@ fn a_workload_beyond_the_limits_of_a_system_is_warned_of() {
     assert_eq!(
         cloudfront,
         [
-            "`kv` has 50 MB of values; the limit is 5 MB (docs.aws.amazon.com/AmazonCloudFront, cloudfront-limits, 2026) \
-          (cloudfront-kvs)"
+            "`kv` has 50 MB of values; the limit is 5 MB (docs.aws.amazon.com/AmazonCloudFront, \
+             cloudfront-limits, 2026) (cloudfront-kvs)"
         ]
     );
     assert!(
@@ -83,7 +83,8 @@ fn a_system_beyond_its_limits_is_not_ranked() {
     let answer = text.split("\n\n").next().unwrap().replace("\n  ", " ");
     assert!(
         answer.contains(
-            "Beyond published limits, not ranked: cloudfront-kvs (50 MB of values; the limit is 5 MB)"
+            "Beyond published limits, not ranked: cloudfront-kvs (50 MB of values; the limit is \
+             5 MB)"
         ),
         "{text}"
     );

@@ -351,7 +351,8 @@ error: `dynamodb-mrec` and `workers-kv` have different workloads
 
 "#]]);
     let text = format!(
-        "{SMALL}[variant.current]\n[variant.mrec]\nextends = \"preset:dynamodb-mrec\"\n[variant.same]\n"
+        "{SMALL}[variant.current]\n[variant.mrec]\nextends = \"preset:dynamodb-mrec\"\n\
+         [variant.same]\n"
     );
     let warnings = load(&text, &[]).unwrap().warnings();
     assert_text(

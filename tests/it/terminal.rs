@@ -129,8 +129,9 @@ fn a_comparison_of_many_systems_fits_a_screen() {
 /// intervals are short.
 #[test]
 fn two_variants_are_compared_side_by_side() {
-    let variants = "[variant.weak]\n\"namespace.kv.replication\" = { quorum = { r = 1, w = 1 } }\n\
-                    [variant.strict]\n\"namespace.kv.replication\" = { quorum = { r = 2, w = 2 } }\n";
+    let variants = "[variant.weak]\n\"namespace.kv.replication\" = { quorum = { r = 1, w = 1 } \
+                    }\n[variant.strict]\n\"namespace.kv.replication\" = { quorum = { r = 2, w = \
+                    2 } }\n";
     let text = format!(
         "{}{variants}",
         SMALL.replace("cache.edge = { ttl = \"2s\" }\n", "")
@@ -166,8 +167,9 @@ fn two_variants_are_compared_side_by_side() {
 #[test]
 fn a_system_that_answers_too_little_is_not_ranked() {
     let text = format!(
-        "{SMALL}[variant.quorum]\n[variant.primary]\n\"namespace.kv.replication\" = {{ primary-backup = {{ primary = \
-         \"IAD\" }} }}\n\"namespace.kv.outages\" = [{{ replicas = [\"IAD\"], at = \"5s\", for = \"10s\" }}]\n\
+        "{SMALL}[variant.quorum]\n[variant.primary]\n\
+         \"namespace.kv.replication\" = {{ primary-backup = {{ primary = \"IAD\" }} }}\n\
+         \"namespace.kv.outages\" = [{{ replicas = [\"IAD\"], at = \"5s\", for = \"10s\" }}]\n\
          \"namespace.kv.timeout\" = \"1s\"\n"
     );
     let text = Folder::empty()
@@ -191,10 +193,15 @@ fn a_system_that_answers_too_little_is_not_ranked() {
 #[test]
 fn off_removes_a_table() {
     let purged = SMALL.replace("{ ttl = \"2s\" }", "{ ttl = \"2s\", purge = {} }");
-    let folder = Folder::with_small().file("purged.toml", purged.clone()).file(
-        "sweep.toml",
-        format!("{purged}[sweep]\n\"namespace.kv.cache.edge.purge\" = [\"off\", {{ loss = \"10%\" }}]\n"),
-    );
+    let folder = Folder::with_small()
+        .file("purged.toml", purged.clone())
+        .file(
+            "sweep.toml",
+            format!(
+                "{purged}[sweep]\n\"namespace.kv.cache.edge.purge\" = [\"off\", {{ loss = \
+                 \"10%\" }}]\n"
+            ),
+        );
     let rows = |args: &str, start: &str| -> Vec<String> {
         folder
             .edgelag(&format!("run {args} -o out -q"))
@@ -267,9 +274,9 @@ fn the_best_system_depends_on_the_figure() {
 #[test]
 fn a_median_between_near_and_far_locations_is_explained() {
     let text = "trials = 4\nhorizon = '20s'\nlocations.own = { home = {}, near = {}, far = {} }\n\
-                network.rtt.matrix = 'rtt.csv'\n[namespace.kv]\nkeys.count = 5\nreplicas = ['home']\n\
-                replication.single = {}\n[client.users]\nat = ['near', 'far']\nnamespace = 'kv'\n\
-                arrivals.every = '100ms'\n";
+                network.rtt.matrix = 'rtt.csv'\n[namespace.kv]\nkeys.count = 5\n\
+                replicas = ['home']\nreplication.single = {}\n[client.users]\n\
+                at = ['near', 'far']\nnamespace = 'kv'\narrivals.every = '100ms'\n";
     let matrix = "from,to,rtt_ms\nnear,home,10\nfar,home,200\nnear,far,200\n";
     let folder = Folder::empty().file("s.toml", text).file("rtt.csv", matrix);
     let answer = folder
@@ -278,7 +285,8 @@ fn a_median_between_near_and_far_locations_is_explained() {
         .exits(0)
         .stdout()
         .replace("\n  ", " ");
-    let sentence = "Half of the reads are answered near the user, within about 10 ms; the others take about 200 ms or more";
+    let sentence = "Half of the reads are answered near the user, within about 10 ms; the others \
+                    take about 200 ms or more";
     assert!(
         answer.contains(sentence) && answer.contains("10 ms or 200 ms"),
         "{answer}"

@@ -12,9 +12,11 @@ use crate::lab::load;
 /// One location writes to three replicas.
 fn writes(policy: &str, clients: &str) -> String {
     format!(
-        "trials = 1\nhorizon = \"6s\"\nlocations.edges = [\"FRA\"]\nnetwork.rtt.constant = \"20ms\"\n\
-         [namespace.kv]\nkeys.count = 1\nreplicas = [\"FRA\", \"IAD\", \"SIN\"]\nvisibility.writes = 0\n{policy}\n\
-         [client.users]\nat = \"FRA\"\nnamespace = \"kv\"\narrivals.poisson = \"20/s\"\nmix.write = 1\n{clients}\n"
+        "trials = 1\nhorizon = \"6s\"\nlocations.edges = [\"FRA\"]\n\
+         network.rtt.constant = \"20ms\"\n[namespace.kv]\nkeys.count = 1\n\
+         replicas = [\"FRA\", \"IAD\", \"SIN\"]\nvisibility.writes = 0\n{policy}\n\
+         [client.users]\nat = \"FRA\"\nnamespace = \"kv\"\narrivals.poisson = \"20/s\"\n\
+         mix.write = 1\n{clients}\n"
     )
 }
 
@@ -71,9 +73,10 @@ fn long_random_generation_can_be_interrupted() {
         "arrivals.poisson = \"0.8/s\"",
     ] {
         let scenario = load(&format!(
-            "trials = 1\nhorizon = \"1000000s\"\nlocations.edges = [\"FRA\"]\n\
-             [namespace.kv]\nkeys.count = 1\nreplicas = [\"IAD\"]\nreplication.single = {{}}\nvisibility.writes = 0\n\
-             [client.users]\nat = \"FRA\"\nnamespace = \"kv\"\n{clients}\n"
+            "trials = 1\nhorizon = \"1000000s\"\nlocations.edges = [\"FRA\"]\n[namespace.kv]\n\
+             keys.count = 1\nreplicas = [\"IAD\"]\nreplication.single = {{}}\n\
+             visibility.writes = 0\n[client.users]\nat = \"FRA\"\nnamespace = \"kv\"\n\
+             {clients}\n"
         ));
         let (questions, refusals) = (AtomicU32::new(0), AtomicU32::new(0));
         let on_progress = |_| {
@@ -96,15 +99,16 @@ fn thousands_of_client_populations_are_checked_quickly() {
     let clients: String = (0..1900)
         .map(|number| {
             format!(
-                "[client.c{number}]\nat = \"edges\"\nnamespace = \"kv\"\narrivals.poisson = \"1/s\"\n\
-                 mix = {{ read = 0.9, write = 0.1 }}\n{access}\n"
+                "[client.c{number}]\nat = \"edges\"\nnamespace = \"kv\"\n\
+                 arrivals.poisson = \"1/s\"\nmix = {{ read = 0.9, write = 0.1 }}\n{access}\n"
             )
         })
         .collect();
     let scenario = format!(
-        "trials = 1\nhorizon = \"20s\"\nlocations.edges = {edges:?}\n\
-         [namespace.kv]\nkeys.count = 5\nreplicas = [\"FRA\", \"IAD\", \"SIN\"]\nreplication.quorum = {{ r = 2, w = 2 }}\n\
-         [site.s]\nat = \"replicas\"\nservice.replica_read.lognormal = {{ median = \"1us\", sigma = 1 }}\n{clients}"
+        "trials = 1\nhorizon = \"20s\"\nlocations.edges = {edges:?}\n[namespace.kv]\n\
+         keys.count = 5\nreplicas = [\"FRA\", \"IAD\", \"SIN\"]\n\
+         replication.quorum = {{ r = 2, w = 2 }}\n[site.s]\nat = \"replicas\"\n\
+         service.replica_read.lognormal = {{ median = \"1us\", sigma = 1 }}\n{clients}"
     );
     Folder::empty()
         .file("s.toml", scenario)
@@ -118,8 +122,13 @@ fn thousands_of_client_populations_are_checked_quickly() {
 #[test]
 fn many_unknown_locations_are_reported_quickly() {
     let clients = (0..40).map(|client| {
-        let places: Vec<String> = (0..1900).map(|place| format!("zz{}", client * 10_000 + place)).collect();
-        format!("[client.c{client}]\nat = {places:?}\nnamespace = \"kv\"\narrivals.poisson = \"1/s\"\nmix.read = 1\n")
+        let places: Vec<String> = (0..1900)
+            .map(|place| format!("zz{}", client * 10_000 + place))
+            .collect();
+        format!(
+            "[client.c{client}]\nat = {places:?}\nnamespace = \"kv\"\n\
+             arrivals.poisson = \"1/s\"\nmix.read = 1\n"
+        )
     });
     let scenario = format!(
         "horizon = \"1s\"\nnetwork.rtt.constant = \"0s\"\n\
@@ -143,11 +152,13 @@ fn time_grows_linearly_with_the_number_of_faults() {
     let own: String = (0..7).map(|at| format!("r{at} = {{}}\n")).collect();
     let replicas = ["r0", "r1", "r2", "r3", "r4", "r5", "r6"];
     let scenario = format!(
-        "trials = 1\nwarmup = \"30min\"\nhorizon = \"50h\"\nnetwork.rtt.constant = \"0s\"\n[locations.own]\nhere = {{}}\n{own}\
-         [namespace.kv]\nkeys.count = 1\nreplicas = {replicas:?}\n\
-         replication.quorum = {{ r = 4, w = 1, coordinator = \"local\" }}\nvisibility.writes = 0\ntimeout = \"1us\"\n\
-         [client.users]\nat = \"here\"\nnamespace = \"kv\"\narrivals.poisson = \"0.1/s\"\n\
-         [fault.down]\nwhat.site-down.at = {replicas:?}\neach = true\nrate = \"3.16/min\"\nfor.exponential.mean = \"1s\"\n"
+        "trials = 1\nwarmup = \"30min\"\nhorizon = \"50h\"\nnetwork.rtt.constant = \"0s\"\n\
+         [locations.own]\nhere = {{}}\n{own}[namespace.kv]\nkeys.count = 1\n\
+         replicas = {replicas:?}\nreplication.quorum = {{ r = 4, w = 1, coordinator = \"local\" \
+         }}\nvisibility.writes = 0\ntimeout = \"1us\"\n[client.users]\nat = \"here\"\n\
+         namespace = \"kv\"\narrivals.poisson = \"0.1/s\"\n[fault.down]\n\
+         what.site-down.at = {replicas:?}\neach = true\nrate = \"3.16/min\"\n\
+         for.exponential.mean = \"1s\"\n"
     );
     Folder::empty()
         .file("s.toml", scenario)

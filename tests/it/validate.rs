@@ -264,7 +264,8 @@ fn hit_ratios_and_the_load_of_the_origin_are_compared() {
             if at.is_multiple_of(11) { "MISS" } else { "HIT" },
         );
         format!(
-            "10.0.0.1 - - [01/Jan/2026:00:{minute:02}:{second:02} +0000] \"GET /1 HTTP/1.1\" 200 9 \"-\" \"-\" {status} -\n"
+            "10.0.0.1 - - [01/Jan/2026:00:{minute:02}:{second:02} +0000] \"GET /1 HTTP/1.1\" 200 \
+             9 \"-\" \"-\" {status} -\n"
         )
     };
     let folder = folder.file("nginx-fra.log", (0..33_000).map(line).collect::<String>());
@@ -297,7 +298,8 @@ fn hit_ratios_and_the_load_of_the_origin_are_compared() {
 fn operations_of_a_probe_are_repeated() {
     let scenario = SCENARIO.replace(
         "[\"FRA\"]\nreplication.single = {}",
-        "[\"FRA\", \"SIN\"]\nreplication.primary-backup = { primary = \"FRA\", mode = \"asynchronous\" }",
+        "[\"FRA\", \"SIN\"]\nreplication.primary-backup = { primary = \"FRA\", mode = \
+         \"asynchronous\" }",
     );
     let mut history = "client,op,key,value,start_ns,end_ns,ok,version\n".to_owned();
     for (write, read) in (1..=100).flat_map(|write| (0..20).map(move |read| (write, read))) {
@@ -354,7 +356,8 @@ error: the scenario has no location `writer`
     // The middle value, whatever the seed; and a horizon that is not that of the file.
     for seed in 1..4 {
         let uncertain = format!(
-            "--place writer=FRA --seed {seed} --set horizon=20s --set network.rtt.constant={{low=\"1ms\",mid=\"200ms\",high=\"2s\"}}"
+            "--place writer=FRA --seed {seed} --set horizon=20s --set \
+             network.rtt.constant={{low=\"1ms\",mid=\"200ms\",high=\"2s\"}}"
         );
         let ran = run(&uncertain).exits(0);
         assert!(!ran.stderr().contains("replay"), "{}", ran.stderr());
@@ -388,12 +391,19 @@ error: empty.csv: it has no successful reads
 fn a_simulation_can_be_nearer_than_the_store() {
     let folder = Folder::empty()
         .file("s.toml", SCENARIO)
-        .file("far.csv", "location,operation,count,p50_ms\nSIN,read,9000,86.9\n")
+        .file(
+            "far.csv",
+            "location,operation,count,p50_ms\nSIN,read,9000,86.9\n",
+        )
         .file(
             "part.csv",
-            "location,operation,count,p10_ms,p50_ms\nFRA,read,9000,1.05,6.93\nSIN,read,9000,0.1,86.9\n",
+            "location,operation,count,p10_ms,p50_ms\nFRA,read,9000,1.05,6.93\n\
+             SIN,read,9000,0.1,86.9\n",
         )
-        .file("hits.csv", "location,operation,count,p50_ms,hit_ratio\nSIN,read,9000,86.9,0.5\n");
+        .file(
+            "hits.csv",
+            "location,operation,count,p50_ms,hit_ratio\nSIN,read,9000,86.9,0.5\n",
+        );
     let replicas = "namespace.kv.replicas=[\"FRA\",\"SIN\"]";
     let replication =
         "namespace.kv.replication={primary-backup={primary=\"FRA\",mode=\"asynchronous\"}}";

@@ -170,7 +170,8 @@ impl Browser {
     /// Clicks the centre of the first element that matches a selector, after scrolling to it.
     pub(crate) fn click(&self, selector: &str) {
         self.eval(&format!(
-            "document.querySelector({selector:?})?.scrollIntoView({{ block: 'center', behavior: 'instant' }})"
+            "document.querySelector({selector:?})?.scrollIntoView({{ block: 'center', behavior: \
+             'instant' }})"
         ));
         let found = self.post(
             "/element",

@@ -19,11 +19,12 @@ fn open(screen: Screen) -> (Folder, Browser) {
         record(&scenario.cases[0], 0, &RecordingSelector::default()).expect("it has writes");
     let recording = serde_json::to_string(&recording).expect("it is valid JSON");
     let page = format!(
-        "<!DOCTYPE html><meta charset=utf-8><meta name=viewport content='width=device-width'><style>{WORLD_STYLE}</style>\
-         <main></main><script>{}const recording = {recording};\nconst selected = [];\n\
-         window.recording = recording;\nwindow.selected = selected;\n\
-         window.world = createWorld(document.querySelector('main'), recording, \
-         {{ onSelect: (read) => selected.push(read) }});</script>",
+        "<!DOCTYPE html><meta charset=utf-8><meta name=viewport \
+         content='width=device-width'><style>{WORLD_STYLE}</style><main></main><script>{}const \
+         recording = {recording};\nconst selected = [];\nwindow.recording = recording;\n\
+         window.selected = selected;\n\
+         window.world = createWorld(document.querySelector('main'), recording, {{ onSelect: \
+         (read) => selected.push(read) }});</script>",
         world_script()
     );
     let folder = Folder::empty().file("world.html", page);
@@ -65,8 +66,10 @@ fn the_map_draws_the_recorded_messages() {
 #[ignore = "needs Chromium"]
 fn playback_steps_to_stale_reads_and_back() {
     let (_folder, browser) = open(DESK);
-    let stale = browser
-        .eval("return recording.operations.filter((one) => one.behind > 0 && one.ended_ns !== null).length");
+    let stale = browser.eval(
+        "return recording.operations.filter((one) => one.behind > 0 && one.ended_ns !== \
+         null).length",
+    );
     assert_eq!(
         browser.eval("return document.querySelectorAll('.stale-read').length"),
         stale

@@ -21,20 +21,22 @@ fn without_events(observations: &Observations) -> String {
 fn recorded_trials_have_the_same_measurements() {
     let replications = [
         "replicas = [\"FRA\"]\nreplication.single = {}",
-        "replicas = [\"FRA\", \"SIN\"]\nreplication.quorum = { r = 1, w = 1, reads_to = \"nearest\" }",
-        "replicas = [\"FRA\", \"SIN\"]\nreplication.quorum = { r = 1, w = 1, reads_to = \"random\" }",
+        "replicas = [\"FRA\", \"SIN\"]\n\
+         replication.quorum = { r = 1, w = 1, reads_to = \"nearest\" }",
+        "replicas = [\"FRA\", \"SIN\"]\n\
+         replication.quorum = { r = 1, w = 1, reads_to = \"random\" }",
         "replicas = [\"FRA\", \"SIN\"]\nreplication.primary-backup.primary = \"FRA\"",
     ];
     for (policy, replication) in POLICIES.into_iter().zip(replications.into_iter().cycle()) {
         let capacity = format!("entries = 20, eviction = {policy}");
         let text = format!(
-            "seed = 9\ntrials = 1\nwarmup = \"5s\"\nhorizon = \"60s\"\nlocations.edges = [\"FRA\", \"SIN\", \"SJC\"]\n\
-             network.rtt.constant = \"43ms\"\n\
+            "seed = 9\ntrials = 1\nwarmup = \"5s\"\nhorizon = \"60s\"\n\
+             locations.edges = [\"FRA\", \"SIN\", \"SJC\"]\nnetwork.rtt.constant = \"43ms\"\n\
              [namespace.kv]\nkeys = {{ count = 200, popularity.zipf = 0.9, existing = 0.9 }}\n\
-             {replication}\ncache.edge.ttl = \"7s\"\nvisibility.writes = 0\n\
-             [client.users]\nat = \"edges\"\nnamespace = \"kv\"\narrivals.poisson = \"100/s\"\n\
-             mix = {{ read = 0.9, write = 0.07, delete = 0.03 }}\n\
-             [site.all]\nat = \"edges\"\ncache = {{ {capacity} }}\n"
+             {replication}\ncache.edge.ttl = \"7s\"\nvisibility.writes = 0\n[client.users]\n\
+             at = \"edges\"\nnamespace = \"kv\"\narrivals.poisson = \"100/s\"\n\
+             mix = {{ read = 0.9, write = 0.07, delete = 0.03 }}\n[site.all]\nat = \"edges\"\n\
+             cache = {{ {capacity} }}\n"
         );
         let case = &load(&text).cases[0];
         let (recorded, _) = record_trial(case, 0).expect("nothing waits");

@@ -40,8 +40,9 @@ pub(super) fn samples() -> Vec<(&'static str, String)> {
 fn request_samples() -> Vec<(&'static str, String)> {
     let k6_json = |at: usize, time: u64| {
         format!(
-            "{{\"metric\":\"http_req_duration\",\"type\":\"Point\",\"data\":{{\"time\":\"2026-12-21T01:00:{:02}.5Z\",\"value\":\
-             {time},\"tags\":{{\"method\":\"GET\",\"url\":\"/{}\"}}}}}}",
+            "{{\"metric\":\"http_req_duration\",\"type\":\"Point\",\
+             \"data\":{{\"time\":\"2026-12-21T01:00:{:02}.5Z\",\"value\":{time},\
+             \"tags\":{{\"method\":\"GET\",\"url\":\"/{}\"}}}}}}",
             at % 60,
             at % 7
         )
@@ -49,8 +50,10 @@ fn request_samples() -> Vec<(&'static str, String)> {
     let span = |at: usize, time: u64| {
         let start = 1_797_811_200_000_000_000 + at as u64 * 100_000_000;
         format!(
-            "{{\"resourceSpans\":[{{\"scopeSpans\":[{{\"spans\":[{{\"spanId\":\"{at}\",\"parentSpanId\":\"x\",\"name\":\"SELECT t\",\
-             \"kind\":3,\"startTimeUnixNano\":\"{start}\",\"endTimeUnixNano\":\"{}\"}}]}}]}}]}}",
+            "{{\"resourceSpans\":[{{\"scopeSpans\":[{{\"spans\":[{{\"spanId\":\"{at}\",\
+             \"parentSpanId\":\"x\",\"name\":\"SELECT \
+             t\",\"kind\":3,\"startTimeUnixNano\":\"{start}\",\
+             \"endTimeUnixNano\":\"{}\"}}]}}]}}]}}",
             start + time * 1_000_000
         )
     };
@@ -94,7 +97,8 @@ fn request_samples() -> Vec<(&'static str, String)> {
 fn access_logs() -> Vec<(&'static str, String)> {
     let access = |at: usize, time: &str| {
         format!(
-            "10.0.0.{} - - [21/Dec/2026:08:40:{:02} +0530] \"GET /{at} HTTP/1.1\" 200 512 \"-\" \"a b\" {time}",
+            "10.0.0.{} - - [21/Dec/2026:08:40:{:02} +0530] \"GET /{at} HTTP/1.1\" 200 512 \"-\" \
+             \"a b\" {time}",
             at % 2,
             at % 60
         )
@@ -217,17 +221,22 @@ fn samples_have_their_quantiles() {
 fn histograms_are_interpolated_in_their_buckets() {
     // Sorted as text, as Prometheus does.
     let series = [("+Inf", 1000), ("0.01", 500), ("0.1", 900), ("1.0", 1000)].map(|(le, count)| {
-        format!("{{\"metric\":{{\"le\":\"{le}\",\"method\":\"GET\",\"region\":\"FRA\"}},\"value\":[1,\"{count}\"]}}")
+        format!(
+            "{{\"metric\":{{\"le\":\"{le}\",\"method\":\"GET\",\"region\":\"FRA\"}},\"value\":[1,\
+             \"{count}\"]}}"
+        )
     });
     let prometheus = format!(
         "{{\"status\":\"success\",\"data\":{{\"resultType\":\"vector\",\"result\":[{}]}}}}",
         series.join(",")
     );
-    let point = "{\"attributes\":[{\"key\":\"http.request.method\",\"value\":{\"stringValue\":\"GET\"}}],\"count\":\"1000\",\
-                 \"sum\":90.0,\"bucketCounts\":[\"500\",\"400\",\"100\",\"0\"],\"explicitBounds\":[0.01,0.1,1]}";
+    let point = "{\"attributes\":[{\"key\":\"http.request.method\",\
+                 \"value\":{\"stringValue\":\"GET\"}}],\"count\":\"1000\",\"sum\":90.0,\
+                 \"bucketCounts\":[\"500\",\"400\",\"100\",\"0\"],\"explicitBounds\":[0.01,0.1,\
+                 1]}";
     let otlp = format!(
-        "{{\"resourceMetrics\":[{{\"scopeMetrics\":[{{\"metrics\":[{{\"unit\":\"s\",\"histogram\":{{\"dataPoints\":[{point}],\
-         \"aggregationTemporality\":2}}}}]}}]}}]}}\n"
+        "{{\"resourceMetrics\":[{{\"scopeMetrics\":[{{\"metrics\":[{{\"unit\":\"s\",\
+         \"histogram\":{{\"dataPoints\":[{point}],\"aggregationTemporality\":2}}}}]}}]}}]}}\n"
     );
     // `rate(…[5m])` has the same samples, divided by 300 s.
     let rates = [
@@ -266,8 +275,9 @@ fn histograms_are_interpolated_in_their_buckets() {
 /// said.
 #[test]
 fn summaries_give_what_they_have() {
-    let cloudwatch = "{\"Datapoints\": [{\"Unit\": \"Seconds\", \"SampleCount\": 3, \"ExtendedStatistics\": {\"p50\": 0.01, \
-                      \"p99.9\": 0.2}}, {\"Unit\": \"Seconds\", \"SampleCount\": 1, \"ExtendedStatistics\": {\"p50\": 0.02, \
+    let cloudwatch = "{\"Datapoints\": [{\"Unit\": \"Seconds\", \"SampleCount\": 3, \
+                      \"ExtendedStatistics\": {\"p50\": 0.01, \"p99.9\": 0.2}}, {\"Unit\": \
+                      \"Seconds\", \"SampleCount\": 1, \"ExtendedStatistics\": {\"p50\": 0.02, \
                       \"p99.9\": 0.4}}]}";
     let mut hgrm = "       Value     Percentile TotalCount 1/(1-Percentile)\n\n".to_owned();
     for i in 1..=100 {
@@ -295,7 +305,8 @@ fn summaries_give_what_they_have() {
         // 1,200 and 400 requests a second.
         (
             "a.csv",
-            "Time;GET p50;GET 99th percentile;PUT p50;requests\n1;10,5 ms;1 s;7 ms;1,2K req/s\n2;20,5 ms;2 s;7 ms;400 req/s\n",
+            "Time;GET p50;GET 99th percentile;PUT p50;requests\n1;10,5 ms;1 s;7 ms;1,2K req/s\n\
+             2;20,5 ms;2 s;7 ms;400 req/s\n",
             "replica_read = { p50 = \"13ms\", p99 = \"1.25s\" }",
         ),
         (
@@ -310,13 +321,15 @@ fn summaries_give_what_they_have() {
         ),
         (
             "a.csv",
-            "\"test\",\"rps\",\"avg_latency_ms\",\"p50_latency_ms\",\"p99_latency_ms\"\n\"GET\",\"9\",\"3\",\"2\",\"9\"\n",
+            "\"test\",\"rps\",\"avg_latency_ms\",\"p50_latency_ms\",\"p99_latency_ms\"\n\
+             \"GET\",\"9\",\"3\",\"2\",\"9\"\n",
             "replica_read = { p50 = \"2ms\", p99 = \"9ms\", mean = \"3ms\" }",
         ),
         (
             "a.txt",
-            "[OVERALL], RunTime(ms), 2000\n[READ], Operations, 30\n[READ], 95thPercentileLatency(us), 900\n\
-                   [READ], 99thPercentileLatency(us), 1900\n[CLEANUP], Operations, 5\n",
+            "[OVERALL], RunTime(ms), 2000\n[READ], Operations, 30\n\
+             [READ], 95thPercentileLatency(us), 900\n[READ], 99thPercentileLatency(us), 1900\n\
+             [CLEANUP], Operations, 5\n",
             "p95 = \"900us\", p99 = \"1.9ms\"",
         ),
         (
@@ -326,8 +339,9 @@ fn summaries_give_what_they_have() {
         ),
         (
             "mtr-fra-sin.txt",
-            "Start: now\nHOST: vm  Loss%   Snt   Last   Avg  Best  Wrst StDev\n 1.|-- 10.1.1.1 0.0%  60  9.0 9.0 8.0 9.0 1.0\n\
-                             2.|-- 10.1.1.2 0.0%  60  160.0 162.0 159.0 170.0 1.0\n",
+            "Start: now\nHOST: vm  Loss%   Snt   Last   Avg  Best  Wrst StDev\n 1.|-- 10.1.1.1 \
+             0.0%  60  9.0 9.0 8.0 9.0 1.0\n\
+             2.|-- 10.1.1.2 0.0%  60  160.0 162.0 159.0 170.0 1.0\n",
             "FRA.SIN.shifted = { by = \"159ms\", rest.exponential.mean = \"3ms\" }",
         ),
         (

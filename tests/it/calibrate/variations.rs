@@ -150,7 +150,8 @@ fn files_without_usable_numbers_are_refused() {
         &whole,
         &whole[..whole.len() - 9],
         "PING b.example (10.0.0.1) 56(84) bytes of data.\n\n3 packets transmitted, 0 received",
-        "HOST: vm  Loss%   Snt   Avg  Best\n 1.|-- 10.1.1.1 0.0%  60  9.0 9.0\n 2.|-- ???  100.0  60  0.0 0.0\n",
+        "HOST: vm  Loss%   Snt   Avg  Best\n 1.|-- 10.1.1.1 0.0%  60  9.0 9.0\n 2.|-- ???  \
+         100.0  60  0.0 0.0\n",
         "Running 20s test @ http://h\n  Thread Stats\n     50%   17.08ms\n     99%  709.05ms\n",
     ] {
         messages.add(text, refused(text));
@@ -229,8 +230,9 @@ no usable times or requests (format: Prometheus query)
 /// Versions of k6 before 0.31 do not write `expected_response`.
 #[test]
 fn the_status_tells_which_requests_of_k6_failed() {
-    let text = "metric_name,timestamp,metric_value,method,status\nhttp_req_duration,1,221.9,GET,200\n\
-                http_req_duration,2,1.9,GET,500\nhttp_req_duration,3,0,GET,0\n";
+    let text = "metric_name,timestamp,metric_value,method,status\n\
+                http_req_duration,1,221.9,GET,200\nhttp_req_duration,2,1.9,GET,500\n\
+                http_req_duration,3,0,GET,0\n";
     let text = calibrated("file", text);
     assert!(
         text.contains("2 requests failed") && text.contains("replica_read = \"221.9ms\""),
@@ -270,9 +272,16 @@ fn a_client_time_is_reduced_by_the_round_trip() {
 #[test]
 fn logs_have_traffic_by_place_and_keys() {
     let text = (0..400).fold(String::new(), |text, at| {
-        let (place, word) = (if at % 4 == 0 { 2 } else { 1 }, if at % 4 == 1 { "PUT" } else { "GET" });
+        let (place, word) = (
+            if at % 4 == 0 { 2 } else { 1 },
+            if at % 4 == 1 { "PUT" } else { "GET" },
+        );
         let (minute, second) = (at / 4 / 60, at / 4 % 60);
-        format!("{text}10.0.0.{place} - - [01/Jan/2026:00:{minute:02}:{second:02} +0000] \"{word} /{} HTTP/1.1\" 200 512\n", at % 100)
+        format!(
+            "{text}10.0.0.{place} - - [01/Jan/2026:00:{minute:02}:{second:02} +0000] \"{word} \
+             /{} HTTP/1.1\" 200 512\n",
+            at % 100
+        )
     });
     let folder = Folder::empty().file("access.log", text);
     let text = folder
@@ -282,7 +291,8 @@ fn logs_have_traffic_by_place_and_keys() {
         .stdout();
     for words in [
         "this log has no times",
-        "[client.FRA]\nat = \"FRA\"\nnamespace = \"store\"\narrivals.poisson = \"3/s\"    # 300 requests in 100 s",
+        "[client.FRA]\nat = \"FRA\"\nnamespace = \"store\"\n\
+         arrivals.poisson = \"3/s\"    # 300 requests in 100 s",
         "mix = { read = 0.667, write = 0.333 }",
         "own.\"10.0.0.2\" = {}",
         "count = 100",

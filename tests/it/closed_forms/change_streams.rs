@@ -11,10 +11,11 @@ use crate::snapshot::{Transcript, assert_text, stored};
 /// Ten keys, each written 0.2 times and read 5 times per second. Writes go to `db`, reads to `kv`.
 fn fed(source: &str, more: &str) -> String {
     format!(
-        "trials = 20\nwarmup = '100s'\nhorizon = '500s'\n[locations.own]\na = {{}}\n[network]\nrtt.constant = '0s'\n\
-         [namespace.kv]\nkeys.count = 10\nreplicas = ['a']\nreplication.single = {{}}\n\
-         source = {{ {source} }}\nvisibility.writes = 0\n[namespace.db]\nkeys.count = 10\nreplicas = ['a']\n\
-         replication.single = {{}}\nvisibility.writes = 0\n[client.writers]\nat = 'a'\nnamespace = 'db'\n\
+        "trials = 20\nwarmup = '100s'\nhorizon = '500s'\n[locations.own]\na = {{}}\n[network]\n\
+         rtt.constant = '0s'\n[namespace.kv]\nkeys.count = 10\nreplicas = ['a']\n\
+         replication.single = {{}}\nsource = {{ {source} }}\nvisibility.writes = 0\n\
+         [namespace.db]\nkeys.count = 10\nreplicas = ['a']\nreplication.single = {{}}\n\
+         visibility.writes = 0\n[client.writers]\nat = 'a'\nnamespace = 'db'\n\
          arrivals.poisson = '2/s'\nmix.write = 1\n[client.readers]\nat = 'a'\nnamespace = 'kv'\n\
          arrivals.poisson = '50/s'\n{more}"
     )
@@ -72,8 +73,8 @@ fn a_cache_adds_its_age_to_the_lag() {
 /// The lags of a chain add up. Reads are judged by the first commit.
 #[test]
 fn lags_add_up_along_a_chain() {
-    let between = "[namespace.between]\nkeys.count = 10\nreplicas = ['a']\nreplication.single = {}\n\
-                   source = { namespace = 'db', lag.constant = '2s' }\n";
+    let between = "[namespace.between]\nkeys.count = 10\nreplicas = ['a']\n\
+                   replication.single = {}\nsource = { namespace = 'db', lag.constant = '2s' }\n";
     let text = fed("namespace = 'between', lag.constant = '1s'", between);
     is_stale(&run(&text), 1.0 - (-WRITES * 3.0).exp());
 }
@@ -108,14 +109,16 @@ fn changes_that_overtake_others_do_more_harm_if_they_overwrite_them() {
 /// its value expires.
 #[test]
 fn changes_of_a_trace_reach_the_same_keys_and_expire() {
-    let rows = "time,location,op,key,expires,then,reads,also\n10,a,set,x,5,10.5,get,y\n20,a,set,y,,10.6,get,x\n\
-                30,a,set,y,,16,get,x\n";
-    let text = "trials = 1\nhorizon = '40s'\nlocations.own.a = {}\nnetwork.rtt.constant = '0s'\n[namespace.kv]\nkeys.count = 2\n\
-                replicas = ['a']\nreplication.single = {}\nsource = { namespace = 'db', lag.constant = '1s' }\n\
-                [namespace.db]\nkeys.count = 2\nreplicas = ['a']\nreplication.single = {}\n\
-                [client.writers]\nat = 'a'\nnamespace = 'db'\ntrace = { file = 't.csv', start = '0' }\n\
-                [client.readers]\nat = 'a'\nnamespace = 'kv'\ntrace = { file = 't.csv', start = '0', columns = { \
-                time = 'then', operation = 'reads', key = 'also' } }\n";
+    let rows = "time,location,op,key,expires,then,reads,also\n10,a,set,x,5,10.5,get,y\n\
+                20,a,set,y,,10.6,get,x\n30,a,set,y,,16,get,x\n";
+    let text = "trials = 1\nhorizon = '40s'\nlocations.own.a = {}\nnetwork.rtt.constant = '0s'\n\
+                [namespace.kv]\nkeys.count = 2\nreplicas = ['a']\nreplication.single = {}\n\
+                source = { namespace = 'db', lag.constant = '1s' }\n[namespace.db]\n\
+                keys.count = 2\nreplicas = ['a']\nreplication.single = {}\n[client.writers]\n\
+                at = 'a'\nnamespace = 'db'\ntrace = { file = 't.csv', start = '0' }\n\
+                [client.readers]\nat = 'a'\nnamespace = 'kv'\n\
+                trace = { file = 't.csv', start = '0', columns = { time = 'then', operation = \
+                'reads', key = 'also' } }\n";
     let (_, history) =
         record_trial(&load_with_file(text, rows).cases[0], 0).expect("nothing waits");
     let reads = history

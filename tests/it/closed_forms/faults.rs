@@ -18,13 +18,16 @@ fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
         .seed(6)
         .times("100s", "3100s")
         .keys("count = 10")
-        .replicas("a b c d e", "quorum = { r = 3, w = 3, coordinator = 'local' }")
+        .replicas(
+            "a b c d e",
+            "quorum = { r = 3, w = 3, coordinator = 'local' }",
+        )
         .with("timeout = '10ms'")
         .clients("users", "here", "arrivals.poisson = '2/s'")
         .table(
             "fault.replica",
-            "what.site-down.at = ['a', 'b', 'c', 'd', 'e'], each = true, rate = '0.111111111111/s', \
-             for.exponential.mean = '1s', noticed_after = '1h'",
+            "what.site-down.at = ['a', 'b', 'c', 'd', 'e'], each = true, rate = \
+             '0.111111111111/s', for.exponential.mean = '1s', noticed_after = '1h'",
         );
     let found = run(&text.text());
     agrees("available", found.read("availability", "rate"), 0.991_44);
@@ -36,7 +39,8 @@ fn a_quorum_is_available_as_often_as_enough_replicas_are_up() {
 #[test]
 #[ignore = "slow: 5 s"]
 fn a_quorum_is_first_lost_after_the_expected_time() {
-    let fault = "what.site-down.at = ['a', 'b', 'c'], each = true, rate = '0.001/s', for.exponential.mean = '10s'";
+    let fault = "what.site-down.at = ['a', 'b', 'c'], each = true, rate = '0.001/s', \
+                 for.exponential.mean = '10s'";
     let text = scenario()
         .trials(10)
         .times("0s", "400000s")
@@ -237,7 +241,8 @@ fn a_gate_on_recovery_fails_without_recovery() {
         )
         .table(
             "fault.cut",
-            "what.link-slow = { from = 'here', to = 'there', added = '1ms' }, at = '20s', for = '5s'",
+            "what.link-slow = { from = 'here', to = 'there', added = '1ms' }, at = '20s', for = \
+             '5s'",
         );
     let scenario = load(&text.text());
     let outcomes = experiment::run(&scenario.cases, 2, Execution::Direct, &|_| true)

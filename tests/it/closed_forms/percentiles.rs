@@ -64,8 +64,10 @@ fn a_mean_is_met_as_well() {
 /// p50 1.678347 · 40 ms and p99 6.638352 · 40 ms.
 #[test]
 fn measured_round_trips_leave_other_pairs_alone() {
-    let network = "rtt.between = { far = { here = { uniform = { min = '1ms', max = '2ms' } }, other = '1ms' }, other.here = '1ms' }, \
-        link = [{ from = ['other'], to = ['here'], legs = { request.exponential.mean = '40ms', response.exponential.mean = '40ms' } }]";
+    let network = "rtt.between = { far = { here = { uniform = { min = '1ms', max = '2ms' } }, \
+                   other = '1ms' }, other.here = '1ms' }, link = [{ from = ['other'], to = \
+                   ['here'], legs = { request.exponential.mean = '40ms', \
+                   response.exponential.mean = '40ms' } }]";
     let text = scenario()
         .seed(4)
         .times("0s", "100s")

@@ -18,7 +18,8 @@ use edgelag_core::truth::Cause;
 use edgelag_world::Execution;
 
 /// A purge takes 250 ms of network delay from the origin. Requests and answers take no time.
-const NETWORK: &str = "rtt.constant = '0s', link = [{ from = ['origin'], to = ['edge'], legs = { request = '250ms' } }]";
+const NETWORK: &str = "rtt.constant = '0s', link = [{ from = ['origin'], to = ['edge'], legs = { \
+                       request = '250ms' } }]";
 
 fn purged(horizon: &str, purge: &str, reads: &str, writes: &str) -> ScenarioText {
     edge_and_origin(

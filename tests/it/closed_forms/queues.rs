@@ -109,7 +109,8 @@ fn before_release_mean_waits_match_pollaczek_khinchine() {
     // Two exponentials, each with half of the load; the squared coefficient of variation is 4.
     let p = 0.5 * (1.0 + 0.6f64.sqrt());
     let two = format!(
-        "mixture = [{{ weight = {p}, of.exponential.mean = \"{}ns\" }}, {{ weight = {}, of.exponential.mean = \"{}ns\" }}]",
+        "mixture = [{{ weight = {p}, of.exponential.mean = \"{}ns\" }}, {{ weight = {}, \
+         of.exponential.mean = \"{}ns\" }}]",
         (0.5e6 / p).round(),
         1.0 - p,
         (0.5e6 / (1.0 - p)).round(),

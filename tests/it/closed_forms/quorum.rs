@@ -69,7 +69,8 @@ fn a_second_request_after_a_percentile_shortens_the_tail() {
         .network("legs = { read_request = '0s', read_response.exponential.mean = '10ms' }")
         .replicas(
             "r1 r2 r3",
-            "quorum = { r = 1, w = 1, coordinator = 'local', reads_to = 'random', hedge.quantile = 0.95 }",
+            "quorum = { r = 1, w = 1, coordinator = 'local', reads_to = 'random', hedge.quantile \
+             = 0.95 }",
         )
         .readers("hub", "100/s");
     let [wait, last] = [20.0f64, 100.0].map(|odds| 10.0 * odds.ln());

@@ -173,9 +173,11 @@ fn random_times_to_live_spread_the_load_of_the_origin() {
 fn entries_that_expire_together_load_the_origin() {
     let peak = |ttl: &str| {
         let text = format!(
-            "trials = 20\nstart = 'cold'\nwarmup = '1s'\nhorizon = '60s'\nlocations.own.a = {{}}\nnetwork.rtt.constant = '0s'\n\
-             [namespace.kv]\nkeys = {{ count = 1_000, popularity = 'uniform' }}\nreplicas = ['a']\nreplication.single = {{}}\n\
-             cache.edge.{ttl}\n[client.users]\nat = 'a'\nnamespace = 'kv'\narrivals.poisson = '2000/s'\n"
+            "trials = 20\nstart = 'cold'\nwarmup = '1s'\nhorizon = '60s'\n\
+             locations.own.a = {{}}\nnetwork.rtt.constant = '0s'\n[namespace.kv]\n\
+             keys = {{ count = 1_000, popularity = 'uniform' }}\nreplicas = ['a']\n\
+             replication.single = {{}}\ncache.edge.{ttl}\n[client.users]\nat = 'a'\n\
+             namespace = 'kv'\narrivals.poisson = '2000/s'\n"
         );
         run(&text).read("origin_peak", "rate")
     };

@@ -62,8 +62,9 @@ fn before_release_random_quorums_of_two_in_five_miss_three_tenths_of_writes() {
 /// millisecond.
 fn wars(r: u32, w: u32, mean_of_write_leg: &str, writes: u32, visibility: &str) -> Finding {
     let legs = format!(
-        "legs = {{ write_request.exponential.mean = '{mean_of_write_leg}', write_ack.exponential.mean = '1ms', \
-         read_request.exponential.mean = '1ms', read_response.exponential.mean = '1ms' }}"
+        "legs = {{ write_request.exponential.mean = '{mean_of_write_leg}', \
+         write_ack.exponential.mean = '1ms', read_request.exponential.mean = '1ms', \
+         read_response.exponential.mean = '1ms' }}"
     );
     let text = scenario()
         .seed(20)

@@ -97,7 +97,8 @@ fn differences_are_listed_as_written() {
         .collect();
     let expected = [
         "namespace.kv.keys: `{ count = 5 }` in `other`, `{ count = 50 }` in `first`",
-        "client.users.arrivals: `{ poisson = \"1380/min\" }` in `other`, `{ poisson = \"22/s\" }` in `first`",
+        "client.users.arrivals: `{ poisson = \"1380/min\" }` in `other`, `{ poisson = \"22/s\" \
+         }` in `first`",
     ];
     assert_eq!(listed.len(), expected.len(), "{error}");
     for (line, expected) in listed.iter().zip(expected) {

@@ -57,7 +57,8 @@ fn a_dead_primary_does_not_win() {
 fn failed_writes_do_not_excuse_stale_reads() {
     let cached = DEAD_PRIMARY.replace(
         "[variant.primary]\n\"namespace.kv.cache\" = {}",
-        "\"namespace.kv.cache\" = {}\n[variant.primary]\n\"namespace.kv.cache\" = { edge = { ttl = \"1h\" } }",
+        "\"namespace.kv.cache\" = {}\n[variant.primary]\n\
+         \"namespace.kv.cache\" = { edge = { ttl = \"1h\" } }",
     );
     let folder = Folder::empty().file("s.toml", with(&cached));
     folder.edgelag("compare s.toml").run().exits(0);
@@ -80,11 +81,14 @@ fn failed_writes_do_not_excuse_stale_reads() {
 /// its users get no answer either.
 #[test]
 fn a_closed_loop_does_not_win_an_outage() {
-    let scenario = "trials = 3\nhorizon = '30s'\nlocations.own = { app = {}, db = {} }\nnetwork.rtt.constant = '1ms'\n\
-        namespace.kv = { keys.count = 10, replicas = ['db'], replication.single = {}, timeout = '2s' }\n\
-        client.app = { at = 'app', namespace = 'kv', arrivals.poisson = '500/s' }\n\
-        fault.f = { what.link-down = { from = 'app', to = 'db' }, at = '10s', for = '10s' }\n[variant.open]\n\
-        [variant.closed]\n'client.app.arrivals' = { closed = { clients = 10, think = '19ms' } }\n";
+    let scenario = "trials = 3\nhorizon = '30s'\nlocations.own = { app = {}, db = {} }\n\
+                    network.rtt.constant = '1ms'\n\
+                    namespace.kv = { keys.count = 10, replicas = ['db'], replication.single = \
+                    {}, timeout = '2s' }\nclient.app = { at = 'app', namespace = 'kv', \
+                    arrivals.poisson = '500/s' }\n\
+                    fault.f = { what.link-down = { from = 'app', to = 'db' }, at = '10s', for = \
+                    '10s' }\n[variant.open]\n[variant.closed]\n\
+                    'client.app.arrivals' = { closed = { clients = 10, think = '19ms' } }\n";
     let text = Folder::empty()
         .file("s.toml", scenario)
         .edgelag("compare s.toml -v")

@@ -13,7 +13,8 @@ use crate::lab::load_with;
 fn assert_costs((preset, location): (&str, &str), keys: &str, expected: &[(&str, f64)]) {
     let client = |name: &str, every: &str, op: &str| {
         format!(
-            "[client.{name}]\nat = '{location}'\nnamespace = 'kv'\narrivals.every = '{every}'\nmix = {{ {op} = 1 }}\n"
+            "[client.{name}]\nat = '{location}'\nnamespace = 'kv'\narrivals.every = '{every}'\n\
+             mix = {{ {op} = 1 }}\n"
         )
     };
     let text = format!(

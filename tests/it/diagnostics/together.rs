@@ -38,7 +38,8 @@ fn invalid_choices_are_reported_together() {
     let text = small(&[])
         + &namespace(
             "c",
-            "replication = { gossip = {}, quorum = { r = 1, w = 1 } }\nkeys.popularity.zipf = \"0.99\"",
+            "replication = { gossip = {}, quorum = { r = 1, w = 1 } }\n\
+             keys.popularity.zipf = \"0.99\"",
         )
         + &namespace("d", "replication = \"quorum\"\nkeys.popularity = 3");
     let errors = Folder::empty()

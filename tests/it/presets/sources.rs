@@ -85,7 +85,8 @@ fn figures(text: &str) -> Vec<(usize, String)> {
 /// Finds figures without a source in any position.
 #[test]
 fn a_figure_without_a_source_is_found() {
-    let text = "[namespace.kv]\nttl = \"60s\"\n# [1]\na = 1\nb = 2  # ASSUMPTION\nc = [\n  3,\n]\n[locations]\nd = 4\n";
+    let text = "[namespace.kv]\nttl = \"60s\"\n# [1]\na = 1\nb = 2  # ASSUMPTION\nc = [\n  3,\n\
+                ]\n[locations]\nd = 4\n";
     let found = figures(text);
     let entries: Vec<(usize, &str)> = found
         .iter()

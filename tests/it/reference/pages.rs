@@ -53,8 +53,9 @@ pub(super) fn exit_codes() -> String {
 
 /// The tables of a results folder with their columns.
 pub(super) fn files() -> String {
-    let about = "The commands `run`, `compare`, `sweep` and `solve` write these files into the results folder. CSV \
-                 files are UTF-8, with a comma between cells and a point in decimals.";
+    let about = "The commands `run`, `compare`, `sweep` and `solve` write these files into the \
+                 results folder. CSV files are UTF-8, with a comma between cells and a point in \
+                 decimals.";
     let mut page = head("Files", about);
     page += "\n| File | Content |\n|---|---|\n";
     for table in TABLES {
@@ -66,10 +67,12 @@ pub(super) fn files() -> String {
             cell(table.about)
         );
     }
-    page += "| `*.svg` | Charts, drawn from the tables. With `--png` also as PNG, if edgelag was built with `--features png`. |\n";
+    page += "| `*.svg` | Charts, drawn from the tables. With `--png` also as PNG, if edgelag was \
+             built with `--features png`. |\n";
     page +=
         "| `report.html` | All tables and charts on one page for the browser; works offline. |\n";
-    page += "| `run.json` | Scenario, seed, version and command of the run, to repeat it, and all that the page shows. |\n";
+    page += "| `run.json` | Scenario, seed, version and command of the run, to repeat it, and \
+             all that the page shows. |\n";
     for table in TABLES {
         let _ = write!(
             page,
@@ -85,9 +88,10 @@ pub(super) fn files() -> String {
 
 /// The table of metrics.
 pub(super) fn metrics() -> String {
-    let about = "Gates, `solve` and `summary.csv` use these names. The first statistic is the default.\n\n\
-                 *Independent* names the events that count as independent where a share is 0 or 1: one late write, for \
-                 example, makes many stale reads. All other intervals rest on independent trials.";
+    let about = "Gates, `solve` and `summary.csv` use these names. The first statistic is the \
+                 default.\n\n*Independent* names the events that count as independent where a \
+                 share is 0 or 1: one late write, for example, makes many stale reads. All other \
+                 intervals rest on independent trials.";
     let mut page = head("Metrics", about);
     page +=
         "\n| Metric | Meaning | Unit | Range | Statistics | Operations | Better | Independent |\n";

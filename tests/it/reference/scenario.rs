@@ -42,10 +42,11 @@ struct Writer<'s> {
 
 pub(super) fn page() -> String {
     let schema: Value = serde_json::from_str(edgelag_scenario::SCHEMA).expect("it is JSON");
-    let about = "All keys of a scenario file. In paths, `NAME` stands for a name of your choice. Keys without a \
-                 default here are required or optional, as their description says. Numbers in tables can be \
-                 uncertain: `{ low = \"1/s\", mid = \"2/s\", high = \"4/s\" }`. Editors complete and check the \
-                 keys with the schema that `edgelag schema` prints.";
+    let about = "All keys of a scenario file. In paths, `NAME` stands for a name of your choice. \
+                 Keys without a default here are required or optional, as their description \
+                 says. Numbers in tables can be uncertain: `{ low = \"1/s\", mid = \"2/s\", high \
+                 = \"4/s\" }`. Editors complete and check the keys with the schema that `edgelag \
+                 schema` prints.";
     let mut writer = Writer {
         definitions: schema["definitions"].as_object().unwrap(),
         page: head("Scenario keys", about),

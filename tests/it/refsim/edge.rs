@@ -26,8 +26,8 @@ impl EdgeStore {
         let edges: Vec<String> = (1..=self.edges).map(|edge| format!("e{edge}")).collect();
         let [up, down, out, back] = self.legs;
         let legs = format!(
-            "request = {up}, response = {down}, write_request = {out}, read_request = {out}, write_ack = {back}, \
-             read_response = {back}"
+            "request = {up}, response = {down}, write_request = {out}, read_request = {out}, \
+             write_ack = {back}, read_response = {back}"
         );
         let text = quorum_store(
             &legs,

@@ -94,7 +94,8 @@ fn operations_from_outside_do_not_change_the_random_numbers_of_clients() {
         .map(|second| format!("{second},k{},NRT\n", second % 10))
         .collect();
     let trace = format!("time,key,location\n{rows}");
-    let outside = "\n[client.\"outside kv\"]\nat = [\"CDG\", \"NRT\"]\nnamespace = \"kv\"\ntrace.file = \"t.csv\"\n";
+    let outside = "\n[client.\"outside kv\"]\nat = [\"CDG\", \"NRT\"]\nnamespace = \"kv\"\n\
+                   trace.file = \"t.csv\"\n";
     let clients_in_paris = |text: &str| -> Vec<String> {
         let loaded = scenario::load("live.toml", text.as_bytes(), &[], &|_| {
             Ok(trace.as_str().into())

@@ -81,8 +81,8 @@ fn a_rejected_write_is_no_failed_login() {
 #[test]
 fn a_form_contains_value_and_metadata() {
     let server = Server::start("--clock manual --no-traffic");
-    let form = "--b\r\nContent-Disposition: form-data; name=\"value\"\r\n\r\nlight\r\n\
-                --b\r\nContent-Disposition: form-data; name=\"metadata\"\r\n\r\n{\"v\":2}\r\n--b--\r\n";
+    let form = "--b\r\nContent-Disposition: form-data; name=\"value\"\r\n\r\nlight\r\n--b\r\n\
+                Content-Disposition: form-data; name=\"metadata\"\r\n\r\n{\"v\":2}\r\n--b--\r\n";
     let put = server.request("PUT", &format!("{NAMESPACE}/values/k"));
     let put = put
         .with_header("Content-Type", "multipart/form-data; boundary=b")

@@ -32,14 +32,16 @@ impl Workers {
             (String::new(), String::new(), String::new());
         for (at, store) in server.ports[..2].iter().enumerate() {
             services += &format!(
-                "(name = \"w{at}\", worker = .worker{at}), (name = \"kv{at}\", external = (address = \"{store}\", http = ())),"
+                "(name = \"w{at}\", worker = .worker{at}), (name = \"kv{at}\", external = \
+                 (address = \"{store}\", http = ())),"
             );
             sockets += &format!(
                 "(name = \"s{at}\", address = \"127.0.0.1:0\", http = (), service = \"w{at}\"),"
             );
             workers += &format!(
-                "const worker{at} :Workerd.Worker = ({embed}, compatibilityDate = \"2023-01-01\",\n  \
-                 bindings = [(name = \"MY_KV_NAMESPACE\", kvNamespace = \"kv{at}\")]);\n"
+                "const worker{at} :Workerd.Worker = ({embed}, compatibilityDate = \
+                 \"2023-01-01\",\n  bindings = [(name = \"MY_KV_NAMESPACE\", kvNamespace = \
+                 \"kv{at}\")]);\n"
             );
         }
         text += &format!("services = [{services}], sockets = [{sockets}]);\n{workers}");

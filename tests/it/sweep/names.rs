@@ -22,12 +22,14 @@ fn labels(scenario: &Scenario) -> Vec<&str> {
 
 #[test]
 fn values_can_have_names() {
-    let named = "\"namespace.kv.replicas\" = { values = { two = ['SIN', 'FRA'], 'all of them' = ['SIN', 'IAD', 'FRA'] } }";
+    let named = "\"namespace.kv.replicas\" = { values = { two = ['SIN', 'FRA'], 'all of them' = \
+                 ['SIN', 'IAD', 'FRA'] } }";
     let scenario = load(&swept(named));
     assert_eq!(labels(&scenario), ["replicas=two", "replicas=all of them"]);
     assert_eq!(scenario.cases[1].namespaces[0].placement.at.len(), 3);
     assert_eq!(labels(&load(&scenario.resolved)), labels(&scenario));
-    let joint = "time = { keys = ['horizon', 'namespace.kv.timeout'], values = { short = '2s', long = '9s' } }";
+    let joint = "time = { keys = ['horizon', 'namespace.kv.timeout'], values = { short = '2s', \
+                 long = '9s' } }";
     let scenario = load(&swept(joint));
     assert_eq!(labels(&scenario), ["time=short", "time=long"]);
     assert_eq!(scenario.axes[0].numbers, [2.0, 9.0]);

@@ -6,7 +6,8 @@ use crate::edgelag::{Folder, SMALL};
 use crate::snapshot::{assert_text, stored};
 
 /// Gates that pass, fail, and cannot be decided by a single interval.
-const GATES: &str = "gates = ['stale_rate < 90%', 'latency{op=\"read\"}.p50 > 1h', 'stale_rate{op=\"read\"} < BOUND']\n";
+const GATES: &str = "gates = ['stale_rate < 90%', 'latency{op=\"read\"}.p50 > 1h', \
+                     'stale_rate{op=\"read\"} < BOUND']\n";
 
 /// A folder with the small scenario and the three gates. The bound of the last one is the measured
 /// value.
@@ -133,7 +134,8 @@ fn mismatches(value: &Value, schema: &Value, root: &Value, place: &str) -> Vec<S
 #[test]
 fn json_results_match_the_published_schema() {
     let folder = with_gates();
-    let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n[solve]\nminimise = 'stale_rate{op=\"read\"}'\n";
+    let sweep = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]\n[solve]\n\
+                 minimise = 'stale_rate{op=\"read\"}'\n";
     let folder = folder.file("solve.toml", format!("{SMALL}{sweep}"));
     let schema = folder
         .edgelag("schema results")

@@ -185,9 +185,9 @@ fn a_read_can_be_selected_by_its_properties() {
 /// was written before 2 s.
 #[test]
 fn keys_of_a_trace_are_named() {
-    let text = "trials = 1\nhorizon = \"9s\"\n[namespace.kv]\nreplicas = [\"FRA\"]\nreplication.single = {}\n\
-                cache.edge.ttl = \"5s\"\n[client.users]\nat = \"FRA\"\nnamespace = \"kv\"\n\
-                trace = { file = \"t.csv\", start = \"0\" }\n";
+    let text = "trials = 1\nhorizon = \"9s\"\n[namespace.kv]\nreplicas = [\"FRA\"]\n\
+                replication.single = {}\ncache.edge.ttl = \"5s\"\n[client.users]\nat = \"FRA\"\n\
+                namespace = \"kv\"\ntrace = { file = \"t.csv\", start = \"0\" }\n";
     let rows = "time,key,op\n1,8,get\n1,7,get\n2,7,set\n3,7,get\n";
     let folder = Folder::empty().file("case.toml", text).file("t.csv", rows);
     for key in ["", " --key 7"] {
@@ -221,9 +221,10 @@ No stale reads: all 1 measured reads of key 8 in trial 0 returned the newest
 /// again.
 #[test]
 fn a_read_of_a_trace_is_selected_by_its_time_there() {
-    let text = "trials = 1\nhorizon = \"9s\"\n[namespace.kv]\nreplicas = [\"FRA\"]\nreplication.single = {}\n\
-                cache.edge.ttl = \"5s\"\n[client.users]\nat = \"FRA\"\nnamespace = \"kv\"\ntrace.file = \"t.csv\"\n\
-                [sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"500ms\", \"5s\"]\n";
+    let text = "trials = 1\nhorizon = \"9s\"\n[namespace.kv]\nreplicas = [\"FRA\"]\n\
+                replication.single = {}\ncache.edge.ttl = \"5s\"\n[client.users]\nat = \"FRA\"\n\
+                namespace = \"kv\"\ntrace.file = \"t.csv\"\n[sweep]\n\
+                \"namespace.kv.cache.edge.ttl\" = [\"500ms\", \"5s\"]\n";
     let time = |second: u32| format!("2026-03-02T08:00:0{second}Z");
     let rows = [(1, "get"), (2, "set"), (3, "get"), (4, "get"), (5, "get")];
     let rows = rows.map(|(second, op)| format!("{},7,{op}\n", time(second)));
@@ -300,8 +301,8 @@ fn versions_with_time_stamps_are_counted() {
 fn the_name_of_a_key_selects_its_namespace() {
     let namespace = |name: &str| {
         format!(
-            "[namespace.{name}]\nreplicas = [\"FRA\"]\nreplication.single = {{}}\ncache.edge.ttl = \"5s\"\n\
-             [client.{name}]\nat = \"FRA\"\nnamespace = \"{name}\"\n\
+            "[namespace.{name}]\nreplicas = [\"FRA\"]\nreplication.single = {{}}\n\
+             cache.edge.ttl = \"5s\"\n[client.{name}]\nat = \"FRA\"\nnamespace = \"{name}\"\n\
              trace = {{ file = \"{name}.csv\", start = \"0\" }}\n"
         )
     };

@@ -145,14 +145,16 @@ fn a_redirected_read_is_explained() {
     says(
         &lines,
         &format!(
-            "The caches in SIN had been down since 12.000 s (fault `outage`), so the read was routed to FRA, where it arrived at {came}."
+            "The caches in SIN had been down since 12.000 s (fault `outage`), so the read was \
+             routed to FRA, where it arrived at {came}."
         ),
     );
     let back = instant(read + 100 * MILLIS);
     says(
         &lines,
         &format!(
-            "The read in SIN began at {t} and was answered by the edge cache in FRA; the answer arrived at {back}."
+            "The read in SIN began at {t} and was answered by the edge cache in FRA; the answer \
+             arrived at {back}."
         ),
     );
     says(
@@ -205,14 +207,15 @@ fn a_hedged_read_is_explained() {
     says(
         &lines,
         &format!(
-            "The read had no answer by {sent}, so the client in SIN sent a hedged read to FRA. It arrived at {came} and \
-             was answered first."
+            "The read had no answer by {sent}, so the client in SIN sent a hedged read to FRA. \
+             It arrived at {came} and was answered first."
         ),
     );
     says(
         &lines,
         &format!(
-            "The read in SIN began at {t} and was answered by the edge cache in FRA; the answer arrived at {back}."
+            "The read in SIN began at {t} and was answered by the edge cache in FRA; the answer \
+             arrived at {back}."
         ),
     );
     says(
@@ -244,12 +247,14 @@ fn redirected_reads_are_subject_to_link_faults() {
             None,
         ),
         (
-            "what.link-down = { from = \"FRA\", to = \"SIN\", one_way = true }\nnoticed_after = \"5s\"",
+            "what.link-down = { from = \"FRA\", to = \"SIN\", one_way = true }\n\
+             noticed_after = \"5s\"",
             5_000,
             None,
         ),
         (
-            "what.link-down = { from = \"FRA\", to = \"SIN\", one_way = true }\nnoticed_after = \"1s\"",
+            "what.link-down = { from = \"FRA\", to = \"SIN\", one_way = true }\n\
+             noticed_after = \"1s\"",
             200,
             Some(1),
         ),

@@ -88,17 +88,51 @@ fn the_explanation_matches_the_calculation_by_hand() {
     };
     let (t, overdue) = (instant(read), span(read - w));
     let expected = [
-        "The only stale read would have been fresh with an edge TTL of 6.7 s or less, or with a purge of the caches on each write.".to_owned(),
-        format!("The only stale read: SIN at {t}, key 0: version 0 instead of version 1, 1 version behind, overdue by {overdue} (edge cache within TTL)"),
-        format!("A client wrote version 1 of key 0 in IAD at {}.", instant(w)),
-        format!("It committed at {0}, when the coordinator in IAD had stored it; the client received the answer at {0}.", instant(w)),
-        format!("Version 0 was read from the replica in IAD at {}, {} before the write committed.", instant(p + 50 * millis), span(w - p - 50 * millis)),
-        format!("The edge cache in SIN stored version 0 at {}, valid until {}.", instant(p + 100 * millis), instant(p + 10_100 * millis)),
-        format!("The read in SIN began at {t} and was answered by the edge cache; the answer arrived at {t}."),
-        format!("It returned version 0: 1 version behind, overdue by {overdue}. Version 0 is the initial value."),
-        format!("The first later read of the key in SIN that returned version 1 or newer began at {}, 4 s after this one.", instant(p + 12_000 * millis)),
-        "With an edge TTL of 6.7 s or less: fresh at every value tried (0, 0.2, 0.8, 1.7, 2.5, 3.3, 5, 6.7 s); still stale at 8.3 s (--set namespace.kv.cache.edge.ttl=6700ms).".to_owned(),
-        "With a purge of the caches on each write: fresh, returned version 1 (--set 'namespace.kv.cache.edge.purge={ by = \"key\" }').".to_owned(),
+        "The only stale read would have been fresh with an edge TTL of 6.7 s or less, or with a \
+         purge of the caches on each write."
+            .to_owned(),
+        format!(
+            "The only stale read: SIN at {t}, key 0: version 0 instead of version 1, 1 version \
+             behind, overdue by {overdue} (edge cache within TTL)"
+        ),
+        format!(
+            "A client wrote version 1 of key 0 in IAD at {}.",
+            instant(w)
+        ),
+        format!(
+            "It committed at {0}, when the coordinator in IAD had stored it; the client received \
+             the answer at {0}.",
+            instant(w)
+        ),
+        format!(
+            "Version 0 was read from the replica in IAD at {}, {} before the write committed.",
+            instant(p + 50 * millis),
+            span(w - p - 50 * millis)
+        ),
+        format!(
+            "The edge cache in SIN stored version 0 at {}, valid until {}.",
+            instant(p + 100 * millis),
+            instant(p + 10_100 * millis)
+        ),
+        format!(
+            "The read in SIN began at {t} and was answered by the edge cache; the answer arrived \
+             at {t}."
+        ),
+        format!(
+            "It returned version 0: 1 version behind, overdue by {overdue}. Version 0 is the \
+             initial value."
+        ),
+        format!(
+            "The first later read of the key in SIN that returned version 1 or newer began at \
+             {}, 4 s after this one.",
+            instant(p + 12_000 * millis)
+        ),
+        "With an edge TTL of 6.7 s or less: fresh at every value tried (0, 0.2, 0.8, 1.7, 2.5, \
+         3.3, 5, 6.7 s); still stale at 8.3 s (--set namespace.kv.cache.edge.ttl=6700ms)."
+            .to_owned(),
+        "With a purge of the caches on each write: fresh, returned version 1 (--set \
+         'namespace.kv.cache.edge.purge={ by = \"key\" }')."
+            .to_owned(),
     ];
     assert_eq!(sentences, expected);
     let header = table.lines().next().unwrap();
@@ -208,7 +242,8 @@ fn a_local_cache_is_part_of_the_explanation() {
             instant(p + 13 * second)
         ),
         format!(
-            "The read in SIN began at {read} and was answered by a local cache; the answer arrived at {read}."
+            "The read in SIN began at {read} and was answered by a local cache; the answer \
+             arrived at {read}."
         ),
         "--set namespace.kv.cache.local.ttl=".to_owned(),
     ] {

@@ -16,12 +16,14 @@ fn explained(text: &str, args: &str) -> String {
 /// The only replica is down from 10 to 15 s. A read every second waits for a second.
 #[test]
 fn failed_reads_are_explained() {
-    let text = "horizon = '20s'\nnetwork.rtt.constant = '20ms'\n[namespace.kv]\nkeys.count = 1\nreplicas = ['FRA']\n\
-                replication.single = {}\ntimeout = '1s'\noutages = [{ replicas = ['FRA'], at = '9.5s', for = '5s' }]\n[client.users]\nat = 'SIN'\nnamespace = 'kv'\n\
-                arrivals.every = '1s'\n";
+    let text = "horizon = '20s'\nnetwork.rtt.constant = '20ms'\n[namespace.kv]\nkeys.count = 1\n\
+                replicas = ['FRA']\nreplication.single = {}\ntimeout = '1s'\n\
+                outages = [{ replicas = ['FRA'], at = '9.5s', for = '5s' }]\n[client.users]\n\
+                at = 'SIN'\nnamespace = 'kv'\narrivals.every = '1s'\n";
     let said = explained(text, "--at 11.891s");
     for sentence in [
-        "The read of key 0 in SIN that began at 11.891 s failed at 12.891 s: no answer came in time.",
+        "The read of key 0 in SIN that began at 11.891 s failed at 12.891 s: no answer came in \
+         time.",
         "Fault at that time: FRA down from 9.500 s to 14.500 s.",
         "The next read of the key in SIN that was answered began at 13.891 s.",
     ] {
@@ -38,11 +40,12 @@ fn failed_reads_are_explained() {
 /// place without the last writes.
 #[test]
 fn writes_lost_by_a_promotion_never_reach_the_replica() {
-    let text = "seed = 3\nhorizon = '60s'\nnetwork.rtt.constant = '80ms'\n[namespace.kv]\nkeys.count = 3\n\
-                replicas = ['IAD', 'FRA', 'SIN']\ntimeout = '1s'\n\
-                replication.primary-backup = { primary = 'IAD', promote_after = '5s', lag.constant = '3s' }\n\
-                outages = [{ replicas = ['IAD'], at = '20s', for = '15s', noticed_after = '1s' }]\n[client.users]\n\
-                at = ['IAD', 'FRA', 'SIN']\nnamespace = 'kv'\narrivals.poisson = '20/s'\n\
+    let text = "seed = 3\nhorizon = '60s'\nnetwork.rtt.constant = '80ms'\n[namespace.kv]\n\
+                keys.count = 3\nreplicas = ['IAD', 'FRA', 'SIN']\ntimeout = '1s'\n\
+                replication.primary-backup = { primary = 'IAD', promote_after = '5s', \
+                lag.constant = '3s' }\noutages = [{ replicas = ['IAD'], at = '20s', for = '15s', \
+                noticed_after = '1s' }]\n[client.users]\nat = ['IAD', 'FRA', 'SIN']\n\
+                namespace = 'kv'\narrivals.poisson = '20/s'\n\
                 mix = { read = 0.97, write = 0.03 }\n";
     let said = explained(text, "--at 25.948s");
     assert!(said.contains("(write lost with a replica)"), "{said}");
@@ -56,12 +59,13 @@ fn writes_lost_by_a_promotion_never_reach_the_replica() {
 /// Changes overtake one another, and late ones replace newer values.
 #[test]
 fn older_changes_replace_newer_ones() {
-    let text = "seed = 3\nhorizon = '60s'\nnetwork.rtt.constant = '40ms'\n[namespace.db]\nkeys.count = 3\n\
-                replicas = ['IAD']\nreplication.single = {}\n[namespace.kv]\nkeys.count = 3\nreplicas = ['FRA']\n\
-                replication.single = {}\n\
-                source = { namespace = 'db', lag.exponential.mean = '300ms', unordered = true, overwrites = true }\n\
-                [client.writers]\nat = 'IAD'\nnamespace = 'db'\narrivals.poisson = '5/s'\nmix = { write = 1 }\n\
-                [client.readers]\nat = 'FRA'\nnamespace = 'kv'\narrivals.poisson = '20/s'\nmix = { read = 1 }\n";
+    let text = "seed = 3\nhorizon = '60s'\nnetwork.rtt.constant = '40ms'\n[namespace.db]\n\
+                keys.count = 3\nreplicas = ['IAD']\nreplication.single = {}\n[namespace.kv]\n\
+                keys.count = 3\nreplicas = ['FRA']\nreplication.single = {}\n\
+                source = { namespace = 'db', lag.exponential.mean = '300ms', unordered = true, \
+                overwrites = true }\n[client.writers]\nat = 'IAD'\nnamespace = 'db'\n\
+                arrivals.poisson = '5/s'\nmix = { write = 1 }\n[client.readers]\nat = 'FRA'\n\
+                namespace = 'kv'\narrivals.poisson = '20/s'\nmix = { read = 1 }\n";
     let explanations = (3..20).map(|second| explained(text, &format!("--at {second}s --force")));
     let replaced = explanations.filter(|said| {
         assert!(

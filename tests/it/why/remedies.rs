@@ -28,7 +28,8 @@ fn explained(text: &str, trace: &str, change: &str) -> (Vec<String>, String) {
 /// One key, read 5 times a second and written every 10 s, without network delays.
 fn scenario(more: &str) -> String {
     format!(
-        "trials = 1\nwarmup = '5s'\nhorizon = '60s'\nlocations.own = {{ app = {{}}, db = {{}} }}\nnetwork.rtt.constant = '0s'\n\
+        "trials = 1\nwarmup = '5s'\nhorizon = '60s'\n\
+         locations.own = {{ app = {{}}, db = {{}} }}\nnetwork.rtt.constant = '0s'\n\
          [namespace.kv]\nkeys.count = 1\nreplicas = ['db']\nreplication.single = {{}}\n{more}\n\
          [client.readers]\nat = ['app']\nnamespace = 'kv'\narrivals.poisson = '5/s'\n"
     )
@@ -45,7 +46,8 @@ fn remedies_of_stale_reads_are_tested() {
     // each is written every 50 s.
     let outage = scenario("cache.edge = { ttl = '2s', stale_if_error = '1d' }")
         + WRITER
-        + "[fault.outage]\nwhat.store-down.namespaces = ['kv']\nat = '30s'\nfor = '20s'\nnoticed_after = '0s'\n";
+        + "[fault.outage]\nwhat.store-down.namespaces = ['kv']\nat = '30s'\nfor = '20s'\n\
+           noticed_after = '0s'\n";
     let outage = outage
         .replace("count = 1", "count = 100")
         .replace("'5/s'", "'100/s'")
@@ -88,11 +90,13 @@ fn remedies_of_stale_reads_are_tested() {
 /// As in `by_hand`: a replica misses a delete, whose tombstone expires before the repair.
 #[test]
 fn a_lasting_tombstone_keeps_deleted_values_away() {
-    let text = "trials = 1\nhorizon = '400s'\nlocations.own = { a = {}, b = {}, c = {} }\nnetwork.rtt.constant = '10ms'\n\
-                [namespace.kv]\nkeys.count = 1\nreplicas = ['a', 'b', 'c']\nreplication.quorum = { r = 3, w = 1, anti_entropy = { \
-                every = '100s', fan_out = 2, timing = 'in-step', tombstones = '120s' } }\n\
-                outages = [{ replicas = ['c'], at = '50s', for = '60s' }]\n\
-                [client.users]\nat = ['a', 'b']\nnamespace = 'kv'\ntrace = { file = 't.csv', start = '0' }\n";
+    let text = "trials = 1\nhorizon = '400s'\nlocations.own = { a = {}, b = {}, c = {} }\n\
+                network.rtt.constant = '10ms'\n[namespace.kv]\nkeys.count = 1\n\
+                replicas = ['a', 'b', 'c']\n\
+                replication.quorum = { r = 3, w = 1, anti_entropy = { every = '100s', fan_out = \
+                2, timing = 'in-step', tombstones = '120s' } }\n\
+                outages = [{ replicas = ['c'], at = '50s', for = '60s' }]\n[client.users]\n\
+                at = ['a', 'b']\nnamespace = 'kv'\ntrace = { file = 't.csv', start = '0' }\n";
     let trace = "time,location,op,key\n10,a,set,x\n60,a,delete,x\n199,a,get,x\n201,a,get,x\n";
     let (outcomes, output) = explained(text, trace, "lasting_tombstones");
     assert_eq!(outcomes, ["fresh"], "{output}");

@@ -26,7 +26,8 @@ fn sixty_links_make_one_picture() {
     page.says("The first 60 of 64 drawings");
     let is_ink = |time: u32, share: &str| {
         // Chromium warns about repeated reads of one canvas.
-        let copy = "const chart = new Chart(); current.layOut(); const copy = new OffscreenCanvas(1, 1).getContext('2d')";
+        let copy = "const chart = new Chart(); current.layOut(); const copy = new \
+                    OffscreenCanvas(1, 1).getContext('2d')";
         let corner = format!("-Math.floor(chart.x({time})), -Math.floor(chart.y({share}))");
         let colour = "`rgb(${copy.getImageData(0, 0, 1, 1).data.slice(0, 3).join(', ')})`";
         page.browser.eval(&format!(

@@ -102,7 +102,8 @@ impl Player {
 /// A point in the stage, at a part of the width of an element.
 fn along(id: &str, part: f64) -> String {
     let point = format!(
-        "[it.x + it.width * {part}, it.y + it.height / 2 - byId('stage').getBoundingClientRect().top]"
+        "[it.x + it.width * {part}, it.y + it.height / 2 - \
+         byId('stage').getBoundingClientRect().top]"
     );
     format!("((it) => {point})(byId({id:?}).getBoundingClientRect())")
 }

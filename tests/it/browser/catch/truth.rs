@@ -55,7 +55,8 @@ fn every_answer_on_the_maps_is_that_of_the_engine() {
         let until = page.value(&format!("firstStranded({cable}).time + CHOICE_SECONDS"));
         let ms = (until.as_f64().unwrap() * 1000.0).round();
         let fault = format!(
-            "[fault.cable]\nwhat.cut-off.at = {cities}\nat = \"{CHANGE_S}s\"\nfor = \"{ms}ms\"\nnoticed_after = \"0s\"\n"
+            "[fault.cable]\nwhat.cut-off.at = {cities}\nat = \"{CHANGE_S}s\"\nfor = \"{ms}ms\"\n\
+             noticed_after = \"0s\"\n"
         );
         for (policy, cache) in [
             ("refuse", "\"60s\" }"),

@@ -48,7 +48,8 @@ const CASES: [(&str, &[&str]); 5] = [
     (
         "monotonic_reads",
         &[
-            "A w x 1 0 1 1; A w x 2 2 3 2; B r x 1 4 5 1; *B r x 2 6 7 2; C r x 1 8 9 1; *B r x 1 8 9 1",
+            "A w x 1 0 1 1; A w x 2 2 3 2; B r x 1 4 5 1; *B r x 2 6 7 2; C r x 1 8 9 1; *B r x \
+             1 8 9 1",
             "A w x 1 0 ? 1; *B r x 1 1 2 1; B r x - 1 3 0; *B r x - 4 5 0",
         ],
     ),
@@ -56,7 +57,8 @@ const CASES: [(&str, &[&str]); 5] = [
         "monotonic_writes",
         &[
             "*A w x 1 0 1 1; *A w y 1 2 3 1; C r x - 4 5 0; *B r y 1 4 5 1; *B r x - 6 7 0",
-            "A w x 1 0 1 1; A w y 1 2 3 1; B r y 1 4 5 1; B r x - 6 7 0; *C w z 1 8 9 2; *C w z 2 10 11 1",
+            "A w x 1 0 1 1; A w y 1 2 3 1; B r y 1 4 5 1; B r x - 6 7 0; *C w z 1 8 9 2; *C w z \
+             2 10 11 1",
         ],
     ),
     (

@@ -246,7 +246,8 @@ fn a_version_has_one_value() {
 /// have seen that write.
 #[test]
 fn a_write_without_an_answer_gets_the_version_of_its_reads() {
-    let rows = "a,write,x,1,0,10,ok,1 / a,write,y,1,20,,info, / b,read,y,1,40,50,ok,1 / b,read,x,,60,70,ok,0";
+    let rows = "a,write,x,1,0,10,ok,1 / a,write,y,1,20,,info, / b,read,y,1,40,50,ok,1 / \
+                b,read,x,,60,70,ok,0";
     verify_rows(rows, "\n", "--require monotonic_writes").exits(1);
     verify_rows(
         &format!("{rows} / c,write,y,1,20,,info,"),
@@ -255,7 +256,8 @@ fn a_write_without_an_answer_gets_the_version_of_its_reads() {
     )
     .exits(3);
     // These writes overlap, so their order follows only from their versions.
-    let rows = "a,write,x,1,0,,info, / c,write,x,2,0,9,ok,2 / b,read,x,2,10,11,ok,2 / b,read,x,1,12,13,ok,1";
+    let rows = "a,write,x,1,0,,info, / c,write,x,2,0,9,ok,2 / b,read,x,2,10,11,ok,2 / \
+                b,read,x,1,12,13,ok,1";
     verify_rows(rows, "\n", "--require monotonic_reads").exits(1);
 }
 
