@@ -8,6 +8,10 @@
 //! `SNAPSHOTS=overwrite` renews snapshots and generated files instead of comparing them.
 
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
+#![allow(
+    clippy::needless_raw_string_hashes,
+    reason = "snapbox writes its snapshots so"
+)]
 
 /// Runs the command in a temporary folder.
 mod edgelag;

@@ -61,7 +61,7 @@ fn scenarios_can_name_files_of_the_page() {
     let answer = ask(&json!({ "request": "check", "name": "mine", "text": text }));
     let message = answer["errors"][0]["message"].as_str().unwrap();
     assert_text(
-        &message,
+        message,
         str![
             "cannot read `base.toml`: the page does not contain it; run the scenario with \
              `edgelag run`"
