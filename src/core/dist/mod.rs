@@ -8,7 +8,7 @@ mod spec;
 mod ziggurat;
 
 pub use counts::poisson;
-pub use percentiles::{PercentileKey, Percentiles, interpolate};
+pub use percentiles::{MissingPercentile, PercentileKey, Percentiles, interpolate};
 pub use sampler::Dist;
 pub use spec::{DistSpec, QuantileSpec, WeightedSpec};
 pub use ziggurat::{standard_exponential, standard_normal};

@@ -2,195 +2,255 @@
 
 use std::f64::consts::SQRT_2;
 
+use crate::base::Problem;
 use crate::base::math::{erfc, exp, ln};
 
-/// A distribution through given percentiles. In between, and beyond the outermost ones, the
-/// logarithm of the value is linear in the normal score. So two percentiles define a log-normal
-/// distribution.
-#[derive(Clone, Debug)]
-pub struct Percentiles {
-    /// Shares of samples, with the values that they do not exceed.
-    given: Vec<(f64, f64)>,
-    /// Normal scores, with logarithms of values.
-    pub(super) curve: Vec<(f64, f64)>,
-}
+/// Beyond this normal score, 3 of 10 million samples remain.
+const OUTERMOST_SCORE: f64 = 5.0;
+/// The logarithm of a value that no mean of a scenario needs in its tail.
+const MAX_LOG_VALUE: f64 = 100.0;
+/// Percentiles that dashboards usually offer, as shares.
+const USUAL_SHARES: [f64; 6] = [0.25, 0.75, 0.9, 0.95, 0.99, 0.999];
 
 /// A key of a table of percentiles.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum PercentileKey {
     /// A percentile as a share of samples: 0.5 for `p50`, 0.999 for `p99.9` and `p999`.
     At(f64),
-    /// The mean.
+    /// The key `mean`.
     Mean,
 }
 
-/// Beyond this normal score, 3 of 10 million samples remain.
-const OUTERMOST: f64 = 5.0;
-/// Percentiles that dashboards usually offer.
-const USUAL: [f64; 6] = [0.25, 0.75, 0.9, 0.95, 0.99, 0.999];
-
 impl PercentileKey {
-    /// `None` if the name is no percentile.
+    /// `None` if the name is neither `mean` nor a percentile from `p0.0001` to `p99.9999`.
     pub fn parse(name: &str) -> Option<PercentileKey> {
         if name == "mean" {
             return Some(PercentileKey::Mean);
         }
-        let digits = name
-            .strip_prefix('p')
-            .filter(|digits| digits.starts_with(|c: char| c.is_ascii_digit()))?;
-        let percent = match digits.strip_prefix("99") {
+
+        let digits = name.strip_prefix('p')?;
+        if !digits.starts_with(|c: char| c.is_ascii_digit()) {
+            return None;
+        }
+        let percent: f64 = match digits.strip_prefix("99") {
             // Many dashboards write `p999` for 99.9 %.
-            Some(decimals) if !decimals.contains('.') => format!("99.{decimals}0").parse(),
-            _ => digits.parse::<f64>(),
+            Some(decimals) if !decimals.contains('.') => format!("99.{decimals}0").parse().ok()?,
+            _ => digits.parse().ok()?,
         };
-        let percent = percent.ok()?;
-        // Beyond, the normal score would exceed `OUTERMOST`.
-        (0.0001..=99.9999)
-            .contains(&percent)
-            .then_some(PercentileKey::At(percent / 100.0))
+
+        // Beyond, the normal score would exceed `OUTERMOST_SCORE`.
+        if !(0.0001..=99.9999).contains(&percent) {
+            return None;
+        }
+        Some(PercentileKey::At(percent / 100.0))
     }
 }
 
+/// A distribution through given percentiles. In between, and beyond the outermost ones, the
+/// logarithm of the value is linear in the normal score. So two percentiles define a log-normal
+/// distribution.
+#[derive(Clone, Debug)]
+pub struct Percentiles {
+    /// Shares of samples, each with the value that they do not exceed; ascending.
+    given: Vec<(f64, f64)>,
+    /// Normal scores, each with the logarithm of its value: the given percentiles, and before and
+    /// after them a point at the outermost score.
+    curve: Vec<(f64, f64)>,
+}
+
+/// A percentile that the user has not given, and what the given ones say about it.
+#[derive(Clone, Copy, Debug)]
+pub struct MissingPercentile {
+    /// The percentile as a share of samples, from 0 to 1.
+    pub share: f64,
+    /// Its value is at least that of the given percentile below.
+    pub at_least: f64,
+    /// Its value is at most that of the given percentile above.
+    pub at_most: f64,
+}
+
 impl Percentiles {
-    /// A distribution through `given` shares of samples and their values. If its `mean` is known,
-    /// the value in the middle of the widest gap follows from it, and otherwise the tail after the
-    /// last percentile.
+    /// A distribution through `given` pairs of a share of samples and its value. If its `mean` is
+    /// known, the value in the middle of the widest gap follows from it, and otherwise the tail
+    /// after the last percentile.
     ///
     /// # Errors
     /// There are fewer than two percentiles, a value is 0 or less than a lower one, or the mean is
     /// too low.
-    pub fn new(mut given: Vec<(f64, f64)>, mean: Option<f64>) -> Result<Percentiles, String> {
-        given.sort_by(|a, b| a.0.total_cmp(&b.0));
-        if given.len() < 2 {
-            let other = if given.iter().any(|percentile| percentile.0 > 0.5) {
-                "p50"
-            } else {
-                "p99"
-            };
-            return Err(format!(
-                "one percentile is not enough\nhelp: add another, such as `{other}`"
-            ));
-        }
-        if given[0].1 <= 0.0 || !given.is_sorted_by(|a, b| a.0 < b.0 && a.1 <= b.1) {
-            return Err(
-                "percentiles must be greater than 0, and a higher one cannot be less".to_owned(),
-            );
-        }
+    pub fn new(mut given: Vec<(f64, f64)>, mean: Option<f64>) -> Result<Percentiles, Problem> {
+        given.sort_by(|(share, _), (other_share, _)| share.total_cmp(other_share));
+        check(&given)?;
+
         let mut curve: Vec<(f64, f64)> = given
             .iter()
-            .map(|&(at, value)| (normal_score(at), ln(value)))
+            .map(|&(share, value)| (normal_score(share), ln(value)))
             .collect();
-        let last = curve.len() - 1;
-        let ends = [
-            line(curve[0], curve[1], -OUTERMOST),
-            line(curve[last - 1], curve[last], OUTERMOST),
-        ];
-        curve.insert(0, (-OUTERMOST, ends[0]));
-        curve.push((OUTERMOST, ends[1]));
+        let lowest = interpolate(&curve, -OUTERMOST_SCORE);
+        let highest = interpolate(&curve, OUTERMOST_SCORE);
+        curve.insert(0, (-OUTERMOST_SCORE, lowest));
+        curve.push((OUTERMOST_SCORE, highest));
+
         let mut percentiles = Percentiles { given, curve };
         if let Some(mean) = mean {
-            percentiles.fit(mean)?;
+            percentiles.fit_mean(mean)?;
         }
         Ok(percentiles)
     }
 
     /// Changes the curve where the percentiles say least, so that it has this mean.
-    fn fit(&mut self, mean: f64) -> Result<(), String> {
-        let gap = self.widest_gap();
-        let [(low, from), (high, to)] = [self.curve[gap + 1], self.curve[gap + 2]];
-        self.curve.insert(gap + 2, (f64::midpoint(low, high), from));
-        let least = self.mean();
-        if mean < least {
-            return Err("the mean is less than these percentiles allow".to_owned());
+    fn fit_mean(&mut self, mean: f64) -> Result<(), Problem> {
+        // The curve has one point before the given ones.
+        let below = self.widest_gap() + 1;
+        let (low_score, low_value) = self.curve[below];
+        let (high_score, high_value) = self.curve[below + 1];
+
+        // A new point in the middle of the gap can have any value between those of its neighbours.
+        let middle = below + 1;
+        let middle_score = f64::midpoint(low_score, high_score);
+        self.curve.insert(middle, (middle_score, low_value));
+        if mean < self.mean() {
+            return Err(Problem::new(
+                "the mean is less than these percentiles allow",
+            ));
         }
+
+        self.curve[middle] = (middle_score, high_value);
+        if mean <= self.mean() {
+            self.move_point(middle, low_value, high_value, mean);
+            return Ok(());
+        }
+
+        // The gap cannot raise the mean enough, so the tail has to.
         let last = self.curve.len() - 1;
-        self.curve[gap + 2].1 = to;
-        let (free, from, to) = if mean <= self.mean() {
-            (gap + 2, from, to)
-        } else {
-            (last, self.curve[last].1, 100.0)
-        };
-        self.curve[free].1 = solve(from, to, |value| {
-            self.curve[free].1 = value;
+        let (_, tail_value) = self.curve[last];
+        self.move_point(last, tail_value, MAX_LOG_VALUE, mean);
+        Ok(())
+    }
+
+    /// Gives a point of the curve the value from `min` to `max` with which it has this mean.
+    fn move_point(&mut self, point: usize, min: f64, max: f64, mean: f64) {
+        let (score, _) = self.curve[point];
+        let value = bisect(min, max, |value| {
+            self.curve[point] = (score, value);
             self.mean() < mean
         });
-        Ok(())
+        self.curve[point] = (score, value);
     }
 
     /// The value that this share of samples does not exceed.
     pub fn at(&self, share: f64) -> f64 {
-        exp(interpolate(&self.curve, normal_score(share)))
+        self.at_score(normal_score(share))
     }
 
-    /// The mean.
+    /// The value at a score of the standard normal distribution.
+    pub(super) fn at_score(&self, score: f64) -> f64 {
+        exp(interpolate(&self.curve, score))
+    }
+
+    /// The mean. Each piece of the curve belongs to a log-normal distribution, and adds that
+    /// distribution's partial expectation between its ends.
     pub fn mean(&self) -> f64 {
-        let pieces = self.curve.windows(2).enumerate().map(|(index, ends)| {
-            let slope = (ends[1].1 - ends[0].1) / (ends[1].0 - ends[0].0);
-            let from = if index == 0 {
+        let pieces = self.curve.len() - 1;
+        let mut mean = 0.0;
+        for piece in 0..pieces {
+            let (low_score, low_value) = self.curve[piece];
+            let (high_score, high_value) = self.curve[piece + 1];
+            let sigma = (high_value - low_value) / (high_score - low_score);
+            let lognormal_mean = exp(low_value - sigma * low_score + sigma * sigma / 2.0);
+
+            // The outermost pieces continue without end.
+            let from = if piece == 0 {
                 0.0
             } else {
-                normal_share(ends[0].0 - slope)
+                normal_share(low_score - sigma)
             };
-            let to = if index + 2 == self.curve.len() {
+            let to = if piece + 1 == pieces {
                 1.0
             } else {
-                normal_share(ends[1].0 - slope)
+                normal_share(high_score - sigma)
             };
-            exp(ends[0].1 - slope * ends[0].0 + slope * slope / 2.0) * (to - from)
-        });
-        pieces.sum()
+            mean += lognormal_mean * (to - from);
+        }
+        mean
     }
 
     /// The lowest mean that the percentiles allow. There is no highest one, because nothing limits
     /// the values beyond the last percentile.
     pub fn least_mean(&self) -> f64 {
-        let next = self.given.iter().skip(1).map(|next| next.0).chain([1.0]);
-        self.given
-            .iter()
-            .zip(next)
-            .map(|((at, value), next)| (next - at) * value)
-            .sum()
+        let mut mean = 0.0;
+        for (index, &(share, value)) in self.given.iter().enumerate() {
+            let next_share = self.given.get(index + 1).map_or(1.0, |&(share, _)| share);
+            mean += (next_share - share) * value;
+        }
+        mean
     }
 
-    /// The percentile that would say most about the gap with the greatest influence on the mean,
-    /// and the values between which it lies.
-    pub fn most_useful(&self) -> (f64, (f64, f64)) {
+    /// The percentile that would say most about the gap with the greatest influence on the mean.
+    pub fn most_useful(&self) -> MissingPercentile {
         let gap = self.widest_gap();
-        let [(low, from), (high, to)] = [self.given[gap], self.given[gap + 1]];
-        let middle = f64::midpoint(normal_score(low), normal_score(high));
-        let distance = |at: &f64| (normal_score(*at) - middle).abs();
-        let inside = USUAL.into_iter().filter(|at| *at > low && *at < high);
-        let nearest = inside.min_by(|a, b| distance(a).total_cmp(&distance(b)));
-        (nearest.unwrap_or(f64::midpoint(low, high)), (from, to))
+        let (low_share, at_least) = self.given[gap];
+        let (high_share, at_most) = self.given[gap + 1];
+
+        let middle = f64::midpoint(normal_score(low_share), normal_score(high_share));
+        let distance = |share: f64| (normal_score(share) - middle).abs();
+        let nearest_usual = USUAL_SHARES
+            .into_iter()
+            .filter(|&share| low_share < share && share < high_share)
+            .min_by(|&a, &b| distance(a).total_cmp(&distance(b)));
+
+        MissingPercentile {
+            share: nearest_usual.unwrap_or(f64::midpoint(low_share, high_share)),
+            at_least,
+            at_most,
+        }
     }
 
+    /// The index of the given percentile after which the mean is least certain.
     fn widest_gap(&self) -> usize {
-        let width = |gap: usize| {
-            (self.given[gap + 1].0 - self.given[gap].0)
-                * (self.given[gap + 1].1 - self.given[gap].1)
+        let area = |gap: usize| {
+            let (low_share, low_value) = self.given[gap];
+            let (high_share, high_value) = self.given[gap + 1];
+            (high_share - low_share) * (high_value - low_value)
         };
         (0..self.given.len() - 1)
-            .max_by(|&a, &b| width(a).total_cmp(&width(b)))
-            .unwrap_or(0)
+            .max_by(|&a, &b| area(a).total_cmp(&area(b)))
+            .expect("there are at least two percentiles")
     }
 }
 
-/// The value at `x` of the straight lines through at least two points, in ascending order.
+/// Checks pairs of a share and a value, which are sorted by share.
+fn check(given: &[(f64, f64)]) -> Result<(), Problem> {
+    let [(_, lowest_value), _, ..] = *given else {
+        let has_tail = given.iter().any(|&(share, _)| share > 0.5);
+        let missing = if has_tail { "p50" } else { "p99" };
+        return Err(Problem::new("one percentile is not enough")
+            .help(format!("add another, such as `{missing}`")));
+    };
+
+    let is_increasing = given.is_sorted_by(|(share, value), (next_share, next_value)| {
+        share < next_share && value <= next_value
+    });
+    if lowest_value <= 0.0 || !is_increasing {
+        return Err(Problem::new(
+            "percentiles must be greater than 0, and a higher one cannot be less",
+        ));
+    }
+    Ok(())
+}
+
+/// The y at `x` of the straight lines through at least two points (x, y), which ascend in x. The
+/// first and the last line continue beyond their points.
 pub fn interpolate(points: &[(f64, f64)], x: f64) -> f64 {
     let upper = points
-        .partition_point(|point| point.0 <= x)
+        .partition_point(|&(point_x, _)| point_x <= x)
         .clamp(1, points.len() - 1);
-    let (from, to) = (points[upper - 1], points[upper]);
-    if to.0 == from.0 {
-        to.1
-    } else {
-        line(from, to, x)
-    }
-}
+    let (x0, y0) = points[upper - 1];
+    let (x1, y1) = points[upper];
 
-/// The value at `x` of the straight line through two points.
-fn line(a: (f64, f64), b: (f64, f64), x: f64) -> f64 {
-    a.1 + (b.1 - a.1) * (x - a.0) / (b.0 - a.0)
+    if x1 == x0 {
+        return y1;
+    }
+    y0 + (y1 - y0) * (x - x0) / (x1 - x0)
 }
 
 /// The share of a standard normal distribution below `score`.
@@ -198,20 +258,21 @@ fn normal_share(score: f64) -> f64 {
     erfc(-score / SQRT_2) / 2.0
 }
 
+/// The inverse of [`normal_share`].
 fn normal_score(share: f64) -> f64 {
-    solve(-40.0, 40.0, |score| normal_share(score) < share)
+    bisect(-40.0, 40.0, |score| normal_share(score) < share)
 }
 
-/// The greatest number between `low` and `high` for which `is_below` holds, which is true up to
-/// there.
-fn solve(mut low: f64, mut high: f64, mut is_below: impl FnMut(f64) -> bool) -> f64 {
+/// The number from `low` to `high` at which `is_below` changes from true to false.
+fn bisect(mut low: f64, mut high: f64, mut is_below: impl FnMut(f64) -> bool) -> f64 {
+    // More halvings than a float has bits.
     for _ in 0..60 {
         let middle = f64::midpoint(low, high);
-        *(if is_below(middle) {
-            &mut low
+        if is_below(middle) {
+            low = middle;
         } else {
-            &mut high
-        }) = middle;
+            high = middle;
+        }
     }
     low
 }

@@ -223,9 +223,7 @@ impl Shape {
             Shape::Weibull { scale, shape } => scale * exp(ln(standard_exponential(rng)) / shape),
             Shape::Mixture(parts) => parts.draw(rng),
             Shape::Quantiles(points) => interpolate(points, rng.random()),
-            Shape::Percentiles(percentiles) => {
-                exp(interpolate(&percentiles.curve, standard_normal(rng)))
-            }
+            Shape::Percentiles(percentiles) => percentiles.at_score(standard_normal(rng)),
             Shape::Half(whole) => whole.draw(rng) / 2.0,
             Shape::Constant(_)
             | Shape::Exponential { .. }

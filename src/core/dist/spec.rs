@@ -6,12 +6,12 @@ use std::marker::PhantomData;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
-use serde::de::value::{MapAccessDeserializer, StrDeserializer};
+use serde::de::value::{F64Deserializer, I64Deserializer, MapAccessDeserializer, StrDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
 use super::percentiles::{PercentileKey, Percentiles};
 use super::sampler::Dist;
-use crate::base::{Probability, Quantity};
+use crate::base::{Probability, Problem, Quantity};
 
 /// A distribution of times or sizes. Each message, request or value draws its own sample.
 /// Percentiles can replace it: `{ p50 = …, p99 = … }`, with `mean` if it is known.
@@ -104,6 +104,7 @@ pub struct QuantileSpec<Q> {
     pub value: Q,
 }
 
+/// Reads a constant, a table of percentiles, or a [`DistSpec`].
 struct DistVisitor<Q>(PhantomData<Q>);
 
 impl<'de, Q: Quantity + Deserialize<'de>> Visitor<'de> for DistVisitor<Q> {
@@ -114,33 +115,28 @@ impl<'de, Q: Quantity + Deserialize<'de>> Visitor<'de> for DistVisitor<Q> {
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<Dist<Q>, E> {
-        Ok(Dist::constant(Q::deserialize(StrDeserializer::new(text))?))
+        Q::deserialize(StrDeserializer::new(text)).map(Dist::constant)
     }
 
     fn visit_i64<E: Error>(self, number: i64) -> Result<Dist<Q>, E> {
-        Ok(Dist::constant(Q::deserialize(
-            serde::de::value::I64Deserializer::new(number),
-        )?))
+        Q::deserialize(I64Deserializer::new(number)).map(Dist::constant)
     }
 
     fn visit_f64<E: Error>(self, number: f64) -> Result<Dist<Q>, E> {
-        Ok(Dist::constant(Q::deserialize(
-            serde::de::value::F64Deserializer::new(number),
-        )?))
+        Q::deserialize(F64Deserializer::new(number)).map(Dist::constant)
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Dist<Q>, A::Error> {
-        // Scenarios return the same key until its value is read.
-        if map
-            .next_key::<String>()?
-            .is_some_and(|key| PercentileKey::parse(&key).is_some())
-        {
-            return percentiles(map);
+        // This only peeks: the reader of scenarios returns the same key until its value is read.
+        let first_key = map.next_key::<String>()?;
+        if first_key.is_some_and(|key| PercentileKey::parse(&key).is_some()) {
+            return read_percentiles(map);
         }
+
         let spec = DistSpec::deserialize(MapAccessDeserializer::new(&mut map))?;
-        if let Some(second) = map.next_key::<String>()? {
+        if let Some(second_key) = map.next_key::<String>()? {
             return Err(A::Error::custom(format!(
-                "more than one distribution: `{second}`"
+                "more than one distribution: `{second_key}`"
             )));
         }
         Dist::new(spec).map_err(A::Error::custom)
@@ -148,27 +144,29 @@ impl<'de, Q: Quantity + Deserialize<'de>> Visitor<'de> for DistVisitor<Q> {
 }
 
 /// Reads a table such as `{ p50 = "12ms", p99 = "80ms" }`.
-fn percentiles<'de, Q, A>(mut map: A) -> Result<Dist<Q>, A::Error>
+fn read_percentiles<'de, Q, A>(mut map: A) -> Result<Dist<Q>, A::Error>
 where
     Q: Quantity + Deserialize<'de>,
     A: MapAccess<'de>,
 {
-    let (mut given, mut mean) = (Vec::new(), None);
-    while let Some(key) = map.next_key::<String>()? {
-        let Some(key) = PercentileKey::parse(&key) else {
-            let problem =
-                format!("`{key}` is no percentile\nhelp: write `p50`, `\"p99.9\"` or `mean`");
+    let mut given = Vec::new();
+    let mut mean = None;
+    while let Some(name) = map.next_key::<String>()? {
+        let Some(key) = PercentileKey::parse(&name) else {
+            let problem = Problem::new(format!("`{name}` is no percentile"))
+                .help("write `p50`, `\"p99.9\"` or `mean`");
             return Err(A::Error::custom(problem));
         };
+
         let value = map.next_value::<Q>()?.to_base();
         match key {
             PercentileKey::At(share) => given.push((share, value)),
             PercentileKey::Mean => mean = Some(value),
         }
     }
-    Percentiles::new(given, mean)
-        .map(Dist::through)
-        .map_err(A::Error::custom)
+
+    let percentiles = Percentiles::new(given, mean).map_err(A::Error::custom)?;
+    Ok(Dist::through(percentiles))
 }
 
 impl<'de, Q: Quantity + Deserialize<'de>> Deserialize<'de> for Dist<Q> {
@@ -177,7 +175,6 @@ impl<'de, Q: Quantity + Deserialize<'de>> Deserialize<'de> for Dist<Q> {
     }
 }
 
-#[allow(unused_variables, reason = "they are used if schemas are generated")]
 impl<Q: JsonSchema> JsonSchema for Dist<Q> {
     fn schema_name() -> Cow<'static, str> {
         format!("DistributionOf{}", Q::schema_name()).into()

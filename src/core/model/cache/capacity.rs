@@ -4,7 +4,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::eviction::{Arena, EvictionSpec, Object, Policy};
+use super::eviction::{Arena, EvictionPolicy, EvictionSpec, Object};
 use crate::base::{Bytes, Probability};
 
 /// Capacity settings of a cache.
@@ -70,7 +70,7 @@ impl AdmissionSpec {
 pub struct BoundedCache {
     capacity: Capacity,
     arena: Arena,
-    policy: Box<dyn Policy>,
+    policy: Box<dyn EvictionPolicy>,
 }
 
 impl BoundedCache {

@@ -73,18 +73,18 @@ impl PercentileTable {
 
     /// Names the percentile that would help most, unless the given ones nearly determine it.
     fn warning(&self, path: &str) -> Option<String> {
-        let (share, (lowest, highest)) = self.percentiles.most_useful();
-        if highest < ACCURATE_FACTOR * lowest {
+        let missing = self.percentiles.most_useful();
+        if missing.at_most < ACCURATE_FACTOR * missing.at_least {
             return None;
         }
 
         // In percent, with at most three decimals: `p99.999`.
-        let name = format!("p{}", (share * 1e5).round() / 1e3);
+        let name = format!("p{}", (missing.share * 1e5).round() / 1e3);
         if self.has_mean {
             return Some(format!(
                 "`{path}`: {name} may be anything from {} to {}; add it if the shape matters",
-                rounded_time(lowest),
-                rounded_time(highest)
+                rounded_time(missing.at_least),
+                rounded_time(missing.at_most)
             ));
         }
         Some(format!(

@@ -2,7 +2,7 @@
 //! O(1) algorithm for implementing the LFU cache eviction scheme, 2010). Use counts start when an
 //! object is stored and are lost on eviction.
 
-use super::Policy;
+use super::EvictionPolicy;
 use super::arena::{Arena, List, Object, Slot};
 
 /// Evicts the object with the fewest uses; ties go to the object whose count is the oldest.
@@ -106,7 +106,7 @@ impl Lfu {
     }
 }
 
-impl Policy for Lfu {
+impl EvictionPolicy for Lfu {
     fn record_use(&mut self, arena: &mut Arena, slot: Slot) {
         // Find the next group first: the current one disappears with its last object.
         let current = arena.mark(slot);

@@ -38,7 +38,7 @@ pub enum EvictionSpec {
 
 impl EvictionSpec {
     /// Creates the state for a cache with this weight limit.
-    pub(super) fn policy(self, limit: u64) -> Box<dyn Policy> {
+    pub(super) fn policy(self, limit: u64) -> Box<dyn EvictionPolicy> {
         match self {
             EvictionSpec::Fifo => Box::new(Queue::fifo()),
             EvictionSpec::Lru => Box::new(Queue::lru()),
@@ -53,7 +53,7 @@ impl EvictionSpec {
 ///
 /// To store an object, the cache calls `prepare`, then `victim` and `evict` until the object fits,
 /// and then `insert`.
-pub(super) trait Policy: Debug + Send {
+pub(super) trait EvictionPolicy: Debug + Send {
     /// Records a hit on a cached object.
     fn record_use(&mut self, arena: &mut Arena, slot: Slot);
 

@@ -1,7 +1,7 @@
 //! One queue of objects, of which the oldest is evicted: first in, first out (FIFO), or least
 //! recently used (LRU).
 
-use super::Policy;
+use super::EvictionPolicy;
 use super::arena::{Arena, List, Object, Slot};
 
 /// Evicts the object that has been in the queue longest.
@@ -28,7 +28,7 @@ impl Queue {
     }
 }
 
-impl Policy for Queue {
+impl EvictionPolicy for Queue {
     fn record_use(&mut self, arena: &mut Arena, slot: Slot) {
         if self.renews_on_use {
             self.objects.move_to_newest(arena, slot);

@@ -1,7 +1,7 @@
 //! S3-FIFO (J. Yang, Y. Zhang, Z. Qiu, Y. Yue, K. V. Rashmi, FIFO queues are all you need for cache
 //! eviction, SOSP 2023): three FIFO queues.
 
-use super::Policy;
+use super::EvictionPolicy;
 use super::arena::{Arena, List, Object, Slot};
 
 /// The ids of the three queues.
@@ -99,7 +99,7 @@ impl S3Fifo {
     }
 }
 
-impl Policy for S3Fifo {
+impl EvictionPolicy for S3Fifo {
     fn record_use(&mut self, arena: &mut Arena, slot: Slot) {
         let uses = arena.mark(slot) + 1;
         arena.set_mark(slot, uses.min(MAX_USES));

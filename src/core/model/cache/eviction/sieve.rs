@@ -1,7 +1,7 @@
 //! SIEVE (Y. Zhang, J. Yang, Y. Yue, Y. Vigfusson, K. V. Rashmi, SIEVE is simpler than LRU, NSDI
 //! 2024).
 
-use super::Policy;
+use super::EvictionPolicy;
 use super::arena::{Arena, List, Object, Slot};
 
 /// The marks of objects: whether they were used since the hand last passed them.
@@ -17,7 +17,7 @@ pub(super) struct Sieve {
     hand: Option<Slot>,
 }
 
-impl Policy for Sieve {
+impl EvictionPolicy for Sieve {
     fn record_use(&mut self, arena: &mut Arena, slot: Slot) {
         arena.set_mark(slot, VISITED);
     }
