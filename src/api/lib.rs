@@ -107,7 +107,7 @@ pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
 fn inputs(files: BTreeMap<String, SourceFile>) -> Result<Vec<ScenarioInput>, String> {
     let files = files
         .into_iter()
-        .filter(|(name, _)| !edgelag_report::is_scenario_file(name));
+        .filter(|(name, _)| !edgelag_scenario::is_scenario_file(name));
     let input = |(name, file): (String, SourceFile)| {
         let content = InputContent::of(&name, &file)
             .map_err(|reason| format!("cannot read {name}: {reason}"))?;

@@ -3,9 +3,9 @@
 use std::path::{Component, Path};
 
 use super::args::OverrideArgs;
-use edgelag_report::{is_scenario_file, seed_and_trials, shell_quote};
-use edgelag_scenario::Scenario;
+use edgelag_report::{seed_and_trials, shell_quote};
 use edgelag_scenario::text::escape;
+use edgelag_scenario::{Scenario, is_scenario_file};
 
 /// `edgelag VERB SCENARIOS …` with seed, trials and settings. Contains no details of the machine.
 pub(super) fn command(

@@ -14,11 +14,11 @@ use super::presets::find;
 use super::terminal::message_width;
 use edgelag_core::base::SourceFile;
 use edgelag_core::base::limits::SCENARIO_BYTES;
-use edgelag_report::{InputContent, ScenarioInput, is_scenario_file};
+use edgelag_report::{InputContent, ScenarioInput};
 use edgelag_scenario::text::{Failure as ScenarioErrors, escape};
 use edgelag_scenario::{
-    Files, Scenario, Setting, SourceText, Workloads, load, presets, resolved_with_sources,
-    side_by_side,
+    Files, Scenario, Setting, SourceText, Workloads, is_scenario_file, load, presets,
+    resolved_with_sources, side_by_side,
 };
 
 /// A scenario and the name of its results.

@@ -64,7 +64,7 @@ pub use page::{
     embedded, head, page_sources, world_script,
 };
 pub use parts::{Part, details, reasons, sentences};
-pub use scenario_input::{InputContent, ScenarioInput, is_scenario_file};
+pub use scenario_input::{InputContent, ScenarioInput};
 pub use shell::{seed_and_trials, shell_quote};
 pub use solve::{point_reason, solution};
 pub use validation::{measured_name, validation, validation_chart, validation_json};

@@ -73,12 +73,3 @@ impl InputContent {
 fn hexadecimal(hash: [u8; 32]) -> String {
     hash.iter().map(|byte| format!("{byte:02x}")).collect()
 }
-
-/// Whether a name refers to a scenario file, rather than to a preset, a trace or a table.
-#[expect(
-    clippy::case_sensitive_file_extension_comparisons,
-    reason = "the loader of scenarios accepts only lower case"
-)]
-pub fn is_scenario_file(name: &str) -> bool {
-    name.ends_with(".toml")
-}

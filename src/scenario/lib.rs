@@ -15,8 +15,8 @@ pub use check::missing_results::why_no_rows;
 pub use check::system_limits::{ExceededLimit, exceeded_limits};
 pub use lessons::{Lesson, LessonFigure, Prediction, WrongAnswer, lessons};
 pub use load::{
-    ContentHash, PlaySetting, Scenario, Setting, SingleCase, SourceText, Variant, Workloads, load,
-    load_with_policies, resolved_with_sources, side_by_side,
+    ContentHash, PlaySetting, Scenario, Setting, SingleCase, SourceText, Variant, Workloads,
+    is_scenario_file, load, load_with_policies, resolved_with_sources, side_by_side,
 };
 pub use presets::{Preset, compositions, preset_named, presets, suggest_preset};
 pub use resolve::gates::precision;

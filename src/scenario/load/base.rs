@@ -177,11 +177,12 @@ fn read_scenario_file(path: &str, files: &Files) -> Result<Vec<u8>, Problem> {
         .map_err(|reason| Problem::new(format!("cannot read `{path}`: {reason}")))
 }
 
+/// Whether a name refers to a scenario file, rather than to a preset, a trace or a table.
 #[expect(
     clippy::case_sensitive_file_extension_comparisons,
     reason = "a scenario means the same on every file system"
 )]
-pub(super) fn is_scenario_file(path: &str) -> bool {
+pub fn is_scenario_file(path: &str) -> bool {
     path.ends_with(".toml")
 }
 

@@ -39,6 +39,7 @@ use misspelt_tables::TableNames;
 use settings::apply_settings;
 use sweep::{Sweep, SweepPoint};
 
+pub use base::is_scenario_file;
 pub use content::ContentHash;
 pub use play::PlaySetting;
 pub use provenance::resolved_with_sources;
