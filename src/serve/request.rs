@@ -1,6 +1,7 @@
 //! Decodes paths, queries and bodies of HTTP requests.
 
 use hyper::Uri;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 use super::rejection::Rejection;
 
@@ -9,7 +10,7 @@ pub(super) fn segments(uri: &Uri) -> Result<Vec<String>, Rejection> {
     uri.path()
         .trim_start_matches('/')
         .split('/')
-        .map(|segment| decode(segment, false))
+        .map(decode)
         .collect()
 }
 
@@ -19,16 +20,12 @@ pub(super) struct Query(Vec<(String, String)>);
 
 impl Query {
     pub(super) fn of(uri: &Uri) -> Result<Query, Rejection> {
-        let pairs = uri
-            .query()
-            .unwrap_or_default()
-            .split('&')
-            .filter(|pair| !pair.is_empty());
-        let decoded = pairs.map(|pair| {
-            let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-            Ok((decode(name, true)?, decode(value, true)?))
-        });
-        decoded.collect::<Result<_, _>>().map(Query)
+        let query = uri.query().unwrap_or_default();
+        // The parser of forms never fails: it keeps broken escapes and replaces invalid UTF-8.
+        decode(query)?;
+
+        let pairs = form_urlencoded::parse(query.as_bytes());
+        Ok(Query(pairs.into_owned().collect()))
     }
 
     /// The value of a parameter; `None` if it is missing or empty.
@@ -52,41 +49,37 @@ impl Query {
     }
 }
 
-/// Decodes percent-encoded text. In queries, `+` is a space.
-fn decode(text: &str, is_query: bool) -> Result<String, Rejection> {
-    let mut bytes = Vec::with_capacity(text.len());
-    let mut rest = text.as_bytes();
-    while let [first, after @ ..] = rest {
-        rest = after;
-        bytes.push(match first {
-            b'+' if is_query => b' ',
-            b'%' => {
-                let digits = rest.split_at_checked(2).and_then(|(digits, after)| {
-                    rest = after;
-                    std::str::from_utf8(digits)
-                        .ok()
-                        .filter(|text| text.bytes().all(|it| it.is_ascii_hexdigit()))
-                });
-                let byte = digits.and_then(|digits| u8::from_str_radix(digits, 16).ok());
-                byte.ok_or_else(|| Rejection::bad_request("Invalid percent-encoding in the URL"))?
-            }
-            other => *other,
-        });
+/// Decodes percent-encoded text. Unlike a browser, it rejects a `%` that begins no escape.
+fn decode(text: &str) -> Result<String, Rejection> {
+    let has_broken_escape = text
+        .split('%')
+        .skip(1)
+        .any(|after| !begins_with_hex_pair(after));
+    if has_broken_escape {
+        return Err(Rejection::bad_request(
+            "Invalid percent-encoding in the URL",
+        ));
     }
-    String::from_utf8(bytes).map_err(|_| Rejection::bad_request("The URL is not UTF-8"))
+
+    match percent_decode_str(text).decode_utf8() {
+        Ok(decoded) => Ok(decoded.into_owned()),
+        Err(_) => Err(Rejection::bad_request("The URL is not UTF-8")),
+    }
+}
+
+fn begins_with_hex_pair(text: &str) -> bool {
+    matches!(text.as_bytes(), [high, low, ..] if high.is_ascii_hexdigit() && low.is_ascii_hexdigit())
 }
 
 /// Percent-encodes all characters except letters, digits, and `-`, `_`, `.`, `~`.
 pub(super) fn encode(text: &str) -> String {
-    let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte);
-    let encoded = |byte: u8| {
-        if plain(byte) {
-            char::from(byte).to_string()
-        } else {
-            format!("%{byte:02X}")
-        }
-    };
-    text.bytes().map(encoded).collect()
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
+        .remove(b'-')
+        .remove(b'_')
+        .remove(b'.')
+        .remove(b'~');
+
+    utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 /// The parts of a `multipart/form-data` body with these names.
@@ -142,6 +135,10 @@ mod tests {
         for broken in ["/%", "/%2", "/%+1", "/%ff"] {
             assert!(segments(&broken.parse().unwrap()).is_err(), "{broken}");
         }
+        for broken in ["/?a=%", "/?a=%2&b", "/?%+1", "/?a=%ff"] {
+            assert!(Query::of(&broken.parse().unwrap()).is_err(), "{broken}");
+        }
+        assert_eq!(segments(&"/a+b".parse().unwrap()).unwrap(), ["a+b"]);
     }
 
     /// A form as browsers send it (RFC 7578, section 4).
