@@ -3,6 +3,8 @@
 
 use std::borrow::Cow;
 
+use itertools::Itertools;
+
 use edgelag_report::HIGHLIGHT;
 use edgelag_scenario::text::is_hidden;
 
@@ -14,16 +16,8 @@ pub(super) fn escape_hidden(text: &str) -> Cow<'_, str> {
 /// Escapes hidden characters in text for a terminal, except the codes that highlight values.
 pub(super) fn escape_all_but_highlights(text: &str) -> String {
     let [on, off] = HIGHLIGHT;
-    let without_on = |text: &str| {
-        text.split(on)
-            .map(escape_hidden)
-            .collect::<Vec<_>>()
-            .join(on)
-    };
-    text.split(off)
-        .map(without_on)
-        .collect::<Vec<_>>()
-        .join(off)
+    let without_on = |text: &str| text.split(on).map(escape_hidden).join(on);
+    text.split(off).map(without_on).join(off)
 }
 
 /// Escapes hidden characters in JSON, which has escapes of 16 bits.

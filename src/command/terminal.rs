@@ -5,6 +5,7 @@ mod scenario_lines;
 use std::io::Write;
 
 use console::Term;
+use itertools::Itertools;
 use unicode_width::UnicodeWidthStr;
 
 pub(super) use scenario_lines::wrap_scenario;
@@ -56,7 +57,6 @@ pub fn write_message(text: &str) {
 pub fn wrap(text: &str, width: usize) -> String {
     text.split('\n')
         .map(|line| wrap_line(line, width))
-        .collect::<Vec<_>>()
         .join("\n")
 }
 

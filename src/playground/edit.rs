@@ -1,5 +1,6 @@
 //! Changes settings in the text of a scenario, and keeps the rest of the text as it is.
 
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use edgelag_scenario::text::{Document, Node, Table};
@@ -135,7 +136,7 @@ fn switch_off(text: &str, path: &str) -> Option<String> {
 /// Restores the lines of a fault.
 fn switch_on(text: &str, path: &str) -> String {
     let mut is_inside = false;
-    let lines = text.lines().map(|line| {
+    let mut lines = text.lines().map(|line| {
         let Some(content) = line.strip_prefix(OFF) else {
             return line;
         };
@@ -146,7 +147,7 @@ fn switch_on(text: &str, path: &str) -> String {
         };
         if is_inside { content } else { line }
     });
-    lines.collect::<Vec<_>>().join("\n") + "\n"
+    lines.join("\n") + "\n"
 }
 
 /// Whether a header opens the table at `path` or one below it.

@@ -1,8 +1,9 @@
 //! One colour for each system, the same in all charts of a report.
 
+use itertools::Itertools;
+
 use super::Report;
 use super::chart::Tint;
-use super::overview::distinct;
 use super::tradeoff::{reads, unbeaten};
 use super::verdict::winners;
 use edgelag_experiment::{EVERYWHERE, PointStatus};
@@ -32,7 +33,11 @@ impl<'r> Colours<'r> {
             named.extend(winners(report));
             named.extend(unbeaten(&reads(report)).map(|case| case.system));
         }
-        let mut chosen = distinct(named.into_iter().chain(all().take(Tint::SYSTEMS)));
+        let mut chosen: Vec<_> = named
+            .into_iter()
+            .chain(all().take(Tint::SYSTEMS))
+            .unique()
+            .collect();
         chosen.truncate(Tint::SYSTEMS);
         Colours(all().filter(|system| chosen.contains(system)).collect())
     }

@@ -1,13 +1,14 @@
 //! The chart of a comparison: the difference of each variant from the first one, or a table of many
 //! variants.
 
+use itertools::Itertools;
+
 use super::Report;
 use super::chart::{Axis, Dot, DotGroup, Dots, Order, Panel, Scale, Unit};
 use super::colours::Colours;
 use super::comparison_heat;
 use super::cost::namespace_label;
 use super::key_metrics::{KEY_METRICS, KeyMetric, QuantityKind, capitalised};
-use super::overview::distinct;
 use edgelag_core::case::Better;
 use edgelag_experiment::{Compared, DifferenceVerdict, EVERYWHERE, better};
 
@@ -23,7 +24,11 @@ pub(super) fn content(report: &Report, colours: &Colours) -> (&'static str, Stri
         .iter()
         .filter(|row| row.a.location == EVERYWHERE)
         .collect();
-    let variants = distinct(overall_rows.iter().map(|row| &row.b.case));
+    let variants: Vec<_> = overall_rows
+        .iter()
+        .map(|row| &row.b.case)
+        .unique()
+        .collect();
     match overall_rows.first() {
         Some(first) if variants.len() > MAX_DOTS => (
             "Key figures of all variants",
@@ -46,7 +51,11 @@ pub(super) fn content(report: &Report, colours: &Colours) -> (&'static str, Stri
 /// One panel for each key metric in which variants differ, with a row for each variant and a colour
 /// for each namespace.
 fn panels(overall_rows: &[&Compared], colours: &Colours) -> Vec<Panel> {
-    let namespaces = distinct(overall_rows.iter().map(|row| row.a.namespace.as_str()));
+    let namespaces: Vec<_> = overall_rows
+        .iter()
+        .map(|row| row.a.namespace.as_str())
+        .unique()
+        .collect();
     let panel = |key_metric: &KeyMetric| {
         let metric_rows = overall_rows
             .iter()

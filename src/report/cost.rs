@@ -1,5 +1,7 @@
 //! The monthly cost and its breakdown.
 
+use itertools::Itertools;
+
 use super::Report;
 use super::format::{dollars, format_estimate, join_names, percent};
 use edgelag_core::model::price::CostItem;
@@ -28,11 +30,7 @@ pub(super) fn costs(report: &Report) -> Vec<String> {
             };
             format!("{} {share_text}", row.op.replace("origin_", "origin "))
         };
-        let breakdown = parts
-            .iter()
-            .map(describe_part)
-            .collect::<Vec<_>>()
-            .join(", ");
+        let breakdown = parts.iter().map(describe_part).join(", ");
         let amount = format_estimate(&total.estimate, dollars);
         let separator = if breakdown.is_empty() { "" } else { "; " };
         lines.push(format!(

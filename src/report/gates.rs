@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 
 use indexmap::IndexMap;
+use itertools::Itertools;
 
 use super::csv_table::csv;
 use super::format::{csv_interval, csv_number, csv_text, format_estimate, formatter};
@@ -122,11 +123,7 @@ pub(super) fn explain(gate_result: &GateResult) -> String {
         measured_value(gate_result),
         inconclusive_reason(gate_result),
     ];
-    parts
-        .into_iter()
-        .filter(|part| !part.is_empty())
-        .collect::<Vec<_>>()
-        .join("; ")
+    parts.into_iter().filter(|part| !part.is_empty()).join("; ")
 }
 
 /// The location and value of the metric.
@@ -246,8 +243,9 @@ fn verdicts_by_gate(gates: &[GateResult]) -> Vec<String> {
             .map(|(verdict, cases)| match cases.len() {
                 0..=MAX_NAMES => format!("{verdict} for {}", cases.join(", ")),
                 count => format!("{verdict} for {count} cases"),
-            });
-        format!("`{gate}`: {}{reason}", parts.collect::<Vec<_>>().join("; "))
+            })
+            .join("; ");
+        format!("`{gate}`: {parts}{reason}")
     };
     by_gate.into_iter().map(line).collect()
 }

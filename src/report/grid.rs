@@ -1,5 +1,6 @@
 //! A small table for people: aligned columns for a terminal, or Markdown.
 
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 use unicode_width::UnicodeWidthStr;
 
@@ -221,7 +222,7 @@ impl Grid {
         let widths = self.widths();
         let format_row =
             |row: &Vec<Cell>| {
-                let cells = row.iter().zip(&widths).enumerate().map(
+                let mut cells = row.iter().zip(&widths).enumerate().map(
                     |(at, (Cell { text, is_best }, width))| {
                         let padding = " ".repeat(width - text.width());
                         let [on, off] = if *is_best { HIGHLIGHT } else { ["", ""] };
@@ -232,7 +233,7 @@ impl Grid {
                         }
                     },
                 );
-                cells.collect::<Vec<_>>().join(GAP).trim_end().to_owned()
+                cells.join(GAP).trim_end().to_owned()
             };
         let mut lines: Vec<String> = self.rows.iter().map(format_row).collect();
         lines.insert(

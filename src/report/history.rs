@@ -3,6 +3,8 @@
 
 use std::io::{Error, Result, Write};
 
+use itertools::Itertools;
+
 use super::columns::header;
 use super::format::csv_text;
 use edgelag_core::base::Time;
@@ -114,11 +116,7 @@ fn verdict_cells(record: &Record, violated: ViolatedGuarantees) -> [String; 3] {
     let names = Guarantee::ALL
         .into_iter()
         .filter(|&guarantee| violated.contains(guarantee));
-    [
-        behind,
-        overdue,
-        names.map(Guarantee::name).collect::<Vec<_>>().join(" "),
-    ]
+    [behind, overdue, names.map(Guarantee::name).join(" ")]
 }
 
 fn cell_if(is_known: bool, value: impl std::fmt::Display) -> String {

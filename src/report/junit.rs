@@ -2,6 +2,7 @@
 //! output of tests that always pass: only gates decide about success, as for the exit code. The
 //! measured value is part of each test.
 
+use itertools::Itertools;
 use maud::{Markup, PreEscaped, html};
 
 use super::Report;
@@ -93,8 +94,9 @@ fn variant(report: &Report, title: &str, differences: &str) -> Markup {
 
 /// The scenario, and the case if there are several.
 fn class_name(report: &Report, case: &str) -> String {
-    let parts = [report.scenario, case]
+    let name = [report.scenario, case]
         .into_iter()
-        .filter(|part| !part.is_empty());
-    escape(&parts.collect::<Vec<_>>().join("."))
+        .filter(|part| !part.is_empty())
+        .join(".");
+    escape(&name)
 }

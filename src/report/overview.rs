@@ -1,5 +1,7 @@
 //! The key metrics as a table for people, and the causes of stale reads.
 
+use itertools::Itertools;
+
 use super::Report;
 use super::comparison::short_verdict;
 use super::format::{format_estimate, join_names, percent};
@@ -172,18 +174,12 @@ fn best_rows<'r>(report: &'r Report, key_metric: &KeyMetric) -> Vec<&'r Row> {
 
 /// The names of all namespaces, in the order of the cases.
 pub(super) fn namespaces<'r>(report: &'r Report) -> Vec<&'r str> {
-    distinct(report.curves.iter().map(|curves| curves.namespace.as_str()))
-}
-
-/// Each item once, in the order of its first occurrence.
-pub(super) fn distinct<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
-    let mut seen = Vec::new();
-    for item in items {
-        if !seen.contains(&item) {
-            seen.push(item);
-        }
-    }
-    seen
+    report
+        .curves
+        .iter()
+        .map(|curves| curves.namespace.as_str())
+        .unique()
+        .collect()
 }
 
 /// The case, and the namespace if there are several; without cases, the namespace.

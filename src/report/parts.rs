@@ -1,6 +1,7 @@
 //! What a report says: parts of text, tables and pictures, from the answer to the details. The
 //! terminal, Markdown and the page show the same parts.
 
+use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
 use super::cost::costs;
@@ -76,7 +77,7 @@ impl Part {
             Some(self.lines.join("\n")).filter(|text| !text.is_empty()),
             table,
         ];
-        parts.into_iter().flatten().collect::<Vec<_>>().join("\n")
+        parts.into_iter().flatten().join("\n")
     }
 
     /// The part as Markdown, with its title.

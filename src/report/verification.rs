@@ -7,6 +7,7 @@ use edgelag_core::truth::Guarantee;
 use edgelag_experiment::GateVerdict;
 use edgelag_measurements::{Finding, History, Name, Record};
 use indexmap::IndexSet;
+use itertools::Itertools;
 use serde_json::json;
 
 use super::chart::{Bar, Event, EventShape, Freshness, LocationLine, SpaceTime, space_time_svg};
@@ -39,8 +40,8 @@ impl Verification<'_> {
             .findings
             .iter()
             .filter(|it| verdict(it) == self.verdict())
-            .map(title);
-        let names = names.collect::<Vec<_>>().join(", ");
+            .map(title)
+            .join(", ");
         let mut text = match self.verdict() {
             GateVerdict::Pass => format!("The history keeps: {names}.\n"),
             GateVerdict::Inconclusive => {

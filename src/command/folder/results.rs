@@ -5,6 +5,7 @@ use std::fs::TryLockError;
 use std::io::{Error, ErrorKind, Read, Result as IoResult, Seek, Write};
 use std::path::{Path, PathBuf};
 
+use itertools::Itertools;
 use serde_json::Value;
 
 use super::directory::is_plain;
@@ -210,7 +211,7 @@ impl ResultsFolder {
             .map(String::as_str)
             .chain(new)
             .collect();
-        let text = names.into_iter().collect::<Vec<_>>().join("\n");
+        let text = names.iter().join("\n");
         let emptied = self
             .lock
             .as_file()

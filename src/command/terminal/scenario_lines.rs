@@ -1,5 +1,7 @@
 //! Breaks the lines of a scenario so that they fit a terminal. The text remains the same scenario.
 
+use itertools::Itertools;
+
 use super::{visible_width, wrap_line};
 
 /// A line of TOML: a value, and the comment after it, which may be empty.
@@ -17,10 +19,7 @@ pub(crate) fn wrap_scenario(text: &str, width: usize) -> String {
             line.to_owned()
         }
     };
-    text.split('\n')
-        .map(wrap_if_wide)
-        .collect::<Vec<_>>()
-        .join("\n")
+    text.split('\n').map(wrap_if_wide).join("\n")
 }
 
 fn wrap_toml_line(line: &str, width: usize) -> String {
@@ -48,7 +47,6 @@ fn wrap_comment(comment: &str, width: usize) -> String {
     wrapped
         .split('\n')
         .map(|line| format!("#{line}"))
-        .collect::<Vec<_>>()
         .join("\n")
 }
 

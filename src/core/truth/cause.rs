@@ -26,7 +26,7 @@ const _: () = assert!(size_of::<AnswerSource>() == 1);
 
 crate::named! {
     /// Why a read was stale.
-    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+    #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
     pub enum Cause {
         /// The edge cache held a value that was overwritten after it was fetched.
         EdgeCache = "edge_cache",

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
+
 use crate::{Distribution, Input, Kind, Measured, Operation, nanos, table};
 
 pub(crate) fn read(input: &Input) -> Option<Measured> {
@@ -80,7 +82,7 @@ fn by_name(text: &str) -> Option<String> {
         .position(|pair| pair.0 == first)
         .map_or(pairs.len(), |at| at + 1);
     let names: Vec<&str> = pairs[..columns].iter().map(|pair| pair.0).collect();
-    let row = |row: &[(&str, &str)]| row.iter().map(|pair| pair.1).collect::<Vec<_>>().join(",");
+    let row = |row: &[(&str, &str)]| row.iter().map(|pair| pair.1).join(",");
     let rows: Vec<String> = pairs.chunks(columns).map(row).collect();
     Some(format!("{}\n{}", names.join(","), rows.join("\n")))
 }

@@ -1,11 +1,13 @@
 //! The chart of the causes of stale reads.
 
+use itertools::Itertools;
+
 use super::{axis, dots, figure, name_or_default};
 use crate::Report;
 use crate::chart::{Dot, DotGroup, Figure, Heat, HeatCell, HeatRow, Order, Panel, Scale, Unit};
 use crate::colours::Colours;
 use crate::format::percent;
-use crate::overview::{curve_name, distinct};
+use crate::overview::curve_name;
 use edgelag_core::truth::Cause;
 use edgelag_experiment::Curves;
 
@@ -55,7 +57,7 @@ fn causes_by_case(report: &Report) -> Option<Panel> {
             .filter(|point| point.count > 0)
     };
     let highest = all().map(|point| point.of_reads.value).fold(0.0, f64::max);
-    let causes = distinct(all().map(|point| point.cause));
+    let causes: Vec<_> = all().map(|point| point.cause).unique().collect();
     let cell = |curves: &Curves, cause: Cause| {
         let point = curves
             .causes

@@ -1,11 +1,12 @@
 //! The chart of monthly costs by case.
 
+use itertools::Itertools;
+
 use super::{axis, case_dot, dots, figure};
 use crate::Report;
 use crate::chart::{DotGroup, Figure, Order, Scale, Unit};
 use crate::colours::Colours;
 use crate::cost::{namespace_label, totals};
-use crate::overview::distinct;
 use edgelag_experiment::Row;
 
 /// The total cost of each case. `None` for a single case or without prices.
@@ -24,8 +25,10 @@ pub(super) fn cost(report: &Report, colours: &Colours) -> Option<Figure> {
             rows,
         }
     };
-    let groups = distinct(totals.iter().map(|total| &total.namespace))
-        .into_iter()
+    let groups = totals
+        .iter()
+        .map(|total| &total.namespace)
+        .unique()
         .map(group)
         .collect();
     let panels = dots(

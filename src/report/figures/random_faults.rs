@@ -1,7 +1,8 @@
 //! Random faults, which differ between trials: the share of trials affected at each time.
 
+use itertools::Itertools;
+
 use crate::format::percent;
-use crate::overview::distinct;
 use edgelag_experiment::FaultInterval;
 
 /// The most faults named in the note.
@@ -42,7 +43,11 @@ pub(super) fn shares(
 
 /// The legend for the shading; `max_share` is the share at the darkest shade.
 pub(super) fn shading_note(random_faults: &[&FaultInterval], max_share: f64) -> String {
-    let mut names = distinct(random_faults.iter().map(|fault| fault.label()));
+    let mut names: Vec<_> = random_faults
+        .iter()
+        .map(|fault| fault.label())
+        .unique()
+        .collect();
     let more = names.len().saturating_sub(MAX_NAMED);
     names.truncate(MAX_NAMED);
     let more = if more > 0 {

@@ -1,5 +1,7 @@
 //! Counterfactuals: the same trial with changed settings, and whether the read is fresh then.
 
+use itertools::Itertools;
+
 use super::CounterfactualOutcome;
 use super::read_context::{ReadContext, format_duration, format_version_count, join_with_and};
 use crate::shell_quote;
@@ -353,11 +355,11 @@ fn representative_result<'t>(
 }
 
 fn format_set_options(result: &ChangeResult) -> String {
-    let options = result
+    result
         .settings
         .iter()
-        .map(|setting| format!("--set {}", shell_quote(setting)));
-    options.collect::<Vec<_>>().join(" ")
+        .map(|setting| format!("--set {}", shell_quote(setting)))
+        .join(" ")
 }
 
 #[cfg(test)]

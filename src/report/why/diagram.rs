@@ -1,9 +1,10 @@
 //! The space-time diagram of a read: the versions at each location and the messages that carried
 //! them.
 
+use itertools::Itertools;
+
 use super::read_context::{ReadContext, format_duration, format_time, join_with_and};
 use crate::chart::{Arrow, Bar, Event, EventShape, Freshness, LocationLine, SpaceTime};
-use crate::overview::distinct;
 use edgelag_core::base::{LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::model::replication::Message;
 use edgelag_core::truth::AnswerSource;
@@ -79,13 +80,16 @@ fn rows(context: &ReadContext) -> Vec<LocationIx> {
         .chain(value_path.replied.map(|(at, _)| at))
         .chain(answering_replicas)
         .chain(replicas.iter().map(|holder| holder.at));
-    let others = distinct(candidates.filter(|location| !required.contains(location)));
-    let mut rows = distinct(
-        others
-            .into_iter()
-            .take(MAX_ROWS - required.len())
-            .chain(required),
-    );
+    let others: Vec<_> = candidates
+        .filter(|location| !required.contains(location))
+        .unique()
+        .collect();
+    let mut rows: Vec<_> = others
+        .into_iter()
+        .take(MAX_ROWS - required.len())
+        .chain(required)
+        .unique()
+        .collect();
     // The reader stays at the top even if it is also the writer or the coordinator.
     rows.sort_by_key(|&location| location != read.location);
     rows

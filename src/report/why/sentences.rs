@@ -1,5 +1,7 @@
 //! The events that made a read stale, in chronological order.
 
+use itertools::Itertools;
+
 use super::detour::{cache_location, detours};
 use super::evicted::eviction_sentence;
 use super::local::local_entry_sentence;
@@ -7,7 +9,6 @@ use super::read_context::{
     ReadContext, format_duration, format_time, format_version_count, join_with_and,
 };
 use crate::key_metrics::capitalised;
-use crate::overview::distinct;
 use edgelag_core::base::{Failure, LocationIx, ReplicaIx, Time, Version};
 use edgelag_core::model::replication::Message;
 use edgelag_core::model::workload::OpKind;
@@ -80,11 +81,11 @@ fn commit_sentence(context: &ReadContext) -> String {
         acknowledged,
         ..
     } = &context.facts.missed;
-    let locations = distinct(
-        acknowledged
-            .iter()
-            .map(|&(location, _)| context.location_name(location).to_owned()),
-    );
+    let locations: Vec<_> = acknowledged
+        .iter()
+        .map(|&(location, _)| context.location_name(location).to_owned())
+        .unique()
+        .collect();
     let coordinator = context.location_name(*coordinator);
     let when = match &locations[..] {
         [] => format!("when the coordinator in {coordinator} applied it"),
@@ -164,12 +165,16 @@ fn outages(context: &ReadContext) -> Vec<String> {
 fn dropped_messages(context: &ReadContext) -> Option<String> {
     let ReadHistory { steps, missed, .. } = context.facts;
     let name = |location| context.location_name(location);
-    let paths = distinct(steps.iter().filter_map(|step| match step.what {
-        StepKind::Lost { trace_id, from, to } if trace_id == missed.trace_id => {
-            Some(format!("{} to {}", name(from), name(to)))
-        }
-        _ => None,
-    }));
+    let paths: Vec<_> = steps
+        .iter()
+        .filter_map(|step| match step.what {
+            StepKind::Lost { trace_id, from, to } if trace_id == missed.trace_id => {
+                Some(format!("{} to {}", name(from), name(to)))
+            }
+            _ => None,
+        })
+        .unique()
+        .collect();
     let paths = (!paths.is_empty()).then_some(paths)?;
     let more = paths.len().saturating_sub(MAX_NAMED);
     let listed = join_with_and(&paths[..paths.len() - more]);
