@@ -4,7 +4,7 @@ use std::io::{self, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
 use edgelag_core::model::workload::TraceText;
-use edgelag_measurements::{Measured, fragment};
+use edgelag_measurements::{Measured, fragment, toml_string};
 
 use super::args::CalibrateArgs;
 use super::failure::CliError;
@@ -26,9 +26,11 @@ pub(super) fn calibrate(args: &CalibrateArgs) -> Result<(), CliError> {
     };
     write_named(path, |out| out.write_all(text.as_bytes()))
         .map_err(CliError::on_path("writing", path))?;
+
+    let name = display_path(path);
     print_message(&format!(
-        "created {0}; use it in a scenario: extends = \"{0}\"",
-        display_path(path)
+        "created {name}; use it in a scenario: extends = {}",
+        toml_string(&name)
     ));
     Ok(())
 }

@@ -5,6 +5,8 @@ use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
+use itertools::Itertools;
+
 use super::args::{OverrideArgs, ScenarioArgs};
 use super::failure::CliError;
 use super::input::{self, IoFailureFlag};
@@ -14,6 +16,7 @@ use super::presets::find;
 use super::terminal::message_width;
 use edgelag_core::base::SourceFile;
 use edgelag_core::base::limits::SCENARIO_BYTES;
+use edgelag_measurements::toml_string;
 use edgelag_report::{InputContent, ScenarioInput};
 use edgelag_scenario::text::{Failure as ScenarioErrors, escape};
 use edgelag_scenario::{
@@ -315,10 +318,8 @@ impl Source {
             .collect::<Result<_, _>>()
             .map_err(|error| CliError::io("finding the current folder", &error))?;
         let mut settings = settings(edits);
-        settings.push(Setting::new(
-            "--on",
-            format!("compare.systems={}", serde_json::json!(systems)),
-        ));
+        let systems = systems.iter().map(|system| toml_string(system)).join(",");
+        settings.push(Setting::new("--on", format!("compare.systems=[{systems}]")));
         Ok(settings)
     }
 

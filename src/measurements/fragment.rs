@@ -4,6 +4,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
+use toml_writer::{ToTomlValue, TomlStringBuilder};
+
 use edgelag_core::base::Span;
 use edgelag_core::base::words::quoted;
 use edgelag_core::model::topology::{find, locations_named};
@@ -100,9 +102,9 @@ pub(crate) fn time(nanos: f64) -> String {
     Span::from_nanos_f64(nanos).rounded(4)
 }
 
-/// A text in TOML.
-fn string(text: &str) -> String {
-    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
+/// A string in TOML, always in double quotes like the rest of the file.
+pub fn toml_string(text: &str) -> String {
+    TomlStringBuilder::new(text).as_basic().to_toml_value()
 }
 
 /// The table of round trips, and the locations in it.
@@ -225,7 +227,7 @@ fn service(all: &[(&str, &Times)], places: &Places, named: &mut BTreeSet<String>
         if !lines.lines().any(|line| line.starts_with("service.")) {
             return format!("\n{lines}");
         }
-        let head = format!("\n[site.{}]\nat = {}\n", quoted(name), string(at));
+        let head = format!("\n[site.{}]\nat = {}\n", quoted(name), toml_string(at));
         let servers =
             "servers = 1_000    # so requests do not wait; set the real number to see queues\n";
         head + servers + &lines
@@ -289,7 +291,7 @@ fn clients(files: &[(String, Measured)], places: &Places, named: &mut BTreeSet<S
         text += &format!(
             "\n[client.{}]\nat = {}\nnamespace = \"store\"\n",
             quoted(name),
-            string(at)
+            toml_string(at)
         );
         let rate = rounded(count / seconds);
         let _ = writeln!(

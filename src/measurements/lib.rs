@@ -21,7 +21,7 @@ use requests::{Request, Requests, operation};
 use serde_json::Value;
 use text::{Input, table};
 
-pub use fragment::{Places, fragment, location};
+pub use fragment::{Places, fragment, location, toml_string};
 pub use history::{History, Name, Record};
 pub use observations::{Observation, judged, observations};
 pub use verify::{Finding, verify};

@@ -2,7 +2,6 @@
 //! the simulation.
 
 use indexmap::IndexSet;
-use serde_json::json;
 
 use crate::args::ServeArgs;
 use edgelag_command::failure::CliError;
@@ -195,7 +194,7 @@ fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
         .into();
     settings.push(format!("horizon={horizon}s"));
     let tables = case.namespaces.iter().enumerate().map(|(at, namespace)| {
-        let name = json!(outside_clients(&namespace.name));
+        let name = quoted(&outside_clients(&namespace.name));
         (
             name,
             outside_table(scenario, NamespaceIx::from_position(at)),
@@ -262,8 +261,8 @@ fn outside_table(scenario: &Scenario, namespace: NamespaceIx) -> String {
     });
     format!(
         "{{ at = {}, namespace = {}, arrivals.poisson = \"0/s\"{} }}",
-        json!(locations),
-        json!(case.namespaces[namespace].name),
+        toml::Value::from(locations),
+        toml::Value::from(case.namespaces[namespace].name.as_str()),
         access.unwrap_or_default()
     )
 }

@@ -75,7 +75,7 @@ fn measure(
         .iter()
         .map(|figure| format!("{} <= {}", figure.metric, figure.value))
         .collect();
-    settings.push(format!("gates={}", serde_json::json!(gates)));
+    settings.push(format!("gates={}", toml::Value::from(gates)));
 
     let scenario = load(preset, &settings)?;
     let outcomes = experiment::run(&scenario.cases, cores(), Execution::Direct, &|_| true)
@@ -111,7 +111,7 @@ fn clients_in(region: &str, case: &Case) -> String {
             cities.push(name);
         }
     }
-    format!("client.users.at={}", serde_json::json!(cities))
+    format!("client.users.at={}", toml::Value::from(cities))
 }
 
 fn table(figures: &[PublishedFigure], measured: &[Option<GateResult>]) -> String {
