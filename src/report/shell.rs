@@ -1,13 +1,18 @@
 //! Quotes words for a command line.
 
 /// Quotes a word if it contains characters that a shell interprets.
+///
+/// # Panics
+/// Only by a bug: shlex fails for NUL alone, which is allowed here.
 pub fn shell_quote(word: &str) -> String {
+    // shlex also quotes `=`, `,` and `%`, which are harmless in an argument and common in settings.
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=,+@%".contains(c);
     if !word.is_empty() && word.chars().all(is_plain) {
-        word.to_owned()
-    } else {
-        format!("'{}'", word.replace('\'', "'\\''"))
+        return word.to_owned();
     }
+
+    let quoted = shlex::Quoter::new().allow_nul(true).quote(word);
+    quoted.expect("only NUL cannot be quoted").into_owned()
 }
 
 /// The options for the seed and the number of trials, where all cases have the same.
@@ -35,7 +40,9 @@ mod tests {
             shell_quote("namespace.kv.cache.edge.ttl=59s"),
             "namespace.kv.cache.edge.ttl=59s"
         );
-        assert_eq!(shell_quote("a.\"$(b)'\"=1"), "'a.\"$(b)'\\''\"=1'");
+        assert_eq!(shell_quote("a={ b = \"$(c)\" }"), "'a={ b = \"$(c)\" }'");
+        let hostile = "a.\"$(b)'\"=1";
+        assert_eq!(shlex::split(&shell_quote(hostile)).unwrap(), [hostile]);
         assert_eq!(shell_quote(""), "''");
     }
 }
