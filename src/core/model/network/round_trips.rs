@@ -211,9 +211,9 @@ impl PairTable {
                 return Err(not_a_time(line, text));
             };
 
-            let from = &record[self.layout.from];
+            let from = location_name(record, self.layout.from, "from")?;
             let to = match self.layout.to {
-                Some(to) => record.get(to).unwrap_or_default(),
+                Some(to) => location_name(record, to, "to")?,
                 None => &self.headers[column.index],
             };
             let known = match self.known_pairs.entry((from.to_owned(), to.to_owned())) {
@@ -255,6 +255,18 @@ impl PairTable {
         }
         (nanos <= MAX_NANOS).then_some(nanos)
     }
+}
+
+/// The field of a row in one of the two columns of locations. Rows may be shorter than the header.
+fn location_name<'r>(
+    record: &'r StringRecord,
+    index: usize,
+    column: &str,
+) -> Result<&'r str, MatrixError> {
+    record.get(index).ok_or_else(|| {
+        let reason = format!("the row ends before the column `{column}`");
+        MatrixError::at_line(line_of(record.position()), reason)
+    })
 }
 
 fn not_a_time(line: u64, text: &str) -> MatrixError {
@@ -415,5 +427,24 @@ impl ColumnTitle {
             share,
             unit_nanos: self.unit_nanos().unwrap_or(MILLISECOND),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_row_that_ends_before_a_location_is_an_error() {
+        let message = |table: &str| measured_pairs(table.as_bytes()).unwrap_err().to_string();
+
+        assert_eq!(
+            message("rtt_ms,from,to\n5\n"),
+            "line 2: the row ends before the column `from`"
+        );
+        assert_eq!(
+            message("rtt_ms,from,to\n5,FRA,SIN\n7,FRA\n"),
+            "line 3: the row ends before the column `to`"
+        );
     }
 }
