@@ -59,10 +59,10 @@ fn hits(bencher: Bencher, execution: Execution) {
 /// Thirty locations for ten seconds instead of three hundred for a minute.
 #[divan::bench(args = BOTH, sample_count = 10, sample_size = 1)]
 fn global_kv(bencher: Bencher, execution: Execution) {
-    const EDGES: &str = "locations.edges=[\"AKL\", \"AMS\", \"ARN\", \"ATH\", \"BOM\", \"CDG\", \"CPT\", \"DEL\", \
-                         \"DFW\", \"DXB\", \"EWR\", \"EZE\", \"FCO\", \"FRA\", \"GRU\", \"HKG\", \"IAD\", \"ICN\", \
-                         \"JNB\", \"KIX\", \"LAX\", \"LHR\", \"MAD\", \"MEL\", \"NRT\", \"ORD\", \"SCL\", \"SEA\", \
-                         \"SIN\", \"SYD\"]";
+    const EDGES: &str = "locations.edges=[\"AKL\", \"AMS\", \"ARN\", \"ATH\", \"BOM\", \"CDG\", \
+                         \"CPT\", \"DEL\", \"DFW\", \"DXB\", \"EWR\", \"EZE\", \"FCO\", \"FRA\", \
+                         \"GRU\", \"HKG\", \"IAD\", \"ICN\", \"JNB\", \"KIX\", \"LAX\", \"LHR\", \
+                         \"MAD\", \"MEL\", \"NRT\", \"ORD\", \"SCL\", \"SEA\", \"SIN\", \"SYD\"]";
     trial(
         bencher,
         &load(GLOBAL_KV, &[EDGES, "horizon=10s"]),

@@ -15,7 +15,12 @@ use edgelag_serve::ServeArgs;
 /// Reads a scenario file. Writes stale-read rates, latency distributions and the causes of stale
 /// reads, with confidence intervals, as CSV tables and charts.
 #[derive(Debug, Parser)]
-#[command(version, max_term_width = 100, after_help = AFTER_HELP, after_long_help = AFTER_LONG_HELP)]
+#[command(
+    version,
+    max_term_width = 100,
+    after_help = AFTER_HELP,
+    after_long_help = AFTER_LONG_HELP
+)]
 struct Args {
     #[command(subcommand)]
     command: Command,
@@ -25,20 +30,22 @@ struct Args {
 }
 
 const AFTER_HELP: &str = "Start with `edgelag new my.toml`, then `edgelag run my.toml`.";
-const AFTER_LONG_HELP: &str = "\
-Start with `edgelag new my.toml`, then `edgelag run my.toml`.
+const AFTER_LONG_HELP: &str = "Start with `edgelag new my.toml`, then `edgelag run my.toml`.
 
 Exit codes:
   0    success; all gates pass
-  1    a gate fails; for `solve`: no point meets all gates; for `validate`: the simulation does not fit;
+  1    a gate fails; for `solve`: no point meets all gates; for `validate`: the simulation does \
+        not fit;
        for `verify`: a guarantee is violated
   2    an error in the arguments or the scenario
-  3    a gate is inconclusive; more trials or a longer horizon are needed; for `validate`: more samples;
+  3    a gate is inconclusive; more trials or a longer horizon are needed; for `validate`: more \
+        samples;
        for `verify`: a guarantee is undecided
   4    an I/O error
   5    `merge`: trials are missing, so the results are partial
   101  a bug in edgelag
-  130  interrupted (143: terminated); `run` and `compare` write the finished trials, marked partial;
+  130  interrupted (143: terminated); `run` and `compare` write the finished trials, marked \
+        partial;
        `sweep` and `solve` keep them: rerun the command to resume";
 
 /// The commands that simulate and explain, and those that other parts add.

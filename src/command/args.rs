@@ -149,7 +149,11 @@ pub struct OverrideArgs {
     #[arg(long)]
     pub skip_bad_rows: bool,
     /// Seed of the random numbers [default: from the scenario]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(..=i64::MAX as u64))]
+    #[arg(
+        long,
+        value_name = "N",
+        value_parser = clap::value_parser!(u64).range(..=i64::MAX as u64)
+    )]
     pub seed: Option<u64>,
     /// Number of independent trials of each case [default: from the scenario]
     #[arg(long, value_name = "N")]
@@ -259,7 +263,12 @@ pub struct WhyArgs {
     pub each_cause: bool,
     /// Number of reads to explain: the most overdue one, a typical one, and one for each other
     /// cause [default: 1, or all with --each-cause]
-    #[arg(long, value_name = "N", conflicts_with = "at", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(
+        long,
+        value_name = "N",
+        conflicts_with = "at",
+        value_parser = clap::value_parser!(u32).range(1..)
+    )]
     pub count: Option<u32>,
     /// Test all changes that might make a read fresh, even if this takes minutes
     #[arg(long)]

@@ -104,9 +104,9 @@ pub(super) fn check_order(case: &Case) -> Result<(), CliError> {
     {
         None => Ok(()),
         Some(namespace) => Err(CliError::user(format!(
-            "a history needs a total order of the versions of a key, but the replicas of namespace `{}` \
-             merge concurrent versions\n  = help: set `conflicts = \"arrival\"` or a clock for this \
-             namespace",
+            "a history needs a total order of the versions of a key, but the replicas of namespace \
+             `{}` merge concurrent versions\n  = help: set `conflicts = \"arrival\"` or a clock \
+             for this namespace",
             namespace.name
         ))),
     }
@@ -123,8 +123,9 @@ pub(super) fn check_size(scenario: &Scenario, case: &Case) -> Result<(), CliErro
         return Ok(());
     }
     Err(CliError::user(format!(
-        "the history would have about {operations:.1e} operations and need {} of memory; the limit is {}\n  = help: \
-         reduce the horizon or the rates, or raise the limit: [limits] memory = \"…GiB\"",
+        "the history would have about {operations:.1e} operations and need {} of memory; the limit \
+         is {}\n  = help: reduce the horizon or the rates, or raise the limit: [limits] memory = \
+         \"…GiB\"",
         format_memory(needed),
         format_memory(limit)
     )))

@@ -34,7 +34,8 @@ fn check_regular_file(metadata: &fs::Metadata) -> io::Result<()> {
 /// Reads a regular file of at most `limit` bytes.
 ///
 /// # Errors
-/// The file cannot be read, is no regular file, or is larger than the limit ([`ErrorKind::FileTooLarge`]).
+/// The file cannot be read, is no regular file, or is larger than the limit
+/// ([`ErrorKind::FileTooLarge`]).
 pub fn read(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     open(path)?.take(limit + 1).read_to_end(&mut bytes)?;

@@ -69,8 +69,8 @@ impl InputFile {
             StoredFile::Elsewhere { path, hash } => (path, hash),
         };
         let user_error = |problem: String| {
-            let help = "the file is too large to be stored with the shards: merge on the machine that ran them, \
-                        or copy it to this path";
+            let help = "the file is too large to be stored with the shards: merge on the machine \
+                        that ran them, or copy it to this path";
             CliError::user(format!("{problem}\n  = help: {help}"))
         };
         let shown = display_path(Path::new(path));

@@ -10,8 +10,8 @@ use edgelag_core::model::topology::{BuiltInLocation, MetropolitanArea};
 const HEADING: [&str; 5] = ["CODE", "CC", "REGION", "PEOPLE", "CITY AND OTHER NAMES"];
 
 const NOTES: &str = "
-CC: country code. PEOPLE: urban agglomeration in 2020, United Nations, World Urbanization Prospects 2018; ~: estimate or \
-other source.
+CC: country code. PEOPLE: urban agglomeration in 2020, United Nations, World Urbanization \
+        Prospects 2018; ~: estimate or other source.
 Use a code or a name, in upper or lower case: at = [\"FRA\", \"London\", \"NYC\"]
 ";
 
@@ -54,7 +54,8 @@ pub(super) fn list(filter: Option<&str>) -> Result<(), CliError> {
     for [code, country, region, people, names] in lines() {
         let _ = writeln!(
             text,
-            "{code:code_width$}  {country:2}  {region:region_width$}  {people:>people_width$}  {names}"
+            "{code:code_width$}  {country:2}  {region:region_width$}  {people:>people_width$}  \
+             {names}"
         );
     }
     print(&(text + NOTES))

@@ -123,7 +123,8 @@ impl Probe<'_> {
                         output.trim(),
                     );
                     return Err(CliError::user(format!(
-                        "the first value is not visible at {at} after {limit:?}\n  = note: --put printed {put:?}, --get {get:?}"
+                        "the first value is not visible at {at} after {limit:?}\n  = note: --put \
+                         printed {put:?}, --get {get:?}"
                     )));
                 }
                 thread::sleep(self.args.read_every);
@@ -257,8 +258,8 @@ fn summary((location, reads): (&String, &Visibility)) -> String {
         .stale()
         .map_or_else(String::new, |share| with_unit(&share, "1", "rate"));
     format!(
-        "{location}\n  stale reads        {stale}\n  read p50           {}\n  write visible p50  {p50}\n  \
-         write visible p95  {p95}\n  write visible p99  {p99}\n",
+        "{location}\n  stale reads        {stale}\n  read p50           {}\n  write visible p50  \
+         {p50}\n  write visible p95  {p95}\n  write visible p99  {p99}\n",
         time(reads.latency(0.5))
     )
 }

@@ -72,8 +72,8 @@ fn manifest(directory: &Directory) -> Result<Vec<u8>, CliError> {
 
 fn not_results_folder(path: &Path, reason: &str) -> CliError {
     CliError::user(format!(
-        "{} is not a results folder of edgelag: {reason}\n  = help: use a folder written by `edgelag run` \
-         or `edgelag compare`, by default in results/",
+        "{} is not a results folder of edgelag: {reason}\n  = help: use a folder written by \
+         `edgelag run` or `edgelag compare`, by default in results/",
         display_path(path)
     ))
 }

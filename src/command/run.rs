@@ -76,10 +76,10 @@ fn nothing_to_compare(path: &Path, edits: &OverrideArgs) -> CliError {
     let compare = rerun::suggestion("compare", path, edits);
     let path = display_path(path);
     CliError::user(format!(
-        "{path} has no variants to compare\n  = help: add another scenario or preset: {compare} OTHER.toml\n  = \
-         help: or run its workload on several systems: {compare} --on workers-kv,etcd\n  \
-         = help: or define two variants with changes by dotted key: [variant.NAME] \
-         \"namespace.kv.cache.edge.ttl\" = \"30s\""
+        "{path} has no variants to compare\n  = help: add another scenario or preset: {compare} \
+         OTHER.toml\n  = help: or run its workload on several systems: {compare} --on \
+         workers-kv,etcd\n  = help: or define two variants with changes by dotted key: \
+         [variant.NAME] \"namespace.kv.cache.edge.ttl\" = \"30s\""
     ))
 }
 

@@ -92,8 +92,9 @@ impl Signals {
                     .compare_exchange(0, MEMORY, Ordering::Relaxed, Ordering::Relaxed);
             if first.is_ok() {
                 print_message(&format!(
-                    "error: the run needs more memory than its limit of {}\n  = help: use fewer --threads, reduce \
-                     trials, keys or the horizon, or raise the limit: [limits] memory = \"…GiB\"",
+                    "error: the run needs more memory than its limit of {}\n  = help: use fewer \
+                     --threads, reduce trials, keys or the horizon, or raise the limit: [limits] \
+                     memory = \"…GiB\"",
                     format_memory(self.max_memory as f64)
                 ));
             }

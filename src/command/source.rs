@@ -299,8 +299,8 @@ impl Source {
             let other = systems.first().filter(|system| **system != self.origin);
             let other = other.map_or("workers-kv", |system| system.as_str());
             return Err(CliError::user(format!(
-                "`--on` needs at least two systems\n  = help: to compare with the scenario's own system, name both: \
-                 --on {own},{}",
+                "`--on` needs at least two systems\n  = help: to compare with the scenario's own \
+                 system, name both: --on {own},{}",
                 escape(other)
             )));
         }

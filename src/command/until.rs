@@ -48,7 +48,8 @@ pub(super) fn report(trials: usize, (imprecise, cases): (usize, usize), quiet: b
             String::new()
         };
         print_message(&format!(
-            "warning: {trials} did not give the requested precision{cases}\n  = help: use a longer horizon, or more --trials"
+            "warning: {trials} did not give the requested precision{cases}\n  = help: use a longer \
+             horizon, or more --trials"
         ));
     } else if !quiet {
         print_message(&format!("{trials} gave the requested precision"));

@@ -64,7 +64,8 @@ impl Recorded<'_> {
 /// Explains stale reads of one trial.
 ///
 /// # Errors
-/// The source cannot be read or is invalid, the arguments select something that it lacks, the trial fails, or the output cannot be written.
+/// The source cannot be read or is invalid, the arguments select something that it lacks, the trial
+/// fails, or the output cannot be written.
 pub fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
     let input = ExplainInput::read(&args.source, &args.edits)?;
     let Loaded { name, scenario, .. } = &input.loaded;

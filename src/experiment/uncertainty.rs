@@ -31,9 +31,9 @@ pub(super) fn each_realisation<'a>(
         })
 }
 
-/// The estimates of a case. With uncertain inputs, each is the mean of its values in the realisations,
-/// so a realisation with more traffic does not count more. Maxima and times until recovery, which may be
-/// infinite, are those of all trials together.
+/// The estimates of a case. With uncertain inputs, each is the mean of its values in the
+/// realisations, so a realisation with more traffic does not count more. Maxima and times until
+/// recovery, which may be infinite, are those of all trials together.
 pub(super) fn mean_over_realisations(
     outcome: &CaseTrials,
     estimate: impl Fn(&CaseTrials) -> Vec<Row>,

@@ -30,7 +30,8 @@ pub fn fragment(files: &[(String, Measured)], places: &Places) -> String {
     let (round_trips, mut times): (Vec<_>, Vec<_>) =
         all.partition(|(_, times)| times.kind == Kind::RoundTrip);
     let mut text =
-        "# Measured values, written by `edgelag calibrate`. To use them in a scenario: extends = \"FILE\"\n\
+        "# Measured values, written by `edgelag calibrate`. To use them in a scenario: extends = \
+         \"FILE\"\n\
          # The scenario must add `horizon`, and `replicas` and `replication` of the namespace.\n"
             .to_owned();
     let mut known = BTreeSet::new();
@@ -63,7 +64,8 @@ pub fn fragment(files: &[(String, Measured)], places: &Places) -> String {
     let service = service(&times, places, &mut named);
     named.retain(|name| find(name).is_none());
     if !named.is_empty() {
-        text += "\n[locations]    # in a geographic network, they need { latitude = …, longitude = … }\n";
+        text += "\n[locations]    # in a geographic network, they need { latitude = …, longitude = \
+                 … }\n";
         for name in &named {
             text += &format!("own.{} = {{}}\n", quoted(name));
         }
@@ -118,7 +120,8 @@ fn network(round_trips: &[(&str, &Times)], places: &Places) -> (String, BTreeSet
     }
     let mut text = String::new();
     if !pairs.is_empty() {
-        text += "\n[network.rtt.between]    # round trips; each of two messages takes half, also of the variation\n";
+        text += "\n[network.rtt.between]    # round trips; each of two messages takes half, also \
+                 of the variation\n";
     }
     for unknown in ["client", "server"]
         .into_iter()
@@ -299,7 +302,8 @@ fn clients(files: &[(String, Measured)], places: &Places, named: &mut BTreeSet<S
             "arrivals.poisson = \"{rate}/s\"    # {count:.0} requests in {seconds:.0} s"
         );
         if place.is_empty() {
-            text += "weights = \"population\"    # the rate is the total of all places, which are not in the file\n";
+            text += "weights = \"population\"    # the rate is the total of all places, which are \
+                     not in the file\n";
         } else {
             named.insert(place.clone());
         }

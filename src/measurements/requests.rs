@@ -113,8 +113,8 @@ impl Requests {
         if kind == Kind::Client && ends.is_some_and(|(first, later)| later > 4.0 * first) {
             measured.times.clear();
             measured.note(format!(
-                "the server was saturated: after the first requests, all had to wait. Their times are left out. It serves {:.0}/s; \
-                 measure again with fewer workers",
+                "the server was saturated: after the first requests, all had to wait. Their times \
+                 are left out. It serves {:.0}/s; measure again with fewer workers",
                 self.all.len() as f64 / seconds
             ));
         }

@@ -94,7 +94,8 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "trials.csv",
-        about: "One row per metric and trial, as measured: without a control variate. Only with `--each-trial`.",
+        about: "One row per metric and trial, as measured: without a control variate. Only with \
+                `--each-trial`.",
         groups: &[PLACE, OP, METRIC, STAT, TRIAL, OF_TRIAL, UNIT, N],
     },
     TableFile {
@@ -195,7 +196,8 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "spread.csv",
-        about: "How two single writes reach the locations: a typical write and the slowest one in a sample.",
+        about: "How two single writes reach the locations: a typical write and the slowest one in \
+                a sample.",
         groups: &[
             SCOPE,
             &column("pick", "`typical` or `slowest`"),
@@ -262,7 +264,8 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "recovery.csv",
-        about: "Effects of each fault after its end. Written for scenarios with `[fault.NAME]` tables.",
+        about: "Effects of each fault after its end. Written for scenarios with `[fault.NAME]` \
+                tables.",
         groups: &[
             SCOPE,
             &column("fault", "Name of the fault"),
@@ -312,15 +315,16 @@ pub static TABLES: &[TableFile] = &[
             CI_HI,
             &column(
                 "verdict",
-                "Which variant is better, or whether the difference is significant; after `; `, which variant leaves \
-                 too many operations unanswered for a verdict",
+                "Which variant is better, or whether the difference is significant; after `; `, \
+                 which variant leaves too many operations unanswered for a verdict",
             ),
             TRIALS_NEEDED,
         ],
     },
     TableFile {
         name: "sweep.csv",
-        about: "Key figures by the values of the sweep. Written by `edgelag sweep` and `edgelag solve`.",
+        about: "Key figures by the values of the sweep. Written by `edgelag sweep` and \
+                `edgelag solve`.",
         groups: &[
             SCENARIO, CASE, AXES, NAMESPACE, LOCATION, OP, FIGURE, SAMPLE,
         ],
@@ -358,7 +362,8 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "why.csv",
-        about: "Explanations of stale reads, one row per sentence. Runs explain one read, `edgelag why` more.",
+        about: "Explanations of stale reads, one row per sentence. Runs explain one read, \
+                `edgelag why` more.",
         groups: &[
             CASE,
             NAMESPACE,
@@ -384,7 +389,8 @@ pub static TABLES: &[TableFile] = &[
     },
     TableFile {
         name: "history.csv",
-        about: "Operations in order of their start: of one trial (`edgelag export history`) or of a real store (`edgelag probe`).",
+        about: "Operations in order of their start: of one trial (`edgelag export history`) or of \
+                a real store (`edgelag probe`).",
         groups: &[
             &column(
                 "client",

@@ -30,8 +30,9 @@ pub(super) fn verdicts(report: &Report) -> Option<String> {
         " The ranking of all variants allows for this, so it needs larger differences."
     };
     Some(format!(
-        "{text}±: 95 % confidence interval of each difference, over {trials} paired trials. Points are percentage \
-         points.\nEven between equal variants, about 1 difference in 20 is significant by chance.{ranking}"
+        "{text}±: 95 % confidence interval of each difference, over {trials} paired trials. Points \
+         are percentage points.\nEven between equal variants, about 1 difference in 20 is \
+         significant by chance.{ranking}"
     ))
 }
 

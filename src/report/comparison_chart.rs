@@ -33,7 +33,8 @@ pub(super) fn content(report: &Report, colours: &Colours) -> (&'static str, Stri
         Some(first) if variants.len() > MAX_DOTS => (
             "Key figures of all variants",
             format!(
-                "Shade: rank in the column · white: not ranked, because of failures, overload or a gate · in parentheses: the 95 % interval of the difference from {}, over paired \
+                "Shade: rank in the column · white: not ranked, because of failures, overload or a \
+                 gate · in parentheses: the 95 % interval of the difference from {}, over paired \
                  trials, contains 0",
                 first.a.case
             ),
@@ -41,7 +42,8 @@ pub(super) fn content(report: &Report, colours: &Colours) -> (&'static str, Stri
         ),
         _ => (
             "Differences between variants",
-            "Dot: difference from the first variant · line: 95 % interval of each difference, over paired trials"
+            "Dot: difference from the first variant · line: 95 % interval of each difference, over \
+             paired trials"
                 .to_owned(),
             panels(&overall_rows, colours),
         ),

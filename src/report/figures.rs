@@ -188,7 +188,8 @@ fn latency_cdf(report: &Report, colours: &Colours) -> Option<Figure> {
         .filter_map(|(operations, op)| panel(&[op], operations))
         .collect(),
     };
-    let note = "Latency: from the intended start to the answer, without failed operations · all trials pooled";
+    let note = "Latency: from the intended start to the answer, without failed operations · all \
+                trials pooled";
     figure(report, "Latency distribution", note, panels)
 }
 
@@ -233,7 +234,8 @@ fn staleness_cdf(report: &Report, colours: &Colours) -> Option<Figure> {
     figure(
         report,
         "Staleness distribution",
-        "Age: time since the first missed write committed · at 0: fresh reads · band: 95 % interval over trials",
+        "Age: time since the first missed write committed · at 0: fresh reads · band: 95 % \
+         interval over trials",
         panels,
     )
 }

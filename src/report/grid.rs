@@ -313,7 +313,8 @@ mod tests {
     fn columns_are_aligned_by_their_width_on_the_screen() {
         let [on, off] = HIGHLIGHT;
         let expected = format!(
-            "      stale reads  read p50\n───────────────────────────\n東京          {on}0 %{off}    4.5 ms\n\
+            "      stale reads  read p50\n───────────────────────────\n東京          {on}0 %{off}    \
+             4.5 ms\n\
              a|b        12.5 %    217 ms"
         );
         assert_eq!(grid().to_text(), expected);
@@ -324,7 +325,8 @@ mod tests {
     fn markdown_escapes_names_and_marks_the_best_value() {
         assert_eq!(
             grid().to_markdown(),
-            "|  | stale reads | read p50 |\n|---|---:|---:|\n| 東京 | **0 %** | 4.5 ms |\n| a\\|b | 12.5 % | 217 ms |"
+            "|  | stale reads | read p50 |\n|---|---:|---:|\n| 東京 | **0 %** | 4.5 ms |\n| a\\|b | \
+             12.5 % | 217 ms |"
         );
     }
 

@@ -22,9 +22,13 @@ pub fn junit(report: &Report) -> String {
             .filter(|result| result.verdict == verdict)
             .count()
     };
-    let partial = partial_notice(report).map(|notice| html! {
-        testcase classname=(class_name(report, "")) name="all trials" { error type="partial" message=(notice) {} }
-        "\n"
+    let partial = partial_notice(report).map(|notice| {
+        html! {
+            testcase classname=(class_name(report, "")) name="all trials" {
+                error type="partial" message=(notice) {}
+            }
+            "\n"
+        }
     });
     let (failures, errors) = (
         count(GateVerdict::Fail),
@@ -50,7 +54,8 @@ pub fn junit(report: &Report) -> String {
         .collect();
     let document = html! {
         (PreEscaped("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
-        testsuites name=(class_name(report, "")) tests=(gates.len() + variants.len()) failures=(failures)
+        testsuites name=(class_name(report, "")) tests=(gates.len() + variants.len())
+            failures=(failures)
             errors=(errors) {
             "\n"
             (suite("gates", failures, errors, &gates))
@@ -76,7 +81,9 @@ fn gate(report: &Report, result: &GateResult) -> Markup {
             @match result.verdict {
                 GateVerdict::Pass => { system-out { (explain(result)) } }
                 GateVerdict::Fail => { failure type="fail" message=(explain(result)) {} }
-                GateVerdict::Inconclusive => { error type="inconclusive" message=(explain(result)) {} }
+                GateVerdict::Inconclusive => {
+                    error type="inconclusive" message=(explain(result)) {}
+                }
             }
         }
         "\n"

@@ -25,11 +25,19 @@ pub(super) fn server_load(report: &Report, from: f64) -> Vec<String> {
             .max_by(|a, b| a.estimate.value.total_cmp(&b.estimate.value))?;
         let value_of = |metric: &str, stat: &str| {
             let is_match = |row: &&Row| row.location == busiest.location && row.metric == metric;
-            case_rows().filter(is_match).find(|row| row.stat == stat).map(|row| row.estimate.value)
+            case_rows()
+                .filter(is_match)
+                .find(|row| row.stat == stat)
+                .map(|row| row.estimate.value)
         };
-        let case_prefix = if case.is_empty() { String::new() } else { format!("{case} · ") };
+        let case_prefix = if case.is_empty() {
+            String::new()
+        } else {
+            format!("{case} · ")
+        };
         Some(format!(
-            "{case_prefix}busiest servers: {}, utilisation {}; queueing time p99 {}; mean queue length {}",
+            "{case_prefix}busiest servers: {}, utilisation {}; queueing time p99 {}; mean queue \
+             length {}",
             busiest.location,
             percent(busiest.estimate.value),
             seconds(value_of("queue_wait", "p99").unwrap_or(0.0)),
@@ -38,7 +46,8 @@ pub(super) fn server_load(report: &Report, from: f64) -> Vec<String> {
     });
     let mut lines: Vec<String> = lines.collect();
     if !report.saturated().is_empty() {
-        let warning = "Some servers are always busy. If nothing limits their queues, latencies grow with the horizon.";
+        let warning = "Some servers are always busy. If nothing limits their queues, latencies \
+                       grow with the horizon.";
         lines.push(warning.to_owned());
     }
     lines

@@ -361,7 +361,8 @@ fn sentence(solved: &SearchResult) -> String {
             )
         }
         Solution::Open => format!(
-            "inconclusive: a point with status `inconclusive` may have the {extreme} {objective}; {}",
+            "inconclusive: a point with status `inconclusive` may have the {extreme} {objective}; \
+             {}",
             remedy(solved).unwrap_or_else(|| "more trials are needed".to_owned())
         ),
         Solution::Infeasible(nearest) => {

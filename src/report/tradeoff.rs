@@ -47,8 +47,9 @@ pub(super) fn reads<'r>(report: &'r Report) -> Vec<CaseReads<'r>> {
 }
 
 /// The explanation of the marks.
-pub(super) const NOTE: &str = "Large dots: unbeaten; no other system is significantly better in one metric and as good in the other · \
-                               bars: 95 % intervals unless they cross other dots, at 0 % only the upper bound";
+pub(super) const NOTE: &str = "Large dots: unbeaten; no other system is significantly better in \
+                               one metric and as good in the other · bars: 95 % intervals unless \
+                               they cross other dots, at 0 % only the upper bound";
 /// The explanation of rings.
 pub(super) const RINGS: &str = " · rings: not compared, because of failures, overload or a gate";
 

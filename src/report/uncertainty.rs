@@ -79,7 +79,8 @@ pub(super) fn regret_table(solved: &SearchResult) -> Option<Grid> {
 pub(super) fn safest(solved: &SearchResult) -> Option<String> {
     let (point, row, regret) = *by_safety(solved).first()?;
     Some(format!(
-        "Safest if the forecast is wrong: {} meets all gates in {} of the futures, with a mean regret of {} there.",
+        "Safest if the forecast is wrong: {} meets all gates in {} of the futures, with a mean \
+         regret of {} there.",
         escape(&point.case),
         percent(regret.meets_gates),
         formatter(row.unit, row.stat)(regret.mean)

@@ -109,7 +109,8 @@ pub(super) fn read_latency(report: &Report, curves: &Curves) -> Option<String> {
             READ_LATENCY[0],
         ) {
             Some([near, far]) => format!(
-                "Half of the reads are answered near the user, within about {}; the others take about {} or more",
+                "Half of the reads are answered near the user, within about {}; the others take \
+                 about {} or more",
                 seconds(near),
                 seconds(far)
             ),

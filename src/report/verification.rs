@@ -74,8 +74,9 @@ impl Verification<'_> {
         let is_linearizable =
             |it: &Finding| it.guarantee.is_none() && verdict(it) == GateVerdict::Pass;
         if self.verdict() == GateVerdict::Fail && self.findings.iter().any(is_linearizable) {
-            text += "\nLinearizability ignores versions, and operations that touch overlap. Session guarantees use \
-                     versions, and an operation follows one that ends when it starts.\n";
+            text += "\nLinearizability ignores versions, and operations that touch overlap. \
+                     Session guarantees use versions, and an operation follows one that ends when \
+                     it starts.\n";
         }
         for finding in self
             .findings
@@ -109,14 +110,16 @@ impl Verification<'_> {
         let name = |name| self.history.name(name);
         let operation = |it: &Record| {
             json!({
-                "line": it.line, "client": name(it.client), "op": it.kind.name(), "key": name(it.key),
+                "line": it.line, "client": name(it.client),
+                "op": it.kind.name(), "key": name(it.key),
                 "value": name(it.value), "version": it.version, "start_ns": it.start,
                 "end_ns": (it.end != Record::NEVER).then_some(it.end),
             })
         };
         let finding = |it: &Finding| {
             json!({
-                "name": it.name(), "verdict": verdict(it), "violations": it.violations, "undecided": it.undecided,
+                "name": it.name(), "verdict": verdict(it),
+                "violations": it.violations, "undecided": it.undecided,
                 "witness": it.witness.iter().map(operation).collect::<Vec<_>>(),
             })
         };

@@ -69,10 +69,11 @@ impl FromStr for Pace {
 
 impl ServeArgs {
     /// The end of the help text.
-    pub const EXAMPLES: &str = "\
-Examples:
-  edgelag serve preset:workers-kv --port-per-location      a port for each location, and a workerd configuration
-  edgelag serve my.toml --clock manual --no-traffic        for tests: time moves only when the test moves it
+    pub const EXAMPLES: &str = "Examples:
+  edgelag serve preset:workers-kv --port-per-location      a port for each location, and a workerd \
+        configuration
+  edgelag serve my.toml --clock manual --no-traffic        for tests: time moves only when the \
+        test moves it
   curl -X POST 'http://127.0.0.1:9100/edgelag/advance?seconds=60'
   curl http://127.0.0.1:9100/edgelag/log";
 }

@@ -60,18 +60,19 @@ pub(super) fn check_limits(
                     "Invalid expiration_ttl of 0. Please specify integer greater than 0.",
                 )),
                 Some(Expiration::At(time)) if time <= now => Err(Rejection::bad_request(format!(
-                    "Invalid expiration of {time}. Please specify integer greater than the current number of seconds \
-                     since the UNIX epoch."
+                    "Invalid expiration of {time}. Please specify integer greater than the current \
+                     number of seconds since the UNIX epoch."
                 ))),
                 Some(Expiration::After(ttl)) => reject_if(ttl < MIN_EXPIRATION_S, || {
                     format!(
-                        "Invalid expiration_ttl of {ttl}. Expiration TTL must be at least {MIN_EXPIRATION_S}."
+                        "Invalid expiration_ttl of {ttl}. Expiration TTL must be at least \
+                         {MIN_EXPIRATION_S}."
                     )
                 }),
                 Some(Expiration::At(time)) => reject_if(time < now + MIN_EXPIRATION_S, || {
                     format!(
-                        "Invalid expiration of {time}. Expiration times must be at least {MIN_EXPIRATION_S} seconds in \
-                         the future."
+                        "Invalid expiration of {time}. Expiration times must be at least \
+                         {MIN_EXPIRATION_S} seconds in the future."
                     )
                 }),
                 None => Ok(()),

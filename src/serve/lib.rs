@@ -4,7 +4,8 @@
 //!  Workers, wrangler, tests ──HTTP──► connections ► binding, rest_api, control
 //!                                                  │ requests, by a channel
 //!                                                  ▼
-//!                                     store: for each session, the only thread that uses its simulation, clock and values
+//!                                     store: for each session, the only thread that uses its
+//!                                            simulation, clock and values
 //! ```
 
 mod analysis;
@@ -55,7 +56,8 @@ type Entrance = (TcpListener, Option<LocationIx>);
 /// Serves until a signal arrives or the simulation fails.
 ///
 /// # Errors
-/// The scenario is invalid or cannot be served, a port or the log cannot be opened, or the simulation fails.
+/// The scenario is invalid or cannot be served, a port or the log cannot be opened, or the
+/// simulation fails.
 pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
     let session = Arc::new(Session::load(args)?);
     let signals = Signals::listen()?;
@@ -134,7 +136,8 @@ fn bind(args: &ServeArgs, offset: u16) -> Result<TcpListener, CliError> {
 fn announce(args: &ServeArgs, session: &Session, entrances: &[Entrance]) -> Result<(), CliError> {
     if !args.address.ip().is_loopback() {
         print_message(
-            "warning: other machines and pages in their browsers can reach this server, which has no authentication",
+            "warning: other machines and pages in their browsers can reach this server, which has \
+             no authentication",
         );
     }
     let address = |(listener, _): &Entrance| listener.local_addr().unwrap_or(args.address);

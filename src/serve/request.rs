@@ -68,7 +68,10 @@ fn decode(text: &str) -> Result<String, Rejection> {
 }
 
 fn begins_with_hex_pair(text: &str) -> bool {
-    matches!(text.as_bytes(), [high, low, ..] if high.is_ascii_hexdigit() && low.is_ascii_hexdigit())
+    let [high, low, ..] = text.as_bytes() else {
+        return false;
+    };
+    high.is_ascii_hexdigit() && low.is_ascii_hexdigit()
 }
 
 /// Percent-encodes all characters except letters, digits, and `-`, `_`, `.`, `~`.
@@ -144,8 +147,11 @@ mod tests {
     /// A form as browsers send it (RFC 7578, section 4).
     #[test]
     fn forms_are_divided_at_their_boundary() {
-        let body = b"--xy\r\nContent-Disposition: form-data; name=\"value\"; filename=\"blob\"\r\nContent-Type: a/b\r\n\r\n\
-            one\r\n--x\r\n--xy\r\nContent-Disposition: form-data; name=\"metadata\"\r\n\r\n{}\r\n--xy--\r\n";
+        let body = b"--xy\r\nContent-Disposition: form-data; name=\"value\"; filename=\"blob\"\r\n\
+                     Content-Type: a/b\r\n\r\n\
+                     one\r\n--x\r\n--xy\r\nContent-Disposition: form-data; name=\"metadata\"\r\n\
+                     \r\n{}\r\n\
+                     --xy--\r\n";
         let parts = form_parts(
             "multipart/form-data; boundary=xy",
             body,

@@ -147,7 +147,8 @@ impl Server {
             (Some(name), _) => self.places.location(name)?,
             (None, Some(location)) => location,
             (None, None) => {
-                let message = "No location: send the header EL-Location, or use the ports of --port-per-location";
+                let message = "No location: send the header EL-Location, or use the ports of \
+                               --port-per-location";
                 return Err(Rejection::bad_request(message));
             }
         };

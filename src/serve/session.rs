@@ -127,8 +127,8 @@ fn outside_clients(namespace: &str) -> String {
 fn check(scenario: &Scenario, no_traffic: bool) -> Result<(), CliError> {
     let [case] = &scenario.cases[..] else {
         return Err(CliError::user(format!(
-            "`serve` needs a single system, but the scenario has {} cases\n  = help: use a scenario without `sweep`, \
-             `variant` and `compare`",
+            "`serve` needs a single system, but the scenario has {} cases\n  = help: use a \
+             scenario without `sweep`, `variant` and `compare`",
             scenario.cases.len()
         )));
     };
@@ -148,8 +148,8 @@ fn check(scenario: &Scenario, no_traffic: bool) -> Result<(), CliError> {
         .find(|namespace| namespace.change_stream.is_some())
     {
         return Err(CliError::user(format!(
-            "the values of namespace `{}` arrive from another one, which `serve` does not support\n  = help: remove \
-             `source`",
+            "the values of namespace `{}` arrive from another one, which `serve` does not \
+             support\n  = help: remove `source`",
             fed.name
         )));
     }
@@ -161,23 +161,23 @@ fn check(scenario: &Scenario, no_traffic: bool) -> Result<(), CliError> {
         .filter(|_| !no_traffic)
     {
         return Err(CliError::user(format!(
-            "clients `{}` read several keys at once, which `serve` does not support\n  = help: remove all simulated \
-             clients: --no-traffic",
+            "clients `{}` read several keys at once, which `serve` does not support\n  = help: \
+             remove all simulated clients: --no-traffic",
             clients.name
         )));
     }
     let lists = |clients: &&Population| clients.lists_keys();
     if let Some(clients) = case.populations.iter().find(lists).filter(|_| !no_traffic) {
         return Err(CliError::user(format!(
-            "clients `{}` list keys, which `serve` does not simulate\n  = help: remove all simulated clients: \
-             --no-traffic",
+            "clients `{}` list keys, which `serve` does not simulate\n  = help: remove all \
+             simulated clients: --no-traffic",
             clients.name
         )));
     }
     match case.trace_clients().next() {
         Some(clients) if !no_traffic => Err(CliError::user(format!(
-            "clients `{}` replay a trace, which `serve` does not support\n  = help: remove all simulated clients: \
-             --no-traffic",
+            "clients `{}` replay a trace, which `serve` does not support\n  = help: remove all \
+             simulated clients: --no-traffic",
             clients.name
         ))),
         _ => Ok(()),

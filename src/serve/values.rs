@@ -108,8 +108,9 @@ impl Values {
             )
         } else if new > self.max_keys - self.keys.len() + self.free[0].len() {
             format!(
-                "the scenario has only {} keys, and deleted or missing keys count until no cache knows them; \
-                 increase keys.count, or start without simulated clients: --no-traffic",
+                "the scenario has only {} keys, and deleted or missing keys count until no cache \
+                 knows them; increase keys.count, or start without simulated clients: \
+                 --no-traffic",
                 self.max_keys
             )
         } else {

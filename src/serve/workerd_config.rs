@@ -7,10 +7,12 @@ use std::net::SocketAddr;
 const FIRST_PORT: u16 = 8081;
 
 /// Without a service for it, each use of the Cache API fails. This one stores nothing.
-const NO_CACHE: &str = r#"const noCache :Workerd.Worker = (
-  modules = [(name = "cache", esModule = "export default { fetch: ({ method }) => new Response(null, { status: { PUT: 204, PURGE: 404 }[method] ?? 504, headers: { 'CF-Cache-Status': 'MISS' } }) }")],
-  compatibilityDate = "2025-01-01");
-"#;
+const NO_CACHE: &str = "const noCache :Workerd.Worker = (
+  modules = [(name = \"cache\", esModule = \"export default { fetch: ({ method }) => \
+    new Response(null, { status: { PUT: 204, PURGE: 404 }[method] ?? 504, \
+    headers: { 'CF-Cache-Status': 'MISS' } }) }\")],
+  compatibilityDate = \"2025-01-01\");
+";
 
 /// The configuration for locations, each with the address of its store.
 pub(super) fn text(ports: &[(&str, SocketAddr)]) -> String {
@@ -31,19 +33,30 @@ pub(super) fn text(ports: &[(&str, SocketAddr)]) -> String {
         );
         let _ = writeln!(
             sockets,
-            "    (name = \"{location}\", address = \"127.0.0.1:{port}\", http = (), service = \"worker-{location}\"),"
+            "    (name = \"{location}\", address = \"127.0.0.1:{port}\", http = (), service = \
+             \"worker-{location}\"),"
         );
         let _ = write!(
             workers,
-            "const {name} :Workerd.Worker = (\n  modules = [(name = \"worker\", esModule = embed \"worker.js\")],\n  \
-             compatibilityDate = \"2025-01-01\",\n  cacheApiOutbound = \"no-cache\",\n  \
-             bindings = [(name = \"MY_KV_NAMESPACE\", kvNamespace = \"kv-{location}\")]);\n"
+            r#"const {name} :Workerd.Worker = (
+  modules = [(name = "worker", esModule = embed "worker.js")],
+  compatibilityDate = "2025-01-01",
+  cacheApiOutbound = "no-cache",
+  bindings = [(name = "MY_KV_NAMESPACE", kvNamespace = "kv-{location}")]);
+"#
         );
     }
     format!(
-        "# A configuration for workerd. Save it as config.capnp beside worker.js, then run: workerd serve config.capnp\n\
-         # Replace MY_KV_NAMESPACE by the name of the binding in your Worker.\n\
-         using Workerd = import \"/workerd/workerd.capnp\";\nconst config :Workerd.Config = (\n  services = [\n\
-         {services}    (name = \"no-cache\", worker = .noCache),\n  ],\n  sockets = [\n{sockets}  ]);\n{workers}{NO_CACHE}"
+        "# A configuration for workerd. Save it as config.capnp beside worker.js, then run: \
+         workerd serve config.capnp
+# Replace MY_KV_NAMESPACE by the name of the binding in your Worker.
+using Workerd = import \"/workerd/workerd.capnp\";
+const config :Workerd.Config = (
+  services = [
+{services}    (name = \"no-cache\", worker = .noCache),
+  ],
+  sockets = [
+{sockets}  ]);
+{workers}{NO_CACHE}"
     )
 }

@@ -18,9 +18,9 @@ pub enum TrialError {
 /// More requests waited for servers than `[limits] waiting` allows.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error(
-    "trial {trial}{case} was stopped at {} s of simulated time: more than {most} requests waited for servers, most of \
-     them at {location}, whose load exceeds its capacity\n  \
-     = help: add `servers`, limit the `queue`, reduce the load, or raise the limit: [limits] waiting = …",
+    "trial {trial}{case} was stopped at {} s of simulated time: more than {most} requests waited \
+     for servers, most of them at {location}, whose load exceeds its capacity\n  = help: add \
+     `servers`, limit the `queue`, reduce the load, or raise the limit: [limits] waiting = …",
     at.as_nanos() / 1_000_000_000
 )]
 pub struct QueueOverflow {

@@ -41,7 +41,8 @@ struct Plan {
 
 const HELP: &str = "fuzz [--seed N] [--from N] [--checks N] [--runs N] [--seconds N]
 
-Replays the corpus, then checks damaged scenarios, runs those that are small and accepted, and has commands read damaged
+Replays the corpus, then checks damaged scenarios, runs those that are small and accepted, and has \
+        commands read damaged
 folders of results and trials. Sends damaged HTTP requests to an `edgelag serve` of its own.
   --checks N   how many inputs to check (0: the corpus only)
   --runs N     how many of them to run at most

@@ -156,7 +156,8 @@ fn request(line: &str, body: &str, location: &str) -> Vec<u8> {
     let headers =
         "Connection: close\r\nCF-KV-Metadata: {}\r\nContent-Type: multipart/form-data; boundary=b";
     format!(
-        "{line} HTTP/1.1\r\n{headers}\r\nEL-Location: {location}\r\nContent-Length: {}\r\n\r\n{body}",
+        "{line} HTTP/1.1\r\n{headers}\r\nEL-Location: {location}\r\nContent-Length: {}\r\n\r\n\
+         {body}",
         body.len()
     )
     .into_bytes()

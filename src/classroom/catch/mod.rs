@@ -13,9 +13,10 @@ macro_rules! joined {
 
 const STYLE: &str = joined!("page.css" "map.css" "charts.css" "screens.css");
 const SCRIPT: &str = joined!(
-    "cache.js" "trial.js" "formulas.js" "drawing.js" "stage.js" "motion.js" "map.js" "chart.js" "readers.js"
-    "share.js" "simulation.js" "scenes/ask.js" "scenes/draw.js" "scenes/rain.js" "scenes/keep.js" "scenes/why.js"
-    "scenes/cable.js" "scenes/mend.js" "scenes/you.js" "scenes/class.js" "main.js"
+    "cache.js" "trial.js" "formulas.js" "drawing.js" "stage.js" "motion.js" "map.js" "chart.js"
+    "readers.js" "share.js" "simulation.js" "scenes/ask.js" "scenes/draw.js" "scenes/rain.js"
+    "scenes/keep.js" "scenes/why.js" "scenes/cable.js" "scenes/mend.js" "scenes/you.js"
+    "scenes/class.js" "main.js"
 );
 
 /// The page. With the address of a playground, it links to that and to the lessons there. Without
@@ -31,7 +32,8 @@ pub(crate) fn page(playground: Option<&str>, engine: Option<Engine>) -> String {
     .concat();
     let (compiled, sources) = engine.map_or(("", ""), Engine::permissions);
     let policy = format!(
-        "default-src 'none'; script-src {} {compiled}; style-src {}; img-src data:; {sources} base-uri 'none'; form-action 'none'",
+        "default-src 'none'; script-src {} {compiled}; style-src {}; img-src data:; {sources} \
+         base-uri 'none'; form-action 'none'",
         csp_hash(&script),
         csp_hash(STYLE),
     );

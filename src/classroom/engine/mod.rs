@@ -31,7 +31,10 @@ impl Engine<'_> {
         } else {
             &[]
         };
-        html! { (data("worker", include_str!("worker.js"))) (data("engine", &BASE64_STANDARD.encode(packed))) }
+        html! {
+            (data("worker", include_str!("worker.js")))
+            (data("engine", &BASE64_STANDARD.encode(packed)))
+        }
     }
 }
 

@@ -20,7 +20,13 @@ pub struct PlayArgs {
     #[arg(long, conflicts_with = "playground")]
     pub(crate) only_playground: bool,
     /// Write the first page as one file instead of serving it
-    #[arg(short, long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with = "address")]
+    #[arg(
+        short,
+        long,
+        value_name = "FILE",
+        value_hint = ValueHint::FilePath,
+        conflicts_with = "address"
+    )]
     pub(crate) out: Option<PathBuf>,
     /// Where you publish the playground; the written "Catch the old value" links to its lessons
     #[arg(
@@ -38,11 +44,11 @@ pub struct PlayArgs {
 
 impl PlayArgs {
     /// The end of the help text.
-    pub const EXAMPLES: &str = "\
-Examples:
+    pub const EXAMPLES: &str = "Examples:
   edgelag play                          start with \"Catch the old value\"
   edgelag play my.toml                  open the playground with your scenario
   edgelag play -o index.html            write \"Catch the old value\" for any web server
   edgelag play --only-playground --engine target/wasm/engine.wasm -o playground.html
-                                        write the playground; put it on any web server, or open it from the disk";
+                                        write the playground; put it on any web server, or open it \
+                                from the disk";
 }

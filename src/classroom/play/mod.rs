@@ -35,7 +35,8 @@ const ENGINE_BYTES: u64 = 64 << 20;
 /// Writes the page, or serves it until a signal arrives.
 ///
 /// # Errors
-/// The scenario or the engine cannot be read, a playground as a file has no engine, or the page cannot be written or served.
+/// The scenario or the engine cannot be read, a playground as a file has no engine, or the page
+/// cannot be written or served.
 pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
     let source = args.scenario.as_deref().map(Source::read).transpose()?;
     let start = source.as_ref().map(|source| {

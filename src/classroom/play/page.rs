@@ -39,9 +39,9 @@ pub(super) fn page(start: &Value, engine: Engine) -> String {
     let [report_style, report_script] = page_sources();
     let (compiled, sources) = engine.permissions();
     let policy = format!(
-        "default-src 'none'; script-src {} {report_script} {compiled}; style-src {} {report_style}; \
-         img-src data: blob:; {sources} \
-         frame-src blob:; base-uri 'none'; form-action 'none'",
+        "default-src 'none'; script-src {} {report_script} {compiled}; style-src {} \
+         {report_style}; img-src data: blob:; {sources} frame-src blob:; base-uri 'none'; \
+         form-action 'none'",
         csp_hash(&script),
         csp_hash(&style),
     );
@@ -74,7 +74,8 @@ fn body() -> Markup {
             label .unseen for="scenario" { "Scenario" }
             select #scenario {}
             div .buttons {
-                button #present type="button" title="For a projector; arrow keys turn the pages" hidden { "Present" }
+                button #present type="button"
+                    title="For a projector; arrow keys turn the pages" hidden { "Present" }
                 button #share type="button" { "Copy link" }
                 button #csv type="button" title="Download the table of all estimates" { "CSV" }
                 button #svg type="button" title="Download a picture of the figures" { "SVG" }
@@ -94,7 +95,10 @@ fn body() -> Markup {
                     summary { "Scenario text" }
                     div #code {}
                     ul #errors role="status" {}
-                    p .fine { "Ctrl + Space completes. " button #toml .as-link type="button" { "Download" } }
+                    p .fine {
+                        "Ctrl + Space completes. "
+                        button #toml .as-link type="button" { "Download" }
+                    }
                 }
             }
             main #results tabindex="-1" {

@@ -7,13 +7,13 @@ use clap::{Args as ClapArgs, ValueHint};
 
 use crate::probe::StoreCommand;
 
-pub(super) const PROBE_EXAMPLES: &str = "\
-Examples:
+pub(super) const PROBE_EXAMPLES: &str = "Examples:
   edgelag probe --put 'redis-cli -p 7001 set {key} {value}' --get 'redis-cli -p 7002 get {key}'
   edgelag probe --put 'FRA=curl -sf -X PUT -d {value} https://fra.example/{key}' \\
     --get 'FRA=curl -sf https://fra.example/{key}' --get 'SIN=curl -sf https://sin.example/{key}'
 
-Commands run without a shell. A write counts from its answer, so start the probe near the place that accepts writes.";
+Commands run without a shell. A write counts from its answer, so start the probe near the place \
+        that accepts writes.";
 
 #[derive(Debug, ClapArgs)]
 pub struct ProbeArgs {
@@ -25,7 +25,12 @@ pub struct ProbeArgs {
     #[arg(long, required = true, value_name = "[LOCATION=]COMMAND", value_parser = get)]
     pub(crate) get: Vec<StoreCommand>,
     /// Number of writes, at random times
-    #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 100,
+        value_parser = clap::value_parser!(u32).range(1..=1_000_000)
+    )]
     pub(crate) writes: u32,
     /// Mean time between two writes
     #[arg(long, value_name = "TIME", default_value = "1s", value_parser = interval)]
@@ -37,7 +42,13 @@ pub struct ProbeArgs {
     #[arg(long, value_name = "TIME", default_value = "1min", value_parser = interval)]
     pub(crate) limit: Duration,
     /// File for all reads and writes, in the format of `edgelag export history`
-    #[arg(short, long, value_name = "FILE", default_value = "probe.csv", value_hint = ValueHint::FilePath)]
+    #[arg(
+        short,
+        long,
+        value_name = "FILE",
+        default_value = "probe.csv",
+        value_hint = ValueHint::FilePath
+    )]
     pub(crate) out: PathBuf,
 }
 

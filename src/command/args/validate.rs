@@ -7,12 +7,12 @@ use clap::{Args as ClapArgs, ValueEnum, ValueHint};
 use super::calibrate::place;
 use super::{ExecutionArgs, OverrideArgs};
 
-pub(super) const VALIDATE_EXAMPLES: &str = "\
-Examples:
+pub(super) const VALIDATE_EXAMPLES: &str = "Examples:
   edgelag validate my.toml latencies.csv
   edgelag validate my.toml k6-fra.csv k6-sin.csv --format markdown
 
-Files are tables with columns such as location, operation, count, p50_ms, mean_ms, hit_ratio and stale_rate;
+Files are tables with columns such as location, operation, count, p50_ms, mean_ms, hit_ratio and \
+        stale_rate;
 the results of load generators; and those of `edgelag probe`.";
 
 #[derive(Debug, ClapArgs)]

@@ -22,7 +22,8 @@ pub struct VerifyArgs {
     pub(crate) trial: TrialArgs,
     /// Require only these guarantees; `sessions` stands for the last four [default: all]
     #[arg(long, value_name = "GUARANTEE", value_delimiter = ',', value_parser = [
-        "linearizability", "sessions", "read_your_writes", "monotonic_reads", "monotonic_writes", "writes_follow_reads"])]
+        "linearizability", "sessions", "read_your_writes", "monotonic_reads",
+        "monotonic_writes", "writes_follow_reads"])]
     pub(crate) require: Vec<String>,
     /// File for a space-time diagram of the first violation, as SVG
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]

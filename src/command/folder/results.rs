@@ -70,8 +70,8 @@ impl ResultsFolder {
         folder.read_earlier_run()?;
         if !force && folder.has_foreign_files().map_err(open_error)? {
             return Err(CliError::user(format!(
-                "{} contains files that are not results of edgelag\n  = help: choose another folder with \
-                 --out, or replace files of the same names there with --force",
+                "{} contains files that are not results of edgelag\n  = help: choose another \
+                 folder with --out, or replace files of the same names there with --force",
                 display_path(path)
             )));
         }

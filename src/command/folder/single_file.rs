@@ -11,7 +11,8 @@ use super::replacement::unfinished_name;
 /// new one is complete; a link, a pipe or a device is written to directly.
 ///
 /// # Errors
-/// The path is a folder, or `write` or the file system fails. A regular file then keeps its old content.
+/// The path is a folder, or `write` or the file system fails. A regular file then keeps its old
+/// content.
 pub fn write_named(path: &Path, write: impl Fn(&mut dyn Write) -> Result<()>) -> Result<()> {
     match symlink_metadata(path) {
         Ok(metadata) if !metadata.is_file() => {

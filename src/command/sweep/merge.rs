@@ -74,8 +74,9 @@ fn describe_missing(header: &JournalHeader, missing: &[TrialId]) -> String {
     let shards: BTreeSet<u32> = missing.iter().map(|&job| header.shard_of(job)).collect();
     let numbers: Vec<String> = shards.iter().map(u32::to_string).collect();
     format!(
-        "  = note: {} missing or incomplete: {} of {of}\n  = help: run these shards again with --shard I/{of}, or in \
-         a job array with --shard auto/{of}\n  = help: or add their folders to the command",
+        "  = note: {} missing or incomplete: {} of {of}\n  = help: run these shards again with \
+         --shard I/{of}, or in a job array with --shard auto/{of}\n  = help: or add their folders \
+         to the command",
         pluralize(shards.len(), "shard"),
         numbers.join(","),
         of = header.shard.1
@@ -103,8 +104,8 @@ fn journals(folders: &[PathBuf]) -> Result<Vec<Journal>, CliError> {
         }
         if shards.is_empty() {
             return Err(CliError::user(format!(
-                "{} contains no shard of a sweep: {JOURNAL} is missing there and in its subfolders\n  = \
-                 help: run a shard: edgelag sweep FILE --shard I/N",
+                "{} contains no shard of a sweep: {JOURNAL} is missing there and in its \
+                 subfolders\n  = help: run a shard: edgelag sweep FILE --shard I/N",
                 display_path(folder)
             )));
         }
@@ -193,7 +194,8 @@ pub(super) fn load(header: &JournalHeader, origin: &str) -> Result<Loaded, CliEr
     let ids = |cases: &[(CaseId, u32)]| cases.iter().map(|case| case.0).collect::<Vec<_>>();
     if ids(&CaseId::of_plan(loaded.scenario.content, &plan)) != ids(&header.cases) {
         return Err(CliError::user(format!(
-            "{origin} was written by another build of edgelag {}\n  = help: use the same program on all machines",
+            "{origin} was written by another build of edgelag {}\n  = help: use the same program \
+             on all machines",
             header.version
         )));
     }

@@ -76,8 +76,8 @@ fn read(args: &SweepArgs) -> Result<Loaded, CliError> {
     }
     if loaded.scenario.axes.is_empty() {
         return Err(CliError::user(format!(
-            "{file} has no [sweep] table\n  = help: to run a single case: {}\n  = help: \
-             or add a list or a range of values: [sweep] \"client.users.arrivals.poisson\" = {{ from = \
+            "{file} has no [sweep] table\n  = help: to run a single case: {}\n  = help: or add a \
+             list or a range of values: [sweep] \"client.users.arrivals.poisson\" = {{ from = \
              \"10/s\", to = \"1000/s\", steps = 7, scale = \"log\" }}",
             suggestion("run")
         )));
@@ -130,9 +130,9 @@ fn open_journal(
     match difference {
         None => Ok(journal),
         Some(difference) => Err(CliError::user(format!(
-            "{} contains {} {difference}\n  = note: they were written by `{}`\n  = note: this command is \
-             `{}`\n  = help: rerun the first command to resume it\n  = help: or choose another folder \
-             with --out, or delete the file to start again",
+            "{} contains {} {difference}\n  = note: they were written by `{}`\n  = note: this \
+             command is `{}`\n  = help: rerun the first command to resume it\n  = help: or choose \
+             another folder with --out, or delete the file to start again",
             display_path(&journal.path()),
             pluralize(journal.jobs().count(), "trial"),
             escape(&saved.command),
@@ -144,7 +144,8 @@ fn open_journal(
 /// The error for a file with the right name but without a valid header.
 fn invalid_journal(path: &Path, alternative: &str) -> CliError {
     CliError::user(format!(
-        "{} is damaged, or is not a file of saved trials\n  = help: move or delete it,{alternative}",
+        "{} is damaged, or is not a file of saved trials\n  = help: move or delete \
+         it,{alternative}",
         display_path(path)
     ))
 }

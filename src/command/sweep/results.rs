@@ -48,8 +48,8 @@ fn read(saved: &[Journal], job: TrialId, case: &Case) -> Result<Observations, Cl
     // Its checksum is valid, so this is no damage.
     if !matches_case(&trial, case) {
         return Err(CliError::user(format!(
-            "trial {} in {} does not match its scenario and was not written by edgelag\n  = help: run this \
-             sweep or shard again",
+            "trial {} in {} does not match its scenario and was not written by edgelag\n  = help: \
+             run this sweep or shard again",
             job.trial,
             display_path(&journal.path())
         )));

@@ -55,8 +55,8 @@ impl Destination {
             .is_some_and(|manifest| !matches_scenario(manifest, input));
         if is_other_scenario && !args.force {
             return Err(CliError::user(format!(
-                "{} contains results of another scenario or of other settings\n  = help: {OTHER_FOLDER}, or \
-                 replace run.json and the report there with --force",
+                "{} contains results of another scenario or of other settings\n  = help: \
+                 {OTHER_FOLDER}, or replace run.json and the report there with --force",
                 display_path(&path)
             )));
         }

@@ -64,8 +64,8 @@ impl ExplainInput {
         let recorded = case_run.and_then(|run| run["fingerprint"].as_str());
         if recorded.is_some_and(|recorded| recorded != format!("{fingerprint:016x}")) {
             print_message(
-                "warning: the repeated trial differs from the one in the results folder; the explanation \
-                 refers to the repeated trial\n  = help: run the scenario again",
+                "warning: the repeated trial differs from the one in the results folder; the \
+                 explanation refers to the repeated trial\n  = help: run the scenario again",
             );
         }
     }
@@ -75,8 +75,8 @@ impl ExplainInput {
 fn of_results(folder: &Path, edits: &OverrideArgs) -> Result<ExplainInput, CliError> {
     let not_results_folder = |reason: &dyn std::fmt::Display| {
         CliError::user(format!(
-            "{} is not a results folder of edgelag: {reason}\n  = help: use a folder written by `edgelag \
-             run` or `edgelag compare`, or a scenario file",
+            "{} is not a results folder of edgelag: {reason}\n  = help: use a folder written by \
+             `edgelag run` or `edgelag compare`, or a scenario file",
             display_path(folder)
         ))
     };

@@ -95,8 +95,8 @@ pub(crate) fn fresh(case: &Case, record: &Record, history: &History) -> String {
     let location = |record: &Record| escape(&case.locations[record.location].name);
     let seconds = |time: Time| time.since(Time::ZERO).as_secs_f64();
     let text = format!(
-        "The read of key {} in {} that started at {} s is not stale: it returned version {}, and no \
-         newer version had committed at its start.\n",
+        "The read of key {} in {} that started at {} s is not stale: it returned version {}, and \
+         no newer version had committed at its start.\n",
         escape(&case.key_name(record.namespace, record.key)),
         location(record),
         seconds(record.begun),
@@ -116,8 +116,8 @@ pub(crate) fn fresh(case: &Case, record: &Record, history: &History) -> String {
     let ahead = ahead.filter(|_| !case.namespaces[record.namespace].conflicts.merges());
     let ahead = ahead.map(|other| {
         format!(
-            "But before it started, a read in {} had already returned version {}. That read had started at {} s. So readers \
-             can see the key go back in time.\n",
+            "But before it started, a read in {} had already returned version {}. That read had \
+             started at {} s. So readers can see the key go back in time.\n",
             location(other),
             other.version.number(),
             seconds(other.begun),
@@ -157,7 +157,8 @@ pub(crate) fn failed(recorded: &Recorded) -> Option<(bool, String)> {
         _ => "no answer came in time",
     };
     let mut text = format!(
-        "{} of {} reads failed. The read of key {} in {location} that began at {} failed at {}: {reason}.\n",
+        "{} of {} reads failed. The read of key {} in {location} that began at {} failed at {}: \
+         {reason}.\n",
         failed.len(),
         reads().count(),
         escape(&case.key_name(read.namespace, read.key)),
@@ -221,8 +222,8 @@ pub(crate) fn nothing(
     let criteria = criteria.concat();
     if read_count == 0 && !criteria.is_empty() {
         return Err(CliError::user(format!(
-            "no measured read{criteria} was answered in trial {}\n  = help: omit --location, --key or \
-             --namespace, or select another --trial",
+            "no measured read{criteria} was answered in trial {}\n  = help: omit --location, --key \
+             or --namespace, or select another --trial",
             args.trial
         )));
     }
@@ -244,8 +245,8 @@ pub(crate) fn nothing(
         ));
     }
     Ok(format!(
-        "No stale reads: all {read_count} measured reads{criteria} in trial {}{label}{cases} returned the \
-         newest version that was committed when they started, or a newer one.\n",
+        "No stale reads: all {read_count} measured reads{criteria} in trial {}{label}{cases} \
+         returned the newest version that was committed when they started, or a newer one.\n",
         args.trial
     ))
 }

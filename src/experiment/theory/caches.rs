@@ -16,7 +16,8 @@ use edgelag_core::model::workload::OpKind;
 
 /// Maximum number of keys times locations, so that formulas take no longer than the simulation.
 const MAX_CYCLES: usize = 1_000_000;
-const SYMBOLS: &str = "for each key and location: λ reads and μ writes per second, T the TTL, D the duration of a fetch";
+const SYMBOLS: &str = "for each key and location: λ reads and μ writes per second, T the TTL, D \
+                       the duration of a fetch";
 const HITS: Formula = Formula {
     expression: "λT / (1 + λ(D + T))",
     symbols: SYMBOLS,
@@ -29,7 +30,8 @@ const FETCHES: Formula = Formula {
 const STALE: Formula = Formula {
     expression: "λ(T − (1 − e^(−μT)) / μ) / (1 + λ(D + T))",
     symbols: SYMBOLS,
-    source: "integral over the renewal cycle of the hit ratio; T includes the way back of the fetch",
+    source: "integral over the renewal cycle of the hit ratio; T includes the way back of \
+             the fetch",
 };
 const BEHIND: Formula = Formula {
     expression: "λμT² / 2 / (1 + λ(D + T))",
@@ -37,21 +39,22 @@ const BEHIND: Formula = Formula {
 };
 const MISSED_OWN: Formula = Formula {
     expression: "λ(T − d) / (1 + λ(D + T))",
-    symbols: "for each key: λ reads per second where users read back, d seconds after their write; T the TTL, D the \
-              duration of a fetch",
+    symbols: "for each key: λ reads per second where users read back, d seconds after their write; \
+              T the TTL, D the duration of a fetch",
     source: "the share of time in which the entry is older than d",
 };
 const PURGED_HITS: Formula = Formula {
     expression: "λA / (1 + λ(D + A)), A = (1 − e^(−νT)) / ν",
-    symbols: "for each key and location: λ reads and ν arriving purges per second, T the TTL, D the duration of a \
-              fetch",
+    symbols: "for each key and location: λ reads and ν arriving purges per second, T the TTL, D \
+              the duration of a fetch",
     source: "the renewal cycle of the hit ratio, which also ends when a purge arrives",
 };
 const PURGED_STALE: Formula = Formula {
     expression: "λ ∫₀ᵀ e^(−νx) (1 − e^(−ν min(x, δ) − pμx)) dx / (1 + λ(D + A))",
-    symbols: "the share of time in which a cache has an outdated entry; for each key and location: λ reads and μ writes \
-              per second, a share p of the purges is lost, and ν per second arrive after δ seconds; T the TTL, D the \
-              duration of a fetch, A the mean time for which an entry is used",
+    symbols: "the share of time in which a cache has an outdated entry; for each key and location: \
+              λ reads and μ writes per second, a share p of the purges is lost, and ν per second \
+              arrive after δ seconds; T the TTL, D the duration of a fetch, A the mean time for \
+              which an entry is used",
     ..PURGED_HITS
 };
 

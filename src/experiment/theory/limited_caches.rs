@@ -13,15 +13,15 @@ use edgelag_scenario::TURNOVERS;
 
 const LRU: Formula = Formula {
     expression: "≈ (1 − e^(−λt)) / (1 + λD e^(−λt))",
-    symbols: "for each key and location: λ reads per second, D the duration of a fetch; t such that the sum over the \
-              keys is the number of entries",
-    source: "H. Che, Y. Tung, Z. Wang, Hierarchical Web caching systems, IEEE JSAC 20(7), 2002; with the fetches \
-             added",
+    symbols: "for each key and location: λ reads per second, D the duration of a fetch; t such \
+              that the sum over the keys is the number of entries",
+    source: "H. Che, Y. Tung, Z. Wang, Hierarchical Web caching systems, IEEE JSAC 20(7), 2002; \
+             with the fetches added",
 };
 const FIFO: Formula = Formula {
     expression: "≈ λt / (1 + λ(D + t))",
-    source: "V. Martina, M. Garetto, E. Leonardi, A unified approach to the performance analysis of caching systems, \
-             INFOCOM 2014; with the fetches added",
+    source: "V. Martina, M. Garetto, E. Leonardi, A unified approach to the performance analysis \
+             of caching systems, INFOCOM 2014; with the fetches added",
     ..LRU
 };
 /// In smaller caches, t varies too much.

@@ -9,7 +9,8 @@ use edgelag_core::case::Case;
 use edgelag_core::model::site::{ServiceKind, StationSpec};
 use edgelag_core::model::workload::OpKind;
 
-const SYMBOLS: &str = "λ requests per second, c servers that each complete μ per second, C(c, λ/μ) the probability of waiting";
+const SYMBOLS: &str = "λ requests per second, c servers that each complete μ per second, C(c, λ/μ) \
+                       the probability of waiting";
 const BUSY: Formula = Formula {
     expression: "λ / (cμ)",
     symbols: SYMBOLS,

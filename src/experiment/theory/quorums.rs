@@ -13,15 +13,18 @@ use edgelag_core::model::workload::OpKind;
 
 const FRESH: Formula = Formula {
     expression: "1 − E[e^(−wRc)] E[e^(−w Σ r)]",
-    symbols: "1 minus the probability that all R copies which answer a read lack the write; 1/w is the mean time until \
-              a copy receives a write, c the time until W of the other N − R copies confirm it, r the times from then \
-              until the read reaches the R copies, E the mean",
-    source: "P. Bailis et al., Probabilistically Bounded Staleness, PVLDB 5(8), 2012, for exponential delays",
+    symbols: "1 minus the probability that all R copies which answer a read lack the write; 1/w is \
+              the mean time until a copy receives a write, c the time until W of the other N − R \
+              copies confirm it, r the times from then until the read reaches the R copies, E the \
+              mean",
+    source: "P. Bailis et al., Probabilistically Bounded Staleness, PVLDB 5(8), 2012, for \
+             exponential delays",
 };
 const VISIBLE: Formula = Formula {
     expression: "ln(s / (1 − p)) / (wR)",
-    symbols: "the time after a commit until a share p of the reads is fresh; s is the share of stale reads at the \
-              commit, R the number of copies that answer a read, 1/w the mean time until a copy receives a write",
+    symbols: "the time after a commit until a share p of the reads is fresh; s is the share of \
+              stale reads at the commit, R the number of copies that answer a read, 1/w the mean \
+              time until a copy receives a write",
     ..FRESH
 };
 const LATENCY: Formula = Formula {

@@ -54,7 +54,8 @@ pub(crate) fn read(input: &Input) -> Option<Measured> {
         ));
     }
     measured.note(if measured.times.is_empty() {
-        "this log has no times; add `$upstream_response_time` (nginx) or `%D` (Apache) to its format"
+        "this log has no times; add `$upstream_response_time` (nginx) or `%D` (Apache) to its \
+         format"
     } else {
         "the times are those of the server: the round trip to the client is not in them"
     });

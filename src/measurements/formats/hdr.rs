@@ -45,7 +45,10 @@ pub(crate) fn percentiles(input: &Input) -> Option<Measured> {
     let values = Distribution::of_cumulative(&rows, mean.map(|mean| mean * nanos))?;
     let mut measured = Measured::default();
     measured.note(format!("the file has no unit; edgelag assumes {unit}"));
-    measured.note("if the load generator waited for each answer, p99 hides stalls; if that is corrected, p90 is too high");
+    measured.note(
+        "if the load generator waited for each answer, p99 hides stalls; if that is corrected, p90 \
+         is too high",
+    );
     measured.add_times(Kind::Unknown, Operation::Any, "", Some(values));
     Some(measured)
 }

@@ -64,8 +64,8 @@ pub(crate) fn read(input: &Input) -> Option<Measured> {
             let millis =
                 points.iter().map(|point| point.1).sum::<f64>() / points.len() as f64 * 1e3;
             measured.note(format!(
-                "{method} {millis:.1} ms: `histogram_quantile` interpolates within a bucket and can be 30 % too high; export \
-                 the series `…_bucket` instead"
+                "{method} {millis:.1} ms: `histogram_quantile` interpolates within a bucket and \
+                 can be 30 % too high; export the series `…_bucket` instead"
             ));
         }
     }

@@ -19,7 +19,8 @@ pub(crate) fn read(input: &Input) -> Option<Measured> {
         );
     }
     measured.note(
-        "a fixed number of clients ran one test after the other: there is no rate and no share of reads",
+        "a fixed number of clients ran one test after the other: there is no rate and no share of \
+         reads",
     );
     Some(measured)
 }

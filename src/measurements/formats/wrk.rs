@@ -14,8 +14,9 @@ pub(crate) fn read(input: &Input) -> Option<Measured> {
     };
     let mut measured = Measured::default();
     measured.note(format!(
-        "wrk adds invented samples for each time above twice the mean, so its p99 ({}) is not a measured one, and its p50 ({}) \
-         is an upper bound. Its times are left out; use those of the server, of wrk2 or of k6",
+        "wrk adds invented samples for each time above twice the mean, so its p99 ({}) is not a \
+         measured one, and its p50 ({}) is an upper bound. Its times are left out; use those of \
+         the server, of wrk2 or of k6",
         quantile("99%"),
         quantile("50%")
     ));

@@ -39,9 +39,12 @@ pub(super) fn render(scene: &Scene, title: &str, description: &str) -> String {
             stroke-linejoin="round" stroke-linecap="round" {
             desc { (clean(description)) }
             rect width="100%" height="100%" fill="#fff" {}
-            "\n" (PreEscaped(marks.expect("the first and the last line are the tags of the document")))
+            "\n"
+            (PreEscaped(marks.expect("the first and the last line are the tags of the document")))
             @for ((x, y), text) in hints {
-                circle cx=(x) cy=(y) r=(SVGBackend::units(7.0)) opacity="0" { title { (text) } } "\n"
+                circle cx=(x) cy=(y) r=(SVGBackend::units(7.0)) opacity="0" {
+                    title { (text) }
+                } "\n"
             }
         }
         "\n"

@@ -43,8 +43,8 @@ pub(super) fn pareto(report: &Report, colours: &Colours) -> Option<Figure> {
         count => format!(", adjusted for {count} interim analyses"),
     };
     let note = format!(
-        "Line: Pareto front, no other point is significantly better and in nothing worse · band: 95 % interval{adjusted} · dashed: \
-         gate bounds · up to {} independent trials",
+        "Line: Pareto front, no other point is significantly better and in nothing worse · band: \
+         95 % interval{adjusted} · dashed: gate bounds · up to {} independent trials",
         report.trials
     );
     Some(Figure {

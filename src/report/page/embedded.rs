@@ -14,7 +14,9 @@ const COMPRESSION_LEVEL: u8 = 5;
 pub fn embedded(name: &str, bytes: &[u8]) -> Markup {
     let packed = BASE64_STANDARD.encode(compress_to_vec_zlib(bytes, COMPRESSION_LEVEL));
     html! {
-        script type="application/octet-stream" data-file=(name) data-length=(bytes.len()) { (PreEscaped(packed)) }
+        script type="application/octet-stream" data-file=(name) data-length=(bytes.len()) {
+            (PreEscaped(packed))
+        }
     }
 }
 

@@ -72,7 +72,10 @@ impl PageContent {
     /// The manifest is invalid, or comes from another version.
     pub fn read(manifest: &[u8]) -> Result<PageContent, PageError> {
         serde_json::from_slice(manifest).map_err(|error| {
-            PageError(format!("run.json: invalid, or written by another version of edgelag: {error}\n  = help: run the scenario again"))
+            PageError(format!(
+                "run.json: invalid, or written by another version of edgelag: {error}\n  = help: \
+                 run the scenario again"
+            ))
         })
     }
 
@@ -85,7 +88,8 @@ impl PageContent {
         };
         let [style, script] = page_sources();
         let policy = format!(
-            "default-src 'none'; style-src {style}; script-src {script}; img-src data:; base-uri 'none'; form-action 'none'"
+            "default-src 'none'; style-src {style}; script-src {script}; img-src data:; base-uri \
+             'none'; form-action 'none'"
         );
         let (answer, others) = self
             .parts
@@ -106,7 +110,11 @@ impl PageContent {
                         @if !self.warnings.is_empty() {
                             div .notice {
                                 b { "Read this before you trust the results" }
-                                ul { @for text in &self.warnings { li dir="auto" { (with_code(text)) } } }
+                                ul {
+                                    @for text in &self.warnings {
+                                        li dir="auto" { (with_code(text)) }
+                                    }
+                                }
                             }
                         }
                         @for part in others {
@@ -118,7 +126,9 @@ impl PageContent {
                         (self.run())
                     }
                     template { p .tools {
-                        button disabled { "Zoom out" } button { "Zoom in" } "Point for values. Click a colour to select it."
+                        button disabled { "Zoom out" }
+                        button { "Zoom in" }
+                        "Point for values. Click a colour to select it."
                     } }
                     div #pointed hidden dir="auto" {}
                     script { (PreEscaped(SCRIPT)) }
@@ -149,16 +159,24 @@ impl PageContent {
                     p {
                         @if let Some(seed) = self.seed { "Seed " (seed) " · " }
                         (range(|case| case.trials as f64, |count| count.to_string())) " trials of "
-                        (range(|case| case.horizon_s, seconds)) ", including " (range(|case| case.warmup_s, seconds))
-                        " of warm-up · " (range(|case| case.locations as f64, |count| count.to_string())) " locations"
+                        (range(|case| case.horizon_s, seconds)) ", including "
+                        (range(|case| case.warmup_s, seconds))
+                        " of warm-up · "
+                        (range(|case| case.locations as f64, |count| count.to_string()))
+                        " locations"
                     }
                 }
                 p { "Repeat it: " code { (self.command) } }
                 p {
                     "All numbers, beside this page: "
-                    @for name in self.files.iter().filter(|name| is_table(name)) { a href=(name) { (name) } " " }
+                    @for name in self.files.iter().filter(|name| is_table(name)) {
+                        a href=(name) { (name) } " "
+                    }
                 }
-                p { "Simulated with edgelag " (self.edgelag) ". Intervals cover 95 % over independent trials." }
+                p {
+                    "Simulated with edgelag " (self.edgelag)
+                    ". Intervals cover 95 % over independent trials."
+                }
             }
         }
     }
@@ -175,7 +193,8 @@ fn content(part: &Part, pictures: &BTreeMap<String, String>) -> Markup {
         @for line in &part.lines { p dir="auto" { (with_code(line)) } }
         @if let Some(grid) = &part.table { (table(grid)) }
         @if let Some(name) = &part.picture {
-            div .scroll .picture tabindex="0" role="region" aria-label=(part.title) data-file=(name) {
+            div .scroll .picture tabindex="0" role="region"
+                aria-label=(part.title) data-file=(name) {
                 @if let Some(svg) = pictures.get(name).and_then(|svg| svg_element(svg)) { (svg) }
                 @else { p { (name) " was not drawn by edgelag, or is too large for this page." } }
             }
@@ -184,7 +203,11 @@ fn content(part: &Part, pictures: &BTreeMap<String, String>) -> Markup {
 }
 
 fn table(Grid { rows, .. }: &Grid) -> Markup {
-    let cell = |Cell { text, is_best }: &Cell| html! { td class=[is_best.then_some("best")] dir="auto" { (text) } };
+    let cell = |Cell { text, is_best }: &Cell| {
+        html! {
+            td class=[is_best.then_some("best")] dir="auto" { (text) }
+        }
+    };
     let (headings, rows) = rows
         .split_first()
         .map_or((&[][..], &[][..]), |(first, rows)| (&first[..], rows));
@@ -195,7 +218,9 @@ fn table(Grid { rows, .. }: &Grid) -> Markup {
                 tbody {
                     @for row in rows {
                         tr {
-                            @if let Some(name) = row.first() { th scope="row" dir="auto" { (name.text) } }
+                            @if let Some(name) = row.first() {
+                                th scope="row" dir="auto" { (name.text) }
+                            }
                             @for value in row.iter().skip(1) { (cell(value)) }
                         }
                     }

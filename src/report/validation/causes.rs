@@ -24,7 +24,8 @@ pub(super) fn differences(values: &[Validated]) -> Vec<String> {
                 seconds(least),
                 seconds(most)
             ),
-            "Measure with less traffic, or give the scenario that traffic and the real number of `servers`."
+            "Measure with less traffic, or give the scenario that traffic and the real number of \
+             `servers`."
                 .to_owned(),
         ];
     }
@@ -167,18 +168,20 @@ fn cause(group: Group, groups: &[Group]) -> String {
     };
     let cause = match () {
         () if is_predicted_nearby => &format!(
-            "The simulation answers these {operation}s from a nearby cache or replica, but your system does not: check \
-             `cache` and `replicas`."
+            "The simulation answers these {operation}s from a nearby cache or replica, but your \
+             system does not: check `cache` and `replicas`."
         ),
         () if !(0.003..300.0).contains(&ratio(median)) => {
             "Another unit? Write it into the names of the columns, such as `p50_us` or `p50_s`."
         }
         () if (1..all.len()).contains(&nearer) => &format!(
-            "Something nearer answers a part of the {operation}s, {} % or more: a cache or a replica that the scenario lacks.",
+            "Something nearer answers a part of the {operation}s, {} % or more: a cache or a \
+             replica that the scenario lacks.",
             &all[nearer - 1].measured.stat[1..]
         ),
         () if median.verdict != GateVerdict::Fail => {
-            "Only the slowest requests differ: check rare delays, such as pauses, lost packets and retries."
+            "Only the slowest requests differ: check rare delays, such as pauses, lost packets and \
+             retries."
         }
         () if !all.iter().all(is_shifted) => {
             "The shape of their distribution differs: check the service times (`service`)."

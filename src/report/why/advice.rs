@@ -18,14 +18,21 @@ pub(super) fn advice(case: &Case, Explanation { facts, tried, .. }: &Explanation
             "Do not read a key before it exists: caches also keep \"not found\"."
         }
         _ => {
-            "Put a version into the key, and give the reader the new key: a value that never changes is never old."
+            "Put a version into the key, and give the reader the new key: a value that never \
+             changes is never old."
         }
     };
     vec![
-        "After a put or a delete, use what you have just written instead of reading it again.".to_owned(),
-        "Keep sessions and other data that must be current in a strongly consistent store, such as a Durable Object."
+        "After a put or a delete, use what you have just written instead of reading it \
+         again."
+            .to_owned(),
+        "Keep sessions and other data that must be current in a strongly consistent store, \
+         such as a Durable Object."
             .to_owned(),
         key.to_owned(),
-        format!("A shorter cacheTtl makes old values disappear sooner, but the service accepts no less than {minimum}."),
+        format!(
+            "A shorter cacheTtl makes old values disappear sooner, but the service \
+             accepts no less than {minimum}."
+        ),
     ]
 }

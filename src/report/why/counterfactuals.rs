@@ -98,7 +98,11 @@ fn format_outcome(context: &ReadContext, outcome: ReadOutcome) -> String {
         ReadOutcome::Fresh { version: returned } if returned < missed => format!(
             "still {}, but that is not stale: {} when the read began",
             context.format_version(returned),
-            if context.facts.missed.is_expiry { "its value had not yet expired".to_owned() } else { format!("version {} had not yet committed", context.number(missed)) }
+            if context.facts.missed.is_expiry {
+                "its value had not yet expired".to_owned()
+            } else {
+                format!("version {} had not yet committed", context.number(missed))
+            }
         ),
         ReadOutcome::Fresh { version: returned } => {
             format!("fresh, returned {}", context.format_version(returned))
@@ -110,14 +114,19 @@ fn format_outcome(context: &ReadContext, outcome: ReadOutcome) -> String {
                 format_duration(overdue)
             )
         }
-        ReadOutcome::Refetched(RepeatedFetch { fresh }) => match (fresh, RepeatedFetch::REPETITIONS) {
-            (0, all) => format!("still stale in all {all} repetitions of the fetch"),
-            (fresh, all) if fresh == all => format!("fresh in all {all} repetitions of the fetch"),
-            (fresh, all) => format!("fresh in {fresh} of {all} repetitions of the fetch"),
-        },
+        ReadOutcome::Refetched(RepeatedFetch { fresh }) => {
+            match (fresh, RepeatedFetch::REPETITIONS) {
+                (0, all) => format!("still stale in all {all} repetitions of the fetch"),
+                (fresh, all) if fresh == all => {
+                    format!("fresh in all {all} repetitions of the fetch")
+                }
+                (fresh, all) => format!("fresh in {fresh} of {all} repetitions of the fetch"),
+            }
+        }
         ReadOutcome::Failed(failure) => format!("no answer ({})", failure.name().replace('_', " ")),
         ReadOutcome::NotComparable => {
-            "not comparable: this client's requests depend on earlier answers, so it does not send this read"
+            "not comparable: this client's requests depend on earlier answers, so it does not send \
+             this read"
                 .to_owned()
         }
     }

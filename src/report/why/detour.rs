@@ -23,8 +23,8 @@ fn detour_sentence(context: &ReadContext, detour: &Redirection, hedged: bool) ->
         RedirectionReason::Hedged { copies } => {
             let nth = ordinal(copies);
             format!(
-                "The read had no answer by {sent}, so the client in {from} sent a {nth}hedged read to {to}. It arrived \
-                 at {arrived} and was answered first."
+                "The read had no answer by {sent}, so the client in {from} sent a {nth}hedged read \
+                 to {to}. It arrived at {arrived} and was answered first."
             )
         }
         RedirectionReason::Down { fault, since } => {
@@ -37,7 +37,8 @@ fn detour_sentence(context: &ReadContext, detour: &Redirection, hedged: bool) ->
                 _ => format!("{from} had been down"),
             };
             format!(
-                "{down} since {} (fault `{}`), so the {read_kind} was routed to {to}, where it arrived at {arrived}.",
+                "{down} since {} (fault `{}`), so the {read_kind} was routed to {to}, where it \
+                 arrived at {arrived}.",
                 format_time(since),
                 fault.name
             )

@@ -38,8 +38,8 @@ pub(super) fn diagram(context: &ReadContext, title: &str) -> SpaceTime {
     SpaceTime {
         title: title.to_owned(),
         subtitle: format!(
-            "Time runs from left to right, in seconds since the start of the trial. Grey bands: omitted periods. \
-             {event} {} before the read began.",
+            "Time runs from left to right, in seconds since the start of the trial. Grey bands: \
+             omitted periods. {event} {} before the read began.",
             format_duration(facts.overdue)
         ),
         bars: builder.bars(&events, &arrows),
@@ -444,7 +444,8 @@ impl DiagramBuilder<'_> {
             .any(|&(from, _)| from == location)
     }
 
-    /// Draws a message only if it brings the missed write or a newer one to a replica for the first time.
+    /// Draws a message only if it brings the missed write or a newer one to a replica for the first
+    /// time.
     fn first_delivery(&self, payload: Payload, to: LocationIx, arrives: Time) -> Content {
         let spreads = matches!(
             payload,
@@ -549,7 +550,8 @@ impl DiagramBuilder<'_> {
         bars
     }
 
-    /// Adds the cache entries on the value's path, until the time `last`. Each takes a lane that the bars of its row leave free.
+    /// Adds the cache entries on the value's path, until the time `last`. Each takes a lane that
+    /// the bars of its row leave free.
     fn add_cache_bars(&self, bars: &mut Vec<Bar>, last: f64) {
         let ReadHistory {
             value_path,

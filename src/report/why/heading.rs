@@ -33,7 +33,8 @@ pub(super) fn heading(
         format!(", served in {},", context.location_name(location))
     });
     format!(
-        "{reason}: {}{served_in} at {}, key {}{namespace}: {} instead of {}, {} behind, overdue by {} ({})",
+        "{reason}: {}{served_in} at {}, key {}{namespace}: {} instead of {}, {} behind, overdue by \
+         {} ({})",
         context.client_location(),
         format_time(facts.read.begun),
         context.key_name(),

@@ -78,7 +78,8 @@ fn read_entry(why: &Why, read: &Explanation) -> Value {
         "heading": lines_of(LineKind::Heading).concat(),
         "sentences": lines_of(LineKind::Sentence),
         "advice": lines_of(LineKind::Advice),
-        "counterfactuals": read.tried.iter().map(|it| counterfactual(&context, it)).collect::<Vec<_>>(),
+        "counterfactuals":
+            read.tried.iter().map(|it| counterfactual(&context, it)).collect::<Vec<_>>(),
     });
     if missed.is_expiry {
         entry["missed"]["expired_ns"] = missed.committed.signed_nanos().into();
@@ -123,15 +124,20 @@ fn counterfactual(context: &ReadContext, tested_change: &TestedChange) -> Value 
     let sentence = super::counterfactuals::sentence(context, tested_change);
     let trials: Vec<Value> = match tested_change {
         TestedChange::Single(_, result) => vec![result_entry(result)],
-        TestedChange::Duration(_, results) => {
-            results.iter().map(|(duration, result)| with_duration(*duration, result)).collect()
-        }
+        TestedChange::Duration(_, results) => results
+            .iter()
+            .map(|(duration, result)| with_duration(*duration, result))
+            .collect(),
         TestedChange::OtherLocations(reads) => reads
             .iter()
             .map(|read| {
                 let behind = read.result.map(|answer| answer.verdict.behind);
                 let version = read.result.map(|answer| answer.version.number());
-                json!({ "location": context.location_name(read.location), "behind": behind, "version": version })
+                json!({
+                    "location": context.location_name(read.location),
+                    "behind": behind,
+                    "version": version
+                })
             })
             .collect(),
     };

@@ -185,7 +185,8 @@ pub(super) fn typical_read(
         reads: std::slice::from_ref(&read.explanation),
     };
     let mut parts = why.parts();
-    let more = "To test which settings would have made this read fresh, run `edgelag why` on this results folder.";
+    let more = "To test which settings would have made this read fresh, run `edgelag why` on this \
+                results folder.";
     let label = &scenario.cases[read.case].label;
     for part in &mut parts {
         part.lines.splice(

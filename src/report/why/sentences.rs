@@ -43,7 +43,8 @@ pub(super) fn sentences(context: &ReadContext) -> Vec<String> {
     sentences.push(result_sentence(context));
     sentences.push(match &facts.later_read {
         Some(later_read) => format!(
-            "The first later read of the key in {} that returned {missed} or newer began at {}, {} after this one.",
+            "The first later read of the key in {} that returned {missed} or newer began at {}, {} \
+             after this one.",
             context.client_location(),
             format_time(later_read.begun),
             format_duration(later_read.begun.since(facts.read.begun)),
@@ -384,7 +385,8 @@ fn cache_entries(context: &ReadContext) -> Vec<String> {
             ""
         };
         sentences.push(format!(
-            "The upper cache in {location} stored {returned} at {since}, valid until {until}{failed}."
+            "The upper cache in {location} stored {returned} at {since}, valid until \
+             {until}{failed}."
         ));
     }
     if let Some(entry) = &value_path.edge {
@@ -399,7 +401,8 @@ fn cache_entries(context: &ReadContext) -> Vec<String> {
             (None, _) => "",
         };
         sentences.push(format!(
-            "The edge cache in {location} stored {returned} at {since}{origin}, valid until {until}."
+            "The edge cache in {location} stored {returned} at {since}{origin}, valid until \
+             {until}."
         ));
     }
     sentences
@@ -453,7 +456,8 @@ fn read_sentence(context: &ReadContext) -> String {
         AnswerSource::Hit => format!("was answered by the edge cache{cache_location}"),
         AnswerSource::Revalidating => {
             format!(
-                "was answered from an entry of the edge cache{cache_location}{edge}, while the cache refreshed it"
+                "was answered from an entry of the edge cache{cache_location}{edge}, while the \
+                 cache refreshed it"
             )
         }
         AnswerSource::StaleIfError => {
@@ -463,7 +467,8 @@ fn read_sentence(context: &ReadContext) -> String {
                 "the replicas were known to be unavailable"
             };
             format!(
-                "was answered from an entry of the edge cache{cache_location}{edge}, because {reason}"
+                "was answered from an entry of the edge cache{cache_location}{edge}, because \
+                 {reason}"
             )
         }
         AnswerSource::Coalesced => {

@@ -169,8 +169,10 @@ mod tests {
         let access = one_of(&["", "access.exponential.mean = \"30ms\"\n"]);
         // A cold start: writes before time zero would be part of the state, but are not counted.
         let text = format!(
-            "start = \"cold\"\nhorizon = \"8s\"\n{network}\n[namespace.kv]\nkeys = {{ {keys} }}\nreplicas = {replicas}\n\
-             replication.{policy}\nconflicts = \"{rule}\"\n{outages}{cache}[client.users]\nat = {replicas}\n\
+            "start = \"cold\"\nhorizon = \"8s\"\n{network}\n[namespace.kv]\nkeys = {{ {keys} }}\n\
+             replicas = {replicas}\n\
+             replication.{policy}\nconflicts = \"{rule}\"\n{outages}{cache}[client.users]\nat = \
+             {replicas}\n\
              namespace = \"kv\"\narrivals.poisson = \"8/s\"\n{access}mix = {mix}\n"
         );
         let no_files = |_: &str| Err("there are no files here".to_owned());
