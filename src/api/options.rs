@@ -17,7 +17,7 @@ type OnProgress<'a> = dyn Fn(f64) -> bool + Send + Sync + 'a;
 /// How a scenario is run. The default runs the scenario as it is written, on all cores.
 ///
 /// ```
-/// # use edgelag::Options;
+/// # use edgelag_api::Options;
 /// let options = Options::new().trials(20).set("namespace.settings.cache.edge.ttl=30s");
 /// ```
 #[derive(Clone, Default)]
@@ -95,7 +95,7 @@ impl<'a> Options<'a> {
     /// Reads all other files that the scenario names. Without this, no file is read.
     ///
     /// ```
-    /// # use edgelag::Options;
+    /// # use edgelag_api::Options;
     /// let options = Options::new().read_files(|name| std::fs::read(format!("scenarios/{name}")));
     /// ```
     #[must_use]

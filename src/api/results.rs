@@ -58,7 +58,7 @@ impl Results {
     /// Starts a query for estimates of a metric.
     ///
     /// ```
-    /// # use edgelag::{Error, Estimate, Metric, Op, Results, Stat};
+    /// # use edgelag_api::{Error, Estimate, Metric, Op, Results, Stat};
     /// fn p99(results: &Results) -> Result<Estimate, Error> {
     ///     results.metric(Metric::Latency).at("FRA").op(Op::Read).stat(Stat::P99).estimate()
     /// }
