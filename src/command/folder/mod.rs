@@ -1,7 +1,7 @@
 //! Folders that edgelag writes and reads: results, and saved trials of a sweep.
 //!
 //! A folder may come from an untrusted source, so its content is never trusted. All access goes
-//! through [`Directory`], which enforces these rules:
+//! through `Directory`, which enforces these rules:
 //!
 //! 1. Files are opened by plain name within the open folder. No path leads out of it.
 //! 2. Links are not followed; pipes, devices and sockets are not opened.

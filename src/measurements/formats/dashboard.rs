@@ -50,7 +50,7 @@ impl Windows {
             }
         }
         let mut values = Distribution::of_percentiles(given, mean);
-        for values in &mut values {
+        if let Some(values) = &mut values {
             values.count = Some(self.count).filter(|count| *count > 0.0);
         }
         measured.add_times(Kind::Unknown, operation, place, values);
