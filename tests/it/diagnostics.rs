@@ -448,12 +448,13 @@ fn more_memory_than_is_allowed() {
         .set("limits.memory=1MiB")
         .run()
         .exits(2);
+    // Whether a trial ends before the limit is reached depends on the threads.
     assert_text_like(
         run.stderr(),
         str![[r#"
 error: the run needs more memory than its limit of 1 MiB
   = help: use fewer --threads, reduce trials, keys or the horizon, or raise the limit: [limits] memory = "…GiB"
-interrupted: [..]
+interrupted[..]
 
 "#]],
     );
