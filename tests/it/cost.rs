@@ -12,7 +12,7 @@ use edgelag_world::Execution;
 use rand::RngExt;
 
 use crate::edgelag::Folder;
-use crate::executions::draw;
+use crate::generator::{Sample, Scenarios};
 use crate::lab::{load, load_with};
 
 fn run(scenario: &Scenario, execution: Execution) -> Vec<CaseTrials<'_>> {
@@ -245,49 +245,48 @@ fn cost_increases_with_usage() {
 #[test]
 #[ignore = "slow: 6 s"]
 fn executions_give_the_same_cost() {
-    let price = "price = { reads = { each_million = 1 }, writes = { each_million = 2 }, deletes = { each_million = 3 }, \
-                 origin_requests = { each_million = 4 }, origin_bytes = { each_gb = 5 }, egress = { each_gb = 6 }, \
-                 storage = { each_gb = 7 } }\n";
-    let (mut weighed, mut alike) = (0, 0);
-    for index in 0..240 {
-        let text = draw::scenario(index);
-        let text = text.replace(
-            "keys = { count",
-            "keys = { size.uniform = { min = '10B', max = '9kB' }, count",
-        );
-        let text = text.replace("\nreplicas = [", &format!("\n{price}replicas = ["));
-        let scenario = load(&text);
-        let bills = [Execution::General, Execution::Direct].map(|execution| {
-            let outcomes = run(&scenario, execution);
-            let rows = experiment::summarise(&outcomes)
-                .rows
-                .into_iter()
-                .filter(|row| row.metric == "cost");
-            let namespaces = scenario.cases[0]
-                .namespaces
-                .iter()
-                .zip(&outcomes[0].trials[0].namespaces);
-            for (namespace, tally) in namespaces {
+    let mut weighed = 0;
+    let mut alike = 0;
+    Scenarios::simultaneous_events().check(240, |sample| {
+        let priced = with_sizes_and_prices(sample);
+        let text = priced.text();
+        let has_all_values = !text.contains("existing = 0") && !text.contains("mix.delete");
+
+        let mut bills = Vec::new();
+        for execution in [Execution::General, Execution::Direct] {
+            let outcomes = run(priced.scenario(), execution);
+            let tallies = &outcomes[0].trials[0].namespaces;
+            for (namespace, tally) in priced.case().namespaces.iter().zip(tallies) {
                 weighed += u32::from(tally.answered_bytes > 0);
-                let keeps = text.contains("existing = 1")
-                    && !text.contains("existing = 0")
-                    && !text.contains("delete = 0");
-                if namespace.edge.is_none() && keeps {
+                if namespace.edge.is_none() && has_all_values {
+                    assert_eq!(tally.answered_bytes, tally.all.origin_bytes);
                     alike += u32::from(tally.answered_bytes > 0);
-                    assert_eq!(
-                        tally.answered_bytes, tally.all.origin_bytes,
-                        "scenario {index}:\n{text}"
-                    );
                 }
             }
-            rows.collect::<Vec<_>>()
-        });
-        assert!(bills[0] == bills[1], "scenario {index}:\n{text}");
-    }
+
+            let mut bill = experiment::summarise(&outcomes).rows;
+            bill.retain(|row| row.metric == "cost");
+            bills.push(bill);
+        }
+        assert_eq!(bills[0], bills[1]);
+    });
     assert!(
         weighed > 100 && alike > 5,
         "{weighed} and {alike} have something to weigh"
     );
+}
+
+/// The scenario with values of varying size, and a price for everything.
+fn with_sizes_and_prices(sample: &Sample) -> Sample {
+    let settings = "keys.size.uniform = { min = '10B', max = '9kB' }, \
+                    price = { reads.each_million = 1, writes.each_million = 2, \
+                    deletes.each_million = 3, origin_requests.each_million = 4, \
+                    origin_bytes.each_gb = 5, egress.each_gb = 6, storage.each_gb = 7 }";
+    let namespaces = sample.case().namespaces.iter();
+    let tables: Vec<String> = namespaces
+        .map(|namespace| format!("namespace.{} = {{ {settings} }}", namespace.name))
+        .collect();
+    sample.with(&tables.join(", "))
 }
 
 /// Comparisons include costs, the terminal shows the breakdown, and names are escaped.

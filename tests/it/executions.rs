@@ -1,9 +1,7 @@
 //! The executions differ only in time and memory, not in any byte of the results.
 
-pub(crate) mod draw;
 mod settings;
 mod shortcuts;
-mod template;
 
 use edgelag_core::observe::Observations;
 use edgelag_experiment as experiment;
@@ -14,10 +12,9 @@ use edgelag_world::{Execution, Obstacle, run_trial};
 use serde_json::Value;
 
 use crate::edgelag::{Folder, SMALL};
+use crate::generator::Scenarios;
 use crate::lab::load;
-
-/// Number of random scenarios to compare.
-const SCENARIOS: u64 = 400;
+use crate::repository::has_extension;
 
 /// All result files: tables, charts, and `run.json` without what describes the execution.
 struct Left {
@@ -48,10 +45,10 @@ fn run(scenario: &Scenario, execution: Execution, threads: usize) -> Left {
 }
 
 #[track_caller]
-fn assert_same(a: &Left, b: &Left, index: u64, text: &str) {
-    assert_eq!(a.manifest, b.manifest, "scenario {index}:\n{text}");
+fn assert_same(a: &Left, b: &Left, what: &str) {
+    assert_eq!(a.manifest, b.manifest, "{what}");
     for ((name, a), (_, b)) in a.files.iter().zip(&b.files) {
-        assert!(a == b, "{name} differs in scenario {index}:\n{text}");
+        assert!(a == b, "{name} differs: {what}");
     }
 }
 
@@ -106,7 +103,6 @@ fn groups_of_keys_share_the_servers() {
     assert_same(
         &run(&scenario, Execution::General, 1),
         &run(&scenario, Execution::Direct, 2),
-        0,
         text,
     );
 }
@@ -122,7 +118,7 @@ fn executions_agree_on_who_may_retry() {
                 noticed_after = \"0s\"\n";
     let scenario = load(text);
     let general = run(&scenario, Execution::General, 1);
-    assert_same(&general, &run(&scenario, Execution::Direct, 1), 0, text);
+    assert_same(&general, &run(&scenario, Execution::Direct, 1), text);
 }
 
 /// So many operations that some of the same clients begin in the same nanosecond: writes before
@@ -138,39 +134,34 @@ fn executions_agree_on_operations_of_one_instant() {
         );
         let scenario = load(&text);
         let general = run(&scenario, Execution::General, 1);
-        assert_same(&general, &run(&scenario, Execution::Direct, 1), seed, &text);
+        assert_same(&general, &run(&scenario, Execution::Direct, 1), &text);
     }
 }
 
 /// Every operation gets the same answer at the same time, and all counts are equal.
 #[test]
-#[ignore = "slow: 19 s"]
+#[ignore = "slow: 30 s"]
 fn both_executions_give_the_same_bytes() {
     let mut events = 0;
-    for index in 0..SCENARIOS {
-        let text = draw::scenario(index);
-        let scenario = load(&text);
-        let general = run(&scenario, Execution::General, 1);
-        assert_same(
-            &general,
-            &run(&scenario, Execution::Direct, 1),
-            index,
-            &text,
-        );
+    Scenarios::simultaneous_events().check(400, |sample| {
+        let general = run(sample.scenario(), Execution::General, 1);
+        let direct = run(sample.scenario(), Execution::Direct, 1);
+        assert_same(&general, &direct, "general and direct execution");
         events += general.events;
-    }
+    });
     assert!(events > 1_000_000, "{events} events are too few");
 }
 
 /// One trial on two threads, which divide the locations.
 #[test]
 fn results_do_not_depend_on_threads_within_a_trial() {
-    for index in SCENARIOS..SCENARIOS + 60 {
-        let text = draw::scenario(index).replace("trials = 2", "trials = 1");
-        let scenario = load(&text);
-        let alone = run(&scenario, Execution::Direct, 1);
-        assert_same(&alone, &run(&scenario, Execution::Direct, 2), index, &text);
-    }
+    Scenarios::simultaneous_events()
+        .trials(1..=1)
+        .check(60, |sample| {
+            let alone = run(sample.scenario(), Execution::Direct, 1);
+            let parallel = run(sample.scenario(), Execution::Direct, 2);
+            assert_same(&alone, &parallel, "one and two threads");
+        });
 }
 
 /// The manifest states the execution of each case, and which reads it simulated message by message.
@@ -222,7 +213,7 @@ fn sampling_all_writes_takes_seconds() {
     }
     for (name, bytes) in folder.results("general") {
         let is_same = bytes == folder.bytes(&format!("direct/{name}"));
-        assert!(is_same || !name.ends_with(".csv"), "{name} differs");
+        assert!(is_same || !has_extension(&name, "csv"), "{name} differs");
     }
 }
 
@@ -231,28 +222,26 @@ fn sampling_all_writes_takes_seconds() {
 #[ignore = "slow: 3 s"]
 fn groups_have_the_same_results_by_key_and_in_order_of_time() {
     let mut compared = 0;
-    for index in 1_000..1_200 {
-        let text = draw::scenario(index);
-        // Staleness bounds need the order of time.
-        if load(&text).cases[0].needs_time_order() {
-            continue;
+    Scenarios::simultaneous_events().check(240, |sample| {
+        // Staleness bounds and some reads of a log need the order of time.
+        if sample.case().needs_time_order() {
+            return;
         }
-        compared += 1;
+
         let observed = |by_key| {
-            let observations = run_by_location(&load(&text).cases[0], 0, by_key);
+            let observations =
+                run_by_location(sample.case(), 0, by_key).expect("it exceeds no limit");
             format!(
                 "{:?}",
                 Observations {
                     events: 0,
-                    ..observations.expect("it exceeds no limit")
+                    ..observations
                 }
             )
         };
-        assert!(
-            observed(false) == observed(true),
-            "scenario {index}:\n{text}"
-        );
-    }
+        assert!(observed(false) == observed(true), "the counts differ");
+        compared += 1;
+    });
     assert!(
         compared > 150,
         "only {compared} scenarios have no such order"

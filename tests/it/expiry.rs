@@ -6,8 +6,9 @@ use edgelag_world::{Outcome, Record, record_trial};
 use snapbox::str;
 
 use crate::edgelag::Folder;
-use crate::lab::{load, load_with_file, try_load};
-use crate::policies::draw::Draw;
+use crate::generator::part::set;
+use crate::generator::{Feature, READS_AND_WRITES, Scenarios};
+use crate::lab::{load_with_file, try_load};
 use crate::snapshot::assert_text;
 
 /// The replica is 50 ms from the caches, each way.
@@ -88,61 +89,43 @@ fn values_expire_by_the_time_in_their_row_or_that_of_the_clients() {
 /// clients some milliseconds later.
 #[test]
 fn no_policy_returns_an_expired_value() {
-    let (mut found, mut expired) = (0, 0);
-    for index in 0..150 {
-        let mut draw = Draw::new("expiry", index, 2, 5);
-        let policy = draw.any_policy();
-        let more = if draw.coin() {
-            draw.outages()
-        } else {
-            String::new()
-        };
-        let cache = draw.one_of(&[
-            "",
-            "cache.edge.ttl = \"1s\"\n",
-            "cache.edge = { ttl = \"2s\", write_through = 1 }\n",
-        ]);
-        let text = draw.scenario(&policy, &(more + cache))
-            + &draw.clients(
-                &[
-                    "{ read = 0.7, write = 0.3 }",
-                    "{ read = 0.6, update = 0.3, delete = 0.1 }",
-                ],
-                "expires = \"700ms\"\n",
-            );
-        let (_, history) = record_trial(&load(&text).cases[0], 0).expect("nothing waits");
-        let is_answered = |record: &&Record| record.failure.is_none();
+    let scenarios = Scenarios::any_policy()
+        .mixes(&[READS_AND_WRITES, "read = 0.6, update = 0.3, delete = 0.1"])
+        .allow(&[Feature::Outages])
+        .sometimes(Feature::Caches, 67)
+        .with(set("client.users.expires", "700ms"));
+
+    let mut found = 0;
+    let mut expired = 0;
+    scenarios.check(150, |sample| {
+        let (_, history) = record_trial(sample.case(), 0).expect("nothing waits");
         let (writes, reads): (Vec<&Record>, Vec<&Record>) = history
             .records
             .iter()
-            .filter(is_answered)
+            .filter(|record| record.failure.is_none())
             .partition(|record| record.writes());
+
         for read in reads.iter().filter(|read| read.version.number() > 0) {
-            let is_returned = |write: &&&Record| {
-                (write.key, write.version.number()) == (read.key, read.version.number())
+            let source = writes.iter().find(|write| {
+                write.key == read.key
+                    && write.version.number() == read.version.number()
                     && !write.version.is_absent()
-            };
-            let Some(write) = writes.iter().find(is_returned) else {
+            });
+            let Some(write) = source else {
                 continue;
             };
-            let since = |at| read.ended.since(at).as_nanos();
+
             if read.version.is_absent() {
-                assert!(
-                    since(write.begun) >= 700_000_000,
-                    "scenario {index}: too early\n{text}"
-                )
+                let age = read.ended.since(write.begun);
+                assert!(age.as_nanos() >= 700_000_000, "it has expired after {age}");
+                expired += 1;
             } else {
-                assert!(
-                    since(write.ended) < 900_000_000,
-                    "scenario {index}: too late\n{text}"
-                )
+                let age = read.ended.since(write.ended);
+                assert!(age.as_nanos() < 900_000_000, "it is found after {age}");
+                found += 1;
             }
-            (found, expired) = (
-                found + u32::from(!read.version.is_absent()),
-                expired + u32::from(read.version.is_absent()),
-            );
         }
-    }
+    });
     assert!(
         found > 500 && expired > 500,
         "{found} were found, {expired} had expired"

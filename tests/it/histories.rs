@@ -7,27 +7,25 @@ mod verify;
 use std::collections::BTreeMap;
 
 use edgelag_core::case::Case;
-use edgelag_core::observe::Observations;
 use edgelag_report::{WriteEnd, write_history};
 use edgelag_world::{Execution, record_trial, run_trial};
 
+use crate::generator::part::{Part, fields, maybe, one_of, set};
+use crate::generator::{ALL_OPERATIONS, Context, Feature, READS_AND_WRITES, Scenarios, policy};
 use crate::lab::load;
-use crate::laws::draw::Draw;
 use checker::{Op, broken, is_linearizable, missed, parse};
 
-/// Number of random scenarios to check.
-const SCENARIOS: u64 = 240;
-
-const MIXES: [&str; 4] = [
-    "{ read = 0.7, write = 0.3 }",
-    "{ read = 0.6, write = 0.2, update = 0.1, delete = 0.1 }",
-    "{ read = 0.8, update = 0.2 }",
-    "{ update = 1 }",
+const NO_DELETES: &[&str] = &[
+    READS_AND_WRITES,
+    "read = 0.6, write = 0.2, update = 0.2",
+    "update = 1",
 ];
-const NO_DELETES: [&str; 3] = [
-    "{ read = 0.7, write = 0.3 }",
-    "{ read = 0.6, write = 0.2, update = 0.2 }",
-    "{ update = 1 }",
+
+const GUARANTEES: [&str; 4] = [
+    "read_your_writes",
+    "monotonic_reads",
+    "monotonic_writes",
+    "writes_follow_reads",
 ];
 
 #[track_caller]
@@ -36,72 +34,43 @@ fn case(text: &str) -> Case {
 }
 
 /// The history of the first trial, with both definitions of the end of a write.
-pub(crate) fn histories(text: &str) -> [Vec<Op>; 2] {
-    let case = case(text);
-    let (_, history) = record_trial(&case, 0).expect("nothing waits");
+pub(crate) fn histories(case: &Case) -> [Vec<Op>; 2] {
+    let (_, history) = record_trial(case, 0).expect("nothing waits");
     [WriteEnd::Return, WriteEnd::Commit].map(|write_end| {
         let mut csv = Vec::new();
-        write_history(&mut csv, &case, &history, write_end, true).expect("memory can be written");
+        write_history(&mut csv, case, &history, write_end, true).expect("memory can be written");
         parse(&csv)
     })
 }
 
-/// Up to 480 operations, some by users who move.
-fn clients(draw: &mut Draw, mixes: &[&str]) -> String {
-    let mut text = String::new();
-    for name in ["users", "others"] {
-        let (rate, mix) = (draw.from(1, 6), draw.one_of(mixes));
-        text += &format!(
-            "[client.{name}]\nat = [\"FRA\", \"SIN\", \"IAD\"]\nnamespace = \"kv\"\narrivals.poisson = \"{rate}/s\"\nmix = {mix}\n"
-        );
-        text += draw.one_of(&["", "access.exponential.mean = \"10ms\"\n"]);
-        if name == "users" || draw.from(0, 2) == 0 {
-            let (users, change) = (
-                draw.one_of(&[1, 2, 5, 20]),
-                draw.one_of(&["0", "0.01", "0.3", "1"]),
-            );
-            let (sticky, back) = (
-                draw.one_of(&["true", "false"]),
-                draw.one_of(&["GRU", "SIN"]),
-            );
-            let read_back =
-                draw.one_of(&["", "constant = \"700ms\"", "exponential.mean = \"300ms\""]);
-            let read_back = match read_back {
-                "" => String::new(),
-                after => format!(", read_back = {{ at = \"{back}\", after.{after} }}"),
-            };
-            text += &format!(
-                "sessions = {{ users = {users}, route_change = {change}, sticky = {sticky}{read_back} }}\n"
-            );
-        }
-    }
-    text
+/// Scenarios with a few hundred operations, most of them by users who move.
+fn with_users() -> Scenarios {
+    Scenarios::simple()
+        .rates(1..=6)
+        .sometimes(Feature::MoreClients, 80)
+        .sometimes(Feature::Sessions, 75)
+        .sometimes(Feature::ReadBacks, 67)
 }
 
-fn any_scenario(index: u64) -> String {
-    let mut draw = Draw::new("histories", index);
-    let (head, n) = (draw.head(), draw.from(1, 5));
-    let mut more = draw.any_policy(n);
-    if draw.from(0, 2) > 0 {
-        more = format!("{more}\n{}", draw.any_cache());
-    }
-    let namespace = draw.namespace(n, &more);
-    let faults = faults(&mut draw, &namespace);
-    format!("{head}{namespace}{faults}{}", clients(&mut draw, &MIXES))
+fn with_caches_and_failures() -> Scenarios {
+    with_users()
+        .mixes(&[
+            READS_AND_WRITES,
+            ALL_OPERATIONS,
+            "read = 0.8, update = 0.2",
+            "update = 1",
+        ])
+        .sometimes(Feature::Caches, 67)
+        .with_in_context(failure)
 }
 
-/// Requests that time out, so that the result of some writes is unknown, and a replica that is down
-/// for a while.
-fn faults(draw: &mut Draw, namespace: &str) -> String {
-    let (_, replicas) = namespace
-        .split_once("replicas = [\"")
-        .expect("there are replicas");
-    let down = format!(
-        "outages = [{{ replicas = [\"{}\"], at = \"4s\", for = \"3s\" }}]\n",
-        &replicas[..3]
-    );
-    draw.one_of(&["", "timeout = \"200ms\"\n", &down])
-        .to_owned()
+/// Nothing; or requests that time out, so that the result of some writes is unknown; or a replica
+/// that is down for a while.
+fn failure(context: &Context) -> Part {
+    let replica = context.replicas[0];
+    let outage = format!("outages = [{{ replicas = ['{replica}'], at = '4s', for = '3s' }}]");
+    let failure = one_of([set("timeout", "200ms"), fields(&outage)]);
+    maybe(67, set("namespace.kv", failure))
 }
 
 /// Session guarantees depend on the completion of operations, staleness on commits. The program's
@@ -109,105 +78,90 @@ fn faults(draw: &mut Draw, namespace: &str) -> String {
 #[test]
 #[ignore = "slow: 15 s"]
 fn before_release_the_program_agrees_with_a_naive_checker_on_every_operation() {
-    let (mut stale, mut unknown, mut of_each) = (0, 0, [0; 4]);
-    for index in 0..SCENARIOS {
-        let text = any_scenario(index);
-        let [returns, commits] = histories(&text);
+    let mut stale = 0;
+    let mut unknown = 0;
+    let mut violations = [0; GUARANTEES.len()];
+    with_caches_and_failures().check(240, |sample| {
+        let [returns, commits] = histories(sample.case());
         unknown += returns.iter().filter(|op| op.end == u64::MAX).count();
+
         for (op, broken) in returns.iter().zip(broken(&returns)) {
-            assert_eq!(op.reported.2, broken, "scenario {index}: {op:?}\n{text}");
-            let names = [
-                "read_your_writes",
-                "monotonic_reads",
-                "monotonic_writes",
-                "writes_follow_reads",
-            ];
-            for (count, name) in of_each.iter_mut().zip(names) {
-                *count += usize::from(broken.contains(name));
+            assert_eq!(op.reported.2, broken, "{op:?}");
+            for (count, guarantee) in violations.iter_mut().zip(GUARANTEES) {
+                *count += usize::from(broken.contains(guarantee));
             }
         }
+
         for (at, op) in commits.iter().enumerate().filter(|(_, op)| !op.writes) {
             let (behind, overdue) = missed(&commits, at);
-            let reported = (op.reported.0.as_str(), op.reported.1.as_str());
-            assert_eq!(
-                reported,
-                (&*behind.to_string(), &*overdue.to_string()),
-                "scenario {index}: {op:?}\n{text}"
-            );
+            assert_eq!(op.reported.0, behind.to_string(), "{op:?}");
+            assert_eq!(op.reported.1, overdue.to_string(), "{op:?}");
             stale += usize::from(behind > 0);
         }
-    }
-    println!(
-        "{stale} stale reads; broken guarantees {of_each:?}; {unknown} writes with an unknown result"
-    );
+    });
     assert!(
-        stale > 5_000 && unknown > 100 && of_each.iter().all(|&count| count > 100),
-        "{stale} {of_each:?} are too few"
+        stale > 5_000 && unknown > 100 && violations.iter().all(|&count| count > 100),
+        "too few: {stale} stale reads, {unknown} unknown results, {violations:?} violations"
     );
 }
 
 /// Operations are sorted by start, and writes come before the reads that return them.
 #[test]
 fn histories_are_sorted() {
-    for index in 0..60 {
-        let [returns, commits] = histories(&any_scenario(index));
+    with_caches_and_failures().check(60, |sample| {
+        let [returns, commits] = histories(sample.case());
         for ops in [&returns, &commits] {
             assert!(ops.is_sorted_by_key(|op| op.start));
             assert!(ops.iter().all(|op| op.start <= op.end));
         }
-        let ends = returns
-            .iter()
-            .zip(&commits)
-            .all(|(r, c)| r.end >= c.end && (r.writes || r.end == c.end));
-        assert!(ends, "a client knows of its write after the commit");
-    }
+
+        for (returned, committed) in returns.iter().zip(&commits) {
+            if returned.writes {
+                assert!(
+                    returned.end >= committed.end,
+                    "a write returns after its commit"
+                );
+            } else {
+                assert_eq!(returned.end, committed.end);
+            }
+        }
+    });
 }
 
 /// Recording a trial does not change any of its counts.
 #[test]
 #[ignore = "slow: 5 s"]
 fn recording_does_not_change_a_trial() {
-    let measurements = |observations: &Observations| format!("{observations:?}");
-    for index in 0..100 {
-        let text = any_scenario(index);
-        let without = text
-            .lines()
-            .filter(|line| !line.starts_with("sessions"))
-            .collect::<Vec<_>>()
-            .join("\n");
-        for text in [text, without] {
-            let case = case(&text);
-            let run = run_trial(&case, 0, Execution::General, 1, &|_| true)
+    let with_sessions = with_caches_and_failures();
+    let without_sessions = with_caches_and_failures().never(Feature::Sessions);
+    for scenarios in [with_sessions, without_sessions] {
+        scenarios.check(100, |sample| {
+            let unrecorded = run_trial(sample.case(), 0, Execution::General, 1, &|_| true)
                 .expect("nothing is interrupted");
-            let (recorded, _) = record_trial(&case, 0).expect("nothing waits");
+            let (recorded, _) = record_trial(sample.case(), 0).expect("nothing waits");
             assert!(
-                measurements(&run) == measurements(&recorded),
-                "scenario {index}:\n{text}"
+                format!("{unrecorded:?}") == format!("{recorded:?}"),
+                "the counts differ"
             );
-        }
+        });
     }
 }
 
 /// With one replica and no cache, all clients see the replica's order of operations.
 #[test]
 fn a_single_replica_is_linearizable() {
+    let scenarios = with_users()
+        .replicas(1..=1)
+        .policies(&[policy::quorum])
+        .mixes(NO_DELETES);
+
     let mut operations = 0;
-    for index in 0..100 {
-        let mut draw = Draw::new("single replica", index);
-        let (head, quorum) = (draw.head(), draw.quorum(1, 1));
-        let text = format!(
-            "{head}{}{}",
-            draw.namespace(1, &quorum),
-            clients(&mut draw, &NO_DELETES)
-        );
-        let [returns, _] = histories(&text);
-        assert!(is_linearizable(&returns), "scenario {index}:\n{text}");
-        assert!(
-            returns.iter().all(|op| op.reported.2.is_empty()),
-            "scenario {index}:\n{text}"
-        );
+    scenarios.check(100, |sample| {
+        let [returns, _] = histories(sample.case());
+        assert!(is_linearizable(&returns));
+        assert!(returns.iter().all(|op| op.reported.2.is_empty()));
         operations += returns.len();
-    }
+    });
     assert!(operations > 10_000, "{operations}");
 }
 
@@ -216,34 +170,44 @@ fn a_single_replica_is_linearizable() {
 #[test]
 #[ignore = "slow: 3 s"]
 fn a_strict_quorum_is_never_stale_and_not_linearizable() {
-    let (mut not_linearizable, mut went_back) = (0, 0);
-    for index in 0..100 {
-        let mut draw = Draw::new("strict quorum, recorded", index);
-        let n = draw.from(2, 5);
-        let w = draw.from(1, n);
-        let r = n - w + 1;
-        let (head, quorum) = (draw.head(), draw.quorum(r, w));
-        let text = format!(
-            "{head}{}{}",
-            draw.namespace(n, &quorum),
-            clients(&mut draw, &NO_DELETES)
-        );
-        let [returns, commits] = histories(&text);
-        let reads = (0..commits.len()).filter(|&at| !commits[at].writes);
-        let stale = { reads }.any(|at| missed(&commits, at).0 > 0);
-        assert!(!stale, "scenario {index}:\n{text}");
-        let broken = |name: &str| {
-            returns
-                .iter()
-                .filter(|op| op.reported.2.contains(name))
-                .count()
-        };
-        assert_eq!(broken("read_your_writes"), 0, "scenario {index}:\n{text}");
-        went_back += broken("monotonic_reads");
-        not_linearizable += usize::from(!is_linearizable(&returns));
+    let any = with_users()
+        .replicas(2..=5)
+        .policies(&[|context| policy::minimal_quorum(context, 1)])
+        .mixes(NO_DELETES);
+    // Here users often read a key twice while a write of it is in progress.
+    let slow_writes = any
+        .clone()
+        .mixes(&["read = 0.9, write = 0.1"])
+        .replace(
+            "network.legs",
+            fields("write_request.exponential.mean = '1s'"),
+        )
+        .replace("namespace.kv.keys", set("count", 1))
+        .replace("client.users.sessions", fields("users = 1"))
+        .with(set("namespace.kv.replication.quorum.reads_to", "random"));
+
+    let mut not_linearizable = 0;
+    let mut went_back = 0;
+    for (scenarios, cases) in [(any, 100), (slow_writes, 30)] {
+        scenarios.check(cases, |sample| {
+            let [returns, commits] = histories(sample.case());
+            for (at, read) in commits.iter().enumerate().filter(|(_, op)| !op.writes) {
+                let (behind, _) = missed(&commits, at);
+                assert_eq!(behind, 0, "{read:?}");
+            }
+
+            for op in &returns {
+                let broken = &op.reported.2;
+                assert!(!broken.contains("read_your_writes"), "{op:?}");
+                went_back += usize::from(broken.contains("monotonic_reads"));
+            }
+            not_linearizable += usize::from(!is_linearizable(&returns));
+        });
     }
-    println!("{not_linearizable} of 100 are not linearizable, {went_back} reads went back");
-    assert!(not_linearizable > 0 && went_back > 0);
+    assert!(
+        not_linearizable > 0 && went_back > 0,
+        "{not_linearizable} are not linearizable, {went_back} reads went back"
+    );
 }
 
 /// With three locations, one in five operations of a user goes to one of the two others. Users who

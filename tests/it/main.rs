@@ -19,8 +19,8 @@ mod edgelag;
 /// Runs scenarios through the library and compares results with expected values.
 mod lab;
 
-/// Random choices for generated scenarios.
-mod random;
+/// Generates random scenarios, and shrinks those in which a law fails.
+mod generator;
 
 /// Reads and generates files of the repository.
 mod repository;

@@ -2,32 +2,35 @@
 //! unsupported combinations.
 
 use edgelag_core::model::workload::OpKind;
-use edgelag_experiment as experiment;
-use edgelag_world::Execution;
 
 use crate::edgelag::{Folder, SMALL};
-use crate::lab::{load, trials};
-use crate::laws::draw::Draw;
+use crate::generator::part::{fields, one_of};
+use crate::generator::{Feature, Scenarios, policy};
 
+/// Each rule, and operations that it supports.
 const RULES: [(&str, &str); 3] = [
     (
         "siblings",
-        "{ read = 0.6, write = 0.1, update = 0.2, delete = 0.1 }",
+        "read = 0.6, write = 0.1, update = 0.2, delete = 0.1",
     ),
-    ("counter", "{ read = 0.6, write = 0.2, update = 0.2 }"),
-    (
-        "set",
-        "{ read = 0.6, write = 0.2, update = 0.1, delete = 0.1 }",
-    ),
+    ("counter", "read = 0.6, write = 0.2, update = 0.2"),
+    ("set", "read = 0.6, write = 0.2, update = 0.1, delete = 0.1"),
 ];
 
-/// A random scenario with `n` replicas, a merge rule and a policy.
-fn scenario(draw: &mut Draw, n: u16, policy: &str) -> String {
-    let (rule, mix) = draw.one_of(&RULES);
-    let sessions = draw.one_of(&["", "sessions = { users = 3 }\n"]);
-    let head = draw.head();
-    let namespace = draw.namespace(n, &format!("{policy}\nconflicts = \"{rule}\""));
-    format!("{head}{namespace}{}{sessions}", draw.clients(mix))
+/// Scenarios whose replicas merge writes by any rule.
+fn merging() -> Scenarios {
+    let rules = RULES.map(|(rule, mix)| {
+        fields(&format!(
+            "namespace.kv.conflicts = '{rule}', client.users.mix = {{ {mix} }}"
+        ))
+    });
+    Scenarios::simple()
+        .allow(&[Feature::Sessions])
+        .without("client.users.mix")
+        .with(one_of(rules))
+        // Only a replica that writes to all others can merge.
+        .without("namespace.kv.replication.quorum.coordinator")
+        .without("namespace.kv.replication.quorum.writes_to")
 }
 
 /// R + W > N: one of the R answers includes each committed write, and answers are merged. No read
@@ -35,35 +38,26 @@ fn scenario(draw: &mut Draw, n: u16, policy: &str) -> String {
 #[test]
 #[ignore = "slow: 3 s"]
 fn a_strict_quorum_that_merges_is_never_stale() {
+    let scenarios = merging()
+        .policies(&[policy::strict_quorum])
+        .sometimes(Feature::ReadRepair, 80);
+
     let mut judged = 0;
-    for index in 0..90 {
-        let mut draw = Draw::new("strict quorum that merges", index);
-        let n = draw.from(1, 5);
-        let w = draw.from(1, n);
-        let r = draw.from(n - w + 1, n);
-        let reads_to = draw.one_of(&["all", "nearest", "random"]);
-        let repair = if r > 1 {
-            draw.one_of(&["none", "asynchronous", "blocking"])
-        } else {
-            "none"
-        };
-        let policy = format!(
-            "replication.quorum = {{ r = {r}, w = {w}, reads_to = \"{reads_to}\", read_repair = \"{repair}\" }}"
-        );
-        let text = scenario(&mut draw, n, &policy);
-        for trial in trials(&text) {
+    scenarios.check(90, |sample| {
+        for trial in sample.trials() {
             let tally = &trial.namespaces[0];
             for kind in [OpKind::Read, OpKind::Update] {
-                assert_eq!(tally.all.op(kind).judged.stale, 0, "{text}");
+                assert_eq!(tally.all.op(kind).judged.stale, 0);
             }
             let (kept, all) = tally.updates_kept.as_fraction();
-            assert_eq!(kept, all, "{text}");
-            let sessions = tally.all.sessions.reads;
+            assert_eq!(kept, all);
+
             // A completed write has committed, and so has the result of a read that is not ahead.
-            assert_eq!(sessions.broken[0], 0, "{text}");
+            let sessions = tally.all.sessions.reads;
+            assert_eq!(sessions.broken[0], 0);
             judged += sessions.judged[0];
         }
-    }
+    });
     assert!(judged > 1_000, "{judged}");
 }
 
@@ -71,50 +65,44 @@ fn a_strict_quorum_that_merges_is_never_stale() {
 /// of threads.
 #[test]
 fn results_do_not_depend_on_threads() {
-    for index in 0..30 {
-        let mut draw = Draw::new("threads of replicas that merge", index);
-        let policy = draw.one_of(&[
-            "replication.multi-primary = {}",
-            "replication.gossip = { every = \"500ms\" }",
-            "replication.quorum = { r = 2, w = 1, read_repair = \"asynchronous\" }",
-        ]);
-        let cache = draw.any_cache();
-        let text = scenario(&mut draw, 3, &format!("{policy}\n{cache}"));
-        let scenario = load(&text);
-        let observed = |threads| {
-            let outcomes = experiment::run(&scenario.cases, threads, Execution::Direct, &|_| true);
-            format!("{:?}", outcomes.expect("threads can be started")[0].trials)
-        };
-        assert!(observed(1) == observed(4), "{text}");
-    }
+    let scenarios = merging()
+        .replicas(3..=3)
+        .policies(&[policy::multi_primary, policy::gossip, policy::quorum])
+        .sometimes(Feature::ReadRepair, 80)
+        .always(Feature::Caches);
+
+    scenarios.check(30, |sample| {
+        let alone = format!("{:?}", sample.run(1)[0].trials);
+        let parallel = format!("{:?}", sample.run(4)[0].trials);
+        assert!(alone == parallel, "threads change the results");
+    });
 }
 
 /// Failed replicas miss writes and receive them later by hints, anti-entropy or fallback nodes.
 #[test]
 fn outages_lose_no_update() {
-    for index in 0..30 {
-        let mut draw = Draw::new("outages of replicas that merge", index);
-        let policy = draw.one_of(&[
-            "replication.multi-primary = {}",
-            "replication.gossip = { every = \"500ms\" }",
-            "replication.quorum = { r = 2, w = 2, hints = {} }",
-            "replication.quorum = { n = 3, r = 2, w = 2, hints = {}, sloppy = true }",
-        ]);
-        let text = scenario(&mut draw, 4, policy).replace(
-            "[client.users]",
-            "outages = [{ replicas = [\"FRA\"], at = \"3s\", for = \"4s\" }]\n[client.users]",
-        );
-        let with_it = text
-            .lines()
-            .any(|line| line.starts_with("replicas") && line.contains("FRA"));
-        if !with_it {
-            continue;
-        }
-        for trial in trials(&text) {
+    let scenarios = merging()
+        .replicas(4..=4)
+        .policies(&[
+            policy::multi_primary,
+            policy::gossip,
+            |_| fields("replication.quorum = { r = 2, w = 2, hints = {} }"),
+            |_| fields("replication.quorum = { n = 3, r = 2, w = 2, hints = {}, sloppy = true }"),
+        ])
+        .with_in_context(|context| {
+            let outage = format!(
+                "replicas = ['{}'], at = '3s', for = '4s'",
+                context.replicas[0]
+            );
+            fields(&format!("namespace.kv.outages = [{{ {outage} }}]"))
+        });
+
+    scenarios.check(30, |sample| {
+        for trial in sample.trials() {
             let (kept, all) = trial.namespaces[0].updates_kept.as_fraction();
-            assert_eq!(kept, all, "{text}");
+            assert_eq!(kept, all);
         }
-    }
+    });
 }
 
 /// The small scenario with replicas that all accept and merge writes.

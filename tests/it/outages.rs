@@ -2,12 +2,13 @@
 
 use edgelag_core::base::{Failure, Span};
 use edgelag_core::model::workload::OpKind;
-use edgelag_experiment::{self as experiment, Results};
+use edgelag_experiment::Results;
 use edgelag_report::Bundle;
-use edgelag_world::{Execution, Outcome, record_trial};
+use edgelag_world::{Outcome, record_trial};
 
+use crate::generator::part::{self, all, one_of, set};
+use crate::generator::{READS_AND_WRITES, Sample, Scenarios};
 use crate::lab::{agrees, agrees_within, load, load_with_file, millis, run, run_all};
-use crate::policies::draw::{Draw, EDGES};
 use crate::repository::has_extension;
 use crate::scenario_text::scenario;
 
@@ -334,12 +335,10 @@ fn operations_without_enough_known_replicas_are_rejected_at_once() {
 }
 
 /// All tables except those that list faults.
-fn tables(text: &str) -> Vec<(String, Vec<u8>)> {
-    let scenario = load(text);
-    let outcomes =
-        experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("a thread starts");
+fn tables(sample: &Sample) -> Vec<(String, Vec<u8>)> {
+    let outcomes = sample.run(1);
     let results = Results::of(&outcomes);
-    let report = Bundle::new(&scenario, &results).report();
+    let report = Bundle::new(sample.scenario(), &results).report();
     let (mut files, _) = report.files(false);
     files.retain(|(name, _)| {
         has_extension(name, "csv") && name != "faults.csv" && name != "recovery.csv"
@@ -352,43 +351,51 @@ fn tables(text: &str) -> Vec<(String, Vec<u8>)> {
 #[test]
 #[ignore = "slow: 6 s"]
 fn an_outage_equals_the_corresponding_fault() {
-    let mut compared = [0, 0];
-    for index in 0..120 {
-        let mut draw = Draw::new("outages as faults", index, 2, 5);
-        let policy = draw.any_policy();
-        let place = draw.a_replica();
-        let is_store = index % 2 == 0;
-        if !is_store && EDGES.contains(&place) {
-            continue;
-        }
-        let (at, lasting) = (draw.from(1_000, 8_000), draw.one_of(&["300ms", "2s", "1h"]));
-        let noticed = draw.one_of(&["0s", "50ms", "1s", "1h"]);
-        let when = format!("at = \"{at}ms\"\nfor = \"{lasting}\"\nnoticed_after = \"{noticed}\"\n");
-        let world = draw.scenario(&policy, "timeout = \"700ms\"\nOUTAGES");
-        let world = world + &draw.clients(&["{ read = 0.7, write = 0.3 }"], "");
-        let replicas = if is_store {
-            draw.replicas()
-        } else {
-            vec![place]
-        };
-        let outage = format!(
-            "outages = [{{ replicas = {replicas:?}, {} }}]",
-            when.trim().replace('\n', ", ")
-        );
-        let what = if is_store {
-            "store-down.namespaces = [\"kv\"]"
-        } else {
-            &format!("site-down.at = {place:?}")
-        };
-        let fault = world.replace("OUTAGES", "") + &format!("[fault.same]\nwhat.{what}\n{when}");
-        let outage = world.replace("OUTAGES", &outage);
-        for ((name, a), (_, b)) in tables(&outage).iter().zip(&tables(&fault)) {
-            assert!(
-                a == b,
-                "{name} differs in scenario {index}:\n{outage}\n{fault}"
-            );
-        }
-        compared[usize::from(is_store)] += 1;
+    let period = all([
+        set("at", part::millis(1_000..=8_000)),
+        set("for", one_of(["300ms", "2s", "1h"])),
+        set("noticed_after", one_of(["0s", "50ms", "1s", "1h"])),
+    ]);
+    let scenarios = Scenarios::any_policy()
+        .mixes(&[READS_AND_WRITES])
+        .with(set("namespace.kv.timeout", "700ms"))
+        .with(set("fault.same", period))
+        // A coordinator would fail with its site, but not with the replica there.
+        .without("namespace.kv.replication.quorum.coordinator.at");
+
+    let store_down = set("fault.same.what.store-down.namespaces", vec!["kv"]);
+    scenarios.clone().with(store_down).check(60, |sample| {
+        assert_equals_outage(sample, &sample.locations("namespace.kv.replicas"));
+    });
+
+    let site_down = scenarios.with_in_context(|context| {
+        let replica = context.replicas[0];
+        let mut edges = context.edges.clone();
+        edges.retain(|&edge| edge != replica);
+        all([
+            set("locations.edges", edges),
+            set("fault.same.what.site-down.at", vec![replica]),
+        ])
+    });
+    site_down.check(60, |sample| {
+        assert_equals_outage(sample, &sample.locations("fault.same.what.site-down.at"));
+    });
+}
+
+/// Replaces the fault `same` by an outage of these replicas, and compares the tables.
+fn assert_equals_outage(with_fault: &Sample, replicas: &[&str]) {
+    let mut outage = format!("replicas = {replicas:?}");
+    for key in ["at", "for", "noticed_after"] {
+        let time = with_fault
+            .get(&format!("fault.same.{key}"))
+            .expect("it is set");
+        outage += &format!(", {key} = {time}");
     }
-    assert!(compared.iter().all(|&count| count >= 20), "{compared:?}");
+    let with_outage = with_fault
+        .without("fault")
+        .with(&format!("namespace.kv.outages = [{{ {outage} }}]"));
+
+    for ((name, expected), (_, found)) in tables(with_fault).iter().zip(&tables(&with_outage)) {
+        assert!(expected == found, "{name} differs");
+    }
 }

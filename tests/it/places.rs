@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use edgelag_core::observe::LogHistogram;
 
-use crate::executions::draw;
+use crate::generator::Scenarios;
 use crate::scenario_text::scenario;
 use tables::{Row, Tables};
 
@@ -35,7 +35,7 @@ fn assert_adds_up(of_places: f64, whole: f64, n: f64, what: &str) {
 }
 
 /// Compares the distributions at single locations with the total, at the steps of both.
-fn distributions_add_up(rows: &[Row], keys: &[&str], at: &str, value: &str, text: &str) -> usize {
+fn distributions_add_up(rows: &[Row], keys: &[&str], at: &str, value: &str) -> usize {
     let mut by_key: BTreeMap<Vec<String>, BTreeMap<String, Vec<&Row>>> = BTreeMap::new();
     for row in rows {
         let key = keys.iter().map(|key| row.text(key).to_owned()).collect();
@@ -57,13 +57,8 @@ fn distributions_add_up(rows: &[Row], keys: &[&str], at: &str, value: &str, text
                 .values()
                 .map(|points| count_at(points, at, value, here));
             let (sum, n) = counts.fold((0.0, 0.0), |(sum, of), (count, n)| (sum + count, of + n));
-            assert_eq!(n, row.number("n"), "{key:?} in\n{text}");
-            assert_adds_up(
-                sum,
-                row.number(value) * n,
-                n,
-                &format!("{key:?} at {here} in\n{text}"),
-            );
+            assert_eq!(n, row.number("n"), "{key:?}");
+            assert_adds_up(sum, row.number(value) * n, n, &format!("{key:?} at {here}"));
             tried += 1;
         }
     }
@@ -75,81 +70,91 @@ fn distributions_add_up(rows: &[Row], keys: &[&str], at: &str, value: &str, text
 #[test]
 #[ignore = "slow: 4 s"]
 fn locations_add_up_to_the_total() {
-    let (mut stale, mut tried) = (0.0, [0; 5]);
-    for index in 2_000..2_120 {
-        let text = draw::scenario(index);
-        let tables = Tables::of(&text);
+    let mut stale = 0.0;
+    let mut tried = [0; 5];
+    Scenarios::simultaneous_events().check(120, |sample| {
+        let tables = Tables::of(&sample.text());
         for (cause, all, places) in
             tables.sums("causes.csv", "cause", |row| [row.number("stale_reads")])
         {
-            assert_eq!(all, places, "{cause} in\n{text}");
+            assert_eq!(all, places, "{cause}");
             stale += all[0];
         }
-        let overdue: Vec<Row> = tables.rows("staleness_cdf.csv", "measure", "overdue_s");
-        tried[0] +=
-            distributions_add_up(&overdue, &["namespace"], "at_most", "share_of_reads", &text);
-        let behind: Vec<Row> = tables.rows("staleness_cdf.csv", "at_most", "0");
+
+        let overdue = tables.rows("staleness_cdf.csv", "measure", "overdue_s");
+        tried[0] += distributions_add_up(&overdue, &["namespace"], "at_most", "share_of_reads");
+
+        let behind = tables.rows("staleness_cdf.csv", "at_most", "0");
         tried[1] += distributions_add_up(
             &behind,
             &["namespace", "measure"],
             "at_most",
             "share_of_reads",
-            &text,
         );
+
         let spread = tables.all("propagation.csv");
-        tried[2] +=
-            distributions_add_up(&spread, &["namespace"], "t_s", "share_of_locations", &text);
-        let counted = |row: &Row| [row.number("p_fresh") * row.number("n"), row.number("n")];
-        for (key, all, places) in tables.sums("visibility.csv", "source", counted) {
-            if key != "threshold" {
-                assert_eq!(all[1], places[1], "{key} in\n{text}");
-                assert_adds_up(places[0], all[0], all[1], &text);
-                tried[3] += 1;
-            }
-        }
-        let figure = |row: &Row| [row.number("value") * row.number("n"), row.number("n")];
-        for (key, all, places) in tables.sums("timeline.csv", "metric", figure) {
-            if ["stale_rate", "hit_ratio", "read_latency_mean"].contains(&key.as_str()) {
-                assert_eq!(all[1], places[1], "{key} in\n{text}");
-                assert!(
-                    (places[0] / all[0] - 1.0).abs() < 1e-5 || all[0] == places[0],
-                    "{key} in\n{text}"
-                );
-                tried[4] += 1;
-            }
-        }
-    }
+        tried[2] += distributions_add_up(&spread, &["namespace"], "t_s", "share_of_locations");
+
+        tried[3] += visibility_adds_up(&tables);
+        tried[4] += timelines_add_up(&tables);
+    });
     assert!(
         stale > 10_000.0 && tried.iter().all(|&tried| tried > 100),
         "{stale} stale reads, {tried:?}"
     );
 }
 
+/// Returns the number of comparisons.
+fn visibility_adds_up(tables: &Tables) -> usize {
+    let fresh_and_all = |row: &Row| [row.number("p_fresh") * row.number("n"), row.number("n")];
+    let mut tried = 0;
+    for (source, all, places) in tables.sums("visibility.csv", "source", fresh_and_all) {
+        if source != "threshold" {
+            assert_eq!(all[1], places[1], "{source}");
+            assert_adds_up(places[0], all[0], all[1], &source);
+            tried += 1;
+        }
+    }
+    tried
+}
+
+/// Returns the number of comparisons.
+fn timelines_add_up(tables: &Tables) -> usize {
+    let sum_and_count = |row: &Row| [row.number("value") * row.number("n"), row.number("n")];
+    let mut tried = 0;
+    for (metric, all, places) in tables.sums("timeline.csv", "metric", sum_and_count) {
+        if ["stale_rate", "hit_ratio", "read_latency_mean"].contains(&metric.as_str()) {
+            assert_eq!(all[1], places[1], "{metric}");
+            assert!(
+                (places[0] / all[0] - 1.0).abs() < 1e-5 || all[0] == places[0],
+                "{metric}"
+            );
+            tried += 1;
+        }
+    }
+    tried
+}
+
 /// At no location does a displayed write take longer than the longest recorded time.
 #[test]
 fn displayed_writes_are_included_in_the_counts() {
     let mut shown = 0;
-    for index in 2_000..2_060 {
-        let text = draw::scenario(index);
-        let tables = Tables::of(&text);
-        let spread = tables.all("propagation.csv");
+    Scenarios::simultaneous_events().check(60, |sample| {
+        let tables = Tables::of(&sample.text());
+        let propagation = tables.all("propagation.csv");
         for row in tables.all("spread.csv") {
-            assert!(row.number("committed_s") >= row.number("began_s"), "{text}");
+            assert!(row.number("committed_s") >= row.number("began_s"));
             assert_eq!(row.text("trial"), "0");
-            let same = |other: &&Row| {
-                ["namespace", "location"]
-                    .iter()
-                    .all(|column| other.text(column) == row.text(column))
-            };
-            let mut here = spread.iter().filter(same);
-            let longest = here.next_back().expect("it is counted there").number("t_s");
-            assert!(
-                row.number("serves_after_s") <= longest * 1.001 + 1e-6,
-                "{text}"
-            );
+
+            let last_point = propagation.iter().rfind(|point| {
+                point.text("namespace") == row.text("namespace")
+                    && point.text("location") == row.text("location")
+            });
+            let longest = last_point.expect("it is counted there").number("t_s");
+            assert!(row.number("serves_after_s") <= longest * 1.001 + 1e-6);
             shown += 1;
         }
-    }
+    });
     assert!(shown > 100, "{shown} rows");
 }
 

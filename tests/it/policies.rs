@@ -3,107 +3,71 @@
 
 mod convergence;
 mod cut_off;
-pub(crate) mod draw;
 mod elsewhere;
-mod faults;
 mod linearizable;
 mod updates;
 
 use edgelag_core::model::workload::OpKind;
 
-use crate::lab::{count_stale, trial};
-use draw::{Draw, EDGES};
+use crate::generator::part::{all, number, set};
+use crate::generator::{ALL_OPERATIONS, Feature, READS_AND_WRITES, Sample, Scenarios, policy};
+use crate::lab::count_stale;
+use crate::laws::{assert_no_staler, stale_reads_of};
 
-const MIXES: [&str; 3] = [
-    "{ read = 0.7, write = 0.3 }",
-    "{ read = 0.6, write = 0.2, update = 0.1, delete = 0.1 }",
-    "{ read = 0.5, update = 0.5 }",
-];
+/// Scenarios of any policy, with outages in half of them and other faults in half of them.
+fn failing() -> Scenarios {
+    Scenarios::any_policy().allow(&[Feature::Outages, Feature::Faults])
+}
+
+/// Asserts that each operation of regular arrivals completes or fails exactly once. Returns the
+/// number of failures.
+fn assert_each_operation_ends(sample: &Sample) -> u64 {
+    let trial = sample.trial();
+    let mut answers = 0;
+    let mut failures = 0;
+    for kind in OpKind::ALL {
+        let tally = trial.namespaces[0].all.op(kind);
+        answers += tally.latency.count();
+        failures += tally.failed.iter().sum::<u64>();
+    }
+
+    assert_eq!(
+        answers + failures,
+        sample.regular_operations(),
+        "{failures} failed"
+    );
+    failures
+}
 
 /// R + W > N: the R replicas that answer include one of the W that had the write when it committed.
 /// Repairs do not affect this: acknowledgements and answers of hedged reads count once per replica,
 /// however often it received the request.
 #[test]
 fn a_strict_quorum_is_never_stale_however_it_repairs() {
-    let mut reads = 0;
-    for index in 0..150 {
-        let mut draw = Draw::new("strict quorum", index, 2, 6);
-        let n = draw.n();
-        let w = draw.from(1, n);
-        let r = draw.from(n - w + 1, n);
-        let repair = draw.one_of(&["none", "asynchronous", "blocking"]);
-        let quorum = draw.quorum(r, w, repair);
-        let outages = if draw.coin() {
-            draw.outages()
-        } else {
-            String::new()
-        };
-        let mut text = draw.scenario(&quorum, &outages) + &draw.clients(&MIXES, "");
-        if index % 2 == 0 {
-            text += &draw.faults(&EDGES);
-        }
-        let (of, stale) = count_stale(&trial(&text).namespaces[0]);
-        assert_eq!(stale, 0, "of {of} reads in scenario {index}:\n{text}");
-        reads += of;
-    }
-    assert!(reads > 10_000, "{reads}");
+    let scenarios = failing().replicas(2..=6).policies(&[policy::strict_quorum]);
+
+    let mut all_reads = 0;
+    scenarios.check(150, |sample| {
+        let (reads, stale) = count_stale(&sample.trial().namespaces[0]);
+        assert_eq!(stale, 0, "of {reads} reads");
+        all_reads += reads;
+    });
+    assert!(all_reads > 10_000, "{all_reads}");
 }
 
 /// Arrivals every 100 ms with a random phase: exactly 100 in 10 s at each location. Each operation
 /// completes or fails exactly once, whatever is down, rejected or retried.
 #[test]
 fn each_operation_ends_exactly_once_whatever_fails() {
+    let scenarios = failing()
+        .sometimes(Feature::WriteQuotas, 33)
+        .sometimes(Feature::ReadQuotas, 33)
+        .sometimes(Feature::AtomicUpdates, 67)
+        .allow(&[Feature::Retries])
+        .with_regular_arrivals();
+
     let mut failed = 0;
-    for index in 0..200 {
-        let mut draw = Draw::new("once", index, 2, 5);
-        let policy = draw.any_policy();
-        let mut more = if draw.coin() {
-            draw.outages()
-        } else {
-            String::new()
-        };
-        more += draw.one_of(&[
-            "",
-            "",
-            "quota = { writes_per_key = \"3/s\", requests = \"12/s\" }\n",
-        ]);
-        let orders = ["primary", "consensus"]
-            .iter()
-            .any(|name| policy.starts_with(name));
-        if orders {
-            more += draw.one_of(&[
-                "",
-                "updates = \"at-owner\"\n",
-                "updates.compare-and-set = { retries = 2 }\n",
-            ]);
-        }
-        let retries = draw.one_of(&["", "retries = { retries = 2, backoff = \"150ms\" }\n"]);
-        let mix = draw.one_of(&MIXES);
-        let text = format!(
-            "{}[client.clock]\nat = [\"JNB\", \"FRA\"]\nnamespace = \"kv\"\narrivals.every = \"100ms\"\nmix = {mix}\n\
-             {retries}",
-            draw.scenario(&policy, &more)
-        ) + &if index % 2 == 0 {
-            draw.faults(&["JNB", "FRA"])
-        } else {
-            String::new()
-        };
-        let tally = &trial(&text).namespaces[0];
-        let ended = |kind: OpKind| {
-            let op = tally.all.op(kind);
-            (op.latency.count(), op.failed.iter().sum::<u64>())
-        };
-        let (answers, failures) = OpKind::ALL
-            .iter()
-            .map(|&kind| ended(kind))
-            .fold((0, 0), |sum, each| (sum.0 + each.0, sum.1 + each.1));
-        assert_eq!(
-            answers + failures,
-            200,
-            "{failures} failed in scenario {index}:\n{text}"
-        );
-        failed += failures;
-    }
+    scenarios.check(200, |sample| failed += assert_each_operation_ends(sample));
     assert!(failed > 1_000, "hardly anything failed: {failed}");
 }
 
@@ -113,32 +77,46 @@ fn each_operation_ends_exactly_once_whatever_fails() {
 /// behind the primary, which had all versions committed at the start of the read.
 #[test]
 fn reads_are_within_their_bounds() {
-    let (mut overdue, mut behind) = (0, 0);
-    for index in 0..150 {
-        let mut draw = Draw::new("bounds", index, 2, 5);
-        let (policy, versions, age) = draw.bounded();
-        let outages = if draw.from(0, 2) == 0 {
-            draw.outages()
-        } else {
-            String::new()
-        };
-        let text = draw.scenario(&policy, &outages) + &draw.clients(&MIXES[..2], "");
-        let tally = &trial(&text).namespaces[0];
-        let longest = tally.overdue.max().unwrap_or(0);
-        assert!(
-            longest <= age,
-            "{longest} ns overdue in scenario {index}:\n{text}"
-        );
-        let furthest = tally.all.max_versions_behind() as u64;
-        assert!(
-            furthest <= versions,
-            "{furthest} behind in scenario {index}:\n{text}"
-        );
-        (overdue, behind) = (overdue.max(longest), behind.max(furthest));
-    }
+    let scenarios = Scenarios::any_policy()
+        .policies(&[
+            policy::bounded_backups,
+            policy::bounded_backups,
+            policy::bounded_backups,
+            policy::bounded_followers,
+        ])
+        .mixes(&[READS_AND_WRITES, ALL_OPERATIONS])
+        .sometimes(Feature::Outages, 33);
+
+    let mut most_overdue = 0;
+    let mut most_behind = 0;
+    scenarios.check(150, |sample| {
+        let trial = sample.trial();
+        let overdue = trial.namespaces[0].overdue.max().unwrap_or(0);
+        let behind = trial.namespaces[0].all.max_versions_behind() as u64;
+
+        for policy in ["primary-backup", "consensus"] {
+            let age = format!("namespace.kv.replication.{policy}.bounds.age");
+            if sample.has(&age) {
+                assert!(
+                    overdue <= sample.millis(&age) * 1_000_000,
+                    "{overdue} ns overdue"
+                );
+            }
+            let versions = format!("namespace.kv.replication.{policy}.bounds.versions");
+            if sample.has(&versions) {
+                assert!(
+                    behind <= sample.number(&versions),
+                    "{behind} versions behind"
+                );
+            }
+        }
+
+        most_overdue = most_overdue.max(overdue);
+        most_behind = most_behind.max(behind);
+    });
     assert!(
-        overdue > 200_000_000 && behind >= 4,
-        "the bounds were not tried: {overdue} ns, {behind} versions"
+        most_overdue > 200_000_000 && most_behind >= 4,
+        "the bounds were not tried: {most_overdue} ns, {most_behind} versions"
     );
 }
 
@@ -148,43 +126,37 @@ fn reads_are_within_their_bounds() {
 #[test]
 #[ignore = "slow: 3 s"]
 fn repairs_never_make_reads_staler() {
-    let (mut before, mut after) = (0, 0);
-    for index in 0..80 {
-        let mut draw = Draw::new("staler", index, 3, 5);
-        let n = draw.n();
-        let (r, w, every) = (
-            draw.from(2, n),
-            draw.from(1, 2),
-            draw.one_of(&["20ms", "300ms"]),
-        );
-        let reads_to = draw.one_of(&["all", "nearest", "random"]);
-        let text = draw.scenario("quorum = { REPAIR }", "") + &draw.clients(&MIXES[..1], "");
-        let with = |repair: &str| {
-            let quorum = format!("r = {r}, w = {w}, reads_to = \"{reads_to}\"{repair}");
-            trial(&text.replace("REPAIR", &quorum)).namespaces[0]
-                .all
-                .op(OpKind::Read)
-                .judged
-        };
-        let without = with("");
-        let contacts = format!(", anti_entropy.every = \"{every}\"");
+    let scenarios = Scenarios::any_policy()
+        .replicas(3..=5)
+        .policies(&[|context| {
+            let r = number(2..=context.replicas.len());
+            policy::quorum_of(context, all([set("r", r), set("w", number(1..=2))]))
+        }])
+        .mixes(&[READS_AND_WRITES])
+        .never(Feature::ReadRepair)
+        .never(Feature::AntiEntropy)
+        .never(Feature::Hints)
+        .never(Feature::HedgedQuorums);
+
+    let mut before = 0;
+    let mut after = 0;
+    scenarios.check(80, |sample| {
+        let unrepaired = sample.trial();
         for repair in [
-            ", read_repair = \"asynchronous\"",
-            ", read_repair = \"blocking\"",
-            &contacts,
+            "read_repair = 'asynchronous'",
+            "read_repair = 'blocking'",
+            sample.pick(&[
+                "anti_entropy.every = '20ms'",
+                "anti_entropy.every = '300ms'",
+            ]),
         ] {
-            let repaired = with(repair);
-            assert_eq!(
-                repaired.reads, without.reads,
-                "{repair} in scenario {index}:\n{text}"
-            );
-            let is_fresher = repaired.stale <= without.stale && repaired.behind <= without.behind;
-            assert!(
-                is_fresher && repaired.overdue <= without.overdue,
-                "{repair} in scenario {index}:\n{text}"
-            );
-            (before, after) = (before + without.stale, after + repaired.stale);
+            let repaired = sample
+                .with(&format!("namespace.kv.replication.quorum.{repair}"))
+                .trial();
+            assert_no_staler(&repaired, &unrepaired);
+            before += stale_reads_of(&unrepaired);
+            after += stale_reads_of(&repaired);
         }
-    }
+    });
     assert!(after < before, "{after} of {before} stale reads are left");
 }

@@ -5,8 +5,9 @@ use edgelag_core::observe::Observations;
 use edgelag_experiment::{self as experiment, Row, RunError};
 use edgelag_world::Execution;
 
+use crate::generator::part::fields;
+use crate::generator::{Feature, Scenarios, policy};
 use crate::lab::{load, rows, trial};
-use crate::policies::draw::{Draw, EDGES};
 use crate::scenario_text::scenario;
 
 #[track_caller]
@@ -28,108 +29,53 @@ fn ended(trial: &Observations) -> [u64; 5] {
     })
 }
 
-pub(crate) const MIXES: [&str; 3] = [
-    "{ read = 0.7, write = 0.3 }",
-    "{ read = 0.6, write = 0.2, update = 0.1, delete = 0.1 }",
-    "{ read = 0.5, update = 0.5 }",
-];
-
-/// Random servers and links at the locations of replicas and caches.
-pub(crate) fn site(draw: &mut Draw, bounded: bool, scenario: &str) -> String {
-    let stores = draw.one_of(&[
-        "replica_read.exponential.mean = \"20ms\", replica_write = \"30ms\"",
-        "replica_read = \"10ms\"",
-        "replica_write.pareto = { min = \"5ms\", shape = 1.2 }",
-    ]);
-    let caches = draw.one_of(&[
-        "hit = \"5ms\", fill = \"10ms\"",
-        "hit.exponential.mean = \"90ms\"",
-    ]);
-    let replicas = scenario
-        .lines()
-        .find_map(|line| line.strip_prefix("replicas = "));
-    let stores = (replicas.expect("there are replicas"), stores);
-    let caches = scenario
-        .contains("cache.edge")
-        .then_some(("\"edges\"", caches));
-    let mut tables = String::new();
-    for (name, (at, service)) in [("stores", stores)]
-        .into_iter()
-        .chain(caches.map(|it| ("caches", it)))
-    {
-        let servers = draw.from(1, 3);
-        let queue = if bounded {
-            draw.one_of(&["", "queue = 0\n", "queue = 3\n"])
-        } else {
-            ""
-        };
-        let bandwidth = draw.one_of(&["", "bandwidth = \"100kbit/s\"\n"]);
-        tables += &format!(
-            "[site.{name}]\nat = {at}\nservers = {servers}\nservice = {{ {service} }}\n{queue}{bandwidth}"
-        );
-    }
-    tables
+/// Scenarios with servers and links at the locations of replicas and caches.
+fn with_servers() -> Scenarios {
+    Scenarios::any_policy()
+        .always(Feature::Servers)
+        .allow(&[Feature::Bandwidth])
 }
 
-pub(crate) fn impatience(draw: &mut Draw) -> String {
-    let timeout = draw.one_of(&["", "timeout = \"150ms\"\n", "timeout = \"1s\"\n"]);
-    let retries = draw.one_of(&[
-        "",
-        "retries = { retries = 2, backoff = \"20ms\" }\n",
-        "retries = { retries = 4, backoff = \"0s\", budget = \"20%\" }\n",
-    ]);
-    let hedge = draw.one_of(&[
-        "",
-        "hedge = { after = \"40ms\" }\n",
-        "hedge = { after = \"10ms\", most = 3 }\n",
-        "hedge = { after.quantile = 0.5, most = 3 }\n",
-    ]);
-    format!("{timeout}{retries}{hedge}")
+/// As [`with_servers`], with full queues and clients that do not wait.
+fn overloaded() -> Scenarios {
+    with_servers()
+        .sometimes(Feature::BoundedQueues, 67)
+        .with_impatient_clients()
 }
 
 /// Arrivals are independent of results. Each operation ends exactly once, completed or failed,
 /// whatever waits, times out, is hedged or retried.
 #[test]
 fn every_operation_ends_exactly_once() {
-    let (mut ops, mut failed) = (0, 0);
-    for index in 0..120 {
-        let mut draw = Draw::new("queues", index, 2, 5);
-        let policy = draw.any_policy();
-        let cache = draw.one_of(&[
-            "",
-            "cache.edge = { ttl = \"1s\" }\n",
-            "cache.edge = { ttl = \"500ms\" }\n\
-                                   cache.upper = { ttl = \"1s\", at = [\"FRA\", \"SIN\"] }\n",
-        ]);
-        let outages = if draw.coin() {
-            draw.outages()
-        } else {
-            String::new()
-        };
-        let head = draw.scenario(&policy, &(cache.to_owned() + &outages));
-        let patient = draw.clients(&MIXES, "");
-        let faults = if index % 3 == 0 {
-            draw.faults(&EDGES)
-        } else {
-            String::new()
-        };
-        let plain = trial(&format!("{head}{patient}{faults}"));
-        let (site, impatience) = (site(&mut draw, true, &head), impatience(&mut draw));
-        let text = format!("{head}{patient}{impatience}{site}{faults}");
-        let queued = trial(&text);
-        assert_eq!(
-            ended(&plain),
-            ended(&queued),
-            "in scenario {index}:\n{text}"
-        );
-        ops += ended(&queued).iter().sum::<u64>();
-        let all = &queued.namespaces[0].all;
-        failed += OpKind::ALL
-            .iter()
-            .map(|&kind| all.op(kind).failed.iter().sum::<u64>())
-            .sum::<u64>();
-    }
-    assert!(ops > 10_000 && failed > 500, "{failed} of {ops} failed");
+    let scenarios = overloaded()
+        .sometimes(Feature::Caches, 67)
+        .sometimes(Feature::Faults, 33)
+        .allow(&[Feature::Outages]);
+
+    let mut operations = 0;
+    let mut failed = 0;
+    scenarios.check(130, |sample| {
+        let plain = sample
+            .without("site")
+            .without("client.users.timeout")
+            .without("client.users.hedge")
+            .without("client.users.retries");
+        if !plain.is_valid() {
+            // A fault slows the servers down.
+            return;
+        }
+        let queued = sample.trial();
+        assert_eq!(ended(&plain.trial()), ended(&queued));
+
+        operations += ended(&queued).iter().sum::<u64>();
+        for kind in OpKind::ALL {
+            failed += queued.namespaces[0].all.op(kind).failed.iter().sum::<u64>();
+        }
+    });
+    assert!(
+        operations > 10_000 && failed > 500,
+        "{failed} of {operations} failed"
+    );
 }
 
 /// R + W > N: queues change when replicas are read and written, but R and W replicas still overlap.
@@ -138,53 +84,41 @@ fn every_operation_ends_exactly_once() {
 #[ignore = "slow: 5 s"]
 fn a_strict_quorum_is_never_stale_under_load() {
     let mut reads = 0;
-    for index in 0..80 {
-        let mut draw = Draw::new("busy strict quorum", index, 2, 5);
-        let n = draw.n();
-        let w = draw.from(1, n);
-        let r = draw.from(n - w + 1, n);
-        let quorum = draw.quorum(r, w, "none");
-        let head = draw.scenario(&quorum, "") + &draw.clients(&MIXES, "");
-        let site = site(&mut draw, true, &head);
-        let text = head + &impatience(&mut draw) + &site;
-        let judged = OpKind::ALL.map(|kind| trial_judged(&text, kind));
-        let stale: u64 = judged.iter().map(|judged| judged.1).sum();
-        assert_eq!(stale, 0, "in scenario {index}:\n{text}");
-        reads += judged.iter().map(|judged| judged.0).sum::<u64>();
-    }
+    overloaded()
+        .policies(&[policy::strict_quorum])
+        .check(200, |sample| {
+            let trial = sample.trial();
+            for kind in OpKind::ALL {
+                let judged = trial.namespaces[0].all.op(kind).judged;
+                assert_eq!(judged.stale, 0);
+                reads += judged.reads;
+            }
+        });
     assert!(reads > 5_000, "{reads}");
-}
-
-fn trial_judged(text: &str, kind: OpKind) -> (u64, u64) {
-    let judged = trial(text).namespaces[0].all.op(kind).judged;
-    (judged.reads, judged.stale)
 }
 
 /// Little's law: the time integral of the queue length equals the sum of waiting times. Waits are
 /// cut at the horizon. The difference is at most the longest wait times the maximum queue length.
 #[test]
 fn queues_follow_littles_law() {
+    let scenarios = with_servers()
+        .replicas(2..=4)
+        .always(Feature::Caches)
+        .with(fields("warmup = '0s', start = 'cold'"));
+
     let mut waited = 0;
-    for index in 0..60 {
-        let mut draw = Draw::new("little", index, 2, 4);
-        let policy = draw.any_policy();
-        let text =
-            draw.scenario(&policy, "cache.edge = { ttl = \"1s\" }") + &draw.clients(&MIXES, "");
-        let site = site(&mut draw, false, &text);
-        let text = text.replace("warmup = \"2s\"", "warmup = \"0s\"\nstart = \"cold\"") + &site;
-        for tally in trial(&text).sites.iter().flatten() {
-            let longest = u128::from(tally.waits.max().unwrap_or(0));
+    scenarios.check(60, |sample| {
+        for tally in sample.trial().sites.iter().flatten() {
+            let integral = tally.queued;
             let sum = tally.waits.sum();
-            assert!(tally.queued <= sum, "{} of {sum} in\n{text}", tally.queued);
-            let lack = longest * u128::from(tally.most_queued);
-            assert!(
-                sum - tally.queued <= lack,
-                "{} of {sum} in\n{text}",
-                tally.queued
-            );
-            waited += tally.queued;
+            assert!(integral <= sum, "{integral} of {sum}");
+
+            let longest = u128::from(tally.waits.max().unwrap_or(0));
+            let cut_off = longest * u128::from(tally.most_queued);
+            assert!(sum - integral <= cut_off, "{integral} of {sum}");
+            waited += integral;
         }
-    }
+    });
     assert!(waited > 0);
 }
 

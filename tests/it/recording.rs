@@ -11,8 +11,9 @@ use edgelag_experiment::recording::{
 use edgelag_world::inspect::trace_trial;
 use edgelag_world::{Step, StepKind};
 
+use crate::generator::part::set;
+use crate::generator::{Feature, Scenarios};
 use crate::lab::{load, load_with_file};
-use crate::policies::draw::Draw;
 
 const KEY: (NamespaceIx, KeyId) = (NamespaceIx(0), KeyId(0));
 
@@ -189,48 +190,44 @@ fn is_message(step: &Step) -> bool {
 /// counts. Over random scenarios of all policies with outages.
 #[test]
 fn a_recording_shows_what_the_trial_counts() {
-    let (mut messages, mut stale, mut cut) = (0, 0, 0);
-    for index in 0..80 {
-        let mut draw = Draw::new("recording", index, 2, 5);
-        let policy = draw.any_policy();
-        let more = if draw.coin() {
-            draw.outages()
-        } else {
-            String::new()
-        };
-        let cache = draw.one_of(&[
-            "",
-            "cache.edge.ttl = \"1s\"\n",
-            "cache.edge = { ttl = \"2s\", purge = {} }\n",
-        ]);
-        let text = draw.scenario(&policy, &(more + cache))
-            + &draw.clients(&["{ read = 0.8, write = 0.2 }"], "");
-        let text = text
-            .replace("count = 4", "count = 1")
-            .replace("count = 30, popularity.zipf = 1.1", "count = 1");
-        let case = &load(&text).cases[0];
-        let traced = trace_trial(case, 0, KEY.0, KEY.1).expect("nothing waits");
-        let recording = record_between(case, Time::MIN, Time::END);
+    let scenarios = Scenarios::any_policy()
+        .mixes(&["read = 0.8, write = 0.2"])
+        .allow(&[Feature::Outages, Feature::Purges])
+        .sometimes(Feature::Caches, 67)
+        .replace("namespace.kv.keys", set("count", 1));
+
+    let mut messages = 0;
+    let mut stale = 0;
+    let mut cut = 0;
+    let cases = scenarios.check(80, |sample| {
+        let traced = trace_trial(sample.case(), 0, KEY.0, KEY.1).expect("nothing waits");
+        let recording = record_between(sample.case(), Time::MIN, Time::END);
         if recording.is_cut {
-            assert!(traced.trace.steps.len() > MAX_STEPS, "scenario {index}");
+            assert!(traced.trace.steps.len() > MAX_STEPS);
             cut += 1;
-            continue;
+            return;
         }
-        let steps = traced.trace.steps.iter();
-        let sent = steps.filter(|step| is_message(step)).count();
-        assert_eq!(recording.messages.len(), sent, "scenario {index}\n{text}");
+
+        let sent = traced
+            .trace
+            .steps
+            .iter()
+            .filter(|step| is_message(step))
+            .count();
+        assert_eq!(recording.messages.len(), sent);
+        messages += sent;
+
         let counted = traced.observations.namespaces[0].overdue.count();
         let shown = recording
             .operations
             .iter()
             .filter(|read| read.behind > 0 && read.is_measured)
             .count();
-        assert_eq!(shown as u64, counted, "scenario {index}\n{text}");
-        messages += sent;
+        assert_eq!(shown as u64, counted);
         stale += shown;
-    }
+    });
     assert!(
-        messages > 5_000 && stale > 500 && cut < 40,
+        messages > 5_000 && stale > 500 && cut < cases / 2,
         "{messages} messages, {stale} stale reads, {cut} cut"
     );
 }

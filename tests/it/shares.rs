@@ -1,13 +1,14 @@
 //! Shares lie between 0 and 1 and within their intervals, in all tables of many random scenarios
 //! with updates, retries, faults and warm-ups. Each operation is counted exactly once.
 
+use edgelag_core::base::Failure;
 use edgelag_core::model::workload::OpKind;
 use edgelag_experiment as experiment;
-use edgelag_world::{Execution, record_trial};
+use edgelag_world::record_trial;
 
-use crate::lab::load;
+use crate::generator::part::{fields, one_of};
+use crate::generator::{Feature, READS_AND_UPDATES, READS_AND_WRITES, Sample, Scenarios};
 use crate::places::tables::{Row, Tables};
-use crate::policies::draw::{Draw, EDGES};
 
 /// A table with intervals: the column of the estimate, and a test for rows that are shares.
 type TableOfShares = (&'static str, &'static str, fn(&Row) -> bool);
@@ -48,40 +49,28 @@ fn assert_shares_are_shares(text: &str) -> usize {
     shares
 }
 
-const MIXES: [&str; 3] = [
-    "{ read = 0.5, update = 0.5 }",
-    "{ update = 1 }",
-    "{ read = 0.4, write = 0.2, update = 0.3, delete = 0.1 }",
-];
-
 #[test]
 #[ignore = "slow: 6 s"]
 fn shares_lie_between_0_and_1_and_within_their_intervals() {
+    let scenarios = Scenarios::any_policy()
+        .trials(2..=2)
+        .replicas(2..=4)
+        .mixes(&[
+            READS_AND_UPDATES,
+            "update = 1",
+            "read = 0.4, write = 0.2, update = 0.3, delete = 0.1",
+        ])
+        .allow(&[Feature::Timeouts, Feature::Faults])
+        .sometimes(Feature::Caches, 33)
+        .sometimes(Feature::WriteQuotas, 33)
+        .sometimes(Feature::Retries, 33)
+        .sometimes(Feature::Sessions, 33)
+        .replace("warmup", one_of(["0s", "2s", "9s"]));
+
     let mut shares = 0;
-    for index in 0..150 {
-        let mut draw = Draw::new("shares", index, 2, 4);
-        let policy = draw.any_policy();
-        let mut more = draw.one_of(&["", "timeout = \"300ms\"\n"]).to_owned();
-        more += draw.one_of(&[
-            "",
-            "cache.edge = { ttl = \"1s\" }\n",
-            "quota.writes_per_key = \"2/s\"\n",
-        ]);
-        let clients = draw.one_of(&[
-            "",
-            "retries = { retries = 2, backoff = \"150ms\" }\n",
-            "sessions = { users = 3, route_change = 0.3 }\n",
-        ]);
-        let mut text = draw.scenario(&policy, &more) + &draw.clients(&MIXES, clients);
-        if draw.coin() {
-            text += &draw.faults(&EDGES);
-        }
-        let warmup = draw.one_of(&["0s", "2s", "9s"]);
-        let text = text
-            .replace("trials = 1\n", "trials = 2\n")
-            .replace("warmup = \"2s\"", &format!("warmup = \"{warmup}\""));
-        shares += assert_shares_are_shares(&text);
-    }
+    scenarios.check(150, |sample| {
+        shares += assert_shares_are_shares(&sample.text())
+    });
     assert!(shares > 10_000, "{shares}");
 }
 
@@ -156,86 +145,63 @@ fn shares_that_once_exceeded_1() {
 /// failures.
 #[test]
 fn each_operation_is_either_answered_or_failed() {
+    let scenarios = Scenarios::any_policy()
+        .replicas(2..=4)
+        .mixes(&[READS_AND_WRITES, "read = 0.6, write = 0.2, delete = 0.2"]);
+    let waiting_for_tokens = scenarios
+        .clone()
+        .policies(&[|_| fields("replication.multi-primary.lag.constant = '2s'")])
+        .always(Feature::Sessions)
+        .replace(
+            "client.users.token",
+            fields("when_behind = 'wait', timeout = '100ms'"),
+        );
+    let failing = scenarios
+        .allow(&[Feature::Faults])
+        .sometimes(Feature::Timeouts, 33)
+        .sometimes(Feature::WriteQuotas, 33);
+
     let mut failed = 0;
-    for index in 0..150 {
-        let mut draw = Draw::new("ended", index, 2, 4);
-        let (policy, session) = match index % 3 {
-            0 => (
-                "multi-primary = { fan_out = \"per-key\", lag.constant = \"2s\" }".to_owned(),
-                "sessions = { users = 1, route_change = 0.3 }\n\
-                 token = { when_behind = \"wait\", timeout = \"100ms\" }\n",
-            ),
-            _ => (draw.any_policy(), ""),
-        };
-        let more = match index % 3 {
-            0 => "",
-            _ => draw.one_of(&[
-                "",
-                "timeout = \"100ms\"\n",
-                "quota.writes_per_key = \"1/s\"\n",
-            ]),
-        };
-        let mut text = draw.scenario(&policy, more)
-            + &draw.clients(
-                &[
-                    "{ read = 0.7, write = 0.3 }",
-                    "{ read = 0.6, write = 0.2, delete = 0.2 }",
-                ],
-                session,
-            );
-        if index % 3 == 2 {
-            text += &draw.faults(&EDGES);
-        }
-        failed += assert_all_have_ended(&text);
-    }
+    waiting_for_tokens.check(50, |sample| failed += assert_all_have_ended(sample));
+    failing.check(100, |sample| failed += assert_all_have_ended(sample));
     assert!(failed > 1_000, "{failed}");
 }
 
 /// The number of failures.
-fn assert_all_have_ended(text: &str) -> usize {
-    let scenario = load(text);
-    let outcomes =
-        experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).expect("a thread starts");
-    let summary = experiment::summarise(&outcomes);
-    let (_, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
+fn assert_all_have_ended(sample: &Sample) -> usize {
+    let summary = experiment::summarise(&sample.run(1));
+    let (_, history) = record_trial(sample.case(), 0).expect("nothing waits");
+
     let mut all_failed = 0;
-    for op in OpKind::ALL {
-        let of = |metric: &str| summary.find("", "kv", op.name(), metric, "rate");
+    for kind in OpKind::ALL {
+        let name = kind.name();
         let records = history
             .records
             .iter()
-            .filter(|record| record.kind == op && record.measured);
-        let (begun, failed) = (
-            records.clone().count(),
-            records.filter(|r| r.failure.is_some()).count(),
-        );
+            .filter(|record| record.kind == kind && record.measured);
+        let begun = records.clone().count();
+        let failed = records.filter(|record| record.failure.is_some()).count();
         if begun == 0 {
             continue;
         }
-        let Some(answered) = of("availability") else {
-            assert_eq!(
-                failed,
-                0,
-                "no row reports the failures of {} in\n{text}",
-                op.name()
-            );
+
+        let Some(answered) = summary.find("", "kv", name, "availability", "rate") else {
+            assert_eq!(failed, 0, "no row reports the failures of {name}");
             continue;
         };
-        let failures = edgelag_core::base::Failure::ALL
-            .into_iter()
-            .filter_map(|failure| of(failure.name()));
-        let sum = answered.value + failures.map(|failure| failure.value).sum::<f64>();
-        assert!(
-            (sum - 1.0).abs() < 1e-9,
-            "{sum} of {} in\n{text}",
-            op.name()
-        );
-        assert_eq!(answered.n, begun as u64, "{text}");
+        assert_eq!(answered.n, begun as u64);
         let share = failed as f64 / begun as f64;
         assert!(
             (1.0 - answered.value - share).abs() < 1e-9,
-            "{answered:?} for {share} in\n{text}"
+            "{answered:?} for {share}"
         );
+
+        let failures = Failure::ALL
+            .into_iter()
+            .filter_map(|failure| summary.find("", "kv", name, failure.name(), "rate"));
+        let sum = answered.value + failures.map(|failure| failure.value).sum::<f64>();
+        assert!((sum - 1.0).abs() < 1e-9, "{sum} of {name}");
+
         all_failed += failed;
     }
     all_failed

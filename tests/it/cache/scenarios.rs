@@ -3,7 +3,8 @@
 use edgelag_experiment::{self as experiment, CaseTrials, Row};
 use edgelag_world::Execution;
 
-use crate::executions::draw;
+use crate::generator::part::{all, fields, one_of, set};
+use crate::generator::{Feature, Scenarios};
 use crate::lab::load;
 
 fn run(text: &str) -> (Vec<Row>, Vec<(u64, u64)>) {
@@ -33,29 +34,32 @@ const OF_CAPACITY: [&str; 8] = [
 /// A bounded cache that is never full gives the same results as an unbounded one, under any policy.
 #[test]
 fn a_capacity_that_holds_everything_is_none() {
-    let policies = super::POLICIES;
+    let evictions = super::POLICIES.map(|policy| fields(&format!("cache.eviction = {policy}")));
+    let site = all([
+        fields("at = 'edges', cache.entries = 1_000_000"),
+        one_of(evictions),
+    ]);
+    let scenarios = Scenarios::simultaneous_events()
+        .always(Feature::Caches)
+        .never(Feature::SecondNamespace)
+        .with(set("client.users.at", "edges"))
+        .replace("site.all", site);
+
     let mut limited = 0;
-    for index in 2_000..2_100 {
-        let text = draw::scenario(index);
-        if !text.contains("cache.edge")
-            || text.contains("[namespace.other]")
-            || !text.contains("at = \"edges\"")
-        {
-            continue;
+    scenarios.check(60, |bounded| {
+        let (mut rows, fingerprints) = run(&bounded.text());
+        for row in rows.iter().filter(|row| row.metric.ends_with("evictions")) {
+            assert_eq!(row.estimate.value, 0.0);
         }
-        let policy = policies[index as usize % policies.len()];
-        let site = format!(
-            "[site.all]\nat = \"edges\"\ncache = {{ entries = 1_000_000, eviction = {policy} }}\n"
-        );
-        let (mut rows, prints) = run(&format!("{text}{site}"));
-        assert!(
-            rows.iter()
-                .all(|row| !row.metric.ends_with("evictions") || row.estimate.value == 0.0)
-        );
         limited += usize::from(rows.iter().any(|row| row.metric == "cache_entries"));
+
         rows.retain(|row| !OF_CAPACITY.contains(&row.metric));
-        assert!((rows, prints) == run(&text), "scenario {index}:\n{text}");
-    }
+        let unbounded = run(&bounded.without("site").text());
+        assert!(
+            (rows, fingerprints) == unbounded,
+            "the capacity changes the results"
+        );
+    });
     assert!(limited > 20, "{limited}");
 }
 

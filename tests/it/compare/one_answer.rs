@@ -7,44 +7,50 @@ use edgelag_world::Execution;
 use serde_json::Value;
 
 use crate::edgelag::Folder;
+use crate::generator::part::{Part, all, fields, maybe, number, one_of, set};
+use crate::generator::{Context, Feature, Sample, Scenarios, policy};
 use crate::lab::load;
-use crate::random::{CITIES, Choices};
 
 /// Two to four random systems for the same small workload, some with faults, caches or prices.
-fn comparison(index: u64) -> String {
-    let mut choices = Choices::new(31, "one answer", index);
-    let places = choices.some(&CITIES, 3);
-    let (trials, rate) = (
-        choices.between(2, 6),
-        choices.one_of(&["5/s", "20/s", "60/s"]),
-    );
-    let mut text = format!(
-        "seed = {index}\ntrials = {trials}\nhorizon = '4s'\nlocations.edges = ['FRA', 'SIN']\nnetwork.rtt.geo.profile = 'backbone'\n\
-         [namespace.kv]\nkeys.count = 5\nreplicas = ['{}']\nreplication.single = {{}}\n[client.users]\nat = 'edges'\n\
-         namespace = 'kv'\narrivals.poisson = '{rate}'\nmix = {{ read = 0.8, write = 0.2 }}\n",
-        places.join("', '")
-    );
-    if choices.between(1, 3) == 1 {
-        text += &format!(
-            "[fault.cut]\nwhat.cut-off.at = ['{}']\nat = '1s'\nfor = '2s'\n",
-            places[0]
-        );
-    }
-    for system in 0..choices.between(2, 4) {
-        let [r, w] = [(); 2].map(|()| choices.between(1, 3));
-        let replication = match choices.between(1, 3) {
-            1 => format!("primary-backup = {{ primary = '{}' }}", places[1]),
-            _ => format!("quorum = {{ r = {r}, w = {w} }}"),
-        };
-        text += &format!("[variant.'system {system}'.namespace.kv]\nreplication.{replication}\n");
-        text += choices.one_of(&["", "cache.edge.ttl = '1s'\n", "cache.edge.ttl = '1min'\n"]);
-        text += choices.one_of(&[
-            "",
-            "price.reads.each_million = 1\n",
-            "price.list = 'rds-postgresql'\n",
-        ]);
-    }
-    text
+fn comparisons() -> Scenarios {
+    Scenarios::simple()
+        .trials(2..=6)
+        .replicas(3..=3)
+        .policies(&[policy::multi_primary])
+        .mixes(&["read = 0.8, write = 0.2"])
+        .never(Feature::HeavyTails)
+        .without("warmup")
+        .replace("horizon", "4s")
+        .with_in_context(|context| {
+            let cut = all([
+                set("what.cut-off.at", context.replica()),
+                fields("at = '1s', for = '2s'"),
+            ]);
+            let system = system(context);
+            all([
+                maybe(33, set("fault.cut", cut)),
+                set("variant.'system 0'", system.clone()),
+                set("variant.'system 1'", system.clone()),
+                maybe(67, set("variant.'system 2'", system.clone())),
+                maybe(33, set("variant.'system 3'", system)),
+            ])
+        })
+}
+
+fn system(context: &Context) -> Part {
+    let quorum = all([
+        set("quorum.r", number(1..=3)),
+        set("quorum.w", number(1..=3)),
+    ]);
+    let backups = set("primary-backup.primary", context.replica());
+    let price = one_of([set("reads.each_million", 1), set("list", "rds-postgresql")]);
+
+    let namespace = all([
+        set("replication", one_of([backups, quorum.clone(), quorum])),
+        maybe(67, set("cache.edge.ttl", one_of(["1s", "1min"]))),
+        maybe(67, set("price", price)),
+    ]);
+    set("namespace.kv", namespace)
 }
 
 /// The cells of the best systems in a Markdown table: their row and column.
@@ -66,10 +72,8 @@ fn bold(markdown: &str) -> Vec<(usize, usize)> {
 
 /// The answer of a comparison in all forms. Returns whether it names a winner.
 #[track_caller]
-fn assert_one_answer(index: u64) -> bool {
-    let text = comparison(index);
-    let scenario = load(&text);
-    let outcomes = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).unwrap();
+fn assert_one_answer(sample: &Sample) -> bool {
+    let outcomes = sample.run(1);
     // The explanation of a stale read takes time, and is no part of the answer.
     let results = experiment::Results {
         stale_key: None,
@@ -79,7 +83,7 @@ fn assert_one_answer(index: u64) -> bool {
     let bundle = Bundle {
         name: "case",
         comparison: Some(&compared),
-        ..Bundle::new(&scenario, &results)
+        ..Bundle::new(sample.scenario(), &results)
     };
     let document = ResultsDocument::new(&bundle);
     let json: Value = serde_json::to_value(&document).unwrap();
@@ -93,9 +97,9 @@ fn assert_one_answer(index: u64) -> bool {
     let markdown = markdown(&bundle.report());
     let items = markdown.lines().filter_map(|line| line.strip_prefix("- "));
     let items: Vec<String> = items.map(|item| item.replace('\\', "")).collect();
-    assert_eq!(items, answer, "Markdown of {index}:\n{text}");
+    assert_eq!(items, answer, "Markdown");
 
-    let folder = Folder::empty().file("case.toml", &text);
+    let folder = Folder::empty().file("case.toml", sample.text());
     let terminal = folder
         .edgelag("compare case.toml -o out")
         .run()
@@ -103,7 +107,7 @@ fn assert_one_answer(index: u64) -> bool {
         .sentences();
     assert!(
         terminal.starts_with(&(answer.join("\n") + "\n")),
-        "{index}:\n{terminal}\n{answer:#?}\n{text}"
+        "{terminal}\n{answer:#?}"
     );
 
     let page = folder.text("out/report.html");
@@ -111,9 +115,9 @@ fn assert_one_answer(index: u64) -> bool {
         .iter()
         .map(|line| page.find(&line.replace('<', "&lt;")));
     let places: Vec<usize> = places
-        .map(|place| place.unwrap_or_else(|| panic!("page of {index}: {answer:#?}\n{text}")))
+        .map(|place| place.unwrap_or_else(|| panic!("the page lacks a part of {answer:#?}")))
         .collect();
-    assert!(places.is_sorted(), "page of {index}");
+    assert!(places.is_sorted(), "the page has another order");
     let run: Value = serde_json::from_str(&folder.text("out/run.json")).unwrap();
     let rows = run["parts"][0]["table"]
         .as_array()
@@ -131,25 +135,30 @@ fn assert_one_answer(index: u64) -> bool {
             .map(move |(column, _)| (row, column))
             .collect::<Vec<_>>()
     });
-    assert_eq!(
-        best.collect::<Vec<_>>(),
-        bold(&markdown),
-        "tables of {index}:\n{text}"
-    );
+    assert_eq!(best.collect::<Vec<_>>(), bold(&markdown), "tables");
     answer
         .iter()
         .any(|line| line.contains("; significantly better than "))
 }
 
+/// Returns the number of comparisons with a winner.
+fn assert_one_answer_to(cases: usize) -> usize {
+    let mut with_winner = 0;
+    comparisons().check(cases, |sample| {
+        with_winner += usize::from(assert_one_answer(sample));
+    });
+    with_winner
+}
+
 #[test]
 fn all_forms_give_one_answer() {
-    assert!((0..4).filter(|&index| assert_one_answer(index)).count() > 0);
+    assert!(assert_one_answer_to(8) > 0);
 }
 
 #[test]
 #[ignore = "slow: 60 s"]
 fn all_forms_give_one_answer_to_300_comparisons() {
-    let with_winner = (0..300).filter(|&index| assert_one_answer(index)).count();
+    let with_winner = assert_one_answer_to(300);
     assert!(with_winner > 100, "{with_winner} have a winner");
 }
 

@@ -14,7 +14,6 @@ fn agree(text: &str, trace: &str) {
     assert_same(
         &run(&scenario, Execution::General, 1),
         &run(&scenario, Execution::Direct, 1),
-        0,
         text,
     );
 }
@@ -46,7 +45,7 @@ fn only_probes_with_a_certain_answer_are_skipped() {
         let [direct, unprobed] =
             [&with, &without].map(|text| run(&load(text), Execution::Direct, 1));
         assert_eq!(direct.events == unprobed.events, is_certain, "{policy}");
-        assert_same(&run(&load(&with), Execution::General, 1), &direct, 0, &with);
+        assert_same(&run(&load(&with), Execution::General, 1), &direct, &with);
     }
 }
 
@@ -62,7 +61,6 @@ fn executions_agree_on_who_shares_a_confirmation() {
     assert_same(
         &run(&scenario, Execution::General, 1),
         &run(&scenario, Execution::Direct, 1),
-        0,
         text,
     );
 }
@@ -189,7 +187,6 @@ fn threads_keep_the_order_of_a_log() {
     assert_same(
         &run(&scenario, Execution::General, 1),
         &run(&scenario, Execution::Direct, 2),
-        0,
         text,
     );
 }

@@ -4,13 +4,20 @@
 mod by_hand;
 mod command;
 
+use std::collections::BTreeSet;
+
 use edgelag_measurements::{Finding, History, verify};
 use edgelag_report::{WriteEnd, write_history};
 use edgelag_world::record_trial;
+use rand::rngs::Xoshiro256PlusPlus;
+use rand::seq::IndexedRandom;
+use rand::{RngExt, SeedableRng};
 
 use super::checker::{Op, broken, is_linearizable, parse};
-use super::{NO_DELETES, case, clients, faults};
-use crate::laws::draw::Draw;
+use super::{NO_DELETES, failure, with_users};
+use crate::generator::part::fields;
+use crate::generator::policy::{self, Reads};
+use crate::generator::{Feature, Sample};
 
 const NEVER: u64 = u64::MAX;
 
@@ -52,7 +59,7 @@ fn ops(history: &str) -> Vec<Op> {
             start: cells[4].parse().unwrap(),
             end: cells[5].parse().unwrap_or(NEVER),
             version: cells[7].parse().unwrap_or(0),
-            reported: Default::default(),
+            reported: (String::new(), String::new(), BTreeSet::new()),
         }
     };
     csv(history).lines().skip(1).map(op).collect()
@@ -123,57 +130,78 @@ fn smallest(all: &[Op], among: &[usize], guarantee: &str) -> Option<usize> {
         .map(Vec::len)
 }
 
+/// What an operation of a random history writes or reads.
+#[derive(Clone, Copy)]
+struct Written {
+    key: &'static str,
+    /// 0 for none.
+    value: u16,
+    version: u16,
+}
+
 /// Up to eight operations of two clients on one or two keys, with coarse times. Reads return any
 /// written value.
 fn random_history(index: u64, repeats: bool, has_versions: bool) -> String {
-    let mut draw = Draw::new("small histories", index);
-    let (count, keys) = (
-        draw.from(3, 8),
-        draw.one_of(&[&["x"][..], &["x"], &["x", "y"]]),
-    );
+    let mut rng = Xoshiro256PlusPlus::seed_from_u64(index);
+    let keys = if rng.random_ratio(1, 3) {
+        &["x", "y"][..]
+    } else {
+        &["x"]
+    };
+
     let mut writes = Vec::new();
     let mut operations = Vec::new();
-    for at in 0..count {
-        let (client, start) = (draw.one_of(&["A", "B"]), 2 * at + draw.from(0, 3));
-        let mut end = (start + draw.one_of(&[0, 1, 1, 3, 9])).to_string();
-        let (op, (key, value, version)) = if at == 0 || draw.from(0, 4) < 2 {
-            end = if draw.from(0, 5) == 0 {
-                "?".to_owned()
+    for at in 0..rng.random_range(3..=8) {
+        let client = ["A", "B"].choose(&mut rng).unwrap();
+        let key = *keys.choose(&mut rng).unwrap();
+        let start: u16 = 2 * at + rng.random_range(0..=3);
+        let mut end = (start + [0, 1, 1, 3, 9].choose(&mut rng).unwrap()).to_string();
+
+        let (op, written) = if at == 0 || rng.random_ratio(2, 5) {
+            if rng.random_ratio(1, 6) {
+                end = String::from("?");
+            }
+            let value = if repeats {
+                rng.random_range(0..=2)
             } else {
-                end
+                at + 1
             };
-            writes.push((
-                draw.one_of(keys),
-                if repeats { draw.from(0, 2) } else { at + 1 },
-                10 * draw.from(1, 3) + at,
-            ));
-            ("w", writes[writes.len() - 1])
+            let version = 10 * rng.random_range(1..=3) + at;
+            let written = Written {
+                key,
+                value,
+                version,
+            };
+            writes.push(written);
+            ("w", written)
         } else {
-            let initial = (draw.one_of(keys), 0, 0);
-            let (last, any) = (writes[writes.len() - 1], draw.one_of(&writes));
-            ("r", draw.one_of(&[initial, last, last, any, any]))
+            let initial = Written {
+                key,
+                value: 0,
+                version: 0,
+            };
+            let last = writes[writes.len() - 1];
+            let any = *writes.choose(&mut rng).unwrap();
+            (
+                "r",
+                *[initial, last, last, any, any].choose(&mut rng).unwrap(),
+            )
         };
-        let value = if value == 0 {
-            "-".to_owned()
-        } else {
-            value.to_string()
+
+        let value = match written.value {
+            0 => "-".to_owned(),
+            value => value.to_string(),
         };
-        let version = if has_versions {
-            version.to_string()
-        } else {
-            String::new()
-        };
-        operations.push((
-            start,
-            format!("{client} {op} {key} {value} {start} {end} {version}"),
-        ));
+        let mut text = format!("{client} {op} {} {value} {start} {end}", written.key);
+        if has_versions {
+            text += &format!(" {}", written.version);
+        }
+        operations.push((start, text));
     }
+
     operations.sort_by_key(|(start, _)| *start);
-    operations
-        .into_iter()
-        .map(|(_, text)| text)
-        .collect::<Vec<_>>()
-        .join(";")
+    let texts: Vec<String> = operations.into_iter().map(|(_, text)| text).collect();
+    texts.join(";")
 }
 
 /// Witnesses are the smallest of all subsets. If values repeat, they have no smaller one within
@@ -291,91 +319,73 @@ fn touches(history: &str) -> bool {
     { pairs }.any(|(a, b)| a != b && all[a].client == all[b].client && all[a].end == all[b].start)
 }
 
-/// A trial of one of the seven policies in turn, with a fault, as CSV with the verdicts of the
-/// simulation.
-fn trial(index: u64, mixes: &[&str]) -> String {
-    let mut draw = Draw::new("verified histories", index);
-    let (head, n) = (draw.head(), if index.is_multiple_of(7) { 1 } else { 3 });
-    let namespace = draw.namespace(n, "POLICY");
-    let first = &namespace.split_once("replicas = [").unwrap().1[..5];
-    let (r, w, reads) = (
-        draw.from(1, n),
-        draw.from(1, n),
-        draw.one_of(&["lease", "local"]),
-    );
-    let policy = match index % 7 {
-        0 => "replication.single = {}".to_owned(),
-        1 => draw.quorum(r, w),
-        2 => {
-            format!("replication.primary-backup = {{ primary = {first}, promote_after = \"1s\" }}")
-        }
-        3 => "replication.multi-primary = {}".to_owned(),
-        4 => format!("replication.consensus = {{ leader = {first}, reads = \"{reads}\" }}"),
-        5 => "replication.gossip = { every = \"500ms\" }".to_owned(),
-        _ => format!(
-            "replication.stores.ack = \"{}\"",
-            draw.one_of(&["first", "all"])
-        ),
-    };
-    let cache = if draw.from(0, 3) == 0 {
-        draw.any_cache()
-    } else {
-        String::new()
-    };
-    let namespace = namespace.replace("POLICY", &format!("{policy}\n{cache}"));
-    let (more, clients) = (faults(&mut draw, &namespace), clients(&mut draw, mixes));
-    let fault = "[fault.asia]\nwhat.cut-off.at = [\"SIN\"]\nat = \"8s\"\nfor = \"2s\"\n";
-    let case = case(&format!("{head}{namespace}{more}{clients}{fault}"));
-    let (_, history) = record_trial(&case, 0).expect("nothing waits");
+/// The history of a trial, as CSV with the verdicts of the simulation.
+fn history_csv(sample: &Sample) -> String {
+    let (_, history) = record_trial(sample.case(), 0).expect("nothing waits");
     let mut csv = Vec::new();
-    write_history(&mut csv, &case, &history, WriteEnd::Return, true).unwrap();
+    write_history(&mut csv, sample.case(), &history, WriteEnd::Return, true).unwrap();
     String::from_utf8(csv).unwrap()
 }
 
 #[test]
 fn trials_of_all_policies_with_faults_get_the_verdicts_of_the_naive_checker() {
-    assert_naive_verdicts(0..112);
+    assert_naive_verdicts(112);
 }
 
 #[test]
 #[ignore = "slow: 18 s"]
 fn before_release_five_hundred_trials_get_the_verdicts_of_the_naive_checker() {
-    (1..5).for_each(|part| assert_naive_verdicts(112 * part..112 * (part + 1)));
+    assert_naive_verdicts(560);
 }
 
-fn assert_naive_verdicts(trials: std::ops::Range<u64>) {
+fn assert_naive_verdicts(cases: usize) {
+    let scenarios = with_users()
+        .replicas(3..=3)
+        .policies(&[
+            policy::single,
+            policy::multi_primary,
+            policy::stores,
+            policy::quorum,
+            policy::primary_backup,
+            policy::gossip,
+            |context| policy::consensus_with(context, &[Reads::Lease, Reads::Local]),
+        ])
+        .mixes(NO_DELETES)
+        .sometimes(Feature::Failover, 80)
+        .sometimes(Feature::Caches, 25)
+        .with_in_context(failure)
+        .with_in_context(|context| {
+            let edge = context.edges[0];
+            fields(&format!(
+                "fault.cut = {{ what.cut-off.at = '{edge}', at = '8s', for = '2s' }}"
+            ))
+        });
+
     let mut violated = [0; 5];
-    for index in trials {
-        let csv = trial(index, &NO_DELETES);
-        let (all, findings) = (parse(csv.as_bytes()), findings(&csv));
-        assert_eq!(
-            findings[0].violations == 0,
-            is_linearizable(&all),
-            "trial {index}"
-        );
+    let cases = scenarios.check(cases, |sample| {
+        let csv = history_csv(sample);
+        let all = parse(csv.as_bytes());
+        let findings = findings(&csv);
+        assert_eq!(findings[0].violations == 0, is_linearizable(&all));
+
         let broken = broken(&all);
         for finding in &findings[1..] {
-            let expected = broken
-                .iter()
-                .filter(|broken| broken.contains(finding.name()))
-                .count();
-            assert_eq!(
-                finding.violations,
-                expected,
-                "trial {index}: {}",
-                finding.name()
-            );
+            let name = finding.name();
+            let expected = broken.iter().filter(|broken| broken.contains(name)).count();
+            assert_eq!(finding.violations, expected, "{name}");
         }
+
         for (count, finding) in violated.iter_mut().zip(findings) {
-            assert_eq!(
-                (finding.undecided, finding.witness.is_empty()),
-                (None, finding.violations == 0)
-            );
+            assert_eq!(finding.undecided, None);
+            assert_eq!(finding.witness.is_empty(), finding.violations == 0);
             *count += usize::from(finding.violations > 0);
         }
-    }
+    });
+
+    // Each guarantee is violated in some trials, and holds in others.
+    let usual = cases * 5 / 112..cases * 100 / 112;
     assert!(
-        violated.iter().all(|count| (5..100).contains(count)),
-        "{violated:?}"
+        violated.iter().all(|count| usual.contains(count)),
+        "{violated:?} of {cases}"
     );
 }

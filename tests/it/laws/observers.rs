@@ -3,165 +3,110 @@
 
 use edgelag_core::base::{KeyId, NamespaceIx};
 use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Observations;
-use edgelag_scenario::Scenario;
+use edgelag_core::observe::{LocationTally, Observations};
 use edgelag_world::inspect::trace_trial;
 use edgelag_world::{Execution, run_trial};
 
-use crate::lab::{load, try_load};
-use crate::policies::draw::{Draw, EDGES};
-use crate::queues::{impatience, site};
+use crate::generator::{Feature, Sample, Scenarios};
+use crate::lab::load;
 
-const SCENARIOS: u64 = 360;
-
-const MIXES: [&str; 3] = [
-    "{ read = 0.7, write = 0.3 }",
-    "{ read = 0.6, write = 0.2, update = 0.1, delete = 0.1 }",
-    "{ read = 0.5, update = 0.5 }",
-];
-
-const CACHES: [&str; 7] = [
-    "",
-    "",
-    "cache.edge = { ttl = \"500ms\", stale_if_error = \"3s\", write_through = 0.5 }\n",
-    "cache.edge = { ttl = \"2s\", coalesce = false, stale_while_revalidate = \"500ms\", sub_caches = 3 }\n",
-    "cache.edge = { ttl = \"1s\", refresh_ahead = \"300ms\" }\ncache.upper = { ttl = \"1s\", at = [\"FRA\", \"SIN\"] }\n",
-    "cache.edge = { ttl = \"1h\", purge = { by = \"key\", loss = 0.2 } }\n\
-     cache.upper = { ttl = \"3s\", at = [\"SIN\"], stale_while_revalidate = \"1s\" }\n",
-    "cache.edge = { ttl = \"2s\" }\ncache.local = { ttl = \"800ms\", sub_caches = 2, entries = 2 }\n",
-];
-
-/// A random scenario with all features that can couple reads and writes.
-pub(super) fn anything(index: u64) -> String {
-    let mut draw = Draw::new("observers", index, 2, 5);
-    let policy = draw.any_policy();
-    let mut more = draw.one_of(&CACHES).to_owned();
-    more += draw.one_of(&[
-        "",
-        "",
-        "quota = { writes_per_key = \"3/s\", requests = \"12/s\" }\n",
-    ]);
-    if draw.coin() {
-        more += &draw.outages();
-    }
-    let orders = ["primary", "consensus"]
-        .iter()
-        .any(|name| policy.starts_with(name));
-    let conflicts = [
-        "",
-        "conflicts = \"siblings\"\n",
-        "conflicts.clock.skew.normal = \"20ms\"\n",
-    ];
-    let updates = [
-        "",
-        "updates = \"at-owner\"\n",
-        "updates.compare-and-set = { retries = 2 }\n",
-    ];
-    more += draw.one_of(if orders { &updates } else { &conflicts });
-    let head = draw.scenario(&policy, &more);
-    let users = ["", "sessions = { users = 5, route_change = 0.3 }\n"];
-    let users = draw.one_of(&users).to_owned() + &impatience(&mut draw);
-    let mut text = head.clone() + &draw.clients(&MIXES, &users);
-    if draw.coin() {
-        text += &draw.faults(&EDGES);
-    }
-    if draw.coin() {
-        text += &site(&mut draw, true, &head);
-    } else if more.contains("cache") && draw.coin() {
-        text += "[site.caches]\nat = \"edges\"\ncache = { entries = 3, eviction = \"lru\" }\n";
-    }
-    text
+/// Scenarios with all features that can couple reads and writes.
+pub(super) fn coupled() -> Scenarios {
+    Scenarios::any_policy()
+        .sometimes(Feature::Caches, 70)
+        .sometimes(Feature::UpperTiers, 40)
+        .sometimes(Feature::Purges, 20)
+        .sometimes(Feature::StaleIfError, 20)
+        .sometimes(Feature::LocalCaches, 20)
+        .sometimes(Feature::WriteQuotas, 33)
+        .sometimes(Feature::ReadQuotas, 33)
+        .sometimes(Feature::Merging, 35)
+        .sometimes(Feature::Clocks, 35)
+        .sometimes(Feature::AtomicUpdates, 60)
+        .sometimes(Feature::Bandwidth, 25)
+        .sometimes(Feature::Capacity, 25)
+        .allow(&[Feature::Outages, Feature::Faults, Feature::Sessions])
+        .allow(&[Feature::Servers, Feature::BoundedQueues])
+        .with_impatient_clients()
 }
 
-/// The scenario with an additional setting of its namespace, if that is valid.
-fn with(text: &str, visibility: &str) -> Option<Scenario> {
-    let text = text.replacen(
-        "[namespace.kv]\n",
-        &format!("[namespace.kv]\nvisibility = {{ {visibility} }}\n"),
-        1,
-    );
-    try_load(&text, "").ok()
+/// The scenario with these settings of observers.
+fn observed(sample: &Sample, visibility: &str) -> Sample {
+    let from = "from = ['SYD', 'FRA', 'SIN', 'IAD']";
+    sample.without("namespace.kv.visibility").with(&format!(
+        "namespace.kv.visibility = {{ {visibility}, {from} }}"
+    ))
 }
-
-const FROM: &str = "from = [\"SYD\", \"FRA\", \"SIN\", \"IAD\"]";
 
 /// Copies the counts of observers from `other`.
 fn without_observers(mut seen: Observations, other: &Observations) -> String {
     seen.events = other.events;
     for (here, there) in seen.namespaces.iter_mut().zip(&other.namespaces) {
-        here.thresholds = there.thresholds.clone();
-        here.propagation = there.propagation.clone();
-        here.spread = there.spread.clone();
-        let places = here
-            .locations
-            .iter_mut()
-            .zip(&there.locations)
-            .filter_map(|(a, b)| a.as_mut().zip(b.as_ref()));
-        for (here, there) in places
-            .map(|(a, b)| (&mut **a, &**b))
-            .chain([(&mut here.all, &there.all)])
-        {
-            here.probes.clone_from(&there.probes);
-            here.propagation = there.propagation.clone();
+        here.thresholds.clone_from(&there.thresholds);
+        here.propagation.clone_from(&there.propagation);
+        here.spread.clone_from(&there.spread);
+
+        copy_observed(&mut here.all, &there.all);
+        for pair in here.locations.iter_mut().zip(&there.locations) {
+            if let (Some(here), Some(there)) = pair {
+                copy_observed(here, there);
+            }
         }
     }
     format!("{seen:?}")
 }
 
+fn copy_observed(to: &mut LocationTally, from: &LocationTally) {
+    to.probes.clone_from(&from.probes);
+    to.propagation.clone_from(&from.propagation);
+}
+
 /// Compares a trial without observers with one in which every write is probed and sampled, every
 /// operation is recorded and a key is traced. Returns `None` if the scenario is invalid or has too
 /// many waiting requests.
-fn is_undisturbed(text: &str) -> Option<bool> {
-    let none = with(text, &format!("delays = [], writes = 0.0, {FROM}"))?;
-    let all = format!(
-        "delays = [\"0s\", \"4ns\", \"60ns\", \"1ms\", \"70ms\", \"500ms\", \"2s\"], writes = 1.0, {FROM}"
-    );
-    let all = with(text, &format!("{all}, isolated_writes = 20")).or_else(|| with(text, &all))?;
-    let alone = run_trial(&none.cases[0], 0, Execution::General, 1, &|_| true).ok()?;
-    let seen = trace_trial(&all.cases[0], 0, NamespaceIx(0), KeyId(0))
-        .ok()?
-        .observations;
-    Some(without_observers(seen, &alone) == format!("{alone:?}"))
+fn is_undisturbed(sample: &Sample) -> Option<bool> {
+    let delays = "delays = ['0s', '4ns', '60ns', '1ms', '70ms', '500ms', '2s']";
+    let unobserved = observed(sample, "delays = [], writes = 0.0");
+    let mut probed = observed(sample, &format!("{delays}, writes = 1.0"));
+    if !unobserved.is_valid() || !probed.is_valid() {
+        return None;
+    }
+    let isolated = probed.with("namespace.kv.visibility.isolated_writes = 20");
+    if isolated.is_valid() {
+        probed = isolated;
+    }
+
+    let alone = run_trial(unobserved.case(), 0, Execution::General, 1, &|_| true).ok()?;
+    let traced = trace_trial(probed.case(), 0, NamespaceIx(0), KeyId(0)).ok()?;
+    Some(without_observers(traced.observations, &alone) == format!("{alone:?}"))
 }
 
+/// Returns the number of compared scenarios.
 #[track_caller]
-fn assert_undisturbed(texts: impl Iterator<Item = String>, least: usize) {
-    let (mut disturbed, mut compared) = (Vec::new(), 0);
-    for text in texts {
-        if let Some(is_undisturbed) = is_undisturbed(&text) {
+fn assert_undisturbed(scenarios: &Scenarios, cases: usize) -> usize {
+    let mut compared = 0;
+    scenarios.check(cases, |sample| {
+        if let Some(is_undisturbed) = is_undisturbed(sample) {
+            assert!(is_undisturbed, "observers change the results");
             compared += 1;
-            if !is_undisturbed {
-                disturbed.push(text);
-            }
         }
-    }
-    let first = disturbed.first().map_or("", String::as_str);
-    assert!(
-        disturbed.is_empty(),
-        "{} of {compared} were disturbed, such as\n{first}",
-        disturbed.len()
-    );
-    assert!(compared >= least, "{compared} are too few");
+    });
+    compared
 }
 
 /// Covers all policies with caches, quotas, queues, sessions, faults, hedged reads and retries.
 #[test]
 #[ignore = "slow: 7 s"]
 fn observers_change_nothing() {
-    assert_undisturbed((0..SCENARIOS).map(anything), 300);
+    let compared = assert_undisturbed(&coupled(), 360);
+    assert!(compared >= 300, "{compared} are too few");
 }
 
 /// Covers scenarios in which many events coincide.
 #[test]
 fn observers_change_nothing_if_events_coincide() {
-    let without = |text: String| -> String {
-        let others = text.lines().filter(|line| !line.starts_with("visibility"));
-        others.map(|line| format!("{line}\n")).collect()
-    };
-    assert_undisturbed(
-        (0..100).map(crate::executions::draw::scenario).map(without),
-        100,
-    );
+    let compared = assert_undisturbed(&Scenarios::simultaneous_events(), 100);
+    assert!(compared >= 100, "{compared} are too few");
 }
 
 /// All trials of a scenario with one changed setting.

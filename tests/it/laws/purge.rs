@@ -1,12 +1,26 @@
 //! Invariants of caches that are purged by writes.
 
-use edgelag_core::model::workload::OpKind;
-use edgelag_core::observe::Observations;
-use edgelag_experiment::Row;
+use super::{
+    MAX_JITTER, RTT, assert_no_staler, cached, one_store, one_store_with_bounded_delays,
+    stale_reads_of,
+};
+use crate::generator::part::{Part, all, fields, maybe, millis, one_of, set};
+use crate::generator::{READS_AND_WRITES, Sample};
 
-use super::MIXES;
-use super::draw::Draw;
-use crate::lab::{rows, trials};
+fn by_key_or_tag() -> Part {
+    one_of([set("by", "key"), set("by.tags", 2)])
+}
+
+/// The scenario with these settings of purges in each of its tiers.
+fn with_purges(sample: &Sample, settings: &str) -> Sample {
+    let purged = sample.with(&format!("namespace.kv.cache.edge.purge = {{ {settings} }}"));
+    if !sample.has("namespace.kv.cache.upper") {
+        return purged;
+    }
+    purged.with(&format!(
+        "namespace.kv.cache.upper.purge = {{ {settings} }}"
+    ))
+}
 
 /// With leases, a cache holds no value that was read before the arrival of a purge, and the only
 /// store has a write when it commits. A hit therefore misses a write for at most the time of a
@@ -16,58 +30,41 @@ use crate::lab::{rows, trials};
 #[test]
 #[ignore = "slow: 4 s"]
 fn reads_with_leases_are_overdue_by_at_most_a_purge() {
-    let (mut stale_reads, mut beyond_without) = (0, 0);
-    for index in 0..100 {
-        let mut draw = Draw::new("lease", index);
-        let (edges, rtt, jitter, delay) = (
-            draw.from(1, 4),
-            draw.from(0, 400),
-            draw.from(0, 300),
-            draw.from(0, 500),
-        );
-        let edges = draw.cities(edges);
-        let sub_caches = draw.one_of(&[1, 1, 3]);
-        let by = draw.one_of(&["by = \"key\"", "by.tags = 2"]);
-        let cache = format!(
-            "replication.quorum = {{ r = 1, w = 1 }}\ncache.edge = {{ ttl = \"1h\", sub_caches = {sub_caches}, \
-             purge = {{ {by}, delay.uniform = {{ min = \"0ms\", max = \"{delay}ms\" }}, lease = true }} }}"
-        );
-        let text = format!(
-            "seed = {index}\ntrials = 2\nhorizon = \"10s\"\n[locations]\nedges = {edges}\n\
-             [network]\nrtt.constant = \"{rtt}ms\"\n\
-             jitter.uniform = {{ min = \"0ms\", max = \"{jitter}ms\" }}\n{}{}",
-            draw.namespace(1, &cache),
-            draw.clients("{ read = 0.8, write = 0.2 }")
-        );
-        let most =
-            (u64::from(rtt) / 2 + 1 + u64::from(jitter) + u64::from(delay.max(jitter))) * 1_000_000;
-        let longest = |text: &str| -> Vec<(u64, u64)> {
-            let overdue = |trial: &Observations| {
-                let overdue = &trial.namespaces[0].overdue;
-                (overdue.count(), overdue.max().unwrap_or(0))
-            };
-            trials(text).iter().map(overdue).collect()
-        };
-        for (count, longest) in longest(&text) {
-            stale_reads += count;
-            assert!(
-                longest <= most,
-                "{longest} ns are more than {most} ns in\n{text}"
-            );
+    let edge = all([
+        fields("ttl = '1h', purge.lease = true, purge.delay.uniform.min = '0ms'"),
+        set("purge.delay.uniform.max", millis(0..=500)),
+        set("purge", by_key_or_tag()),
+        maybe(33, set("sub_caches", 3)),
+    ]);
+    let scenarios = one_store_with_bounded_delays().replace("namespace.kv.cache.edge", edge);
+
+    let mut stale_reads = 0;
+    let mut beyond_without_lease = 0;
+    scenarios.check(100, |sample| {
+        let jitter = sample.millis(MAX_JITTER);
+        let delay = sample.millis("namespace.kv.cache.edge.purge.delay.uniform.max");
+        let most = (sample.millis(RTT) / 2 + 1 + jitter + delay.max(jitter)) * 1_000_000;
+
+        for trial in sample.trials() {
+            let overdue = &trial.namespaces[0].overdue;
+            stale_reads += overdue.count();
+            let longest = overdue.max().unwrap_or(0);
+            assert!(longest <= most, "{longest} ns are more than {most} ns");
         }
-        let without = text.replace("lease = true", "lease = false");
-        beyond_without += longest(&without)
-            .iter()
-            .filter(|(_, longest)| *longest > most)
-            .count();
-    }
+
+        for trial in with_purges(sample, "lease = false").trials() {
+            if trial.namespaces[0].overdue.max().unwrap_or(0) > most {
+                beyond_without_lease += 1;
+            }
+        }
+    });
     assert!(
         stale_reads > 1_000,
         "the bound was not tried: {stale_reads} stale reads"
     );
     assert!(
-        beyond_without > 10,
-        "the bound holds without a lease but for {beyond_without} trials"
+        beyond_without_lease > 10,
+        "the bound holds without a lease but for {beyond_without_lease} trials"
     );
 }
 
@@ -75,32 +72,28 @@ fn reads_with_leases_are_overdue_by_at_most_a_purge() {
 #[test]
 #[ignore = "slow: 3 s"]
 fn lost_purges_change_nothing() {
-    let mut sent = 0;
-    for index in 0..40 {
-        let mut draw = Draw::new("all lost", index);
-        let (head, policy, cache) = (draw.head(), draw.any_policy(3), draw.any_cache());
-        let namespace = draw.namespace(3, &format!("{policy}\n{cache}"));
-        let mix = draw.one_of(&MIXES);
-        let clients = draw.clients(mix);
-        let none = format!("{head}{namespace}{clients}");
-        let by = draw.one_of(&["by = \"key\"", "by.tags = 2"]);
-        let lost = none.replace(
-            "sub_caches",
-            &format!("purge = {{ {by}, loss = \"100%\" }}, sub_caches"),
-        );
-        for (none, lost) in trials(&none).iter().zip(&trials(&lost)) {
-            assert_eq!(none.fingerprint, lost.fingerprint, "{lost:?}");
+    let mut rows_with_purges = 0;
+    cached().check(40, |unpurged| {
+        let by = unpurged.pick(&["by = 'key'", "by.tags = 2"]);
+        let all_lost = with_purges(unpurged, &format!("{by}, loss = '100%'"));
+        for (unpurged, all_lost) in unpurged.trials().iter().zip(&all_lost.trials()) {
+            assert_eq!(unpurged.fingerprint, all_lost.fingerprint);
         }
-        let split_purges = |text: &str| -> (Vec<Row>, Vec<Row>) {
-            rows(text)
-                .into_iter()
-                .partition(|row| row.metric.ends_with("_purges"))
-        };
-        let ((purges, lost), (_, none)) = (split_purges(&lost), split_purges(&none));
-        assert_eq!(lost, none);
-        sent += purges.iter().filter(|row| row.estimate.value > 0.0).count();
-    }
-    assert!(sent >= 40, "purges were sent in {sent} rows only");
+
+        let mut expected = unpurged.rows();
+        expected.retain(|row| !row.metric.ends_with("_purges"));
+        let (purges, others): (Vec<_>, Vec<_>) = all_lost
+            .rows()
+            .into_iter()
+            .partition(|row| row.metric.ends_with("_purges"));
+        assert_eq!(others, expected);
+
+        rows_with_purges += purges.iter().filter(|row| row.estimate.value > 0.0).count();
+    });
+    assert!(
+        rows_with_purges >= 40,
+        "purges were sent in {rows_with_purges} rows only"
+    );
 }
 
 /// Without expiry a cache keeps its first value forever. A purge can only replace it by a later
@@ -109,39 +102,29 @@ fn lost_purges_change_nothing() {
 /// better time.)
 #[test]
 fn without_expiry_purges_make_no_read_staler() {
-    let (mut before, mut after) = (0, 0);
-    for index in 0..60 {
-        let mut draw = Draw::new("purge", index);
-        let (head, clients) = (draw.head(), draw.clients("{ read = 0.8, write = 0.2 }"));
-        let upper = draw.one_of(&[
-            "",
-            "cache.upper = { ttl = \"1h\", at = [\"FRA\", \"SIN\"] }\n",
-        ]);
-        let edge = "replication.quorum = { r = 1, w = 1 }\ncache.edge = { ttl = \"1h\" }\n";
-        let none = format!(
-            "{head}{}{clients}",
-            draw.namespace(1, &format!("{edge}{upper}"))
-        );
-        let by = draw.one_of(&["by = \"key\"", "by.tags = 2"]);
-        let (loss, lease) = (draw.one_of(&["0", "0.3"]), draw.one_of(&["true", "false"]));
-        let purge = format!("ttl = \"1h\", purge = {{ {by}, loss = {loss}, lease = {lease} }}");
-        let purged = none.replace("ttl = \"1h\"", &purge);
-        for (none, now) in trials(&none).iter().zip(&trials(&purged)) {
-            let judged = |trial: &Observations| trial.namespaces[0].all.op(OpKind::Read).judged;
-            let (none, now) = (judged(none), judged(now));
-            assert_eq!(none.reads, now.reads, "{purged}");
-            assert!(
-                now.stale <= none.stale,
-                "{} > {} in\n{purged}",
-                now.stale,
-                none.stale
-            );
-            assert!(now.behind <= none.behind, "{purged}");
-            assert!(now.overdue <= none.overdue, "{purged}");
-            before += none.stale;
-            after += now.stale;
-        }
-    }
+    let purge = all([
+        by_key_or_tag(),
+        maybe(50, set("loss", 0.3)),
+        maybe(50, set("lease", true)),
+    ]);
+    let tier = all([set("ttl", "1h"), set("purge", purge)]);
+    let upper = all([tier.clone(), set("at", vec!["FRA", "SIN"])]);
+    let caches = all([set("edge", tier), maybe(50, set("upper", upper))]);
+
+    let mut before = 0;
+    let mut after = 0;
+    one_store()
+        .replace("namespace.kv.cache", caches)
+        .check(60, |purged| {
+            let unpurged = purged
+                .without("namespace.kv.cache.edge.purge")
+                .without("namespace.kv.cache.upper.purge");
+            for (unpurged, purged) in unpurged.trials().iter().zip(&purged.trials()) {
+                assert_no_staler(purged, unpurged);
+                before += stale_reads_of(unpurged);
+                after += stale_reads_of(purged);
+            }
+        });
     assert!(
         before > 1_000 && after * 4 < before * 3,
         "{before} stale reads without purges, {after} with them"
@@ -152,19 +135,10 @@ fn without_expiry_purges_make_no_read_staler() {
 /// groups keys by tag.
 #[test]
 fn one_tag_per_key_equals_purges_by_key() {
-    for index in 0..30 {
-        let mut draw = Draw::new("tags", index);
-        let (head, policy, cache) = (draw.head(), draw.any_policy(3), draw.any_cache());
-        let namespace = draw.namespace(3, &format!("{policy}\n{cache}"));
-        let by_key = format!(
-            "{head}{namespace}{}",
-            draw.clients("{ read = 0.7, write = 0.3 }")
-        )
-        .replace(
-            "sub_caches",
-            "purge = { by = \"key\", loss = 0.1 }, sub_caches",
-        );
-        let by_tag = by_key.replace("by = \"key\"", "by.tags = 30");
-        assert_eq!(rows(&by_key), rows(&by_tag), "{by_tag}");
-    }
+    cached().mixes(&[READS_AND_WRITES]).check(30, |sample| {
+        // No namespace has more than 30 keys.
+        let by_tag = with_purges(sample, "by.tags = 30, loss = 0.1");
+        let by_key = with_purges(sample, "by = 'key', loss = 0.1");
+        assert_eq!(by_key.rows(), by_tag.rows());
+    });
 }

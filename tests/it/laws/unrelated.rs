@@ -2,65 +2,63 @@
 //! draws follow from names, not from positions.
 
 use edgelag_experiment::{self as experiment, Row};
-use edgelag_scenario::Scenario;
 use edgelag_world::Execution;
 
-use super::observers::anything;
-use crate::lab::try_load;
+use super::observers::coupled;
+use crate::generator::{Sample, fault};
 
 /// Its name and its location come before all others.
-const UNRELATED: &str = "[namespace.aaa]\nkeys.count = 3\nreplicas = [\"aaa\"]\nreplication.quorum = { r = 1, w = 1 }\n\
-                         [client.aaa]\nat = \"aaa\"\nnamespace = \"aaa\"\narrivals.poisson = \"20/s\"\n\
-                         mix = { read = 0.9, update = 0.1 }\n";
-
-fn with_unrelated(text: &str) -> String {
-    text.replacen(
-        "[locations]\n",
-        "[locations]\nown.aaa = { latitude = -3.0, longitude = 33.0 }\n",
-        1,
-    ) + UNRELATED
+fn with_unrelated(sample: &Sample) -> Sample {
+    let namespace = "namespace.aaa = { keys.count = 3, replicas = ['aaa'], \
+                     replication.quorum = { r = 1, w = 1 } }, \
+                     client.aaa = { at = 'aaa', namespace = 'aaa', \
+                     arrivals.poisson = '20/s', mix = { read = 0.9, update = 0.1 } }";
+    sample
+        .preceded_by("locations.own.aaa = { latitude = -3.0, longitude = 33.0 }")
+        .with(namespace)
 }
 
-/// All rows of the namespace `kv`.
-fn rows_of_kv(scenario: &Scenario) -> Option<Vec<Row>> {
-    let trials = experiment::run(&scenario.cases, 1, Execution::Direct, &|_| true).ok()?;
-    let rows = experiment::summarise(&trials).rows;
-    Some(
-        rows.into_iter()
-            .filter(|row| row.namespace == "kv")
-            .collect(),
-    )
-}
-
-fn compare(indices: std::ops::Range<u64>) -> usize {
-    let mut compared = 0;
-    for index in indices {
-        let alone = anything(index);
-        let (Ok(first), Ok(second)) = (try_load(&alone, ""), try_load(&with_unrelated(&alone), ""))
-        else {
-            continue;
-        };
-        let (Some(first), Some(second)) = (rows_of_kv(&first), rows_of_kv(&second)) else {
-            continue;
-        };
-        let differing = first
-            .iter()
-            .zip(&second)
-            .find(|(a, b)| format!("{a:?}") != format!("{b:?}"));
-        assert!(
-            differing.is_none() && first.len() == second.len(),
-            "scenario {index}: {differing:?}\n{alone}"
-        );
-        compared += 1;
+/// All rows of the namespace `kv`, unless the scenario is invalid or has too many waiting requests.
+fn rows_of_kv(sample: &Sample) -> Option<Vec<Row>> {
+    if !sample.is_valid() {
+        return None;
     }
-    compared
+    let cases = &sample.scenario().cases;
+    let trials = experiment::run(cases, 1, Execution::Direct, &|_| true).ok()?;
+
+    let mut rows = experiment::summarise(&trials).rows;
+    rows.retain(|row| row.namespace == "kv");
+    Some(rows)
 }
 
 #[test]
 #[ignore = "slow: 10 s"]
 fn an_unrelated_namespace_changes_nothing() {
-    let compared = compare(0..400);
+    let mut compared = 0;
+    coupled().check(400, |sample| {
+        let Some(alone) = rows_of_kv(sample) else {
+            return;
+        };
+        let Some(beside) = rows_of_kv(&with_unrelated(sample)) else {
+            return;
+        };
+
+        for (alone, beside) in alone.iter().zip(&beside) {
+            assert_eq!(format!("{alone:?}"), format!("{beside:?}"));
+        }
+        assert_eq!(alone.len(), beside.len());
+        compared += 1;
+    });
     assert!(compared > 300, "only {compared} scenarios were compared");
+}
+
+/// The values of propagation, without their intervals, which depend on the number of faults.
+fn propagation(sample: &Sample) -> Option<Vec<(&'static str, &'static str, f64)>> {
+    let values = rows_of_kv(sample)?
+        .into_iter()
+        .filter(|row| row.metric.starts_with("propagation"))
+        .map(|row| (row.metric, row.stat, row.estimate.value));
+    Some(values.collect())
 }
 
 /// Each fault makes the observers check all followed writes again. If they notice every change
@@ -68,35 +66,22 @@ fn an_unrelated_namespace_changes_nothing() {
 #[test]
 #[ignore = "slow: 5 s"]
 fn further_checks_change_no_propagation() {
-    let outages = "[fault.aaa]\nwhat.site-down.at = \"aaa\"\nrate = \"10/s\"\nfor = \"20ms\"\n";
-    let propagation = |text: &str| {
-        // Intervals depend on the number of faults.
-        let rows = rows_of_kv(&try_load(text, "").ok()?)?
-            .into_iter()
-            .filter(|row| row.metric.starts_with("propagation"));
-        Some(
-            rows.map(|row| (row.metric, row.stat, row.estimate.value))
-                .collect::<Vec<_>>(),
-        )
-    };
-    let mut compared = 0;
+    let outages = "fault.aaa = { what.site-down.at = 'aaa', rate = '10/s', for = '20ms' }";
     // With such a fault, requests have a timeout already.
-    for text in (0..600)
-        .map(anything)
-        .filter(|text| text.contains("site-down"))
-    {
-        let text = with_unrelated(&text);
-        let (Some(without), Some(with)) =
-            (propagation(&text), propagation(&(text.clone() + outages)))
-        else {
-            continue;
+    let scenarios = coupled().with_in_context(fault::site_failure);
+
+    let mut compared = 0;
+    scenarios.check(90, |sample| {
+        let sample = with_unrelated(sample);
+        let Some(without) = propagation(&sample) else {
+            return;
         };
-        assert!(
-            without == with,
-            "{:?}\n{text}",
-            without.iter().zip(&with).find(|(a, b)| a != b)
-        );
+        let Some(with) = propagation(&sample.with(outages)) else {
+            return;
+        };
+
+        assert_eq!(without, with);
         compared += usize::from(!with.is_empty());
-    }
+    });
     assert!(compared > 40, "only {compared} scenarios were compared");
 }

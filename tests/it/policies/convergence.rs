@@ -2,51 +2,49 @@
 
 use edgelag_world::inspect::final_versions;
 
-use super::draw::{Draw, EDGES};
-use crate::lab::load;
+use super::failing;
+use crate::generator::policy::{self, ALL_MODES, ReadFrom, Reads};
+use crate::generator::{Feature, Scenarios};
 
 /// These policies deliver each write to every replica, and deliver it again to replicas that were
 /// down. So at the end of a trial all replicas store the same version, and no newer version has
 /// committed.
 #[test]
 fn all_replicas_converge_to_the_newest_version() {
-    assert_convergence("convergence", Draw::converging);
+    assert_convergence(failing().policies(&[
+        policy::multi_primary,
+        policy::gossip,
+        policy::quorum_with_anti_entropy,
+        |context| policy::primary_backup_with(context, ALL_MODES, ReadFrom::Nearest),
+        |context| policy::consensus_with(context, &[Reads::Lease, Reads::Local]),
+    ]));
 }
 
 /// Central stores receive what they missed when they are back, also writes that were still on their
 /// way at that time.
 #[test]
 fn stores_converge_after_faults() {
-    assert_convergence("stores", Draw::stores);
+    let stores = failing().policies(&[policy::stores]);
+    assert_convergence(stores.always(Feature::StoreRepairs));
 }
 
-fn assert_convergence(law: &str, policy: fn(&mut Draw) -> String) {
+#[track_caller]
+fn assert_convergence(scenarios: Scenarios) {
+    let scenarios = scenarios
+        .replicas(2..=6)
+        .mixes(&["read = 0.2, write = 0.8"]);
+
     let mut written = 0;
-    for index in 0..200 {
-        let mut draw = Draw::new(law, index, 2, 6);
-        let policy = policy(&mut draw);
-        let outages = if draw.coin() {
-            draw.outages()
-        } else {
-            String::new()
-        };
-        let mut text =
-            draw.scenario(&policy, &outages) + &draw.clients(&["{ read = 0.2, write = 0.8 }"], "");
-        if index % 2 == 0 {
-            text += &draw.faults(&EDGES);
-        }
-        for versions in final_versions(&load(&text).cases[0], 0).expect("it exceeds no limit") {
+    scenarios.check(200, |sample| {
+        for versions in final_versions(sample.case(), 0).expect("it exceeds no limit") {
             let held = &versions.held;
             assert!(
                 held.iter().all(|&other| other == held[0]),
-                "{held:?} in scenario {index}:\n{text}"
+                "{held:?} differ"
             );
-            assert!(
-                !versions.is_outdated,
-                "{held:?} in scenario {index}:\n{text}"
-            );
+            assert!(!versions.is_outdated, "{held:?} are outdated");
             written += usize::from(held[0].number() > 0);
         }
-    }
+    });
     assert!(written > 500, "{written}");
 }

@@ -4,8 +4,9 @@ use edgelag_core::base::Failure;
 use edgelag_scenario::Scenario;
 use edgelag_world::record_trial;
 
-use super::draw::Draw;
-use crate::lab::{count_stale, load, trial};
+use crate::generator::part::{Part, fields, set};
+use crate::generator::{Context, Feature, Scenarios, policy};
+use crate::lab::{count_stale, load};
 use crate::scenario_text::scenario;
 
 /// Seconds since the start of the trial.
@@ -97,37 +98,49 @@ fn a_leader_that_is_cut_off_reads_until_its_lease_ends() {
 /// miss them until the keys are written again.
 #[test]
 fn a_quorum_with_one_lost_disk_is_stale_only_with_one_acknowledgement() {
-    let (mut reads, mut lost) = (0, 0);
-    for index in 0..140 {
-        let mut draw = Draw::new("lost disk", index, 3, 5);
-        let n = draw.n();
-        let w = if index % 2 == 0 { 1 } else { draw.from(2, n) };
-        let r = n + 1 - w;
-        let quorum = draw.quorum(r, w, "none");
-        let replica = draw.a_replica();
-        let mix = if w == 1 {
-            "{ read = 1 }"
-        } else {
-            "{ read = 0.5, write = 0.5 }"
-        };
-        let text = draw.scenario(&quorum, "timeout = \"2s\"\n")
-            + &draw.clients(&[mix], "")
-            + &format!(
-                "[client.near]\nat = \"{replica}\"\nnamespace = \"kv\"\narrivals.poisson = \"4/s\"\nmix.write = 1\n\
-                 [fault.cut]\nwhat.cut-off.at = \"{replica}\"\nat = \"4s\"\nfor = \"3s\"\nnoticed_after = \"1h\"\n\
-                 [fault.disk]\nwhat.site-down = {{ at = \"{replica}\", disk = \"lost\" }}\nat = \"6s\"\nfor = \"2500ms\"\n"
-            );
-        let (of, stale) = count_stale(&trial(&text).namespaces[0]);
-        if w > 1 {
-            assert_eq!(stale, 0, "of {of} reads in scenario {index}:\n{text}");
-            reads += of;
-        }
-        lost += stale;
-    }
-    assert!(
-        reads > 5_000 && lost > 0,
-        "{reads} reads, {lost} stale ones with W = 1"
-    );
+    let scenarios = Scenarios::any_policy()
+        .replicas(3..=5)
+        .never(Feature::ReadRepair)
+        .with(set("namespace.kv.timeout", "2s"))
+        .with_in_context(lost_disk);
+
+    let several_acknowledgements = scenarios
+        .clone()
+        .policies(&[|context| policy::minimal_quorum(context, 2)])
+        .mixes(&["read = 0.5, write = 0.5"]);
+    let mut all_reads = 0;
+    several_acknowledgements.check(100, |sample| {
+        let (reads, stale) = count_stale(&sample.trial().namespaces[0]);
+        assert_eq!(stale, 0, "of {reads} reads");
+        all_reads += reads;
+    });
+    assert!(all_reads > 5_000, "{all_reads} reads");
+
+    let one_acknowledgement = scenarios
+        .policies(&[|context| {
+            let sizes = format!("r = {}, w = 1", context.replicas.len());
+            policy::quorum_of(context, fields(&sizes))
+        }])
+        .mixes(&["read = 1"]);
+    let mut all_stale = 0;
+    one_acknowledgement.check(70, |sample| {
+        let (_, stale) = count_stale(&sample.trial().namespaces[0]);
+        all_stale += stale;
+    });
+    assert!(all_stale > 0, "no read is stale with W = 1");
+}
+
+/// A replica with writers of its own is cut off, and then loses its disk.
+fn lost_disk(context: &Context) -> Part {
+    let replica = context.replicas[0];
+    fields(&format!(
+        "client.near = {{ at = '{replica}', namespace = 'kv', arrivals.poisson = '4/s', \
+         mix.write = 1 }}, \
+         fault.cut = {{ what.cut-off.at = '{replica}', at = '4s', for = '3s', \
+         noticed_after = '1h' }}, \
+         fault.disk = {{ what.site-down = {{ at = '{replica}', disk = 'lost' }}, at = '6s', \
+         for = '2500ms' }}"
+    ))
 }
 
 /// A follower 1 ms from the readers is cut off from the leader at 10 s. From about 15 s on, it

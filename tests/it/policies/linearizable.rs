@@ -1,18 +1,38 @@
 //! Linearizability of policies, verified with exported histories, and guarantees of tokens.
 
-use super::draw::Draw;
-use super::draw::EDGES;
+use super::failing;
+use crate::generator::part::{Part, fields, one_of, set};
+use crate::generator::policy::{self, ALL_MODES, Mode, Policy, ReadFrom, Reads};
+use crate::generator::{Context, Feature, Scenarios};
 use crate::histories::checker::is_linearizable;
 use crate::histories::histories;
 
 /// Unique values and no deletions, as the checker requires.
-const MIXES: [&str; 3] = [
-    "{ read = 0.7, write = 0.3 }",
-    "{ read = 0.6, write = 0.2, update = 0.2 }",
-    "{ read = 0.3, write = 0.7 }",
+const MIXES: &[&str] = &[
+    "read = 0.7, write = 0.3",
+    "read = 0.6, write = 0.2, update = 0.2",
+    "read = 0.3, write = 0.7",
 ];
 
-const USERS: &str = "sessions = { users = 5, route_change = 0.3 }";
+fn linearizable_policy(context: &Context) -> Part {
+    if context.replicas.len() == 1 {
+        // A single replica is linearizable under any policy.
+        return one_of([
+            policy::multi_primary(context),
+            policy::quorum(context),
+            policy::consensus_with(context, &[Reads::Lease, Reads::Local, Reads::Log]),
+        ]);
+    }
+
+    let reads = [Reads::Lease, Reads::ReadIndex, Reads::Log, Reads::Follower];
+    let log = policy::consensus_with(context, &reads);
+    one_of([
+        policy::primary_backup_with(context, ALL_MODES, ReadFrom::Primary),
+        policy::atomic_quorum(context),
+        log.clone(),
+        log,
+    ])
+}
 
 /// One replica orders all operations of a key: the leader of a log while it has a lease or a
 /// majority, or the primary. With R and W above one half and blocking repair, a read stores its
@@ -21,62 +41,68 @@ const USERS: &str = "sessions = { users = 5, route_change = 0.3 }";
 #[test]
 #[ignore = "slow: 3 s"]
 fn linearizable_policies_are_linearizable() {
-    let (mut operations, mut unknown) = (0, 0);
-    for index in 0..400 {
-        let mut draw = Draw::new("linearizable", index, 1, 5);
-        let policy = draw.linearizable_of_so_many();
-        let outages = if draw.coin() {
-            draw.outages()
-        } else {
-            String::new()
-        };
-        let mut text = draw.scenario(&policy, &outages) + &draw.clients(&MIXES, USERS);
-        if index % 2 == 0 {
-            text += &draw.faults(&EDGES);
-        }
-        let [returns, _] = histories(&text);
-        assert!(is_linearizable(&returns), "scenario {index}:\n{text}");
+    let scenarios = failing()
+        .replicas(1..=5)
+        .policies(&[linearizable_policy])
+        .mixes(MIXES)
+        .always(Feature::Sessions);
+
+    let mut operations = 0;
+    let mut unknown = 0;
+    scenarios.check(400, |sample| {
+        let [returns, _] = histories(sample.case());
+        assert!(is_linearizable(&returns), "the history is not linearizable");
         operations += returns.len();
         unknown += returns.iter().filter(|op| op.end == u64::MAX).count();
-    }
-    println!("{operations} operations, {unknown} writes with an unknown result");
+    });
     assert!(
         operations > 50_000 && unknown > 100,
-        "{operations} {unknown}"
+        "{operations} operations, {unknown} writes with an unknown result"
     );
+}
+
+/// The smallest majorities, with this kind of read repair.
+fn majorities(context: &Context, read_repair: &str) -> Part {
+    let majority = context.replicas.len() / 2 + 1;
+    let sizes = fields(&format!("r = {majority}, w = {majority}"));
+    policy::quorum_of(context, sizes)
+        .overridden_by(set("replication.quorum.read_repair", read_repair))
 }
 
 /// Under each of these policies some read returns an older version than an earlier read.
 #[test]
 fn other_policies_are_not() {
-    type Policy = fn(&mut Draw) -> String;
     let policies: [(&str, Policy); 7] = [
-        ("R + W > N without read repair", |draw| {
-            draw.quorum(draw.n() / 2 + 1, draw.n() / 2 + 1, "none")
+        ("R + W > N without read repair", |context| {
+            majorities(context, "none")
         }),
-        ("with asynchronous read repair", |draw| {
-            draw.quorum(draw.n() / 2 + 1, draw.n() / 2 + 1, "asynchronous")
+        ("with asynchronous read repair", |context| {
+            majorities(context, "asynchronous")
         }),
-        ("asynchronous backups", |draw| {
-            draw.primary_backup(&["\"asynchronous\""], "nearest")
+        ("asynchronous backups", |context| {
+            policy::primary_backup_with(context, &[Mode::Asynchronous], ReadFrom::Nearest)
         }),
-        ("a log read locally", |draw| draw.consensus(&["\"local\""])),
-        ("a log read in the past", |draw| {
-            draw.consensus(&["{ past = \"1s\" }"])
+        ("a log read locally", |context| {
+            policy::consensus_with(context, &[Reads::Local])
         }),
-        ("many primaries", Draw::multi_primary),
-        ("gossip", Draw::gossip),
+        ("a log read in the past", |context| {
+            policy::consensus_with(context, &[Reads::Past])
+        }),
+        ("many primaries", policy::multi_primary),
+        ("gossip", policy::gossip),
     ];
+    let scenarios = Scenarios::any_policy()
+        .replicas(3..=5)
+        .mixes(MIXES)
+        .always(Feature::Sessions);
+
     for (name, policy) in policies {
-        let is_found = |&index: &u64| {
-            let mut draw = Draw::new(name, index, 3, 5);
-            let policy = policy(&mut draw);
-            let text = draw.scenario(&policy, "") + &draw.clients(&MIXES, USERS);
-            let [returns, _] = histories(&text);
-            !is_linearizable(&returns)
-        };
-        let found = (0..40).filter(is_found).count();
-        println!("{name}: {found} of 40");
+        let mut found = 0;
+        let cases = scenarios.clone().policies(&[policy]).check(40, |sample| {
+            let [returns, _] = histories(sample.case());
+            found += usize::from(!is_linearizable(&returns));
+        });
+        println!("{name}: {found} of {cases}");
         assert!(found > 0, "{name}");
     }
 }
@@ -85,56 +111,37 @@ fn other_policies_are_not() {
 /// or written.
 #[test]
 fn tokens_guarantee_read_your_writes_and_monotonic_reads() {
+    let scenarios = Scenarios::any_policy()
+        .mixes(MIXES)
+        .always(Feature::Sessions)
+        .always(Feature::Tokens)
+        .sometimes(Feature::Caches, 67)
+        .allow(&[Feature::Outages]);
+    let with_primary = scenarios.clone().policies(&[
+        |context| policy::consensus_with(context, &[Reads::Local]),
+        |context| {
+            let modes = [Mode::Asynchronous, Mode::SemiSynchronous];
+            policy::primary_backup_with(context, &modes, ReadFrom::Nearest)
+        },
+    ]);
+    let without_primary = scenarios
+        .policies(&[policy::multi_primary, policy::gossip])
+        .replace(
+            "client.users.token.when_behind",
+            one_of(["wait", "other-replica"]),
+        );
+
     let mut operations = 0;
-    for index in 0..200 {
-        let mut draw = Draw::new("tokens", index, 2, 5);
-        let policy = match draw.from(0, 3) {
-            0 => draw.consensus(&["\"local\""]),
-            1 => draw.primary_backup(&["\"asynchronous\"", "{ semi-synchronous = 1 }"], "nearest"),
-            2 => draw.multi_primary(),
-            _ => draw.gossip(),
-        };
-        let has_primary = policy.starts_with("primary") || policy.starts_with("consensus");
-        let behind = draw.one_of(if has_primary {
-            &["wait", "other-replica", "primary"]
-        } else {
-            &["wait", "other-replica", "wait"]
+    for scenarios in [with_primary, without_primary] {
+        scenarios.check(100, |sample| {
+            let [returns, _] = histories(sample.case());
+            for op in &returns {
+                let broken = &op.reported.2;
+                assert!(!broken.contains("read_your_writes"), "{op:?}");
+                assert!(!broken.contains("monotonic_reads"), "{op:?}");
+            }
+            operations += returns.len();
         });
-        let timeout = draw.one_of(&["", ", timeout = \"200ms\""]);
-        let mut more = if draw.coin() {
-            draw.outages()
-        } else {
-            String::new()
-        };
-        more += draw.one_of(&[
-            "",
-            "cache.edge = { ttl = \"1s\", write_through = 0.5 }",
-            "cache.edge = { ttl = \"1s\", coalesce = false }",
-        ]);
-        let token = format!("{USERS}\ntoken = {{ when_behind = \"{behind}\"{timeout} }}");
-        let text = draw.scenario(&policy, &more) + &draw.clients(&MIXES, &token);
-        let [returns, _] = histories(&text);
-        for op in &returns {
-            let broken = ["read_your_writes", "monotonic_reads"]
-                .iter()
-                .any(|&name| op.reported.2.contains(name));
-            assert!(!broken, "{op:?} in scenario {index}:\n{text}");
-        }
-        operations += returns.len();
     }
     assert!(operations > 20_000, "{operations}");
-}
-
-impl Draw {
-    /// A single replica is linearizable under any policy.
-    fn linearizable_of_so_many(&mut self) -> String {
-        match self.n() {
-            1 => match self.from(0, 2) {
-                0 => self.quorum(1, 1, "none"),
-                1 => self.multi_primary(),
-                _ => self.consensus(&["\"lease\"", "\"local\"", "\"log\""]),
-            },
-            _ => self.linearizable(),
-        }
-    }
 }

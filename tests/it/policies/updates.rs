@@ -1,67 +1,47 @@
 //! Updates that cannot be lost.
 
-use super::draw::Draw;
-use crate::lab::trial;
+use edgelag_core::model::workload::OpKind;
 
-const MIXES: [&str; 2] = ["{ read = 0.5, update = 0.5 }", "{ update = 1 }"];
+use crate::generator::part::{Part, one_of};
+use crate::generator::policy::{self, ALL_MODES, ALL_READS, ReadFrom};
+use crate::generator::{Context, Feature, READS_AND_UPDATES, Scenarios};
+
+/// A policy under which one replica orders all writes.
+fn ordering_policy(context: &Context) -> Part {
+    if context.replicas.len() == 1 {
+        return policy::quorum(context);
+    }
+    let backups = policy::primary_backup_with(context, ALL_MODES, ReadFrom::Either);
+    let log = policy::consensus_with(context, ALL_READS);
+    one_of([backups, log.clone(), log])
+}
 
 /// A successful update builds on the newest version at the replica that orders writes:
 /// compare-and-set rejects all others, and an owner performs the change itself. So no update has an
 /// outdated base, and without other writes the final value includes all updates, whatever fails.
 #[test]
 fn compare_and_set_and_an_owner_lose_no_update() {
-    let (mut updates, mut conflicts) = (0, 0);
-    for index in 0..240 {
-        let mut draw = Draw::new("updates", index, 1, 5);
-        let policy = match (draw.n(), draw.from(0, 2)) {
-            (1, _) => draw.quorum(1, 1, "none"),
-            (_, 0) => {
-                let modes = [
-                    "\"asynchronous\"",
-                    "{ semi-synchronous = 1 }",
-                    "\"synchronous\"",
-                    "{ dynamic = 1 }",
-                ];
-                let from = draw.one_of(&["nearest", "primary"]);
-                draw.primary_backup(&modes, from)
-            }
-            _ => draw.consensus(&[
-                "\"lease\"",
-                "\"read-index\"",
-                "\"log\"",
-                "\"follower\"",
-                "\"local\"",
-                "{ past = \"1s\" }",
-            ]),
-        };
-        let mut more = if draw.coin() {
-            draw.outages()
-        } else {
-            String::new()
-        };
-        let how = [
-            "updates = \"at-owner\"",
-            "updates.compare-and-set = { retries = 4, backoff = \"100ms\" }",
-        ];
-        more += draw.one_of(&how);
-        more += draw.one_of(&["", "\ncache.edge = { ttl = \"1s\" }"]);
-        let retries = draw.one_of(&["", "retries = { retries = 1, backoff = \"150ms\" }"]);
-        let text = draw.scenario(&policy, &more) + &draw.clients(&MIXES, retries);
-        let tally = &trial(&text).namespaces[0];
-        let lost = tally.all.updates;
-        assert_eq!(
-            (lost.blind, lost.overwritten),
-            (0, 0),
-            "scenario {index}:\n{text}"
-        );
+    let scenarios = Scenarios::any_policy()
+        .replicas(1..=5)
+        .policies(&[ordering_policy])
+        .always(Feature::AtomicUpdates)
+        .mixes(&[READS_AND_UPDATES, "update = 1"])
+        .allow(&[Feature::Outages, Feature::Caches, Feature::Retries]);
+
+    let mut updates = 0;
+    let mut retries = 0;
+    scenarios.check(240, |sample| {
+        let tally = &sample.trial().namespaces[0];
+        assert_eq!(tally.all.updates.blind, 0);
+        assert_eq!(tally.all.updates.overwritten, 0);
         let (kept, all) = tally.updates_kept.as_fraction();
-        assert_eq!(kept, all, "scenario {index}:\n{text}");
+        assert_eq!(kept, all);
+
         updates += all;
-        let op = tally.all.op(edgelag_core::model::workload::OpKind::Update);
-        conflicts += op.retries;
-    }
+        retries += tally.all.op(OpKind::Update).retries;
+    });
     assert!(
-        updates > 10_000 && conflicts > 1_000,
-        "{updates} updates, {conflicts} retries"
+        updates > 10_000 && retries > 1_000,
+        "{updates} updates, {retries} retries"
     );
 }

@@ -1,0 +1,74 @@
+//! Random caches of a namespace.
+
+use super::context::FOREVER;
+use super::part::{Part, all, instead, maybe, one_of, set};
+use super::{Context, Feature};
+
+pub(super) fn caches(context: &Context) -> Part {
+    let edge = all([
+        tier(context),
+        maybe(50, set("write_through", one_of([1.0, 0.5]))),
+    ]);
+    let upper = all([
+        tier(context),
+        set("at", context.some_cities()),
+        maybe(30, set("refresh_with_edge", true)),
+    ]);
+    let local = all([
+        set("ttl", context.medium_or_long()),
+        maybe(60, set("sub_caches", 2)),
+        maybe(50, set("entries", 2)),
+    ]);
+
+    all([
+        set("edge", edge),
+        context.feature(Feature::UpperTiers, set("upper", upper)),
+        context.feature(Feature::LocalCaches, set("local", local)),
+        context.rarity(15, set("serves_expired", true)),
+        context.rarity(20, set("lists", context.medium())),
+    ])
+}
+
+fn tier(context: &Context) -> Part {
+    let negative_ttl = one_of([context.short(), context.long()]);
+    let revalidation = context.ticks(&[2, 10, 20, 25, 50]);
+    let stale_if_error = context.ticks(&[40, 100, 150, 250]);
+
+    all([
+        ttl_and_refresh(context),
+        maybe(35, set("sub_caches", one_of([2, 3]))),
+        maybe(50, set("ttl_from", one_of(["fill", "origin", "origin"]))),
+        maybe(30, set("negative", false)),
+        maybe(20, set("negative_ttl", negative_ttl)),
+        maybe(30, set("coalesce", false)),
+        maybe(35, set("stale_while_revalidate", revalidation)),
+        context.feature(Feature::StaleIfError, set("stale_if_error", stale_if_error)),
+        context.feature(Feature::Purges, set("purge", purge(context))),
+    ])
+}
+
+/// A refresh must not begin earlier than a TTL before the expiry.
+fn ttl_and_refresh(context: &Context) -> Part {
+    let usual = all([
+        set("ttl", context.lifetime()),
+        maybe(25, set("refresh_ahead", context.ticks(&[2, 3, 4]))),
+    ]);
+    let long = all([
+        set("ttl", context.ticks(&[50, 100, FOREVER, FOREVER, FOREVER])),
+        maybe(40, set("refresh_ahead", context.ticks(&[10, 15]))),
+    ]);
+    let tiny = set("ttl", context.ticks(&[0, 0, 1]));
+    instead(15, tiny, instead(35, long, usual))
+}
+
+fn purge(context: &Context) -> Part {
+    let by = one_of(["key".into(), set("tags", one_of([1, 2, 3]))]);
+    all([
+        set("delay", instead(15, context.long(), context.delay())),
+        maybe(50, set("by", by)),
+        maybe(35, set("soft", true)),
+        maybe(35, set("lease", true)),
+        maybe(35, set("loss", one_of([0.2, 0.3, 1.0]))),
+        maybe(20, set("repeat_after", context.medium())),
+    ])
+}

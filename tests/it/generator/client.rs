@@ -1,0 +1,274 @@
+//! Random clients, and the trace that they may replay.
+
+use proptest::collection::vec;
+use proptest::option;
+use proptest::sample::select;
+use proptest::strategy::{BoxedStrategy, Just, Strategy};
+
+use super::part::{Part, all, fields, flag, instead, maybe, one_of, set, values};
+use super::{Clock, Context, Feature, Scenarios, namespace, policy};
+
+pub(super) const TRACE_FILE: &str = "trace.csv";
+
+/// The clients of a namespace. The first population of `kv` is called `users`.
+pub(super) fn clients(namespace: &str, scenarios: &Scenarios, context: &Context) -> Part {
+    let population = all([set("namespace", namespace), population(scenarios, context)]);
+    let first = if namespace == "kv" {
+        "users"
+    } else {
+        namespace
+    };
+    let more = all([
+        set(&format!("{namespace}-second"), population.clone()),
+        maybe(50, set(&format!("{namespace}-third"), population.clone())),
+    ]);
+    set(
+        "client",
+        all([
+            set(first, population),
+            context.feature(Feature::MoreClients, more),
+        ]),
+    )
+}
+
+fn population(scenarios: &Scenarios, context: &Context) -> Part {
+    let (at, access) = match context.clock {
+        Clock::Seconds => ("edges".into(), fields("exponential.mean = '10ms'")),
+        Clock::Coarse => (
+            instead(33, context.some_cities(), "edges".into()),
+            instead(30, context.long(), context.delay()),
+        ),
+    };
+    let invented = all([
+        arrivals(scenarios, context),
+        operations(scenarios, context),
+        context.rarity(15, own_keys(context)),
+    ]);
+    let timeout = context.ticks(&[4, 7, 10, 20, 50, 200]);
+    let hedge = all([
+        set("after", policy::hedge_delay(context)),
+        maybe(60, set("most", one_of([1, 2, 3]))),
+    ]);
+
+    all([
+        set("at", at),
+        instead(context.percent(Feature::Traces), trace(context), invented),
+        maybe(45, set("access", access)),
+        context.rarity(20, set("expires", context.lifetime())),
+        context.feature(Feature::Sessions, sessions(context)),
+        context.feature(Feature::ClientTimeouts, set("timeout", timeout)),
+        context.feature(Feature::HedgedRequests, set("hedge", hedge)),
+        context.feature(Feature::Retries, set("retries", retries(context))),
+    ])
+}
+
+fn arrivals(scenarios: &Scenarios, context: &Context) -> Part {
+    if context.clock == Clock::Seconds {
+        let rate = scenarios.rates.clone().prop_map(|rate| format!("{rate}/s"));
+        return set("arrivals.poisson", values(rate));
+    }
+
+    let every = set("arrivals.every", context.ticks(&[20, 10, 10, 5, 4, 2, 1]));
+    let bursts = all([
+        set("at", vec![context.time(10), context.time(50)]),
+        set("for", context.time(15)),
+        set("rate", context.rate(&[200, 500, 1_000])),
+        set("every", context.time(100)),
+    ]);
+    let open = all([
+        one_of([
+            every.clone(),
+            every,
+            poisson(context),
+            poisson(context),
+            set("arrivals.bursts", bursts),
+        ]),
+        maybe(20, set("flash.crowd", flash_crowd(context))),
+    ]);
+    let closed = all([set("clients", 2), set("think", context.medium())]);
+    instead(
+        context.percent(Feature::ClosedLoops),
+        set("arrivals.closed", closed),
+        open,
+    )
+}
+
+fn poisson(context: &Context) -> Part {
+    let mut rate = context.rate(&[50, 100, 200, 500]);
+    if context.allows(Feature::Rarities) {
+        let uncertain = all([
+            set("low", context.rate(&[100])),
+            set("mid", context.rate(&[200])),
+            set("high", context.rate(&[400])),
+        ]);
+        rate = instead(12, uncertain, rate);
+    }
+
+    let day = one_of([
+        fields("sine = { peak = '20h', night = 0.2, starts = '9h' }"),
+        fields(
+            "hourly.starts = '9h', hourly.weights = \
+             [1, 2, 3, 4, 5, 6, 7, 8, 9, 8, 7, 6, 5, 4, 3, 2, 1, 2, 3, 4, 5, 6, 7, 8]",
+        ),
+    ]);
+    let weight_of_each = all(context.edges.iter().map(|edge| set(edge, one_of([1, 3]))));
+    let weights = one_of(["population".into(), set("each", weight_of_each)]);
+
+    all([
+        set("arrivals.poisson", rate),
+        maybe(25, set("day", day)),
+        context.rarity(20, set("weights", weights)),
+    ])
+}
+
+/// Some dozens of further reads of one key.
+fn flash_crowd(context: &Context) -> Part {
+    all([
+        set("key", 0),
+        set("at", context.ticks(&[0, 10, 20, 60])),
+        set("for", context.long()),
+        set("ramp", context.ticks(&[0, 2, 5, 20])),
+        one_of([set("extra", context.rate(&[400])), set("factor", 3)]),
+    ])
+}
+
+fn operations(scenarios: &Scenarios, context: &Context) -> Part {
+    let usual = set("mix", one_of(scenarios.mixes.iter().map(|mix| fields(mix))));
+    let updates = all([
+        fields("mix = { read = 0.5, update = 0.3, write = 0.2 }"),
+        maybe(40, set("think", context.delay())),
+    ]);
+    let lists = all([
+        fields("mix = { read = 0.6, write = 0.2, list = 0.2 }"),
+        set("keys_per_list", one_of([1, 2])),
+    ]);
+    let several_keys = one_of([lists, fields("mix.read = 1, keys_per_read = 2")]);
+
+    let single_keys = instead(
+        context.percent(Feature::Updates),
+        maybe(100, updates),
+        usual,
+    );
+    instead(
+        context.percent(Feature::MultiKeyReads),
+        maybe(100, several_keys),
+        single_keys,
+    )
+}
+
+/// A popularity of keys that differs from that of the namespace.
+fn own_keys(context: &Context) -> Part {
+    let keys = all([
+        set("popularity", namespace::popularity(context)),
+        one_of([set("shuffled", true), set("at_home", 0.7)]),
+    ]);
+    one_of([set("keys", keys.clone()), set("write_keys", keys)])
+}
+
+fn sessions(context: &Context) -> Part {
+    let moves = all([
+        set("route_change", one_of([0.3, 0.3, 0.3, 0.01, 1.0])),
+        maybe(50, set("sticky", flag())),
+    ]);
+    let read_back = all([set("at", context.city()), set("after", context.delay())]);
+    let token = all([
+        set("when_behind", one_of(["wait", "other-replica", "primary"])),
+        maybe(50, set("timeout", context.medium())),
+    ]);
+
+    all([
+        set("sessions.users", one_of([1, 2, 3, 5, 20])),
+        maybe(75, set("sessions", moves)),
+        context.feature(Feature::ReadBacks, set("sessions.read_back", read_back)),
+        context.feature(Feature::Tokens, set("token", token)),
+    ])
+}
+
+/// How clients repeat a request, or a compare-and-set.
+pub(super) fn retries(context: &Context) -> Part {
+    let growth = one_of(["constant", "linear", "exponential"]);
+    all([
+        set("retries", one_of([1, 2, 3, 4])),
+        set("backoff", context.ticks(&[0, 1, 2, 5, 7, 10])),
+        maybe(50, set("jitter", flag())),
+        maybe(50, set("growth", growth)),
+        maybe(30, set("longest", context.time(10))),
+        maybe(40, set("budget", one_of([0.1, 0.2]))),
+    ])
+}
+
+fn trace(context: &Context) -> Part {
+    let settings = all([
+        set("file", TRACE_FILE),
+        set("unit", context.unit()),
+        maybe(33, set("start", "20")),
+        maybe(25, set("time_scale", 2)),
+        maybe(25, set("resolution", context.time(5))),
+    ]);
+    set("trace", settings)
+}
+
+/// A column of a trace, and the values that its cells may have.
+#[derive(Clone, Debug)]
+struct Column {
+    name: &'static str,
+    values: Vec<&'static str>,
+}
+
+fn column(name: &'static str, values: &[&'static str]) -> Column {
+    Column {
+        name,
+        values: values.to_vec(),
+    }
+}
+
+/// A trace with times so coarse that many rows coincide, and some of the optional columns.
+pub(super) fn trace_file(context: &Context) -> BoxedStrategy<String> {
+    if !context.allows(Feature::Traces) {
+        return Just(String::new()).boxed();
+    }
+
+    let keys = select(vec![column("key", &["k"]), column("key", &["k", "l"])]);
+    let operations = select(vec![
+        column("operation", &["read", "read", "read", "write"]),
+        column("operation", &["read", "read", "write", "delete"]),
+        column("operation", &["read", "update"]),
+    ]);
+    let optional = [
+        column("location", &context.edges[..2]),
+        column("size", &["100", "5000"]),
+        column("ttl", &["", "0.004", "0.3"]),
+        column("expires", &["", "0.02"]),
+    ]
+    .map(|column| option::weighted(0.25, Just(column)));
+
+    // A row is the time since the row before it, and a number that chooses all its cells.
+    let row = (select(&[0, 0, 1, 2, 4, 10]), 0..1_000_000_usize);
+    let rows = vec(row, 1..200);
+
+    (keys, operations, optional, rows)
+        .prop_map(|(keys, operations, optional, rows)| {
+            let mut columns = vec![keys, operations];
+            columns.extend(optional.into_iter().flatten());
+            write_trace(&columns, &rows)
+        })
+        .boxed()
+}
+
+fn write_trace(columns: &[Column], rows: &[(u32, usize)]) -> String {
+    let mut text = "time".to_owned();
+    for column in columns {
+        text += &format!(",{}", column.name);
+    }
+
+    let mut time = 0;
+    for &(gap, mut choices) in rows {
+        time += gap;
+        text += &format!("\n{time}");
+        for Column { values, .. } in columns {
+            text += &format!(",{}", values[choices % values.len()]);
+            choices /= values.len();
+        }
+    }
+    text + "\n"
+}

@@ -1,0 +1,73 @@
+//! Random servers, links and capacities at the locations of replicas and caches.
+
+use super::part::{Part, all, fields, instead, maybe, one_of, set};
+use super::{Clock, Context, Feature};
+
+pub(super) fn sites(context: &Context) -> Part {
+    // The group "replicas" also has the replicas of namespaces that a law adds.
+    let mut replicas = Part::from(context.replicas.clone());
+    let mut edges = Part::from("edges");
+    if context.allows(Feature::Rarities) {
+        replicas = instead(33, context.some_cities(), "replicas".into());
+        edges = instead(33, context.some_cities(), edges);
+    }
+
+    let stores = site(context, replicas, ["replica_read", "replica_write"]);
+    let caches = site(context, edges, ["hit", "fill"]);
+    all([
+        set("site.replicas", stores),
+        // Without caches, the loader may refuse it.
+        maybe(100, set("site.edges", caches)),
+    ])
+}
+
+/// A site that serves these two kinds of requests, if it has any settings.
+fn site(context: &Context, at: Part, requests: [&str; 2]) -> Part {
+    let bandwidth = match context.clock {
+        Clock::Seconds => "100kbit/s".into(),
+        Clock::Coarse => one_of(["100Mbit/s", "10Mbit/s"]),
+    };
+    let settings = all([
+        context.feature(Feature::Servers, servers(context, requests)),
+        context.feature(Feature::Bandwidth, set("bandwidth", bandwidth)),
+        context.feature(Feature::Capacity, set("cache", capacity())),
+    ]);
+    settings.needing(set("at", at))
+}
+
+fn servers(context: &Context, requests: [&str; 2]) -> Part {
+    let (servers, service) = match context.clock {
+        Clock::Seconds => (one_of([1, 2, 3]), realistic_service()),
+        // With many servers no request waits, so that the direct execution applies.
+        Clock::Coarse => (
+            one_of([1_000, 1_000, 1_000, 100, 20, 12, 3, 1]),
+            context.delay(),
+        ),
+    };
+    let [reads, writes] = requests.map(|request| set(request, service.clone()));
+    let both = all([reads.clone(), writes.clone()]);
+
+    all([
+        set("servers", servers),
+        set("service", one_of([reads, writes, both.clone(), both])),
+        context.feature(Feature::BoundedQueues, set("queue", one_of([0, 2, 3]))),
+    ])
+}
+
+fn realistic_service() -> Part {
+    one_of([
+        one_of(["5ms", "10ms", "30ms"]),
+        set("exponential.mean", one_of(["20ms", "90ms"])),
+        fields("pareto = { min = '5ms', shape = 1.2 }"),
+    ])
+}
+
+fn capacity() -> Part {
+    let eviction = one_of(["fifo", "lru", "lfu", "sieve", "s3-fifo"]);
+    let admission = one_of([set("probability", 0.5), set("size-limit", "3kB")]);
+    all([
+        one_of([set("entries", one_of([2, 3, 8])), set("bytes", "10kB")]),
+        maybe(60, set("eviction", eviction)),
+        maybe(20, set("admission", admission)),
+    ])
+}
