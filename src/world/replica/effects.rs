@@ -27,7 +27,8 @@ impl World<'_> {
         let now = self.context.now();
         let mut effects = std::mem::take(&mut self.exchanges.effects);
         let running = &mut self.exchanges[id];
-        let no_other_delivery = running.pending == u32::from(running.exchange.pulls);
+        // The count of pulls wraps if their period is tiny compared with the delay of a message.
+        let no_other_delivery = running.pending as u16 == running.exchange.pulls;
         let NamespaceState {
             spec,
             placement,

@@ -30,8 +30,8 @@ pub struct Exchange {
     pub rng_stream: RngStream,
     /// The number of responses or acknowledgements so far.
     pub responses: u16,
-    /// The number of [`Message::Pull`] messages in transit. A read of a custom policy, which never
-    /// pulls, keeps the number of responses that it needs here.
+    /// The number of [`Message::Pull`] messages in transit, modulo 2¹⁶. A read of a custom policy,
+    /// which never pulls, keeps the number of responses that it needs here.
     pub pulls: u16,
     /// For a write, the version it writes; for a read, the join of the responses so far.
     pub version: Version,
@@ -77,7 +77,7 @@ impl Exchange {
     /// Records that a message to a participant was sent.
     pub fn sent(&mut self, to: Participant, message: Message) {
         if let Message::Pull { .. } = message {
-            self.pulls += 1;
+            self.pulls = self.pulls.wrapping_add(1);
         } else if let Some(replica) = self.receiver_of_write(to, message) {
             self.up_to_date.insert(replica);
         }
@@ -86,7 +86,7 @@ impl Exchange {
     /// Records that a message was processed or lost.
     pub fn delivered(&mut self, to: Participant, message: Message) {
         if let Message::Pull { .. } = message {
-            self.pulls -= 1;
+            self.pulls = self.pulls.wrapping_sub(1);
         } else if let Some(replica) = self.receiver_of_write(to, message) {
             self.up_to_date.remove(replica);
         }
