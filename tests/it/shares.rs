@@ -69,7 +69,7 @@ fn shares_lie_between_0_and_1_and_within_their_intervals() {
 
     let mut shares = 0;
     scenarios.check(150, |sample| {
-        shares += assert_shares_are_shares(&sample.text())
+        shares += assert_shares_are_shares(&sample.text());
     });
     assert!(shares > 10_000, "{shares}");
 }
