@@ -83,7 +83,7 @@ fn invalid_clients() {
 fn mistakes_in_percentiles() {
     let error = edgelag_core::dist::Percentiles::new(vec![(0.99, 1.0)], None).unwrap_err();
     assert_text(
-        &error.to_string(),
+        error.to_string(),
         str![[r#"
 one percentile is not enough
 help: add another, such as `p50`
