@@ -31,14 +31,14 @@ pub(crate) fn check_caches(cache: &CacheSpec, errors: &mut Vec<Diagnostic>) {
 
 fn check_tiers_without_edge(cache: &CacheSpec, errors: &mut Vec<Diagnostic>) {
     if let Some(upper) = &cache.upper {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "an upper tier needs an edge tier",
             upper.span(),
             "for edges that store nothing, set cache.edge = { ttl = \"0s\" }",
         ));
     }
     if let Some(local) = &cache.local {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "local caches need an edge tier behind them",
             local.span(),
             "for a single tier of caches, use cache.edge; it can have `sub_caches`, too",
@@ -57,7 +57,7 @@ fn check_local(local: &Spanned<LocalSpec>, errors: &mut Vec<Diagnostic>) {
         errors.push(error.with_help("it is the number of processes at each location"));
     }
     if entries == Some(0) {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "local caches of 0 entries store nothing",
             local.span(),
             "remove cache.local",
@@ -147,7 +147,7 @@ fn refresh_ahead_too_long(tier: &Spanned<TierSpec>, path: &str, document: &Docum
         ttl.mean
     );
     let help = format!("set {path}.refresh_ahead to less than the TTL, or to \"0s\"");
-    Diagnostic::at(message, primary, help).with_secondary(secondary, "")
+    Diagnostic::new_with_help(message, primary, help).with_secondary(secondary, "")
 }
 
 fn is_in_preset(document: &Document, place: &SourceRange) -> bool {

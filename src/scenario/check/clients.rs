@@ -57,13 +57,13 @@ fn check_retry_budget(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) 
     };
 
     if budget == Probability::ZERO {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "a retry budget of 0 allows no retries",
             retries.span(),
             "remove `retries` to disable retries",
         ));
     } else if retries.get_ref().retries == 0 {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`budget` has no effect if `retries` is 0",
             retries.span(),
             "remove `budget`, or set `retries` to 1 or more",
@@ -79,14 +79,14 @@ fn check_hedge(hedge: &Spanned<Hedge>, spec: &ClientSpec, errors: &mut Vec<Diagn
     }
     if let Some(problem) = after.problem() {
         let help = "0.95 hedges about one read in 20";
-        errors.push(Diagnostic::at(problem, hedge.span(), help));
+        errors.push(Diagnostic::new_with_help(problem, hedge.span(), help));
     }
 
     if let Some(&timeout) = spec.timeout.value()
         && let HedgeAfter::Time(delay) = after
         && timeout <= delay
     {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "the client times out (`timeout`) before it would hedge a read (`hedge.after`)",
             hedge.span(),
             "make `hedge.after` shorter than `timeout`",
@@ -101,7 +101,7 @@ fn check_hedge(hedge: &Spanned<Hedge>, spec: &ClientSpec, errors: &mut Vec<Diagn
     }
 
     if spec.token.is_some() {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "hedged reads cannot carry a `token`",
             hedge.span(),
             "remove `hedge` or `token`",
@@ -149,9 +149,9 @@ fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mu
             "remove the column `expires` from the trace, or remove `conflicts`"
         };
         let message = "values cannot expire where replicas merge them (`conflicts`)";
-        errors.push(Diagnostic::at(message, place, help));
+        errors.push(Diagnostic::new_with_help(message, place, help));
     } else if write_share == 0.0 {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`expires` has no effect: these clients write no values",
             place,
             "add writes to the mix, or remove `expires`",
@@ -159,7 +159,7 @@ fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mu
     } else if let Some(expires) = spec.expires.value()
         && expires.as_constant() == Some(Span::ZERO)
     {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`expires` must be longer than 0s",
             place,
             "remove it for values that do not expire",
@@ -174,13 +174,13 @@ fn check_keys_per_list(clients: ResolvedClients, errors: &mut Vec<Diagnostic>) {
 
     let count = *keys.get_ref();
     if !KEYS_PER_LIST.contains(&count) {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             format!("`keys_per_list` is {count}; it must be from 1 to 1000"),
             keys.span(),
             "Workers KV returns up to 1,000 keys at once",
         ));
     } else if !clients.population.lists_keys() {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`keys_per_list` has no effect: these clients have no lists",
             keys.span(),
             "add lists to the mix (`mix.list`), or remove `keys_per_list`",
@@ -196,7 +196,7 @@ fn check_lists(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut
     }
     let mut reject = |key: &str, help: &str| {
         let message = format!("lists (`mix.list`) cannot be combined with `{key}`");
-        errors.push(Diagnostic::at(message, mix.span(), help));
+        errors.push(Diagnostic::new_with_help(message, mix.span(), help));
     };
 
     let separate_lists = "move the lists to another [client.NAME] table";
@@ -241,7 +241,7 @@ fn check_token(
     errors: &mut Vec<Diagnostic>,
 ) {
     if spec.sessions.is_none() {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`token` needs `sessions`, but these clients have none",
             token.span(),
             "add sessions = { users = 100 }",
@@ -250,13 +250,13 @@ fn check_token(
 
     let capabilities = policy.capabilities();
     if capabilities.reads != ReadPath::Local {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`token` needs a policy in which a single replica answers each read",
             token.span(),
             "use primary-backup, multi-primary, gossip, or consensus with reads = \"local\"",
         ));
     } else if token.get_ref().when_behind == WhenBehind::Primary && capabilities.leader.is_none() {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`when_behind = \"primary\"` needs a policy with a primary",
             token.span(),
             "use `when_behind = \"wait\"` or \"other-replica\"",
@@ -271,13 +271,13 @@ fn check_think(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut
     };
 
     if clients.population.mix.share(OpKind::Update) == 0.0 {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`think` has no effect: these clients have no updates",
             think.span(),
             "add them to the mix, or remove `think`",
         ));
     } else if matches!(namespace.updates.value(), Some(UpdatesSpec::AtOwner)) {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`think` has no effect: with `at-owner`, an update has no get",
             think.span(),
             "remove `think`, or set `updates` to \"read-then-write\" or `compare-and-set`",

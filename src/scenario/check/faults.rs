@@ -47,7 +47,7 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
                 "this fault overlaps with the fault `{}` at the same locations",
                 earlier.name
             );
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 message,
                 name.span(),
                 "combine them into one",
@@ -64,7 +64,7 @@ fn check_effect(
 ) {
     match effect {
         FaultEffect::Link { ends, .. } if !carries_messages(case, ends) => {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "no messages are sent over this link",
                 place,
                 "use client locations at one end, and replicas or upper caches at the other; or \
@@ -72,14 +72,14 @@ fn check_effect(
             ));
         }
         FaultEffect::Clock { .. } if !uses_clocks(case) => {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "clock faults have no effect: no namespace orders its writes by clocks",
                 place,
                 "set conflicts.clock or conflicts.hybrid-clock in a namespace",
             ));
         }
         FaultEffect::Purges { to, .. } if !sends_purges(case, to.as_deref()) => {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "purge losses have no effect: no purges are sent",
                 place,
                 "enable purges for a cache tier: cache.edge.purge = {}",
@@ -87,7 +87,7 @@ fn check_effect(
         }
         FaultEffect::Slow { at, factor, .. } if *factor > 1.0 && !has_servers(case, at) => {
             let location = &case.locations[at[0]].name;
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 format!("`factor` has no effect: `{location}` has no servers with a service time"),
                 place,
                 "add servers, such as [site.slow] at = \"FRA\", service.replica_read = \"1ms\"; \
@@ -123,7 +123,11 @@ fn check_lost_disks(namespace: &Namespace, place: SourceRange, errors: &mut Vec<
         "replicas of `{}` cannot lose their disks: {reason}",
         namespace.name
     );
-    errors.push(Diagnostic::at(message, place, "set disk = \"kept\""));
+    errors.push(Diagnostic::new_with_help(
+        message,
+        place,
+        "set disk = \"kept\"",
+    ));
 }
 
 /// Whether a namespace has a replica at one of the locations.

@@ -18,7 +18,7 @@ pub(crate) fn check_required_tables(file: &ScenarioFile, errors: &mut Vec<Diagno
 }
 
 fn missing_table(kind: &str) -> Diagnostic {
-    Diagnostic::at(
+    Diagnostic::new_with_help(
         format!("the scenario has no {kind}"),
         0..0,
         format!("add one: [{kind}.some-name]"),
@@ -60,5 +60,5 @@ pub(crate) fn find_namespace(
 
 pub(crate) fn unknown_namespace(name: &str, place: SourceRange, known: &[&str]) -> Diagnostic {
     let help = suggestion(name, known, "namespaces");
-    Diagnostic::at(format!("unknown namespace `{name}`"), place, help)
+    Diagnostic::new_with_help(format!("unknown namespace `{name}`"), place, help)
 }

@@ -48,7 +48,7 @@ pub(crate) fn check_namespace(
 
 fn check_version_bound(spec: &NamespaceSpec, policy: &Policy, errors: &mut Vec<Diagnostic>) {
     if spec.conflict_rule().by_clock() && policy.capabilities().counts_versions {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`bounds.versions` counts versions in order of arrival, but `conflicts` orders them \
              by clock",
             spec.replication.span(),
@@ -85,7 +85,7 @@ fn check_updates(
 ) {
     if let UpdatesSpec::CompareAndSet(retries) = updates.get_ref() {
         if retries.budget.is_some() {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "`budget` applies to retries after failures, not after conflicts",
                 updates.span(),
                 "set it for the clients: retries = { budget = \"10%\" }",
@@ -102,7 +102,7 @@ fn check_updates(
             "`{mode}` needs one replica that orders all writes; this replication policy has none"
         );
         let help = "use primary-backup, consensus or a single replica, or remove `updates`";
-        errors.push(Diagnostic::at(message, updates.span(), help));
+        errors.push(Diagnostic::new_with_help(message, updates.span(), help));
     }
     if spec.conflict_rule().by_clock() {
         let message = format!(
@@ -110,7 +110,7 @@ fn check_updates(
              clocks"
         );
         let help = "remove `conflicts` or `updates`";
-        errors.push(Diagnostic::at(message, updates.span(), help));
+        errors.push(Diagnostic::new_with_help(message, updates.span(), help));
     }
 }
 
@@ -139,7 +139,7 @@ fn check_merging_replicas(
         );
         let help = "use multi-primary, gossip, or a quorum with `coordinator = \"nearest\"` that \
                     writes to all";
-        errors.push(Diagnostic::at(message, conflicts.span(), help));
+        errors.push(Diagnostic::new_with_help(message, conflicts.span(), help));
     }
 
     if let Some(updates) = &spec.updates
@@ -149,7 +149,7 @@ fn check_merging_replicas(
             "`{mode}` needs a single order of all writes, but with {rule} replicas merge them"
         );
         let help = "remove `conflicts` or `updates`";
-        errors.push(Diagnostic::at(message, updates.span(), help));
+        errors.push(Diagnostic::new_with_help(message, updates.span(), help));
     }
 
     if let Some(isolated_writes) = &spec.visibility.isolated_writes
@@ -159,14 +159,18 @@ fn check_merging_replicas(
             "isolated writes are stored unchanged, but with {rule} replicas merge them first"
         );
         let help = "remove `isolated_writes`; probes and reads measure visibility under this rule";
-        errors.push(Diagnostic::at(message, isolated_writes.span(), help));
+        errors.push(Diagnostic::new_with_help(
+            message,
+            isolated_writes.span(),
+            help,
+        ));
     }
 
     if policy.forgets_deletes() {
         let message =
             format!("with {rule}, deletes are part of the merged value and cannot be forgotten");
         let help = "remove `tombstones` or `conflicts`";
-        errors.push(Diagnostic::at(message, conflicts.span(), help));
+        errors.push(Diagnostic::new_with_help(message, conflicts.span(), help));
     }
 }
 
@@ -181,7 +185,7 @@ fn check_clients_of_merging_replicas(
 
     for ResolvedClients { spec, population } in clients {
         if is_counter && population.mix.share(OpKind::Delete) > 0.0 {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "counters cannot be deleted, but clients of this namespace have `delete` in their \
                  mix",
                 conflicts.span(),
@@ -195,7 +199,7 @@ fn check_clients_of_merging_replicas(
                  have no single order"
             );
             let help = "remove `token` or `conflicts`";
-            errors.push(Diagnostic::at(message, token.span(), help));
+            errors.push(Diagnostic::new_with_help(message, token.span(), help));
         }
     }
 }

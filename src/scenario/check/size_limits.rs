@@ -92,7 +92,7 @@ pub(crate) fn check_total_size(
         "{cases} cases of a scenario with {values} values exceed the limit of {max_values} values"
     );
     let help = "use fewer cases or a smaller scenario, or raise the limit: [limits] cases = …";
-    Err(Diagnostic::at(message, place.clone(), help))
+    Err(Diagnostic::new_with_help(message, place.clone(), help))
 }
 
 /// Rejects scenarios with too many pairs of a location and a replica or upper cache; a case stores

@@ -220,7 +220,7 @@ fn check_single_case(document: &Document, name: &str) -> Result<(), Diagnostic> 
         {
             let message =
                 format!("`{name}` cannot be one side of a comparison: it has a `{key}` table");
-            return Err(Diagnostic::at(message, node.span.clone(), help));
+            return Err(Diagnostic::new_with_help(message, node.span.clone(), help));
         }
     }
     Ok(())
@@ -246,7 +246,10 @@ fn check_comparable(first: &Case, case: &Case, document: &Document) -> Result<()
         case.label,
         names.join(", "),
     );
-    Err(Diagnostic::at(message, document.place_of("namespace"), help).with_help(COMPARE_ON_HELP))
+    Err(
+        Diagnostic::new_with_help(message, document.place_of("namespace"), help)
+            .with_help(COMPARE_ON_HELP),
+    )
 }
 
 fn namespace_names(case: &Case) -> Vec<&str> {

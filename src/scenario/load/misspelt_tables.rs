@@ -83,7 +83,11 @@ impl TableNames {
                 if !known.contains(&entry.key) && is_misspelt(*section, entry) {
                     let message = format!("the scenario has no {} `{}`", section.key(), entry.key);
                     let help = suggestion(&entry.key, known, "names");
-                    errors.push(Diagnostic::at(message, entry.key_span.clone(), help));
+                    errors.push(Diagnostic::new_with_help(
+                        message,
+                        entry.key_span.clone(),
+                        help,
+                    ));
                 }
             }
         }

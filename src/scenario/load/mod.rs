@@ -340,5 +340,9 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
         format!("the run would have {operations:.1e} operations; the limit is {limit:.1e}");
     let help = "shorten the horizon, reduce trials, rates or isolated writes, or raise the limit: \
                 [limits] operations = …";
-    Err(Diagnostic::at(message, document.place_of("horizon"), help))
+    Err(Diagnostic::new_with_help(
+        message,
+        document.place_of("horizon"),
+        help,
+    ))
 }

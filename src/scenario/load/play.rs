@@ -35,7 +35,7 @@ pub(super) fn take_settings(document: &mut Document) -> Result<Vec<PlaySetting>,
 fn read_settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, Diagnostics> {
     if table.as_table().is_none() {
         let message = "`play` must be a table of lists";
-        return Err(Diagnostic::at(message, table.span.clone(), EXAMPLE).into());
+        return Err(Diagnostic::new_with_help(message, table.span.clone(), EXAMPLE).into());
     }
 
     // The table is written like a sweep.
@@ -43,7 +43,9 @@ fn read_settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, 
     let count: usize = axes.iter().map(|axis| axis.values.len()).sum();
     if count as u64 > MAX_VALUES {
         let message = format!("`play` has {count} values; the limit is {MAX_VALUES}");
-        return Err(Diagnostic::at(message, table.span.clone(), "use fewer values").into());
+        return Err(
+            Diagnostic::new_with_help(message, table.span.clone(), "use fewer values").into(),
+        );
     }
 
     let mut settings = Vec::new();
@@ -69,7 +71,7 @@ fn read_settings(table: &Node, document: &Document) -> Result<Vec<PlaySetting>, 
 fn several_keys(axis: &WrittenAxis) -> Diagnostic {
     let message = format!("`{}` has several keys; a slider changes one", axis.path);
     let place = axis.keys.first().map_or(0..0, |key| key.place.clone());
-    Diagnostic::at(message, place, EXAMPLE)
+    Diagnostic::new_with_help(message, place, EXAMPLE)
 }
 
 /// The errors in a key or in one of its values. Errors elsewhere belong to the scenario, which is

@@ -40,7 +40,7 @@ impl Sweep {
         if count > limit {
             let message = format!("the sweep has {count} points; the limit is {limit}");
             let help = "use fewer values, or raise the limit: [limits] cases = …";
-            return Err(Diagnostic::at(message, table.span.clone(), help).into());
+            return Err(Diagnostic::new_with_help(message, table.span.clone(), help).into());
         }
 
         let mut sweep = Sweep::single_point();
@@ -247,7 +247,7 @@ impl AxisReader {
 
         if keys.is_empty() || keys.len() < list.len() {
             let message = format!("`{name}.keys` must be a list of dotted keys");
-            let error = Diagnostic::at(message, place.clone(), EXAMPLE);
+            let error = Diagnostic::new_with_help(message, place.clone(), EXAMPLE);
             self.errors.push(error);
         }
         keys
@@ -258,11 +258,11 @@ fn not_a_table(path: &str, node: &Node) -> Diagnostic {
     let place = node.span.clone();
     if path.is_empty() {
         let help = "write [sweep] seed = [1, 2, 3]";
-        return Diagnostic::at("`sweep` must be a table of lists", place, help);
+        return Diagnostic::new_with_help("`sweep` must be a table of lists", place, help);
     }
 
     let help = "use a list, such as [1, 2, 3], or a range, such as { from = 1, to = 9, steps = 5 }";
-    Diagnostic::at(format!("`{path}` must be a list of values"), place, help)
+    Diagnostic::new_with_help(format!("`{path}` must be a list of values"), place, help)
 }
 
 /// The values of an entry that gives them names.

@@ -93,14 +93,19 @@ fn take_systems(document: &mut Document) -> Result<Vec<Spanned<String>>, Diagnos
         .expect("only called for scenarios with this table");
     if let Some(variants) = document.get(VARIANTS) {
         let message = "`variant` and `compare` cannot be combined";
-        return Err(Diagnostic::at(message, variants.span.clone(), "remove one of them").into());
+        return Err(Diagnostic::new_with_help(
+            message,
+            variants.span.clone(),
+            "remove one of them",
+        )
+        .into());
     }
 
     let CompareSpec { systems } = compare.deserialize()?;
     if systems.get_ref().len() < 2 {
         let message = "a comparison needs at least two systems";
         let help = "list them: systems = [\"workers-kv\", \"etcd\"]";
-        return Err(Diagnostic::at(message, systems.span(), help).into());
+        return Err(Diagnostic::new_with_help(message, systems.span(), help).into());
     }
     Ok(systems.get_ref().clone())
 }

@@ -92,7 +92,7 @@ fn is_uncertain(table: &Table) -> bool {
 }
 
 fn invalid_number(message: impl Into<String>, place: &SourceRange) -> Diagnostic {
-    Diagnostic::at(message, place.clone(), EXAMPLE)
+    Diagnostic::new_with_help(message, place.clone(), EXAMPLE)
 }
 
 /// One of `low`, `mid` and `high`, as it is written.

@@ -74,7 +74,7 @@ fn checked_variants<'a>(node: &'a Node, scenario: &Document) -> Result<&'a Table
     let place = &node.span;
     let Some(variants) = node.as_table() else {
         let message = "`variant` must be a table of tables";
-        return Err(Diagnostic::at(message, place.clone(), EXAMPLE).into());
+        return Err(Diagnostic::new_with_help(message, place.clone(), EXAMPLE).into());
     };
 
     let count = variants.len();
@@ -82,7 +82,7 @@ fn checked_variants<'a>(node: &'a Node, scenario: &Document) -> Result<&'a Table
     if count as u64 > max_cases {
         let message = format!("the scenario has {count} variants; the limit is {max_cases} cases");
         let help = "remove some, or raise the limit: [limits] cases = …";
-        return Err(Diagnostic::at(message, place.clone(), help).into());
+        return Err(Diagnostic::new_with_help(message, place.clone(), help).into());
     }
 
     let mut errors = Vec::new();
@@ -102,13 +102,13 @@ fn checked_variants<'a>(node: &'a Node, scenario: &Document) -> Result<&'a Table
 
 fn too_few_variants(variants: &Table, place: &SourceRange) -> Diagnostic {
     let Some(only) = variants.iter().next() else {
-        return Diagnostic::at("the table `variant` is empty", place.clone(), EXAMPLE);
+        return Diagnostic::new_with_help("the table `variant` is empty", place.clone(), EXAMPLE);
     };
 
     let name = &only.key;
     let message = format!("`{name}` is the only variant; a comparison needs at least two");
     let help = "add an empty variant for the unchanged scenario: [variant.baseline]";
-    Diagnostic::at(message, only.key_span.clone(), help)
+    Diagnostic::new_with_help(message, only.key_span.clone(), help)
 }
 
 fn check_variant_name<'a>(
@@ -130,7 +130,11 @@ fn check_variant_name<'a>(
 fn check_edits(variant: &Entry, errors: &mut Vec<Diagnostic>) {
     let Some(edits) = variant.node.as_table() else {
         let message = format!("the variant `{}` must be a table of edits", variant.key);
-        errors.push(Diagnostic::at(message, variant.node.span.clone(), EXAMPLE));
+        errors.push(Diagnostic::new_with_help(
+            message,
+            variant.node.span.clone(),
+            EXAMPLE,
+        ));
         return;
     };
 
@@ -138,7 +142,11 @@ fn check_edits(variant: &Entry, errors: &mut Vec<Diagnostic>) {
         if SHARED_KEYS.contains(&edit.key.as_str()) {
             let message = format!("`{}` cannot differ between variants", edit.key);
             let help = "set it at the top level of the scenario";
-            errors.push(Diagnostic::at(message, edit.key_span.clone(), help));
+            errors.push(Diagnostic::new_with_help(
+                message,
+                edit.key_span.clone(),
+                help,
+            ));
         }
     }
 }

@@ -37,7 +37,7 @@ fn resolve_limit(cache: &Spanned<CapacitySpec>, errors: &mut Vec<Diagnostic>) ->
         (None, Some(entries)) => (Limit::Entries(*entries.get_ref()), entries.span()),
         (None, None) => {
             let help = "set `bytes` or `entries`: cache.bytes = \"1GiB\"";
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "`cache` sets no capacity",
                 cache.span(),
                 help,
@@ -46,7 +46,7 @@ fn resolve_limit(cache: &Spanned<CapacitySpec>, errors: &mut Vec<Diagnostic>) ->
         }
         (Some(_), Some(entries)) => {
             let message = "`bytes` and `entries` cannot be combined";
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 message,
                 entries.span(),
                 "remove one of them",
@@ -56,7 +56,7 @@ fn resolve_limit(cache: &Spanned<CapacitySpec>, errors: &mut Vec<Diagnostic>) ->
     };
 
     if limit.amount() == 0 {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "the capacity must be greater than 0",
             place,
             "for a cache that stores nothing, set cache.edge = { ttl = \"0s\" } in its namespace",
@@ -102,7 +102,7 @@ pub(super) fn check_capacity(
         .flat_map(|&at| [case.edges_at(at), case.uppers_at(at)])
         .collect();
     if caches.iter().all(Vec::is_empty) {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "the capacity has no effect: no namespace is cached at these locations",
             spec.span(),
             "add a cache to a namespace that is read there: cache.edge = { ttl = \"60s\" }",

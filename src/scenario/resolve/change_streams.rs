@@ -18,7 +18,7 @@ pub(super) fn resolve_change_stream(
     let spec = file.namespace_at(receiver).source.value()?;
     let source = find_namespace(&spec.namespace, file, errors)?;
     if original_source(file, source).is_none() {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             format!(
                 "the writes of `{}` arrive from itself",
                 file.namespace_name(receiver)
@@ -33,7 +33,7 @@ pub(super) fn resolve_change_stream(
         if let Some(conflicts) = &file.namespace_at(end).conflicts
             && conflicts.get_ref().merges()
         {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "a stream of changes needs an order of all writes, but these replicas merge them",
                 conflicts.span(),
                 "remove `conflicts` or `source`",
@@ -114,14 +114,18 @@ fn check_same_keys(
             receiver.name, source.name
         );
         let help = format!("set keys.count = {needed}");
-        errors.push(Diagnostic::at(message, receiver_spec.keys.span(), help));
+        errors.push(Diagnostic::new_with_help(
+            message,
+            receiver_spec.keys.span(),
+            help,
+        ));
     }
 
     // With any other share, each namespace would draw its own existing keys.
     let existing = source.catalogue.existing();
     let is_all_or_none = existing == Probability::ZERO || existing == Probability::ONE;
     if receiver.catalogue.existing() != existing || !is_all_or_none {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "a namespace and its source must start with the same values",
             receiver_spec.keys.span(),
             "set keys.existing to 0 or to 1 in both",
@@ -143,7 +147,11 @@ fn check_no_writers(
                 receiver.name, source.name
             );
             let help = format!("let them write to `{}`, or remove `source`", source.name);
-            errors.push(Diagnostic::at(message, spec.namespace.span(), help));
+            errors.push(Diagnostic::new_with_help(
+                message,
+                spec.namespace.span(),
+                help,
+            ));
         }
     }
 }
@@ -159,7 +167,7 @@ fn check_paused_streams(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
             if let Some(namespace) = file.namespace_named(name.get_ref())
                 && file.namespace_at(namespace).source.is_none()
             {
-                errors.push(Diagnostic::at(
+                errors.push(Diagnostic::new_with_help(
                     format!(
                         "`{}` has no `source` whose changes could be paused",
                         name.get_ref()

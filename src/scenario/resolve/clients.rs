@@ -95,7 +95,7 @@ fn resolve_keys_per_read(spec: &ClientSpec, mix: &Mix, errors: &mut Vec<Diagnost
     let count = *keys.get_ref();
     if !KEYS_PER_READ.contains(&count) {
         let message = format!("`keys_per_read` is {count}; it must be from 1 to 100");
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             message,
             keys.span(),
             "Workers KV allows 100 keys",
@@ -104,7 +104,7 @@ fn resolve_keys_per_read(spec: &ClientSpec, mix: &Mix, errors: &mut Vec<Diagnost
     }
 
     if mix.share(OpKind::Read) < 1.0 {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "clients with `keys_per_read` can only read",
             keys.span(),
             "put the other operations into another [client.NAME] table",
@@ -119,7 +119,7 @@ fn resolve_keys_per_read(spec: &ClientSpec, mix: &Mix, errors: &mut Vec<Diagnost
     ];
     for (key, is_set) in unsupported_keys {
         if is_set {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 format!("`keys_per_read` cannot be combined with `{key}`"),
                 keys.span(),
                 format!("remove one of them, or use `{key}` for other clients"),
@@ -145,7 +145,7 @@ fn resolve_sessions(
 
     let route_change = *spec.route_change.get_ref();
     if route_change > Probability::ZERO && at.len() == 1 {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`route_change` has no effect: these clients have only one location",
             spec.route_change.span(),
             "add locations to `at`, or remove `route_change`",
@@ -171,7 +171,7 @@ fn resolve_read_back(
     errors: &mut Vec<Diagnostic>,
 ) -> Option<ReadBack> {
     if mix.share(OpKind::Read) == 1.0 {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`read_back` has no effect: these clients have no writes in their mix",
             spec.span(),
             "add writes to the mix, such as { read = 0.9, write = 0.1 }",

@@ -391,7 +391,7 @@ fn resolve_schedule(
         (None, None) => "the fault has neither `at` nor `rate`",
     };
     let help = "set `at` for a fixed time in all trials, or `rate` for random times";
-    errors.push(Diagnostic::at(message, name.span(), help));
+    errors.push(Diagnostic::new_with_help(message, name.span(), help));
     None
 }
 
@@ -412,7 +412,7 @@ fn fixed_schedule(
     }
 
     let Some(lasting) = spec.lasting.get_ref().as_constant() else {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "a fault with `at` needs a fixed duration",
             spec.lasting.span(),
             "set one time, such as \"30s\"; or use `rate` instead of `at`",
@@ -460,14 +460,18 @@ fn check_unused_options(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
         let message = format!(
             "`noticed_after` has no effect: nothing switches to another location after a `{kind}`"
         );
-        errors.push(Diagnostic::at(message, noticed_after.span(), "remove it"));
+        errors.push(Diagnostic::new_with_help(
+            message,
+            noticed_after.span(),
+            "remove it",
+        ));
     }
 
     if let Some(each) = &spec.each
         && *each.get_ref()
     {
         if spec.rate.is_none() {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "`each` needs `rate`: with `at`, all locations fail at the same time",
                 each.span(),
                 "set `rate`, or remove `each`",
@@ -475,7 +479,7 @@ fn check_unused_options(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
         }
         if !what.supports_each() {
             let message = format!("`each` has no effect: a `{kind}` has no list of locations");
-            errors.push(Diagnostic::at(message, each.span(), "remove it"));
+            errors.push(Diagnostic::new_with_help(message, each.span(), "remove it"));
         }
     }
 }
@@ -505,9 +509,13 @@ fn check_failover_time(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     );
     if let Some(noticed_after) = &spec.noticed_after {
         let help = "make `noticed_after` shorter than `for`, or remove `clients`";
-        errors.push(Diagnostic::at(message, noticed_after.span(), help));
+        errors.push(Diagnostic::new_with_help(
+            message,
+            noticed_after.span(),
+            help,
+        ));
     } else {
         let help = "set `noticed_after` to less than `for`, or remove `clients`";
-        errors.push(Diagnostic::at(message, spec.what.span(), help));
+        errors.push(Diagnostic::new_with_help(message, spec.what.span(), help));
     }
 }

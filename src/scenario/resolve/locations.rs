@@ -354,7 +354,7 @@ impl<'a> LocationTable<'a> {
         };
 
         if names.is_empty() && errors.len() == errors_before {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 format!("the scenario has no location in {}", area.name()),
                 place.clone(),
                 "`edgelag places` shows the region of each city",
@@ -434,7 +434,7 @@ fn ambiguous_city(name: &str, cities: &[&BuiltInLocation], place: SourceRange) -
         .iter()
         .map(|city| format!("`{}` ({})", city.name, city.country))
         .collect();
-    Diagnostic::at(
+    Diagnostic::new_with_help(
         format!("several cities are called `{name}`"),
         place,
         format!("use {}", choices.join(" or ")),

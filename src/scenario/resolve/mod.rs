@@ -250,7 +250,7 @@ impl<'f> CaseDraft<'f> {
 
 fn check_horizon_and_trials(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
     if *file.horizon.get_ref() <= file.warmup {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "nothing is measured: `horizon` is not later than `warmup`",
             file.horizon.span(),
             "only operations that start between `warmup` and `horizon` are measured",

@@ -57,7 +57,7 @@ impl NamespaceLocations {
         if let Some(tier) = &spec.cache.upper {
             match &tier.get_ref().at {
                 Some(names) => upper = locations.resolve_list(names, errors),
-                None => errors.push(Diagnostic::at(
+                None => errors.push(Diagnostic::new_with_help(
                     "the upper tier has no locations",
                     tier.span(),
                     "list them: at = [\"IAD\", \"FRA\", \"SIN\"]",

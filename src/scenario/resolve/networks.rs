@@ -136,7 +136,11 @@ fn resolve_routes(
              {LINKED_PAIRS}"
         );
         let help = "restrict both ends of each entry: from = …, to = …";
-        errors.push(Diagnostic::at(message, first_link.legs.span(), help));
+        errors.push(Diagnostic::new_with_help(
+            message,
+            first_link.legs.span(),
+            help,
+        ));
         return Vec::new();
     }
     routes

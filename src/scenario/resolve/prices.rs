@@ -27,7 +27,7 @@ pub(super) fn resolve_price(
 
     let mut price = spec.get_ref().over(list);
     if price.parts.is_empty() {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`price` sets no prices",
             spec.span(),
             "name a list, such as price.list = \"workers-kv-paid\" (`edgelag prices` shows all), \
@@ -58,7 +58,7 @@ fn find_price_list(name: &Spanned<String>) -> Result<&'static PriceSpec, Diagnos
     }
 
     let known: Vec<&String> = lists.keys().collect();
-    Err(Diagnostic::at(
+    Err(Diagnostic::new_with_help(
         format!("unknown price list `{}`", name.get_ref().escape_debug()),
         name.span(),
         suggestion(name.get_ref(), &known, "price lists"),
@@ -85,6 +85,6 @@ fn check_unused_keys(price: &Price, spec: &Spanned<PriceSpec>, errors: &mut Vec<
             continue;
         };
         let message = format!("`{unused_key}` has no effect in `{}`", item.name());
-        errors.push(Diagnostic::at(message, spec.span(), "remove it"));
+        errors.push(Diagnostic::new_with_help(message, spec.span(), "remove it"));
     }
 }

@@ -151,7 +151,7 @@ fn resolve_site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagno
         && spec.bandwidth.is_none()
         && spec.cache.is_none();
     if is_empty {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "this site sets no properties of its locations",
             name.span(),
             "set `service`, `bandwidth` or `cache`",
@@ -193,7 +193,7 @@ fn check_ranges(spec: &SiteSpec, errors: &mut Vec<Diagnostic>) {
     if let Some(servers) = &spec.servers
         && !(1..=MAX_SERVERS).contains(servers.get_ref())
     {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             format!(
                 "`servers` is {}; it must be from 1 to {MAX_SERVERS}",
                 servers.get_ref()
@@ -206,7 +206,7 @@ fn check_ranges(spec: &SiteSpec, errors: &mut Vec<Diagnostic>) {
     if let Some(bandwidth) = &spec.bandwidth
         && bandwidth.get_ref().as_bits_per_second() <= 0.0
     {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`bandwidth` must be greater than 0bit/s",
             bandwidth.span(),
             "remove it for unlimited bandwidth",
@@ -223,7 +223,7 @@ fn check_no_station_keys(spec: &SiteSpec, errors: &mut Vec<Diagnostic>) {
     ];
     for (key, place) in places {
         if let Some(place) = place {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 format!("`{key}` has no effect without a service time"),
                 place,
                 "set a service time, such as service.replica_read = \"2ms\"",

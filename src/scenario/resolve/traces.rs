@@ -134,7 +134,7 @@ impl<'a> CaseTraces<'a> {
                 keys.count()
             );
             let help = format!("set keys.count = {needed} or more");
-            errors.push(Diagnostic::at(message, spec.keys.span(), help));
+            errors.push(Diagnostic::new_with_help(message, spec.keys.span(), help));
         }
     }
 }

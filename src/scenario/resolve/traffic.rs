@@ -80,7 +80,7 @@ impl TrafficContext<'_> {
             ),
         };
         let help = "set arrivals.poisson = \"10/s\", or replay a file: trace.file = \"trace.csv\"";
-        errors.push(Diagnostic::at(message, place, help));
+        errors.push(Diagnostic::new_with_help(message, place, help));
         ClientTraffic::default()
     }
 
@@ -90,7 +90,7 @@ impl TrafficContext<'_> {
         let popularity = own_popularity.unwrap_or_else(|| self.keys.popularity().spec());
 
         if mix.reads_latest() && !matches!(popularity, PopularitySpec::Latest { .. }) {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "YCSB workload D reads the newest keys, but the popularity of the keys is constant",
                 self.spec.namespace.span(),
                 "set keys.popularity.latest = { zipf = 0.99, every = \"1s\" } in the namespace, \
@@ -163,7 +163,7 @@ impl TrafficContext<'_> {
             errors.push(Diagnostic::from_problem(problem.clone(), day.span()));
         }
         if !matches!(arrivals, ArrivalsSpec::Poisson(_)) {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "`day` varies a rate, but these arrivals have no rate",
                 day.span(),
                 "use arrivals.poisson, or remove `day`",
@@ -175,7 +175,7 @@ impl TrafficContext<'_> {
 
         let locations = self.at.iter().map(|&at| &self.locations.used()[at]);
         if let Some(names) = names_without_coordinates(locations.clone()) {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 format!("`day` needs the longitude of {names}"),
                 day.span(),
                 "set { latitude = …, longitude = … } under [locations.own], or remove `day`",
@@ -197,7 +197,7 @@ impl TrafficContext<'_> {
         if let Some(&first) = spec.at.first()
             && Time::ZERO + first >= self.horizon
         {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 format!("the burst at {first} starts after the horizon"),
                 place.clone(),
                 "set an earlier `at`, or a longer horizon",
@@ -265,14 +265,14 @@ impl TrafficContext<'_> {
     /// Reports the keys that no trace can be combined with.
     fn check_keys_beside_trace(&self, errors: &mut Vec<Diagnostic>) {
         if let Some(mix) = &self.spec.mix {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "`mix` and `trace` cannot be combined: a trace sets the kinds of operations",
                 mix.span(),
                 "remove `mix`; in a trace without a column of operations, all rows are reads",
             ));
         }
         if let Some(day) = &self.spec.day {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "`day` and `trace` cannot be combined: a trace has no rate to vary",
                 day.span(),
                 "remove `day`; the rows of a trace have their own times",
@@ -285,7 +285,7 @@ impl TrafficContext<'_> {
         if let Some(weights) = &self.spec.weights
             && checked.names_locations
         {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "`weights` has no effect: the rows of the trace name their locations",
                 weights.span(),
                 "remove `weights`, or the trace's column of locations",
@@ -294,7 +294,7 @@ impl TrafficContext<'_> {
         if let Some(hedge) = &self.spec.hedge
             && checked.trace.counts.with_ttl > 0
         {
-            errors.push(Diagnostic::at(
+            errors.push(Diagnostic::new_with_help(
                 "`hedge` cannot be combined with a trace that has a `ttl` column",
                 hedge.span(),
                 "remove `hedge`, or replay a trace without this column",
@@ -361,7 +361,7 @@ impl TrafficContext<'_> {
             ..
         } = *flash.get_ref();
         let mut report = |message: &str, help: &str| {
-            errors.push(Diagnostic::at(message, flash.span(), help));
+            errors.push(Diagnostic::new_with_help(message, flash.span(), help));
         };
 
         let count = self.keys.count();

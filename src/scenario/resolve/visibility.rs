@@ -152,7 +152,7 @@ impl VisibilityContext<'_> {
     /// Isolated writes need reads directly from replicas, and writes that reach all replicas.
     fn check_isolated_writes(&self, count: &Spanned<u64>, errors: &mut Vec<Diagnostic>) {
         let mut report = |message: &str, help: &str| {
-            errors.push(Diagnostic::at(message, count.span(), help));
+            errors.push(Diagnostic::new_with_help(message, count.span(), help));
         };
 
         let count = *count.get_ref();

@@ -28,7 +28,7 @@ pub(super) fn rate_factors(
     }
 
     if let Some(ArrivalsSpec::Every(_) | ArrivalsSpec::Closed { .. }) = spec.arrivals.value() {
-        errors.push(Diagnostic::at(
+        errors.push(Diagnostic::new_with_help(
             "`weights` distributes a rate, but these arrivals have no rate",
             weights.span(),
             "use arrivals.poisson or arrivals.bursts, or remove `weights`",
@@ -82,7 +82,7 @@ fn location_shares(
     }
 
     if let Some(name) = names.iter().find(|name| !weights.contains_key(*name)) {
-        return Err(Diagnostic::at(
+        return Err(Diagnostic::new_with_help(
             format!("`{name}` has no weight"),
             spec.span(),
             "give each location a weight; use 0 for locations without traffic",

@@ -65,7 +65,7 @@ impl Diagnostic {
     }
 
     /// An error that underlines its place and has a line of help.
-    pub(crate) fn at(
+    pub(crate) fn new_with_help(
         message: impl Into<String>,
         place: SourceRange,
         help: impl Into<String>,

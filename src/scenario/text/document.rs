@@ -42,7 +42,7 @@ impl Document {
         let root = parse_document(text).map_err(|errors| Failure::in_text(name, text, errors))?;
         if root.as_table().is_some_and(Table::is_empty) {
             let help = "run `edgelag new` to create one";
-            let error = Diagnostic::at("the scenario is empty", 0..0, help);
+            let error = Diagnostic::new_with_help("the scenario is empty", 0..0, help);
             return Err(Failure::in_text(name, text, error));
         }
 
@@ -341,7 +341,7 @@ fn parse_assigned_value(text: &str, offset: usize) -> Result<Node, Diagnostics> 
     let span = path::trimmed_span(text, offset);
     if value.is_empty() {
         let help = "for an empty string, write \"\"";
-        return Err(Diagnostic::at("the value is missing", span, help).into());
+        return Err(Diagnostic::new_with_help("the value is missing", span, help).into());
     }
 
     match parse_value(value) {

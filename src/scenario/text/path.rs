@@ -64,23 +64,27 @@ fn parse_segment(text: &str, offset: usize) -> Result<Segment, Diagnostic> {
     let span = trimmed_span(text, offset);
     if written.is_empty() {
         let message = "the path has an empty key";
-        return Err(Diagnostic::at(message, span, SYNTAX_HELP));
+        return Err(Diagnostic::new_with_help(message, span, SYNTAX_HELP));
     }
 
     if written.starts_with(['"', '\'']) {
         let Ok(Value::String(key)) = parse_value(written).map(|node| node.value) else {
             let message = "the quoted key is not closed";
-            return Err(Diagnostic::at(message, span, SYNTAX_HELP));
+            return Err(Diagnostic::new_with_help(message, span, SYNTAX_HELP));
         };
         return Ok(Segment { key, span });
     }
 
     if written.contains('*') {
         let message = "wildcards are not supported in keys";
-        return Err(Diagnostic::at(message, span, WILDCARD_HELP));
+        return Err(Diagnostic::new_with_help(message, span, WILDCARD_HELP));
     }
     if !written.chars().all(is_allowed_without_quotes) {
-        return Err(Diagnostic::at("the key needs quotes", span, SYNTAX_HELP));
+        return Err(Diagnostic::new_with_help(
+            "the key needs quotes",
+            span,
+            SYNTAX_HELP,
+        ));
     }
     let key = written.to_owned();
     Ok(Segment { key, span })

@@ -155,12 +155,12 @@ impl ReadError {
                 } else {
                     suggestion(name, known, "keys")
                 };
-                Diagnostic::at(format!("unknown key `{name}`"), span, help)
+                Diagnostic::new_with_help(format!("unknown key `{name}`"), span, help)
                     .with_label(format!("not a key of {parent}"))
             }
             ReadErrorKind::UnknownChoice { name, known } => {
                 let help = suggestion(name, known, "choices");
-                Diagnostic::at(format!("unknown choice `{name}`"), span, help)
+                Diagnostic::new_with_help(format!("unknown choice `{name}`"), span, help)
                     .with_label(format!("not a choice for {node}"))
             }
             ReadErrorKind::MissingKey(key) => {

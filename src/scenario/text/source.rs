@@ -167,7 +167,7 @@ pub(super) fn check_text(text: &str) -> Result<(), Diagnostic> {
     for (offset, character) in text.char_indices() {
         let place = offset..offset + character.len_utf8();
         if character == '\r' && !text[place.end..].starts_with('\n') {
-            return Err(Diagnostic::at(
+            return Err(Diagnostic::new_with_help(
                 "carriage return without line feed",
                 place,
                 "save the file with LF or CR LF line ends",

@@ -82,7 +82,7 @@ impl TreeBuilder {
         }
 
         let help = format!("integers range from {} to {}", i64::MIN, i64::MAX);
-        let error = Diagnostic::at("the integer is too large", span.clone(), help);
+        let error = Diagnostic::new_with_help("the integer is too large", span.clone(), help);
         self.errors.push(error);
         0
     }
@@ -93,7 +93,7 @@ impl TreeBuilder {
         let has_overflowed = number.is_infinite() && !digits.as_str().contains("inf");
         if has_overflowed {
             let help = format!("the largest number is {:e}", f64::MAX);
-            let error = Diagnostic::at("the number is too large", span.clone(), help);
+            let error = Diagnostic::new_with_help("the number is too large", span.clone(), help);
             self.errors.push(error);
         }
         number

@@ -36,7 +36,12 @@ pub(super) fn values(
 
     let Some(numbers) = range.numbers() else {
         let message = format!("the range has fewer than {} whole numbers", range.steps);
-        return Err(Diagnostic::at(message, written.place_of("steps"), "use fewer steps").into());
+        return Err(Diagnostic::new_with_help(
+            message,
+            written.place_of("steps"),
+            "use fewer steps",
+        )
+        .into());
     };
     let mut values: Vec<Node> = numbers
         .into_iter()
@@ -112,7 +117,11 @@ impl RangeTable<'_> {
                     entry.key, self.path
                 );
                 let help = "a range has the keys from, to, steps and scale";
-                errors.push(Diagnostic::at(message, entry.key_span.clone(), help));
+                errors.push(Diagnostic::new_with_help(
+                    message,
+                    entry.key_span.clone(),
+                    help,
+                ));
             }
         }
         errors
@@ -121,7 +130,7 @@ impl RangeTable<'_> {
     fn required(&self, key: &str) -> Result<&Node, Diagnostic> {
         self.table.get(key).ok_or_else(|| {
             let message = format!("the range of `{}` has no `{key}`", self.path);
-            Diagnostic::at(message, self.place.clone(), EXAMPLE)
+            Diagnostic::new_with_help(message, self.place.clone(), EXAMPLE)
         })
     }
 
@@ -129,7 +138,7 @@ impl RangeTable<'_> {
         let end = self.required(key)?;
         WrittenQuantity::read(end).ok_or_else(|| {
             let message = format!("`{key}` must be a number, or a quoted number with a unit");
-            Diagnostic::at(message, end.span.clone(), EXAMPLE)
+            Diagnostic::new_with_help(message, end.span.clone(), EXAMPLE)
         })
     }
 
@@ -138,14 +147,14 @@ impl RangeTable<'_> {
         let Value::Integer(count @ 2..) = steps.value else {
             let message = "`steps` must be a whole number of 2 or more";
             let help = "both ends count: 3 steps are the ends and one value between them";
-            return Err(Diagnostic::at(message, steps.span.clone(), help));
+            return Err(Diagnostic::new_with_help(message, steps.span.clone(), help));
         };
 
         if count as u64 > limit {
             let message = format!("the range has {count} steps; the limit is {limit}");
             let help =
                 "use fewer steps; for a sweep, you can also raise the limit: [limits] cases = …";
-            return Err(Diagnostic::at(message, steps.span.clone(), help));
+            return Err(Diagnostic::new_with_help(message, steps.span.clone(), help));
         }
         Ok(count as usize)
     }
@@ -175,7 +184,7 @@ impl RangeTable<'_> {
                      represented"
                 );
                 let help = "list the values instead: [1, 2, 3]";
-                return Err(Diagnostic::at(message, node.span.clone(), help));
+                return Err(Diagnostic::new_with_help(message, node.span.clone(), help));
             }
         }
         Ok(())
@@ -194,7 +203,11 @@ impl RangeTable<'_> {
 
         let message = "`from` and `to` have units of different quantities";
         let help = "use units of one quantity, such as \"1s\" and \"1min\"";
-        Err(Diagnostic::at(message, self.place_of("to"), help))
+        Err(Diagnostic::new_with_help(
+            message,
+            self.place_of("to"),
+            help,
+        ))
     }
 
     fn check_ends(&self, range: &NumberRange) -> Result<(), Diagnostic> {
@@ -205,7 +218,11 @@ impl RangeTable<'_> {
         if range.scale == RangeScale::Logarithmic && (range.from <= 0.0 || range.to <= 0.0) {
             let message = "both ends of a logarithmic range must be greater than 0";
             let help = "use scale = \"linear\", or a larger `from`";
-            return Err(Diagnostic::at(message, self.place_of("from"), help));
+            return Err(Diagnostic::new_with_help(
+                message,
+                self.place_of("from"),
+                help,
+            ));
         }
         Ok(())
     }
@@ -234,7 +251,11 @@ impl RangeTable<'_> {
             "write {from:.1} and {to:.1} if the key accepts fractions, or use {} steps",
             fewer_intervals + 1
         );
-        Err(Diagnostic::at(message, self.place_of("steps"), help))
+        Err(Diagnostic::new_with_help(
+            message,
+            self.place_of("steps"),
+            help,
+        ))
     }
 }
 
